@@ -8,8 +8,8 @@
 
 namespace meridian::config {
 
-// Converts `acme` to the settings of lib/acme. The names are the hosts of the sites, and their names in these
-// regions, as far as an authority can certify them.
+// Converts the `acme` configuration to lib/acme settings. The certificate names are the sites' hosts and
+// their per-region names for `regions`, limited to names that a public CA can certify.
 acme::Settings acme_settings(const AcmeConfig& config, const std::vector<SiteConfig>& sites,
                              const std::vector<std::string>& regions);
 

@@ -4,10 +4,11 @@
 
 namespace meridian::config {
 
-// The values that a parameter accepts, beyond its kind. The tables make them with the functions below.
+// The constraints on a parameter's value beyond its type. The parameter tables build them with the functions
+// below.
 struct ValueConstraints {
-  bool required = false;     // the key must be there
-  bool may_be_empty = true;  // for kinds of text
+  bool required = false;     // the key must be present
+  bool may_be_empty = true;  // applies to string types only
   bool bounded = false;
   double min_value = 0;
   double max_value = 0;

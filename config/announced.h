@@ -9,25 +9,26 @@
 #include "config/edge_config.h"
 #include "lib/net/address.h"
 
-// The convention between edges and BIRD. An edge tells BIRD how to announce an address by the device that
-// holds it. So nothing has to speak to BIRD, and the kernel withdraws what a dead process announced.
+// How BIRD announces an address. An edge signals this by the network device to which it assigns the address,
+// so it never talks to BIRD, and the kernel withdraws the addresses of a dead process.
 namespace meridian::config {
 
 enum class RoutePreference : std::uint8_t {
-  kNone,    // served, and not announced
+  kNone,    // served, but not announced
   kLow,     // announced so that routers prefer any other route
-  kNormal,  // announced
+  kNormal,  // announced with normal preference
 };
 constexpr auto names_of(RoutePreference) { return std::array<std::string_view, 3>{"none", "low", "normal"}; }
 
-// The kernel takes 15 characters for the name of a device, and the longest ending below has 4.
+// Linux device names have at most 15 characters, of which the suffixes "-off" and "-low" take 4.
 inline constexpr std::size_t kMaxDeviceBytes = 11;
 
-// The device whose addresses have this preference.
+// Returns the name of the network device that holds the addresses with this preference.
 std::string device_for_preference(const AnnounceConfig& config, RoutePreference preference);
-// The network that is announced for an address: the narrowest of `networks` that it is in, or itself.
+// Returns the prefix announced for `address`: the most specific of `networks` that contains it, or else a
+// host route.
 Cidr announced_network(const AnnounceConfig& config, const SocketAddress& address);
-// All networks that may be announced, each once.
+// Returns all prefixes that may be announced, without duplicates.
 std::vector<Cidr> announced_networks(const AnnounceConfig& config);
 
 }  // namespace meridian::config

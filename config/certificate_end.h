@@ -7,9 +7,8 @@
 
 namespace meridian::config {
 
-// A warning for operators about a certificate's validity period: it "expired on ...", "is not
-// valid before ...", or "expires on ...", that is, within 14 days or a fifth of its life, whichever is
-// shorter. Empty: no warning.
+// Returns a warning about a certificate's validity period, or "" if there is none: "expired on ...", "is not
+// valid before ...", or "expires on ..." (within 14 days or a fifth of its lifetime, whichever is shorter).
 std::string certificate_validity_warning(const ValidityPeriod& validity, std::int64_t now_ms);
 
 }  // namespace meridian::config

@@ -37,7 +37,7 @@ void check_file_readable(const std::string& file, const std::string& path, Diagn
 
 namespace {
 
-// Port 0 lets the kernel choose, so two of those never collide.
+// Addresses with port 0 are exempt from the duplicate check, because the kernel picks distinct ports.
 void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
@@ -77,7 +77,7 @@ void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
   if (token->empty()) problems.add_error("admin.token_file", "the file has no token in its first line");
 }
 
-// The authority of an origin's url.
+// Returns the authority (host and port) of an origin's URL.
 std::string_view authority_of(std::string_view url) {
   url.remove_prefix(std::min(url.find("://") + 3, url.size()));
   return url.substr(0, url.find('/'));
@@ -132,7 +132,7 @@ void check_health_check(const HealthCheckConfig& check, const std::string& path,
                                "0, or a status from 200 to 599");
 }
 
-// What speaks HTTP behind an upgrade is not seen by the edge any more.
+// Returns true for upgrade protocols that can tunnel HTTP requests, which would bypass the edge's rules.
 bool may_carry_requests(std::string_view protocol) {
   constexpr std::string_view kProtocols[] = {"h2c", "http", "tls"};
   return std::any_of(std::begin(kProtocols), std::end(kProtocols),
@@ -164,7 +164,7 @@ void check_site(const EdgeConfig& config, const SiteConfig& site, const std::str
                        "needs HTTP/2; set `grpc` or `upstream.http2` for the site");
   check_region_redirect(site, path, problems);
   if (site.purge) check_purge_access(*site.purge, path + ".purge", problems);
-  // For the sites of a document, see check_access_files().
+  // For sites from the fleet configuration, check_access_files() checks the files instead.
   if (site.require)
     check_access_requirement(*site.require, path + ".require",
                              config.has_fleet_sites ? FileLocation::kElsewhere : files, problems);
@@ -190,14 +190,14 @@ void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems) 
     }
     if (site.name.empty() && !site.hosts.empty()) site.name = show(site.hosts.front());
     if (!site.name.empty()) names.add(site.name, path + ".name", "name");
-    // Metrics and answers in JSON are UTF-8 as a whole: one such name would spoil all of them.
+    // Metrics and JSON responses must be valid UTF-8, so one invalid name would corrupt them entirely.
     if (!wire::is_utf8(site.name)) {
       problems.add_invalid_value(path + ".name", in_quotes(wire::truncate_utf8(site.name, site.name.size())),
                                  "text in UTF-8; save the file in this encoding");
     }
     check_site(config, site, path, files, 0, problems);
     check_rate_limits(site, path, problems);
-    // What is wrong with the site would be reported again for each rule.
+    // Skip the rules if there are errors, because a site's errors would be repeated for each rule.
     if (problems.empty()) check_rules(config, site, path, files, problems);
   }
 }

@@ -8,21 +8,22 @@
 
 namespace meridian::config {
 
-// Whether sites and members come from a control plane.
+// Returns true if the edge gets its sites and members from a control plane.
 bool has_control_plane(const EdgeConfig& config);
-// Whether the edge has joined its control plane, or will join by its join token. Such an edge has a
-// certificate of the cluster. The file below in `control.data` holds the certificate and its key.
+// The file in `control.data` that holds the edge's cluster certificate and key. joins_cluster() returns true
+// if the edge has joined its control plane or has a join token, and so gets such a certificate.
 inline constexpr std::string_view kIdentityFile = "identity.pem";
 bool joins_cluster(const EdgeConfig& config);
-// Whether the edge shows this certificate to other edges, because `peers.tls` names no other.
+// Returns true if the edge presents its cluster certificate to other edges, because `peers.tls` configures no
+// other.
 bool presents_cluster_certificate(const EdgeConfig& config);
 
-// Checks that need more than one value: duplicates, files that cannot be read, values that contradict each
-// other. Also sets the defaults that depend on other values (a site's name).
+// Runs the cross-field checks: duplicates, unreadable files and contradictory values. Also fills in defaults
+// that depend on other values, such as a site's name.
 void apply_defaults_and_validate(EdgeConfig& config, Diagnostics& problems);
 
-// A warning for operators about memcached servers whose weight is too small to get any keys; empty: there
-// are none.
+// Returns a warning about memcached servers whose weight is too small to get any keys, or "" if there are
+// none.
 std::string memcached_weight_warning(const EdgeConfig& config);
 
 }  // namespace meridian::config

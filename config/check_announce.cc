@@ -6,7 +6,7 @@
 namespace meridian::config {
 namespace {
 
-// BIRD's configuration and the kernel take other characters for patterns.
+// Allows only characters that neither BIRD's configuration nor the kernel interprets as patterns.
 bool is_device_name(std::string_view name) {
   return name.size() <= kMaxDeviceBytes && std::all_of(name.begin(), name.end(), [](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
@@ -14,7 +14,8 @@ bool is_device_name(std::string_view name) {
          });
 }
 
-// Others mean something on this machine or its network only.
+// Returns false for unspecified, loopback, link-local, multicast and reserved addresses, which are not
+// routable.
 bool may_be_announced(const SocketAddress& address) {
   static const Cidr kNever[] = {*Cidr::parse("0.0.0.0/8"),      *Cidr::parse("127.0.0.0/8"),
                                 *Cidr::parse("169.254.0.0/16"), *Cidr::parse("224.0.0.0/3"),

@@ -6,12 +6,12 @@
 #include "config/values.h"
 #include "lib/http/pattern.h"
 
-// Rules that no request can match.
+// Detects rules that no request can match.
 namespace meridian::config {
 namespace {
 
-// The first release accepted rules that never match, and its configurations must go on loading. None of them
-// has one of these keys.
+// Keys added after the first release. That release accepted rules that never match, and its configurations
+// must keep loading, so only rules that set one of these keys are checked.
 constexpr std::array<std::string_view, 5> kLaterKeys = {"require", "client_certificate", "limit", "compress",
                                                         "deltas"};
 
@@ -30,7 +30,7 @@ bool has_all_addresses_of(const Cidr& wide, const Cidr& narrow) {
   return wide.prefix_length() <= narrow.prefix_length() && wide.contains(narrow.base_address());
 }
 
-// Whether `unless` excepts every entry of a list of `when`.
+// Returns true if the `unless` list covers every entry of the `when` list.
 template <class List, class Covers>
 bool is_all_excepted(const List& when, const List& unless, const Covers& covers) {
   return !when.empty() && std::all_of(when.begin(), when.end(), [&](const auto& wanted) {
@@ -38,7 +38,7 @@ bool is_all_excepted(const List& when, const List& unless, const Covers& covers)
   });
 }
 
-// The key of `unless` that takes back all of `when`; "": there is none.
+// Returns the `unless` key that excludes every request that `when` matches, or "" if there is none.
 std::string_view contradicting_key(const SiteConfig& site, const RuleConditionConfig& when,
                                    const RuleConditionConfig& unless) {
   const std::equal_to<> same;
@@ -71,7 +71,8 @@ bool needs_bearer(const RequireConfig& require) {
   return require.jwt && require.jwt->cookie.empty() && require.jwt->query.empty();
 }
 
-// Whether a requirement for the paths `wide` applies to all of one of the paths `narrow`. No paths: all.
+// Returns true if a requirement for the paths `wide` fully covers at least one of the paths `narrow`. An
+// empty list means all paths.
 bool encloses(const RequireConfig& require, const PathPatterns::Value& wide,
               const PathPatterns::Value& narrow) {
   const auto matches = [](const PathPatterns::Value& patterns, std::string_view path) {
@@ -84,8 +85,8 @@ bool encloses(const RequireConfig& require, const PathPatterns::Value& wide,
   });
 }
 
-// Whether a wider requirement needs Authorization for the other kind of credentials, so that no request has
-// both.
+// Returns true if a wider requirement needs the Authorization header for the other kind of credentials, so
+// that no request can satisfy both.
 bool competes_for_authorization(const SiteConfig& site, const RuleConfig& rule, const RequireConfig& own) {
   if (!own.login && !needs_bearer(own)) return false;
   const auto competes = [&](const std::optional<RequireConfig>& other, const PathPatterns::Value& paths) {

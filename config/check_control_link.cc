@@ -7,7 +7,7 @@
 namespace meridian::config {
 namespace {
 
-// A server, and nothing behind it: the paths are the API's.
+// Parses a control server's URL. Returns nullopt if it has a path, because the API defines the paths.
 std::optional<std::string> parse_server(const std::string& text) {
   std::optional<std::string> url = parse(Url{}, text);
   if (!url) return url;
@@ -39,7 +39,7 @@ void check_link(ControlLinkConfig& control, Diagnostics& problems) {
     problems.add_error("control.ca", "has no effect without an https server");
   if (!control.token_file.empty() && control.servers.empty())
     problems.add_error("control.token", "has no effect without control.servers");
-  // Its file may be gone once it has been used.
+  // Do not require the join token's file to exist: it may be deleted after use.
   if (!control.join_token_file.empty() && (control.servers.empty() || !all_tls))
     problems.add_error("control.join_token", "requires control.servers, and all of them must be https");
 }
@@ -81,7 +81,7 @@ void check_control(EdgeConfig& config, Diagnostics& problems) {
         "control",
         "requires `servers` when there are other edges (peers), because these edges must get the "
         "numbers of purges from one control plane");
-  // Or a restart would bring back what was purged.
+  // With a persistent cache tier, purges must be persisted too, or a restart would bring back purged objects.
   const bool is_kept = config.cache.ssd || config.cache.memcached;
   for (std::size_t i = 0; i < config.sites.size() && !config.control; ++i) {
     const std::string path = indexed_path("sites", i) + ".purge";
@@ -91,7 +91,7 @@ void check_control(EdgeConfig& config, Diagnostics& problems) {
           path,
           "requires `control` with a folder `data` when cache.ssd or cache.memcached is set; the "
           "edge stores purges there, so that a restart does not bring back purged objects");
-    // Or another edge would give back what was purged here.
+    // Purges must also reach the peers, or a peer would hand the purged object back to this edge.
     if (asks_others)
       problems.add_error(
           path,

@@ -10,7 +10,7 @@
 #include "config/edge_config.h"
 #include "config/problems.h"
 
-// The parts of the checks in config/check.h.
+// The individual checks behind config/check.h.
 namespace meridian::config {
 
 inline std::string indexed_path(std::string_view list, std::size_t index) {
@@ -38,7 +38,7 @@ bool is_loopback(const SocketAddress& address);
 // Reports a problem unless `folder` is an existing folder.
 void check_folder_exists(const std::string& folder, const std::string& path, Diagnostics& problems);
 
-// Reports a problem unless `file` is a file that can be read.
+// Reports a problem unless `file` is a readable regular file.
 void check_file_readable(const std::string& file, const std::string& path, Diagnostics& problems);
 
 void check_listener_tls(const EdgeConfig& config, const ListenTlsConfig& tls, const std::string& path,
@@ -47,39 +47,40 @@ void check_listener_tls(const EdgeConfig& config, const ListenTlsConfig& tls, co
 // Whether the files that a site names must exist on this machine.
 enum class FileLocation : std::uint8_t { kHere, kElsewhere };
 void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems);
-// The checks for a site and for each of its rules. `stars`: how many "*" the rule's paths have.
+// Checks a site, either as configured or with one rule applied. `stars` is the minimum number of "*"
+// wildcards in the rule's paths.
 void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, FileLocation files,
                 std::size_t stars, Diagnostics& problems);
-// `https` and `client_certificate`.
+// Checks the site's `https` and `client_certificate` settings.
 void check_site_tls(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
                     FileLocation files, Diagnostics& problems);
 void check_rule_tls(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
                     Diagnostics& problems);
 void check_region_redirect(const SiteConfig& site, const std::string& path, Diagnostics& problems);
-// Headers and redirects.
+// Checks the site's header rewrites and redirects.
 void check_headers_and_redirect(const SiteConfig& site, const std::string& path, std::size_t stars,
                                 Diagnostics& problems);
-// Checks the site as each of its rules makes it.
+// Checks the site configuration that results from applying each of its rules.
 void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
                  FileLocation files, Diagnostics& problems);
-// Reports conditions that no request of the site fulfils.
+// Reports rule conditions that no request to the site can satisfy.
 void check_rule_can_match(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
                           Diagnostics& problems);
-// Reports the mistakes in a rule's conditions for which the configuration is refused.
+// Reports the errors in a rule's conditions that make the configuration invalid.
 void check_rule_conditions(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
                            Diagnostics& problems);
 void check_access_requirement(const RequireConfig& require, const std::string& path, FileLocation files,
                               Diagnostics& problems);
 struct RequirementFile {
-  std::string_view key;  // below `require`
+  std::string_view key;  // configuration key, relative to `require`
   std::string file;
 };
 std::vector<RequirementFile> requirement_files(const RequireConfig& require);
 // Checks that each shield is a region in `known`, or `own_region`.
 void check_shields(const std::vector<SiteConfig>& sites, std::span<const std::string_view> known,
                    std::string_view own_region, Diagnostics& problems);
-// Checks `control`, and brings its server urls into their normal form. Also checks that purges are
-// stored if stored responses outlive the process.
+// Checks `control` and normalizes its server URLs. Also checks that purges are persisted if cached responses
+// outlive the process.
 void check_control(EdgeConfig& config, Diagnostics& problems);
 // Checks the rate limits of the site and of its rules.
 void check_rate_limits(const SiteConfig& site, const std::string& path, Diagnostics& problems);
@@ -90,7 +91,7 @@ void check_places(const std::vector<PlaceConfig>& places, Diagnostics& problems)
 void check_geo(const EdgeConfig& config, Diagnostics& problems);
 void check_memcached(const EdgeConfig& config, Diagnostics& problems);
 void check_announce(const EdgeConfig& config, Diagnostics& problems);
-// `acme` of an edge's own file, and of a fleet's document.
+// These check the `acme` block of an edge's own file and of the fleet configuration, respectively.
 void check_own_acme(const EdgeConfig& config, Diagnostics& problems);
 void check_fleet_acme(const AcmeConfig& acme, Diagnostics& problems);
 // Checks `region`, `peers` and `regions`, and the shields of the sites.

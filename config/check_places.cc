@@ -24,7 +24,7 @@ void check_geo(const EdgeConfig& config, Diagnostics& problems) {
   DuplicateChecker files(problems);
   for (std::size_t i = 0; i < config.geo.databases.size(); ++i)
     files.add(config.geo.databases[i], indexed_path("geo.databases", i), "file");
-  // What a fleet asks for is no mistake of this file; the edge says it when it starts.
+  // Sites from the fleet configuration are not an error in this file; the edge warns about them at startup.
   if (config.has_fleet_sites || !config.geo.databases.empty() || !config.places.empty()) return;
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     if (needs_client_location(config.sites[i]))

@@ -7,7 +7,7 @@
 #include "config/site_settings.h"
 #include "config/values.h"
 
-// The checks of `region_redirect`.
+// Validation of `region_redirect`.
 namespace meridian::config {
 namespace {
 
@@ -22,8 +22,8 @@ bool is_well_formed(std::string_view host) {
   return !host.empty() && host.find_first_of("{}") == std::string_view::npos;
 }
 
-// Each tail belongs to one host, and each name that it makes with a region must be one that a client can ask
-// for.
+// Checks that a host name suffix belongs to only one host, and forms a valid host name with every region's
+// name.
 void check_tail(const FleetConfig& config, const std::string& tail, const std::string& path,
                 std::map<std::string, std::string>& tails, Diagnostics& problems) {
   const auto [first, is_new] = tails.emplace(tail, path);

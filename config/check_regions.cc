@@ -7,7 +7,7 @@
 namespace meridian::config {
 namespace {
 
-// Names and addresses of edges, each once.
+// Checks that the edges have unique names and unique, connectable addresses.
 void check_edges(const std::vector<PeerConfig>& edges, const std::string& path, DuplicateChecker& names,
                  Diagnostics& problems) {
   DuplicateChecker addresses(problems);
@@ -50,7 +50,8 @@ void check_peers(const EdgeConfig& config, Diagnostics& problems) {
   check_file_readable(peers.tls->ca_file, "peers.tls.ca", problems);
 }
 
-// Edges with certificates come in by a listener of their own, which cannot be one of those for clients.
+// TLS connections from other edges need their own listener, whose address must differ from all client
+// listeners.
 void check_edge_listener(const EdgeConfig& config, Diagnostics& problems) {
   const PeersConfig& peers = *config.peers;
   if (!peers.tls && !presents_cluster_certificate(config)) return;
@@ -66,8 +67,8 @@ void check_edge_listener(const EdgeConfig& config, Diagnostics& problems) {
   }
 }
 
-// The own region may be listed too; then it must be the one that peers describes, or two edges would name two
-// owners for one key.
+// If the edge's own region is listed in `regions`, it must agree with `peers`. Otherwise two edges could pick
+// different owners for one key.
 void check_own_region(const EdgeConfig& config, const RegionConfig& own, const std::string& path,
                       Diagnostics& problems) {
   if (!config.peers) return;
@@ -137,8 +138,8 @@ void check_shields(const std::vector<SiteConfig>& sites, std::span<const std::st
 
 namespace {
 
-// libmemcached gives a server no place on its ring when the server's weight is too small beside the others.
-// Calculated as it does, with its precision.
+// Returns false if the server's relative weight is too small for libmemcached to place it on its hash ring.
+// Mirrors libmemcached's calculation, including its float precision.
 bool gets_keys(const WeightedServer& server, const std::vector<WeightedServer>& all) {
   constexpr float kPointsPerServer = 160, kPointsPerHash = 4;
   unsigned sum = 0;

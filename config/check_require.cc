@@ -8,7 +8,7 @@
 namespace meridian::config {
 namespace {
 
-// A header that means something to HTTP must not be overwritten with a claim, nor taken from all requests.
+// Rejects standard HTTP headers, which must not be overwritten with a claim or stripped from every request.
 void check_identity_header(const std::string& name, const std::string& path, Diagnostics& problems) {
   if (http::field_id(name) != http::FieldId::kOther)
     problems.add_invalid_value(path, in_quotes(name), "a header of your own, such as X-User");

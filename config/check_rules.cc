@@ -12,7 +12,7 @@
 namespace meridian::config {
 namespace {
 
-// Headers that say how a message is sent, or that the edge sets itself.
+// Hop-by-hop and framing headers, and headers that the edge sets itself.
 constexpr std::array<std::string_view, 11> kOfConnections = {
     "Connection",     "Keep-Alive", "Proxy-Connection", "TE",       "Trailer", "Transfer-Encoding",
     "Content-Length", "Upgrade",    "Content-Range",    "CDN-Loop", "Via"};
@@ -45,13 +45,13 @@ void check_headers(const HeaderValues::Value& headers, bool of_request, const st
   }
 }
 
-// The text that an opened brace at `at` encloses; nothing when it is not closed.
+// Returns the text inside the brace that opens at `at`, or "" if the brace is not closed.
 std::string_view variable_at(std::string_view text, std::size_t at) {
   const std::size_t end = text.find('}', at);
   return end == std::string_view::npos ? std::string_view() : text.substr(at + 1, end - at - 1);
 }
 
-// `stars`: how many "*" every path of the rule has.
+// `stars` is the minimum number of "*" wildcards in the rule's paths.
 void check_redirect(const RedirectConfig& redirect, std::size_t stars, const std::string& path,
                     Diagnostics& problems) {
   const std::string_view to = redirect.to;
@@ -64,7 +64,7 @@ void check_redirect(const RedirectConfig& redirect, std::size_t stars, const std
     return problems.add_invalid_value(
         path, in_quotes(to), "a path that begins with /, or a URL that begins with http:// or https://");
   }
-  // Only the host of the request may name the host: a client chooses the rest.
+  // Only {host} may appear in the host part, because clients control the other variables (open redirect).
   const std::size_t path_begin =
       std::min({to.find('/', is_url ? scheme + 3 : 0), to.find("{path}"), to.size()});
   for (std::size_t at = to.find('{'); at != std::string_view::npos; at = to.find('{', at + 1)) {
@@ -89,7 +89,8 @@ std::size_t stars_of(const RuleConfig& rule) {
   return least;
 }
 
-// Purges name URLs, and know nothing else of the requests for them.
+// Rejects keys that a rule may not set. Conditional rules cannot change the cache key, because purges
+// identify objects by URL alone.
 void check_key_settings(const RuleConfig& rule, const std::string& path, Diagnostics& problems) {
   if (rule.settings->has("serve_from")) {
     problems.add_error(

@@ -95,7 +95,8 @@ bool has_family(const FleetRegionConfig& region, int family) {
                      [&](const SocketAddress& address) { return address.family() == family; });
 }
 
-// Resolvers tell all of their clients that a name has no address of a kind, if they once heard so.
+// All regions must have the same address families, because resolvers cache a negative answer for all their
+// clients.
 void check_families(const FleetConfig& config, Diagnostics& problems) {
   for (const auto& [family, name] : {std::pair(AF_INET, "IPv4"), std::pair(AF_INET6, "IPv6")}) {
     const auto has_one = [of = family](const FleetRegionConfig& region) { return has_family(region, of); };

@@ -5,12 +5,13 @@
 
 namespace meridian::config {
 
-// The largest number of different region limits among the sites.
+// The maximum number of distinct region constraints (`serve_from`) among the sites.
 inline constexpr std::size_t kMaxRegionConstraints = 64;
 
-// Checks the steering settings of the document, above all that every site keeps a region.
+// Checks the steering settings of the fleet configuration, above all that every site has a region to serve
+// it.
 void check_steering(const FleetConfig& config, Diagnostics& problems);
-// A part of it: the names of sites in single regions.
+// Checks the sites' per-region host names (`region_redirect`). Part of check_steering().
 void check_region_redirects(const FleetConfig& config, Diagnostics& problems);
 
 }  // namespace meridian::config

@@ -3,11 +3,11 @@
 #include "config/check_parts.h"
 #include "config/site_settings.h"
 
-// Certificates of listeners, and what sites demand of their clients' connections.
+// Validation of listener certificates and of the sites' TLS requirements for clients.
 namespace meridian::config {
 namespace {
 
-// Whether certificates can come from elsewhere than files.
+// Returns true if ACME or a control plane can supply certificates, so that no files are needed.
 bool supplies_certificates(const EdgeConfig& config) { return config.acme || has_control_plane(config); }
 
 bool has_tls_listener(const EdgeConfig& config) {
@@ -68,7 +68,7 @@ void check_site_tls(const EdgeConfig& config, const SiteConfig& site, const std:
                     FileLocation files, Diagnostics& problems) {
   check_hsts(site.https, path + ".https", problems);
   check_client_certificate(site.client_certificate, path + ".client_certificate", files, problems);
-  // The edges of a fleet may differ in their listeners.
+  // Skip the listener checks for fleet sites, because the edges of a fleet may have different listeners.
   if (files == FileLocation::kElsewhere || config.has_fleet_sites || has_tls_listener(config)) return;
   if (!site.client_certificate.ca_file.empty())
     problems.add_error(path + ".client_certificate.ca", "needs a listener with `tls`");

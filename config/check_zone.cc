@@ -12,14 +12,14 @@
 namespace meridian::config {
 namespace {
 
-// Values by the wire format of a name.
+// A map keyed by a DNS name in wire format.
 template <class Value>
 using ByDnsName = std::map<std::string, Value, std::less<>>;
 
 bool is_address_type(dns::Type type) { return type == dns::Type::kA || type == dns::Type::kAaaa; }
 
-// Builds the layout of the zones and reports the mistakes in them, so that the check and the name server
-// cannot read a name differently. Used once.
+// Builds the layout of the DNS zones and reports their errors. Validation and the name server share this
+// code, so they interpret names identically. Single use.
 class ZoneLayoutBuilder {
  public:
   ZoneLayoutBuilder(const FleetConfig& config, Diagnostics& problems)
@@ -40,12 +40,12 @@ class ZoneLayoutBuilder {
   }
 
  private:
-  // The places in the document that use a name; empty if there is none.
+  // The configuration paths that define records for one DNS name; each is empty if there is none.
   struct Uses {
-    std::string addresses;       // a site or a name server
-    std::string address_record;  // A or AAAA
+    std::string addresses;       // the site or name server that supplies the name's addresses
+    std::string address_record;  // an A or AAAA record
     std::string alias;
-    std::string record;  // any but CNAME
+    std::string record;  // any record other than a CNAME
     const SiteConfig* site = nullptr;
   };
   struct OwnedRecord {
@@ -89,7 +89,8 @@ class ZoneLayoutBuilder {
     return name.size() > 1 ? name : std::string_view();
   }
 
-  // Returns the place of the outermost NS record that delegates the name; empty if there is none.
+  // Returns the configuration path of the outermost NS record that delegates the name, or "" if there is
+  // none.
   std::string delegation_of(std::string_view name) const {
     std::string path;
     for (; name.size() > 1 && !zones_.contains(name); name = dns::parent_of(name)) {
@@ -241,7 +242,7 @@ class ZoneLayoutBuilder {
     }
   }
 
-  // A host is steered unless the document gives its name another meaning.
+  // Steers a site's host, unless the fleet configuration defines other records for that name.
   void add_host(const std::string& host, std::size_t site, const std::string& region,
                 const std::string& path) {
     const Result<dns::Name> name = dns::Name::parse_owner(host, dns::Name());
@@ -329,11 +330,11 @@ class ZoneLayoutBuilder {
   const FleetConfig& config_;
   const SteeringConfig& steering_;
   Diagnostics& problems_;
-  ByDnsName<std::string> zones_;        // their places
-  ByDnsName<std::string> delegations_;  // the places of their first NS records
+  ByDnsName<std::string> zones_;        // configuration path of each zone
+  ByDnsName<std::string> delegations_;  // configuration path of each delegation's first NS record
   ByDnsName<Uses> uses_;
   std::set<std::string, std::less<>> glue_;  // the targets of NS records, in wire format
-  std::set<std::string> hosts_;              // of all sites, as text
+  std::set<std::string> hosts_;              // host names of all sites
   std::vector<OwnedRecord> records_;
   ZoneLayout layout_;
 };

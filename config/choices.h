@@ -6,7 +6,7 @@
 
 #include "lib/http/storability.h"
 
-// Parameters that take one of a few words: the enumeration and, beside it, the words in the same order.
+// Enumerated configuration parameters. Each enum is followed by its keywords, in the same order.
 namespace meridian::config {
 
 enum class LoadBalancingPolicy : std::uint8_t { kLeastOfTwo, kConsistentHash };
@@ -67,7 +67,7 @@ constexpr auto names_of(LogAddressMode) {
   return std::array<std::string_view, 3>{"whole", "shortened", "none"};
 }
 
-// The values are those of AdmissionKind and SsdIo in edge/tiers, which this room may not know.
+// These enums mirror AdmissionKind and SsdIo in edge/tiers, which this module may not include.
 enum class SsdAdmission : std::uint8_t { kAll, kSecondHit, kFrequency, kSizeAware };
 constexpr auto names_of(SsdAdmission) {
   return std::array<std::string_view, 4>{"all", "second-hit", "frequency", "size-aware"};
@@ -78,7 +78,8 @@ constexpr auto names_of(SsdIoKind) { return std::array<std::string_view, 3>{"aut
 enum class TlsVersion : std::uint8_t { k12, k13 };
 constexpr auto names_of(TlsVersion) { return std::array<std::string_view, 2>{"1.2", "1.3"}; }
 
-// meridian-origin: how a fault breaks off a response, and where; and which symbolic links are followed.
+// Enums for meridian-origin: how and where an injected fault aborts a response, and which symbolic links are
+// followed.
 enum class FaultAbortMode : std::uint8_t { kNone, kTruncate, kReset, kHang };
 constexpr auto names_of(FaultAbortMode) {
   return std::array<std::string_view, 4>{"none", "truncate", "reset", "hang"};

@@ -14,7 +14,7 @@ CommandLineExit usage_error(std::string_view program, std::string_view message) 
 
 namespace {
 
-// The word where a command was expected, with the commands before it: "authority list"; "" if there is none.
+// Returns the unknown command with its parent commands, such as "authority list", or "" if there is none.
 std::string wrong_command(const CLI::App& app) {
   const CLI::App* last = &app;
   std::string path;
@@ -60,7 +60,7 @@ bool OptionDescription::expects_file_path() const {
 
 namespace {
 
-// The words of "TEXT:{json,table}".
+// Extracts the choices from a CLI11 type name such as "TEXT:{json,table}".
 std::vector<std::string> choices_in(std::string_view type) {
   std::vector<std::string> choices;
   const std::size_t begin = type.find('{');

@@ -11,18 +11,18 @@ namespace CLI {
 class App;
 }
 
-// The parts that the command lines of all programs share.
+// Command-line handling shared by all programs.
 namespace meridian::config {
 
 // The result of a program's command line: a configuration to run with, or text to print and the exit status.
 template <class Config>
 struct CommandLine {
   std::optional<Config> config;
-  std::string print;  // to standard output when exit_status is 0, else to standard error
+  std::string print;  // text for standard output if `exit_status` is 0, otherwise for standard error
   int exit_status = 0;
 };
 
-// The result when the program has nothing more to do, after --help for example.
+// The result of a command line after which the program should exit at once, such as --help.
 struct CommandLineExit {
   std::string print;
   int exit_status = 0;
@@ -32,31 +32,31 @@ struct CommandLineExit {
     return {std::nullopt, print, exit_status};
   }
 };
-// The result for a wrong command line: the message, and exit status 2.
+// Returns the result for an invalid command line: the error message and exit status 2.
 CommandLineExit usage_error(std::string_view program, std::string_view message);
 
-// Parses the arguments into the variables behind the options of `app`. Returns a result when the program
-// should exit: for help, for the version, or for a mistake.
+// Parses the arguments into the variables bound to the options of `app`. Returns a value if the program
+// should exit: for help, the version, or a usage error.
 std::optional<CommandLineExit> read_command_line(CLI::App& app, int argc, const char* const* argv);
 
-// The options and commands of a program as text, for manual pages and shell completion.
+// Descriptions of a program's options and commands, for manual pages and shell completion.
 struct OptionDescription {
-  std::string names;  // "--tag", "-h,--help"; of an argument without a dash its name
+  std::string names;  // such as "--tag" or "-h,--help", or the name of a positional argument
   std::string value;  // the value's placeholder: "FILE", "URL", "TEXT"; "" for a flag
   std::string about;
-  std::vector<std::string> choices;  // allowed values; empty: any value
+  std::vector<std::string> choices;  // allowed values; empty means any value
   bool is_required = false;
   bool may_repeat = false;
-  bool is_argument = false;  // positional, without a name
+  bool is_argument = false;  // true for a positional argument
 
-  // "--tag" of "-t,--tag".
+  // Returns the long option name, such as "--tag" for "-t,--tag".
   std::string long_name() const;
   bool expects_file_path() const;
 };
 struct CommandDescription {
   std::string name;
-  std::string about;  // one sentence
-  std::string body;   // for a program: usage and further notes
+  std::string about;  // one-sentence summary
+  std::string body;   // usage and further notes; set for a program, not for its subcommands
   std::vector<OptionDescription> options;
   std::vector<CommandDescription> commands;
 };

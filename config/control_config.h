@@ -11,7 +11,7 @@
 #include "config/observe_config.h"
 #include "lib/base/result.h"
 
-// The configuration of meridian-control, as plain values made from tables like an edge's: see
+// The configuration of meridian-control. The structs are generated from parameter tables; see
 // config/edge_config.h.
 namespace meridian::config {
 
@@ -32,11 +32,11 @@ struct ControlConfig {
 
 #include "config/table_end.def"
 
-// Reads a file; errors as load_edge() gives them.
+// Loads the configuration from a file. Errors have the same format as those of load_edge().
 [[nodiscard]] Result<ControlConfig> load_control_config(const std::string& path);
 [[nodiscard]] Result<ControlConfig> parse_control_config(std::string_view text, const std::string& name);
-// Checks the configuration after flags have changed it: nothing is missing, and all values fit together. The
-// error has one line for each mistake.
+// Checks that the configuration is complete and consistent, after command-line flags were applied. The error
+// has one line per problem.
 [[nodiscard]] Result<void> check_control(const ControlConfig& config);
 
 }  // namespace meridian::config

@@ -13,7 +13,7 @@
 #include "config/zone_layout.h"
 #include "lib/base/result.h"
 
-// The configuration of meridian-dns, as plain values made from tables like an edge's: see
+// The configuration of meridian-dns. The structs are generated from parameter tables; see
 // config/edge_config.h.
 namespace meridian::config {
 
@@ -31,17 +31,17 @@ struct DnsConfig {
 
 #include "config/table_end.def"
 
-// Reads a file; errors as load_edge() gives them.
+// Loads the configuration from a file. Errors have the same format as those of load_edge().
 [[nodiscard]] Result<DnsConfig> load_dns_config(const std::string& path);
 [[nodiscard]] Result<DnsConfig> parse_dns_config(std::string_view text, const std::string& name);
 
-// A fleet's document that has a zone.
+// A fleet configuration that defines a DNS zone, with the zone's layout.
 struct FleetZoneConfig {
   FleetConfig fleet;
   ZoneLayout layout;
   std::vector<std::string> warnings;
-  std::uint32_t checksum = 0;  // of the text
-  std::uint32_t serial = 0;    // of the SOA records; the name server sets it
+  std::uint32_t checksum = 0;  // hash of the configuration text
+  std::uint32_t serial = 0;    // SOA serial number, set by the name server
 };
 [[nodiscard]] Result<FleetZoneConfig> load_fleet_zone_config(const std::string& path);
 [[nodiscard]] Result<FleetZoneConfig> parse_fleet_zone_config(std::string_view text, const std::string& name);

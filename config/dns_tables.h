@@ -5,7 +5,7 @@
 #include "config/observe_tables.h"
 #include "config/tables.h"
 
-// Walks the tables of meridian-dns as config/tables.h walks those of an edge.
+// Visitors over the parameter tables of meridian-dns, like those in config/tables.h.
 namespace meridian::config {
 
 #include "config/table_visits.def"

@@ -8,21 +8,21 @@
 #include "config/allowed.h"
 #include "lib/base/result.h"
 
-// The file that limits the impact on users in a drill (`meridian drill`), as plain values made from tables:
-// see config/edge_config.h.
+// The budget file that limits the user impact of a failure drill (`meridian drill`). The structs are
+// generated from parameter tables; see config/edge_config.h.
 namespace meridian::config {
 
-// Kinds of limits; empty: no limit.
-struct MaxDuration {  // 5s
+// The value types of drill limits. An empty optional means no limit.
+struct MaxDuration {  // a duration, such as 5s
   using Value = std::optional<std::int64_t>;
 };
-struct MaxPercentage {  // 0.1%
+struct MaxPercentage {  // a percentage, such as 0.1%
   using Value = std::optional<double>;
 };
-struct MaxFactor {  // 1.5x
+struct MaxFactor {  // a factor, such as 1.5x
   using Value = std::optional<double>;
 };
-struct MaxCount {  // 0
+struct MaxCount {  // a whole number, such as 0
   using Value = std::optional<std::uint64_t>;
 };
 
@@ -46,7 +46,7 @@ std::string_view expected(MaxPercentage);
 std::string_view expected(MaxFactor);
 std::string_view expected(MaxCount);
 
-// For the visitors of config/tables.h.
+// Overloads for the visitors in config/tables.h.
 #include "config/table_visits.def"
 
 template <class Visitor>
@@ -61,7 +61,7 @@ void visit(Visitor& visitor, DrillBudget& to) {
 
 #include "config/table_end.def"
 
-// Reads a file; errors as load_edge() gives them.
+// Loads the budget from a file. Errors have the same format as those of load_edge().
 [[nodiscard]] Result<DrillBudget> load_drill_budget(const std::string& path);
 [[nodiscard]] Result<DrillBudget> load_drill_budget_text(std::string_view text, const std::string& name);
 

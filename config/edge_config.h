@@ -14,20 +14,20 @@
 #include "lib/health/probed_site.h"
 #include "lib/http/server.h"
 
-// The configuration of an edge, as plain values. The members of these structs, their defaults, their
-// bounds and their documentation are declared once, in config/params/*.def:
+// The configuration of an edge, as plain structs. Their members, defaults, bounds and documentation are
+// declared once, in config/params/*.def:
 //
 //   PARAM(key, member, kind, default, allowed, doc)
 //       a value; `kind` is declared in config/kinds.h, `allowed` in config/allowed.h
 //   BLOCK(key, member, struct, doc)
-//       a nested mapping, with its defaults when absent
+//       a nested mapping, which has its defaults when absent
 //   OPTIONAL_BLOCK(key, member, struct, doc)
-//       std::optional of one
-//   BLOCKS(key, member, struct, least, most, doc)
+//       a nested mapping in a std::optional
+//   BLOCKS(key, member, struct, min, max, doc)
 //       a list of mappings
 //
-// A struct below is its table; read the table to see the members. docs/reference/configuration.md is made
-// from it too.
+// Each struct below includes its table; read the table to see the members. docs/reference/configuration.md is
+// generated from the tables too.
 namespace meridian::config {
 
 inline constexpr std::uint64_t kKiB = 1024;
@@ -77,7 +77,8 @@ struct CacheConfig {
 struct AccessLogConfig {
 #include "config/params/access_log.def"
 };
-// Query parameters that are secrets by their names: signatures of stored objects, and tokens.
+// Returns the names of query parameters that usually carry secrets, such as object storage signatures and
+// tokens.
 std::vector<std::string> secret_parameters();
 struct TracingConfig {
 #include "config/params/tracing.def"
@@ -135,7 +136,7 @@ struct ErrorPagesConfig {
 };
 struct PeerConfig {
 #include "config/params/peer.def"
-  // See wire::RingMember; from the control plane alone.
+  // When the peer started and stopped owning keys (see wire::RingMember). Set only by the control plane.
   std::int64_t since_ms = 0;
   std::int64_t until_ms = 0;
 };
@@ -147,7 +148,8 @@ struct PeersPolicyConfig {
 };
 struct PeersConfig {
 #include "config/params/peers.def"
-  // Edges of this region that drain, with the time from which they own no keys; from the control plane alone.
+  // The draining edges of this region, each with the time at which it stopped owning keys. Set only by the
+  // control plane.
   std::vector<PeerConfig> former;
 };
 struct ControlLinkConfig {
@@ -195,14 +197,14 @@ struct RedirectConfig {
 struct RuleConditionConfig {
 #include "config/params/rule_condition.def"
 };
-struct SiteSettings;  // config/site_settings.h
+struct SiteSettings;  // defined in config/site_settings.h
 std::shared_ptr<const SiteSettings> empty_site_settings();
 struct RuleConfig {
 #include "config/params/rule.def"
-  // The keys of the site that the rule sets. Never nullptr.
+  // The site settings that the rule overrides. Never nullptr.
   std::shared_ptr<const SiteSettings> settings = empty_site_settings();
 };
-// Keys that all sites have, unless they set them themselves.
+// Default settings for all sites, which each site may override.
 struct SiteDefaultsConfig {
   std::shared_ptr<const SiteSettings> settings = empty_site_settings();
 };
@@ -221,34 +223,39 @@ struct AnnounceConfig {
 struct EdgeConfig {
 #include "config/params/edge.def"
   std::string source;  // the file's name, or "flags"
-  // Whether origins come from a document of the fleet, and so are limited (config/origin_addresses.h).
+  // True if the sites come from the fleet configuration, so that their origin addresses are restricted
+  // (config/origin_addresses.h).
   bool has_fleet_sites = false;
-  // How this edge observes other regions; from the document of the fleet alone.
+  // The settings for probing other regions. Set only by the fleet configuration.
   std::optional<HealthConfig> health;
-  // See observed_addresses() in config/fleet_config.h; from the document too.
+  // The addresses to probe for each region, from the fleet configuration; see observed_addresses() in
+  // config/fleet_config.h.
   std::map<std::string, std::vector<SocketAddress>> region_addresses;
-  // See region_host_names() there.
+  // The host names to probe for each region; see region_host_names() in config/fleet_config.h.
   std::map<std::string, std::vector<std::string>> region_host_names;
-  // See config/probed_sites.h; nullptr without `health`.
+  // The sites covered by health checks (config/probed_sites.h); nullptr without `health`.
   std::shared_ptr<const std::vector<health::ProbedSite>> probed_sites;
-  // All edges of the fleet, this one included, as far as the configuration names them.
+  // The number of edges in the fleet that the configuration lists, including this edge.
   std::size_t edges = 1;
-  // All regions of the fleet, with their countries; from the document too.
+  // The country of every region in the fleet configuration.
   std::map<std::string, geo::Country, std::less<>> fleet_regions;
-  // Regions whose addresses this edge announces while they are dead, with these; from the document too.
+  // The regions for which this edge is the stand-in, with the addresses that it announces while they are
+  // dead. Set only by the fleet configuration.
   std::map<std::string, std::vector<SocketAddress>> stands_in_for;
-  std::string version;  // 16 hex digits that change with the file's text; shown in metrics and logs
+  std::string version;  // hash of the file's text as 16 hex digits; shown in metrics and logs
 };
 
 #include "config/table_end.def"
 
-// Reads and checks a file. On failure the error's context has one line for each mistake found, each as
-// "file:line:column: key: what was found, what is allowed". Relative paths in it are taken from the file's
-// folder and come out resolved.
+// Loads and validates an edge's configuration file. On failure, the error's context has one line per problem:
+// "file:line:column: key: what was found, what is allowed". Relative paths are resolved against the file's
+// folder.
 [[nodiscard]] Result<EdgeConfig> load_edge_config(const std::string& path);
-// The same for text in memory; `name` is what errors call it, and relative paths are taken from its folder.
+// Like load_edge(), for text in memory. `name` appears in errors, and relative paths are resolved against its
+// folder.
 [[nodiscard]] Result<EdgeConfig> parse_edge_config(std::string_view text, const std::string& name);
-// The one-line form: one listener, one origin, every host, the defaults.
+// Builds a configuration from command-line flags: one listener, one origin for every host, and defaults
+// otherwise.
 [[nodiscard]] Result<EdgeConfig> edge_config_from_flags(std::string_view listen, std::string_view origin);
 
 // Converts the configured limits of a connection to the types of lib/http.

@@ -11,12 +11,12 @@
 #include "config/tables.h"
 #include "config/values.h"
 
-// The values of a configuration as text, each below the path of its key.
+// A flattened configuration: each value as text, keyed by its dotted path.
 namespace meridian::config {
 
 using FlatConfig = std::map<std::string, std::string>;
 
-// The values of the keys that a rule sets, also where it sets them to their defaults.
+// Returns the values that a rule sets explicitly, including those equal to the defaults.
 FlatConfig flatten_site_settings(const SiteSettings& settings);
 
 namespace detail {
@@ -56,8 +56,8 @@ std::string text_of(Kind kind, const typename Kind::Value& value) {
   }
 }
 
-// The name that identifies a list member in both documents. Members without a name are identified by their
-// position.
+// Returns the name that identifies a list member when two configurations are compared. Unnamed members are
+// identified by position.
 inline std::string name_in_list(const OriginConfig& origin) { return origin.url; }
 template <class Struct>
 inline std::string name_in_list(const Struct&) {
@@ -66,7 +66,7 @@ inline std::string name_in_list(const Struct&) {
 
 }  // namespace detail
 
-// The visitor that writes every value as text below its key.
+// A visitor that writes every configuration value as text under its dotted path.
 class FlatteningVisitor {
  public:
   FlatteningVisitor(std::string path, FlatConfig& to) : path_(std::move(path)), to_(to) {}

@@ -12,7 +12,7 @@
 namespace meridian::config {
 namespace {
 
-// Each requirement of a site as a rule that sets nothing else.
+// Returns each of the site's access requirements as a rule that sets nothing else.
 std::vector<RuleConfig> requiring_rules(const SiteConfig& site) {
   std::vector<RuleConfig> rules;
   const auto add = [&](RuleConfig rule, const RequireConfig& require) {
@@ -29,7 +29,8 @@ std::vector<RuleConfig> requiring_rules(const SiteConfig& site) {
   return rules;
 }
 
-// A path whose keys only move to another file is protected already.
+// Flattens a requirement without its file names, because a path stays protected when its keys merely move to
+// another file.
 FlatConfig demands_of(const RuleConfig& rule) {
   FlatConfig keys = flatten_config(rule);
   for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"})
@@ -45,7 +46,7 @@ class SitesByHost {
     }
   }
 
-  // The site whose pattern is the nearest one that covers this one.
+  // Returns the index of the site with the most specific host pattern that covers `host`.
   std::optional<std::size_t> find(const HostPattern& host) const {
     auto found = sites_.find(show(host));
     for (std::size_t dot = host.name.find('.'); found == sites_.end() && dot != std::string::npos;
@@ -59,7 +60,7 @@ class SitesByHost {
   std::map<std::string, std::size_t> sites_;
 };
 
-// By the numbers of a site in `own` and of one in `wanted`: the hosts that go from the one to the other.
+// Maps a pair of site indexes (in `own` and in `wanted`) to the hosts that both sites serve.
 using SharedHosts = std::map<std::pair<std::size_t, std::size_t>, std::vector<HostPattern>>;
 SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<SiteConfig>& wanted) {
   const SitesByHost own_sites(own), wanted_sites(wanted);
@@ -75,8 +76,8 @@ SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<S
   return shared;
 }
 
-// Only for the sites of a document does an edge limit the addresses that it fetches keys from. Elsewhere
-// nobody gets in.
+// Replaces a JWT requirement that fetches its keys by URL with one that denies everybody. An edge restricts
+// the addresses of key URLs only for fleet sites.
 void deny_instead_of_key_fetch(RuleConfig& rule) {
   auto settings = std::make_shared<SiteSettings>(*rule.settings);
   std::optional<RequireConfig>& require = settings->values.require;

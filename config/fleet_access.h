@@ -6,16 +6,17 @@
 #include "config/edge_config.h"
 #include "lib/base/result.h"
 
-// The meaning of `require` in a fleet's document for one edge.
+// Applies the fleet configuration's access requirements (`require`) on one edge.
 namespace meridian::config {
 
-// Checks that this machine has the files of keys and users that the sites name. `config` was made of
-// `document`; errors name the place there, as those of effective_config() do, which leaves these files out.
+// Checks that the key and user files that the sites name exist on this machine, which effective_config() does
+// not check. `config` must have been built from `document`; errors give the position in it.
 [[nodiscard]] Result<void> check_access_files(const EdgeConfig& config, std::string_view document,
                                               const std::string& name);
 
-// Adds the requirements of a document, as further rules, to the sites that have the same hosts and lack these
-// requirements. Returns whether there was any. A document that cannot be read has none.
+// Adds the access requirements of the fleet configuration `document`, as extra rules, to the sites in `to`
+// that serve the same hosts but lack them. Returns true if any was added, and false if none was or `document`
+// is invalid.
 bool add_access_requirements(std::string_view document, EdgeConfig& to);
 
 }  // namespace meridian::config

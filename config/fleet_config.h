@@ -9,8 +9,8 @@
 #include "config/edge_config.h"
 #include "lib/base/result.h"
 
-// The configuration that a fleet shares: one document for all edges, made of the same tables as an edge's own
-// file (config/edge_config.h). `meridian config`, meridian-control and every edge read it by the functions
+// The fleet configuration, which all edges share. It uses the same parameter tables as an edge's own file
+// (config/edge_config.h). `meridian config`, meridian-control and every edge parse it with the functions
 // below.
 namespace meridian::config {
 
@@ -24,7 +24,7 @@ struct RolloutConfig {
 };
 struct FleetRegionConfig {
 #include "config/params/fleet_region.def"
-  // The loader splits `listed_addresses` into these two.
+  // The loader splits `listed_addresses` into IP addresses and host names.
   std::vector<SocketAddress> addresses;
   std::vector<std::string> host_names;
 };
@@ -46,26 +46,27 @@ struct FleetConfig {
 
 #include "config/table_end.def"
 
-// Reads and checks a document; errors as load_edge() gives them, beginning with `name`. Conditions that only
-// an edge can check, such as whether a file exists, are not checked here.
+// Parses and validates a fleet configuration. Errors have the format of load_edge() and begin with `name`.
+// Skips checks that only an edge can make, such as whether a file exists.
 [[nodiscard]] Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name);
 
-// An edge of the fleet, as all others know it.
+// An edge of the fleet, as known to the other edges.
 struct FleetMember {
   std::string name;
   std::string region;
-  SocketAddress address;  // where other edges reach it
+  SocketAddress address;  // address at which other edges reach this edge
   unsigned weight = 1;
-  bool has_joined = false;  // has a valid certificate of the cluster
-  // See wire::RingMember. `until_ms` is set for a draining edge.
+  bool has_joined = false;  // the edge has a valid cluster certificate
+  // When the edge started and stopped owning keys (see wire::RingMember). `until_ms` is set for a draining
+  // edge.
   std::int64_t since_ms = 0;
   std::int64_t until_ms = 0;
   bool operator==(const FleetMember&) const = default;
 };
 
-// Makes the configuration that an edge runs: its own file, with sites and policy from the document, and peers
-// and regions made of the members. `local` must have been checked. The result is checked as a whole,
-// including files; errors name the place in the document.
+// Builds the configuration that an edge runs: its own file, plus sites and policy from the fleet
+// configuration `document`, plus peers and regions from `members`. `local` must already be validated.
+// Validates the result, including files; errors give the position in `document`.
 [[nodiscard]] Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view document,
                                                   const std::string& name, const std::string& self,
                                                   const std::vector<FleetMember>& members);
@@ -74,9 +75,9 @@ struct FleetMember {
 std::map<std::string, std::vector<SocketAddress>> probed_region_addresses(const FleetConfig& fleet);
 // The host names among the regions' addresses. Observers probe them like observed_addresses().
 std::map<std::string, std::vector<std::string>> region_host_names(const FleetConfig& fleet);
-// Removes the peers, for an edge that is not registered in the fleet yet. The edge keeps its name.
+// Removes the peer settings of an edge that is not yet registered in the fleet. The edge keeps its name.
 void remove_peer_config(EdgeConfig& config);
-// Does the same as effective_config() for a document that has already been read, without the checks.
+// Merges a parsed fleet configuration into `local` like effective_config(), but without validation.
 void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::string& self,
                         const std::vector<FleetMember>& all);
 

@@ -25,7 +25,7 @@ std::vector<KeyChange> changes_of(const FlatConfig& before, const FlatConfig& af
   return changes;
 }
 
-// Two lists of parts that have names.
+// Compares two lists of named sections, matching them by name.
 template <class Struct>
 void compare(std::string_view part, const std::vector<Struct>& before, const std::vector<Struct>& after,
              std::vector<FleetChange>& to) {
@@ -53,7 +53,7 @@ void compare_block(std::string_view part, const Struct& before, const Struct& af
   if (!keys.empty()) to.push_back({std::string(part), "", ChangeKind::kChanged, std::move(keys)});
 }
 
-// A block that does something even when it is empty.
+// Compares an optional block whose mere presence enables a feature.
 template <class Struct>
 void compare_switch(std::string_view part, const std::optional<Struct>& before,
                     const std::optional<Struct>& after, std::vector<FleetChange>& to) {
@@ -64,7 +64,7 @@ void compare_switch(std::string_view part, const std::optional<Struct>& before,
   if (before) to.push_back({std::string(part), "", ChangeKind::kRemoved, {}});
 }
 
-// Places have no names: they are told apart by their networks.
+// Places have no names, so they are identified by their networks.
 FlatConfig keys_of_places(const std::vector<PlaceConfig>& places) {
   FlatConfig keys;
   for (const PlaceConfig& place : places) {
@@ -104,8 +104,8 @@ bool changes_affect_edges(const std::vector<FleetChange>& changes) {
 
 bool changes_affect_region(const std::vector<FleetChange>& changes, const std::string& region) {
   return std::any_of(changes.begin(), changes.end(), [&](const FleetChange& change) {
-    // That a region comes or goes matters to all, as they may ask it; how its edges use others only to
-    // itself.
+    // Adding or removing a region affects all regions, which may fetch from it. Changing its settings affects
+    // only that region.
     const bool is_its_own = change.part == "region" && change.kind == ChangeKind::kChanged;
     return is_its_own ? change.name == region : change.part != "rollout";
   });

@@ -8,7 +8,7 @@
 
 namespace meridian::config {
 
-// One key whose value differs. A side that does not have the key has "".
+// One key whose value differs between two configurations. An absent value is "".
 struct KeyChange {
   std::string key;  // relative to the changed part: "cache.default_ttl", "origins[http://10.0.0.1].weight"
   std::string before;
@@ -19,23 +19,24 @@ struct KeyChange {
 enum class ChangeKind : std::uint8_t { kAdded, kRemoved, kChanged };
 std::string_view name_of(ChangeKind kind);
 
-// The differences in one part of the document.
+// The differences in one section of the fleet configuration.
 struct FleetChange {
   std::string part;  // "site", "region", "places", "peers", "health",
                      // "acme", "rollout" or "steering"
-  std::string name;  // of the site or region
+  std::string name;  // name of the site or region
   ChangeKind kind = ChangeKind::kChanged;
   // The keys of a changed part; for an added part, only the keys that differ from their defaults.
   std::vector<KeyChange> keys;
 };
 
-// The differences between two documents, by site and key. Sites and regions are matched by name, in any
-// order. Values are compared by meaning: `60s` equals `1m`, and a default equals the same value written out.
+// Returns the differences between two fleet configurations, by site and key. Sites and regions are matched by
+// name, in any order. Values are compared semantically: `60s` equals `1m`, and a default equals the same
+// explicit value.
 std::vector<FleetChange> diff_fleet_configs(const FleetConfig& before, const FleetConfig& after);
 
-// Whether the changes concern edges. A change of `rollout` alone does not.
+// Returns true if the changes affect edges. A change to `rollout` alone does not.
 bool changes_affect_edges(const std::vector<FleetChange>& changes);
-// Whether the changes concern the edges of this region.
+// Returns true if the changes affect the edges of `region`.
 bool changes_affect_region(const std::vector<FleetChange>& changes, const std::string& region);
 
 }  // namespace meridian::config

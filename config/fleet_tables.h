@@ -3,7 +3,7 @@
 #include "config/fleet_config.h"
 #include "config/tables.h"
 
-// Walks the tables of a fleet's document as config/tables.h walks those of an edge.
+// Visitors over the parameter tables of the fleet configuration, like those in config/tables.h.
 namespace meridian::config {
 
 #include "config/table_visits.def"
@@ -47,7 +47,7 @@ void visit(Visitor& visitor, FleetConfig& to) {
 
 #include "config/table_end.def"
 
-// The keys at the top of a file.
+// A visitor that collects the top-level keys of a configuration type.
 class TopLevelKeyCollector {
  public:
   template <class Root>

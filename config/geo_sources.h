@@ -7,7 +7,7 @@
 
 namespace meridian::config {
 
-// The sources of client locations in this configuration. Valid while the configuration is.
+// Returns the configured sources of client geolocation. The result is valid as long as the configuration.
 geo::DatabaseReloader::Sources geo_sources(const GeoConfig& files, const std::vector<PlaceConfig>& places);
 
 }  // namespace meridian::config

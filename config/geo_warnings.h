@@ -13,10 +13,10 @@ namespace meridian::config {
 
 // The result of reading the files of `geo.databases` once.
 struct GeoInspection {
-  geo::DataCoverage coverage;        // of the usable files
-  std::vector<std::string> errors;   // one for each unusable file
-  std::vector<std::string> old;      // one for each file with old data
-  std::vector<std::string> skipped;  // one for each geofeed with invalid lines
+  geo::DataCoverage coverage;        // combined coverage of the usable files
+  std::vector<std::string> errors;   // one message per unusable file
+  std::vector<std::string> old;      // one message per file with outdated data
+  std::vector<std::string> skipped;  // one message per geofeed with invalid lines
 
   std::vector<std::string> all_messages() const;
 };

@@ -5,7 +5,7 @@
 
 namespace meridian::config {
 
-// Converts the block `health` to the rules of lib/health.
+// Converts the `health` configuration block to the rules of lib/health.
 inline health::HealthCheckRules health_rules(const HealthConfig& config) {
   return {config.interval_ms, config.timeout_ms, config.fall, config.rise, config.slow_ms};
 }

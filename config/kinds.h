@@ -11,25 +11,25 @@
 #include "lib/geo/country.h"
 #include "lib/net/address.h"
 
-// The kinds of value that a parameter can have. Each names the C++ type that holds the value. config/values.h
-// reads, checks and prints them.
+// The value types of configuration parameters. Each tag struct names the C++ type that holds the value.
+// config/values.h parses, checks and prints them.
 namespace meridian::config {
 
-// "www.example.test", "*.example.test" (any name below example.test, at any depth) or "*".
+// A host name pattern: "www.example.test", "*.example.test" (any subdomain, at any depth) or "*".
 struct HostPattern {
   enum class Kind : std::uint8_t { kExact, kWildcard, kAny } kind = Kind::kExact;
-  std::string name;  // lower case; of a wildcard what follows "*.", of any ""
+  std::string name;  // lower case; the part after "*." for kWildcard, and empty for kAny
   bool operator==(const HostPattern&) const = default;
 };
 
-// How long a response of this status is fresh when it does not say so itself.
+// The TTL for responses with this status code that carry no freshness information.
 struct StatusTtl {
   int status = 0;
   std::uint32_t ttl_s = 0;
   bool operator==(const StatusTtl&) const = default;
 };
 
-// "host:port" or "host:port/weight".
+// A server written as "host:port" or "host:port/weight".
 struct WeightedServer {
   std::string host;
   std::uint16_t port = 0;
@@ -37,84 +37,85 @@ struct WeightedServer {
   bool operator==(const WeightedServer&) const = default;
 };
 
-// A header and the value that takes the place of every other one; "": the header is removed.
+// A header whose value replaces all existing values. An empty value removes the header.
 struct HeaderValue {
   std::string name;
   std::string value;
   bool operator==(const HeaderValue&) const = default;
 };
 
-struct Bytes {  // 256MiB, 16KiB, 4096
+struct Bytes {  // a size, such as 256MiB, 16KiB or 4096
   using Value = std::uint64_t;
 };
-struct Milliseconds {  // 500ms, 30s, 5m
+struct Milliseconds {  // a duration, such as 500ms, 30s or 5m
   using Value = std::int64_t;
 };
-struct Seconds {  // 30s, 5m, 1d: whole seconds
+struct Seconds {  // a duration in whole seconds, such as 30s, 5m or 1d
   using Value = std::uint32_t;
 };
 struct Count {
   using Value = unsigned;
 };
-struct Share {  // 0.2
+struct Share {  // a fraction, such as 0.2
   using Value = double;
 };
-struct Rate {  // 100/1m, 10/s
+struct Rate {  // requests per period, such as 100/1m or 10/s
   struct Value {
     std::uint32_t requests = 0;
     std::uint32_t period_s = 0;
     bool operator==(const Value&) const = default;
   };
 };
-struct LimitKeys {  // client, or [path, "header:X-Api-Key"]
+struct LimitKeys {  // the keys of a rate limit, such as client or [path, "header:X-Api-Key"]
   using Value = std::vector<std::string>;
 };
-struct Flag {  // true, false, on, off, yes, no
+struct Flag {  // a boolean: true, false, on, off, yes or no
   using Value = bool;
 };
 struct Text {
   using Value = std::string;
 };
-struct Token {  // an RFC 9110 token: a header name, a pseudonym
+struct Token {  // an RFC 9110 token, such as a header name or a pseudonym
   using Value = std::string;
 };
-struct FilePath {  // relative to the folder of the configuration file; "-" may be a stream
+struct FilePath {  // a path relative to the configuration file's folder; "-" may mean a standard stream
   using Value = std::string;
 };
-struct FilePaths {  // each as FilePath
+struct FilePaths {  // a list of FilePath values
   using Value = std::vector<std::string>;
 };
-struct Address {  // 127.0.0.1:8080, [::1]:8080, :8080
+struct Address {  // a socket address, such as 127.0.0.1:8080, [::1]:8080 or :8080
   using Value = SocketAddress;
 };
-struct Url {  // http://host[:port] or https://host[:port], perhaps with a base path
+struct Url {  // http://host[:port] or https://host[:port], optionally with a base path
   using Value = std::string;
 };
 struct Hosts {
   using Value = std::vector<HostPattern>;
 };
-struct Networks {  // 10.0.0.0/8, 2001:db8::/32, 192.0.2.1
+struct Networks {  // CIDR ranges or single addresses, such as 10.0.0.0/8, 2001:db8::/32 or 192.0.2.1
   using Value = std::vector<Cidr>;
 };
-struct IpAddresses {  // [192.0.2.10, "2001:db8::10"], without ports
+struct IpAddresses {  // IP addresses without ports, such as [192.0.2.10, "2001:db8::10"]
   using Value = std::vector<SocketAddress>;
 };
-struct AddressesOrNames {  // [192.0.2.10, lb.example.test]; in canonical form
+// IP addresses or host names in canonical form, such as [192.0.2.10, lb.example.test].
+struct AddressesOrNames {
   using Value = std::vector<std::string>;
 };
-struct CountryCode {  // DE
+struct CountryCode {  // a two-letter country code, such as DE
   using Value = geo::Country;
 };
-struct Countries {  // [DE, GB, unknown]
+struct Countries {  // country codes, such as [DE, GB, unknown]
   using Value = std::vector<geo::Country>;
 };
-struct Continents {  // [EU, unknown]
+struct Continents {  // continent codes, such as [EU, unknown]
   using Value = std::vector<std::string>;
 };
-struct Systems {  // numbers of networks (AS): [3320, AS64500]; 0 for "unknown"
+struct Systems {  // autonomous system numbers, such as [3320, AS64500]; "unknown" is stored as 0
   using Value = std::vector<std::uint32_t>;
 };
-struct Location {  // [50.1, 8.7]: latitude and longitude
+struct Location {  // latitude and longitude, such as [50.1, 8.7]
   using Value = std::optional<geo::Coordinates>;
 };
 struct Tokens {
@@ -123,19 +124,19 @@ struct Tokens {
 struct Texts {
   using Value = std::vector<std::string>;
 };
-struct PathPatterns {  // /blog/* or [/blog/*, "*.css"]
+struct PathPatterns {  // one or more wildcard paths, such as /blog/* or [/blog/*, "*.css"]
   using Value = std::vector<std::string>;
 };
-struct HeaderValues {  // { X-Frame-Options: DENY, Server: "" }
+struct HeaderValues {  // header names with values, such as { X-Frame-Options: DENY, Server: "" }
   using Value = std::vector<HeaderValue>;
 };
-struct Servers {  // 127.0.0.1:11211, cache.test:11211/3, [::1]:11211
+struct Servers {  // servers with optional weights, such as 127.0.0.1:11211, cache.test:11211/3 or [::1]:11211
   using Value = std::vector<WeightedServer>;
 };
-struct StatusTtls {  // { 404: 10s, 301: 1h }
+struct StatusTtls {  // TTLs by status code, such as { 404: 10s, 301: 1h }
   using Value = std::vector<StatusTtl>;
 };
-// One of a few words; `names_of(E)` gives the words in the order of the enumeration.
+// A parameter that takes one keyword from a fixed set. `names_of(E)` lists the keywords in enum order.
 template <class E>
 struct Choice {
   using Value = E;

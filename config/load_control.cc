@@ -18,7 +18,7 @@ void check_etcd(const ControlEtcdConfig& etcd, Diagnostics& problems) {
     problems.add_error("etcd.timeout", "must not be shorter than etcd.attempt_timeout");
 }
 
-// The limit for names in the entries of the log.
+// The maximum length of a node name in log entries.
 constexpr std::size_t kMaxNodeBytes = 128;
 
 void check(const ControlConfig& config, Diagnostics& problems) {
@@ -52,7 +52,7 @@ void check(const ControlConfig& config, Diagnostics& problems) {
 }  // namespace
 
 Result<ControlConfig> parse_control_config(std::string_view text, const std::string& name) {
-  // Flags may change it, so check_control() comes later.
+  // Do not validate yet: flags may still change the configuration, so check_control() runs later.
   return read_config<ControlConfig>(text, name, [](const ControlConfig&, Diagnostics&) {});
 }
 

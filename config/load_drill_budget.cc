@@ -4,7 +4,7 @@
 namespace meridian::config {
 namespace {
 
-// A number with this unit behind it.
+// Parses a non-negative number followed by `unit`.
 std::optional<double> number_with(std::string_view unit, std::string_view text) {
   if (!text.ends_with(unit)) return std::nullopt;
   text.remove_suffix(unit.size());
@@ -15,7 +15,7 @@ std::optional<double> number_with(std::string_view unit, std::string_view text) 
 
 }  // namespace
 
-// The outer value of each result says whether the text is one, the inner one is the limit.
+// In these parsers, the outer optional is empty for invalid text, and the inner optional holds the limit.
 std::optional<MaxDuration::Value> parse(MaxDuration, std::string_view text) {
   const std::optional<std::int64_t> ms = parse(Milliseconds{}, text);
   if (!ms) return std::nullopt;

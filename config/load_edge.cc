@@ -6,7 +6,7 @@
 namespace meridian::config {
 namespace {
 
-// FNV-1a: enough to tell one version of a file from the next.
+// Hashes the text with FNV-1a, which suffices to distinguish versions of a file.
 std::string version_of(std::string_view text) {
   std::uint64_t hash = 0xcbf29ce484222325ULL;
   for (char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;

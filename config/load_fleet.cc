@@ -17,7 +17,8 @@
 namespace meridian::config {
 namespace {
 
-// A document has no folder, because every program reads it on its own machine.
+// Requires an absolute path: the fleet configuration has no base folder, because every program reads it on
+// its own machine.
 void check_path(const std::string& file, const std::string& path, Diagnostics& problems) {
   if (!file.empty() && file.front() != '/')
     problems.add_error(path, "found " + in_quotes(file) +
@@ -150,7 +151,7 @@ void check_fleet(FleetConfig& config, Diagnostics& problems) {
 }
 
 void read_fleet(std::string_view text, Diagnostics& problems, FleetConfig& config) {
-  // Edges are told it as JSON, and what is no UTF-8 would not come out as it was.
+  // The configuration is sent to edges inside JSON, which would corrupt text that is not UTF-8.
   if (!wire::is_utf8(text)) return problems.add_error("", "the document is not UTF-8");
   const std::vector<std::string_view> of_edges = TopLevelKeyCollector::collect_keys<EdgeConfig>();
   ConfigReadState state{problems, ""};
@@ -165,7 +166,8 @@ void copy_policy(const PeersPolicyConfig& from, PeersConfig& to) {
 }
 #undef PARAM
 
-// Whether others are to look for another edge at this address: this one itself, or the first that says so.
+// Returns true if the member's address belongs to another edge. This edge wins a conflict; otherwise the
+// first member with the address does.
 bool has_address_conflict(const FleetMember& member, const std::string& self,
                           const std::vector<FleetMember>& members) {
   const auto first = std::find_if(members.begin(), members.end(), [&](const FleetMember& other) {
@@ -179,7 +181,7 @@ bool has_address_conflict(const FleetMember& member, const std::string& self,
   return owner->name != member.name;
 }
 
-// Whether the address of an edge that drains is another one's by now.
+// Returns true if another edge now uses the draining edge's address.
 bool is_replaced(const FleetMember& leaving, const std::vector<FleetMember>& members) {
   return std::any_of(members.begin(), members.end(),
                      [&](const FleetMember& other) { return other.address == leaving.address; });
@@ -206,7 +208,7 @@ Result<void> check_access_files(const EdgeConfig& config, std::string_view docum
   Diagnostics found(name);
   check_files_of_sites(config.sites, found);
   if (found.empty()) return {};
-  // The document is read again only for the places.
+  // Parse the fleet configuration again, only to get source positions for the errors.
   Diagnostics placed(name);
   FleetConfig fleet;
   read_fleet(document, placed, fleet);
@@ -241,7 +243,7 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
   local.health = fleet.health;
   local.acme = fleet.acme;
   local.edges = std::max<std::size_t>(members.size(), 1);
-  // Of equal networks the last one counts: this edge's own.
+  // Insert the fleet's places first: for equal networks the last entry wins, which should be this edge's own.
   local.places.insert(local.places.begin(), fleet.places.begin(), fleet.places.end());
   local.regions.clear();
   local.region_addresses = probed_region_addresses(fleet);
@@ -263,8 +265,8 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
   }
   copy_policy(*policy, peers);
   const bool needs_certificates = presents_cluster_certificate(local);
-  // A client that may add an edge must not be able to reach, through the other edges, addresses that only
-  // these can reach.
+  // Apply the address rules to peers too, so that a client who may add an edge cannot use other edges to
+  // reach internal addresses (SSRF).
   const std::shared_ptr<const OutboundAddressRules> reach = origin_address_rules(local);
   const auto may_be_asked = [&](const FleetMember& member) {
     if (!member.address.valid() || member.address.port() == 0 || member.address.is_any()) return false;
@@ -272,7 +274,7 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
            (reach->refusal_reason(member.address).empty() && (member.has_joined || !needs_certificates));
   };
   for (const FleetMember& member : members) {
-    // One wrong entry is not to make every edge refuse every configuration.
+    // Skip an invalid member, so that one bad entry cannot make every edge reject every configuration.
     if (!may_be_asked(member) || has_address_conflict(member, self, members)) continue;
     const PeerConfig peer{member.name, member.address, member.weight, member.since_ms};
     if (member.region == local.region && !local.region.empty()) peers.members.push_back(peer);
@@ -284,7 +286,8 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
     if (member.region == local.region && may_be_asked(member) && !is_replaced(member, members))
       peers.former.push_back({member.name, member.address, member.weight, member.since_ms, member.until_ms});
   }
-  // A shield without reachable edges stays known: another region stands in for it, if there is any.
+  // Keep a shield region without reachable edges, so that another region (if there is one) can stand in for
+  // it.
   const bool has_any = std::any_of(local.regions.begin(), local.regions.end(),
                                    [](const RegionConfig& region) { return !region.edges.empty(); });
   std::erase_if(local.regions, [&](const RegionConfig& region) {

@@ -8,10 +8,10 @@
 namespace meridian::config {
 namespace {
 
-// Checks lists of names within one world.
+// Validates references to region and place names in a lab topology (WorldConfig).
 class WorldNames {
  public:
-  // A fleet has its own rules for the names of regions.
+  // With a fleet, region names are only checked for duplicates, because the fleet has its own naming rules.
   WorldNames(const WorldConfig& config, bool has_fleet, Diagnostics& problems) : problems_(problems) {
     DuplicateChecker names(problems);
     for (std::size_t i = 0; i < config.regions.size(); ++i) {
@@ -42,7 +42,7 @@ class WorldNames {
   }
 
  private:
-  // Files, commands and options of the lab have these names.
+  // Restricts the names, because the lab uses them in file names, commands and options.
   void add(const std::string& name, const std::string& path, std::vector<std::string>& to,
            DuplicateChecker& names) {
     if (name.empty()) return;
@@ -51,7 +51,8 @@ class WorldNames {
     };
     if (name.size() > 32 || name.front() == '-' || !std::all_of(name.begin(), name.end(), fits))
       problems_.add_invalid_value(path, in_quotes(name), "at most 32 letters, digits and hyphens");
-    // The lab's own programs are called control-1 and so on, and edges as their region.
+    // Reserve the names of the lab's own programs (control-1 and so on), since edges are named after their
+    // region.
     for (const std::string_view taken : {"control", "etcd", "origin"}) {
       if (name == taken)
         problems_.add_invalid_value(path, in_quotes(name), "a name that no program of the lab has");
@@ -150,7 +151,7 @@ std::optional<std::uint64_t> parse_bit_rate(std::string_view text) {
   if (unit == "kbit") factor = 1000;
   if (unit == "mbit") factor = 1'000'000;
   if (unit == "gbit") factor = 1'000'000'000;
-  // A terabit is more than the lab carries, and leaves room for what is computed from it.
+  // One terabit per second exceeds anything the lab carries, and keeps derived values from overflowing.
   constexpr std::uint64_t kMax = 1'000'000'000'000;
   if (error != std::errc() || factor == 0 || number == 0 || number > kMax / factor) return std::nullopt;
   return number * factor;

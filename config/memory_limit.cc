@@ -12,10 +12,10 @@
 namespace meridian::config {
 namespace {
 
-// Of the memory, what the cache gets where it was to have more than all. The rest of the process needs some.
+// An oversized cache is reduced to this many quarters of the memory, leaving the rest for the process.
 constexpr std::uint64_t kCacheQuarters = 3;
 
-// The number in a file of the kernel; "max", or no file, is no limit.
+// Reads a limit from a cgroup file. Returns UINT64_MAX (no limit) for "max" or a missing file.
 std::uint64_t limit_in(const std::string& path) {
   std::ifstream file(path);
   std::string text;
@@ -25,7 +25,7 @@ std::uint64_t limit_in(const std::string& path) {
   return failed == std::errc() ? bytes : UINT64_MAX;
 }
 
-// Of a group and of those around it, each of which counts.
+// Returns the lowest limit of a cgroup and its ancestors.
 std::uint64_t limit_of_group(const std::string& root, std::string group, const std::string& name) {
   std::uint64_t least = UINT64_MAX;
   while (true) {
@@ -36,7 +36,8 @@ std::uint64_t limit_of_group(const std::string& root, std::string group, const s
   }
 }
 
-// cgroups(7): a line is "number:controllers:group"; version 2 has no controllers there.
+// Each line of /proc/PID/cgroup is "id:controllers:path", with empty controllers for cgroup v2; see
+// cgroups(7).
 std::uint64_t limit_of_groups(std::string_view process) {
   std::uint64_t least = UINT64_MAX;
   std::ifstream file(std::string("/proc/").append(process).append("/cgroup"));

@@ -8,11 +8,12 @@
 
 namespace meridian::config {
 
-// The memory that a process can have: the machine's, or less where a control group limits it. UINT64_MAX: not
-// known. `process`: its number, or "self".
+// Returns the memory available to a process: the machine's RAM or its cgroup limit, whichever is lower, or
+// UINT64_MAX if unknown. `process` is a PID or "self".
 std::uint64_t available_memory(std::string_view process = "self");
 
-// Reduces a `cache.ram` that exceeds the memory, and returns a message for the operator; empty: it fits.
+// Reduces `cache.ram` if it exceeds `memory_bytes`, and returns a warning for the operator. Returns "" if it
+// fits.
 std::string clamp_cache_to_memory(CacheConfig& cache, std::uint64_t memory_bytes);
 
 }  // namespace meridian::config

@@ -6,8 +6,8 @@
 #include "config/kinds.h"
 #include "config/problems.h"
 
-// The block `observe` of meridian-control and meridian-dns, as plain values made from tables: see
-// config/edge_config.h.
+// The `observe` block of meridian-control and meridian-dns. The structs are generated from parameter tables;
+// see config/edge_config.h.
 namespace meridian::config {
 
 #include "config/table_members.def"
@@ -21,11 +21,12 @@ struct DnsObserveConfig : ObserveConfig {
 
 #include "config/table_end.def"
 
-// `has_secret`: the program has another secret that it can use.
+// Validates the `observe` block. `has_secret` is true if the program has another secret to use instead of
+// `observe.secret`.
 void check_observe_config(const ObserveConfig& config, bool has_secret, Diagnostics& problems);
-// The addresses of the neighbours. The configuration must have been checked.
+// Returns the neighbours' addresses. The configuration must already be validated.
 std::vector<SocketAddress> neighbour_addresses(const ObserveConfig& config);
-// The observer's name, or that of the machine.
+// Returns the configured observer name, or else the machine's host name.
 std::string observer_name(const ObserveConfig& config);
 
 }  // namespace meridian::config

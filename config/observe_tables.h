@@ -4,7 +4,7 @@
 #include "config/observe_config.h"
 #include "config/tables.h"
 
-// Walks the tables of observers as config/tables.h walks those of an edge.
+// Visitors over the parameter tables of the `observe` block, like those in config/tables.h.
 namespace meridian::config {
 
 #include "config/table_visits.def"

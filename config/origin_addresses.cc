@@ -12,7 +12,7 @@
 namespace meridian::config {
 namespace {
 
-// Names that mean the loopback interface wherever they are asked for (RFC 6761 section 6.3).
+// Returns true for "localhost" and its subdomains, which always mean loopback (RFC 6761 section 6.3).
 bool is_localhost(std::string_view host) {
   constexpr std::string_view kName = "localhost";
   if (host.ends_with('.')) host.remove_suffix(1);
@@ -21,7 +21,7 @@ bool is_localhost(std::string_view host) {
   return http::equals_ignoring_case(host.substr(before), kName) && (before == 0 || host[before - 1] == '.');
 }
 
-// The address that a url names; not valid when it has a name that is to be resolved.
+// Returns the address in a URL, or an invalid address if its host needs DNS resolution.
 SocketAddress address_in(std::string_view url) {
   const bool is_tls = url.starts_with("https");
   const std::size_t begin = url.find("://");

@@ -8,22 +8,24 @@
 #include "config/problems.h"
 #include "lib/net/address_rules.h"
 
-// The addresses that origins of a fleet's configuration may have (lib/net/address_rules.h). An edge's own
-// file comes from its operator and is not limited. A document that comes from elsewhere is limited by the
+// Restrictions on the origin addresses in a fleet configuration (lib/net/address_rules.h). An edge's own file
+// is trusted and unrestricted. A fleet configuration comes from elsewhere, and is restricted by the local
 // file of the program that reads it.
 namespace meridian::config {
 
-// The rules of an edge, from its own file. An edge that can only be reached on loopback may also use origins
-// on loopback: its clients can reach them anyway.
+// Returns an edge's origin address rules, from its own file. An edge that listens only on loopback may also
+// use loopback origins, since its clients can reach those anyway.
 std::shared_ptr<const OutboundAddressRules> origin_address_rules(const EdgeConfig& local);
-// The rules of a program that listens at `listen` and whose file allows `allowed`.
+// Returns the origin address rules of a program that listens on `listen` and whose file allows the networks
+// `allowed`.
 std::shared_ptr<const OutboundAddressRules> origin_address_rules(const SocketAddress& listen,
                                                                  const std::vector<Cidr>& allowed);
 
-// Checks the addresses in the urls. Host names are not resolved here.
+// Checks the IP literals in the sites' origin URLs against `rules`. Host names are not resolved here.
 void check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
                             Diagnostics& problems);
-// The same for a document that has passed all other checks. The error has one line for each mistake.
+// Checks the origin addresses of a fleet configuration that has passed all other checks. The error has one
+// line per problem.
 [[nodiscard]] Result<void> check_origin_addresses(const std::vector<SiteConfig>& sites,
                                                   const OutboundAddressRules& rules, const std::string& name);
 

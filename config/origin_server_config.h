@@ -10,7 +10,7 @@
 #include "config/kinds.h"
 #include "lib/base/result.h"
 
-// The configuration of meridian-origin, as plain values made from tables like an edge's: see
+// The configuration of meridian-origin. The structs are generated from parameter tables; see
 // config/edge_config.h.
 namespace meridian::config {
 
@@ -32,11 +32,11 @@ struct OriginServerConfig {
 
 #include "config/table_end.def"
 
-// Reads and checks a file; errors as load_edge() gives them.
+// Loads and validates the configuration file. Errors have the same format as those of load_edge().
 [[nodiscard]] Result<OriginServerConfig> load_origin_server_config(const std::string& path);
 [[nodiscard]] Result<OriginServerConfig> parse_origin_server_config(std::string_view text,
                                                                     const std::string& name);
-// A list of faults as `{"faults": [...]}`, JSON or YAML; `name` is what errors call it.
+// Parses `{"faults": [...]}` in JSON or YAML. `name` identifies the text in errors.
 [[nodiscard]] Result<FaultListConfig> parse_fault_list(std::string_view text, const std::string& name);
 
 }  // namespace meridian::config

@@ -4,7 +4,7 @@
 #include "config/origin_server_config.h"
 #include "config/tables.h"
 
-// Walks the tables of meridian-origin as config/tables.h walks those of an edge.
+// Visitors over the parameter tables of meridian-origin, like those in config/tables.h.
 namespace meridian::config {
 
 #include "config/table_visits.def"

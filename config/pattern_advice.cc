@@ -49,7 +49,7 @@ std::string advise(std::string_view pattern, std::string_view fault, std::string
   return in_quotes(pattern).append(" ").append(fault).append("; ").append(remedy);
 }
 
-// Returns `otherwise` unless the patterns can be shown in full, and in a form that YAML reads back.
+// Returns a "write ..." suggestion, or `otherwise` if the patterns cannot be shown in full as valid YAML.
 std::string write_or(const TranslatedPatterns& patterns, std::string_view otherwise) {
   std::string list;
   for (const std::string& pattern : patterns) {
@@ -109,7 +109,8 @@ std::string advice_on_characters(std::string_view pattern) {
   return {};
 }
 
-// ".*" also stands in correct patterns such as "app.*.js" and "1.*", but there it follows a name.
+// Returns true if ".*" looks like a regex wildcard. In valid patterns such as "app.*.js" and "1.*", it
+// follows a name.
 bool has_regex_wildcard(std::string_view pattern) {
   for (std::size_t at = pattern.find(".*"); at != kNotFound; at = pattern.find(".*", at + 1)) {
     if (at == 0 || std::string_view("/_-=(").find(pattern[at - 1]) != kNotFound) return true;
@@ -180,7 +181,7 @@ std::optional<PathFault> fault_of_path(std::string_view pattern, PathPatternPurp
   return std::nullopt;
 }
 
-// Proposes the patterns only if each of them loads without a warning.
+// Suggests the patterns only if each would load without a warning; otherwise returns `otherwise`.
 std::string write_paths_or(TranslatedPatterns patterns, PathPatternPurpose use, std::string_view otherwise) {
   for (std::string& pattern : patterns) {
     if (is_path_regex(pattern, use)) pattern = with_replaced(pattern, ".*", "%2E*");
@@ -199,16 +200,16 @@ std::string literal_alternative(std::string_view pattern, const PathFault& fault
     const std::string encoded = write_paths_or({with_replaced(pattern, ".*", "%2E*")}, use, "");
     if (!encoded.empty()) return " to match any text there, or percent-encode a literal dot: " + encoded;
   }
-  // Only guards decode reserved characters before they compare.
+  // Only access requirements decode reserved characters before comparing.
   return use == PathPatternPurpose::kGuard ? "; if the path really has such a character, percent-encode it"
                                            : "";
 }
 
-// Returns the translation of a pattern that is refused.
+// Translates a rejected path pattern into equivalent valid patterns, if possible.
 TranslatedPatterns translate_invalid_path(std::string_view pattern, PathPatternPurpose use) {
   if (pattern.starts_with("= ")) return {std::string(http::trim(pattern.substr(2)))};
   if (pattern.starts_with("^~ ")) return {std::string(http::trim(pattern.substr(3))).append("*")};
-  // Elsewhere "?" probably begins a query, or is the wildcard of a shell.
+  // Outside a regular expression, "?" probably starts a query or is a shell wildcard.
   const bool is_regex = has_regex_operator(pattern) || contains_any(pattern, {")?"});
   if (is_regex) return translate_regex(pattern);
   if (contains_any(pattern, {"?"})) return {};
@@ -228,7 +229,7 @@ bool has_percent_escape(std::string_view text) {
   return false;
 }
 
-// Returns the name without the prefix by which nginx, Varnish or CGI address it.
+// Strips the variable prefix that nginx, Varnish or CGI put before the name.
 std::string without_variable_prefix(std::string_view name, ConditionEntryKind kind) {
   for (const std::string_view prefix : {"$http_", "$cookie_", "$arg_", "req.http.", "HTTP_"}) {
     if (!name.starts_with(prefix) || (prefix == "HTTP_" && kind != ConditionEntryKind::kHeader)) continue;

@@ -10,7 +10,7 @@ namespace meridian::config {
 namespace {
 
 constexpr std::size_t kMaxAlternatives = 8;
-// Bounds the work for one pattern.
+// Longer patterns are not translated, which bounds the work per pattern.
 constexpr std::size_t kLongestTranslated = 256;
 
 bool consume_prefix(std::string_view& text, std::string_view prefix) {
@@ -19,7 +19,7 @@ bool consume_prefix(std::string_view& text, std::string_view prefix) {
   return true;
 }
 
-// Empty parts are kept.
+// Splits `text` at any of `separators`, keeping empty parts.
 TranslatedPatterns parts_between(std::string_view text, std::string_view separators) {
   TranslatedPatterns parts;
   for (std::size_t at = 0; at <= text.size();) {
@@ -30,7 +30,8 @@ TranslatedPatterns parts_between(std::string_view text, std::string_view separat
   return parts;
 }
 
-// Returns every head followed by every tail.
+// Returns the Cartesian product of `heads` and `tails` as concatenated strings, or an empty list if it is too
+// large.
 TranslatedPatterns concatenations(const TranslatedPatterns& heads, const TranslatedPatterns& tails) {
   TranslatedPatterns all;
   if (heads.size() * tails.size() > kMaxAlternatives) return all;
@@ -46,7 +47,7 @@ TranslatedPatterns concatenations(const TranslatedPatterns& heads, const Transla
 
 TranslatedPatterns translate_sequence(std::string_view regex);
 
-// Consumes a group whose "(" has been consumed. Groups inside it have no translation.
+// Consumes a regex group after its opening "(". Nested groups cannot be translated.
 TranslatedPatterns consume_regex_group(std::string_view& regex) {
   consume_prefix(regex, "?:");
   const std::size_t end = regex.find_first_of("()");

@@ -9,10 +9,12 @@
 
 namespace meridian::config {
 
-// Identifies a site by one of its hosts. Anybody can probe an edge, so its answer does not list host names.
+// Returns a hash that identifies a site by one of its hosts. Anybody can probe an edge, so probe responses
+// list these hashes instead of host names.
 std::uint64_t site_host_hash(const HostPattern& host);
 
-// Returns the sites of a fleet as observers request them. A site whose only host is "*" is left out.
+// Returns the host, path and regions that observers use to probe each site. Omits sites whose only host is
+// "*".
 std::shared_ptr<const std::vector<health::ProbedSite>> probed_sites(const FleetConfig& fleet);
 
 }  // namespace meridian::config

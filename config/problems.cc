@@ -5,7 +5,8 @@
 namespace meridian::config {
 namespace {
 
-// Levenshtein's distance with a swap of neighbours as one step, over three rows.
+// Returns the Levenshtein distance, counting a swap of adjacent characters as one edit. Keeps only three
+// matrix rows.
 std::size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<std::size_t> before(b.size() + 1), last(b.size() + 1), row(b.size() + 1);
   for (std::size_t j = 0; j <= b.size(); ++j) last[j] = j;
@@ -57,7 +58,7 @@ Diagnostics::Line Diagnostics::format_line(FilePosition place, const std::string
   return {place, text.append(sentence)};
 }
 
-// A file may have millions of mistakes, of which only the first ones are shown.
+// Stores only the first errors in file order, because a file may have millions.
 void Diagnostics::store_line(Line line) {
   const auto is_before = [](const Line& a, const Line& b) {
     return a.place.line != b.place.line ? a.place.line < b.place.line : a.place.column < b.place.column;
@@ -87,7 +88,7 @@ FilePosition Diagnostics::find_position(std::string path) const {
 }
 
 std::string_view closest_known_key(std::string_view key, std::span<const std::string_view> known) {
-  // Keys are short; anything far longer than all of them is near to none.
+  // Known keys are short, so a very long key cannot be a typo for any of them.
   if (key.size() > 64) return {};
   std::string_view best;
   std::size_t best_distance = std::max<std::size_t>(2, key.size() / 2) + 1;

@@ -9,29 +9,29 @@
 
 namespace meridian::config {
 
-// A place in a file, counted from 1. 0: there is no place, as for flags.
+// A 1-based line and column in a file. 0 means no position, as for command-line flags.
 struct FilePosition {
   int line = 0;
   int column = 0;
 };
 
-// The mistakes of one file, each with its place. Checks that run after reading name a value by its path
-// ("sites[1].hosts[0]"); the place of that path was noted when the file was read. An object lives for one
-// load.
+// Collects the errors and warnings of one configuration load, each with its file position. Validation after
+// parsing identifies a value by its path ("sites[1].hosts[0]"); the parser records the position of each path.
 class Diagnostics {
  public:
-  // `file` is what messages begin with.
+  // `file` is the file name that prefixes each message.
   explicit Diagnostics(std::string file) : file_(std::move(file)) {}
 
   void record_position(const std::string& path, FilePosition place) { positions_.emplace(path, place); }
 
-  // "found ..., allowed: ...".
+  // Adds an error of the form "found ..., allowed: ...".
   void add_invalid_value(const std::string& path, std::string_view found, std::string_view allowed);
-  // Any other sentence about the value at `path`.
+  // Adds an error with a free-form message about the value at `path`.
   void add_error(const std::string& path, std::string_view sentence);
   void add_error_at(FilePosition place, const std::string& path, std::string_view sentence);
 
-  // Warnings do not count as mistakes, and are not in text() until promote_warnings() is called.
+  // Adds a warning. Warnings do not count as errors, and are not in text() until promote_warnings() is
+  // called.
   void warn(const std::string& path, std::string_view sentence) {
     warn_at(find_position(path), path, sentence);
   }
@@ -39,14 +39,14 @@ class Diagnostics {
   void promote_warnings();
 
   bool empty() const { return lines_.empty(); }
-  // Whether a mistake is noted for exactly this path.
+  // Returns true if an error was recorded for exactly this path.
   bool has_error_at(const std::string& path) const { return error_paths_.contains(path); }
-  // One line each, in the order of the file; beyond kMostShown only how many more.
+  // Returns one line per error, in file order. Errors beyond kMostShown are only counted.
   std::string text() const;
   static constexpr std::size_t kMaxShown = 50;
 
  private:
-  // The place of the value, or of the nearest enclosing one that is in the file.
+  // Returns the position of the value at `path`, or of its nearest ancestor that appears in the file.
   FilePosition find_position(std::string path) const;
 
   std::string file_;
@@ -57,16 +57,16 @@ class Diagnostics {
   };
   Line format_line(FilePosition place, const std::string& path, std::string_view sentence) const;
   void store_line(Line line);
-  std::vector<Line> lines_;  // the first kMostShown, in the order of the file
+  std::vector<Line> lines_;  // the first kMostShown errors, in file order
   std::size_t omitted_ = 0;
   std::vector<Line> warnings_;
   std::set<std::string> error_paths_;
 };
 
-// The known key with the smallest edit distance to `key`; "" when none is close.
+// Returns the known key with the smallest edit distance to `key`, or "" if no key is close.
 std::string_view closest_known_key(std::string_view key, std::span<const std::string_view> known);
 
-// Text for a message: in quotes, shortened when long, with control characters replaced.
+// Quotes `text` for an error message, truncating long text and replacing control characters.
 std::string in_quotes(std::string_view text);
 
 }  // namespace meridian::config

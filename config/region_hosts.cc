@@ -11,7 +11,7 @@ namespace {
 constexpr std::string_view kRegion = "{region}";
 constexpr std::string_view kHost = "{host}";
 
-// ":8443"; "" if there is no port.
+// Returns the port with its colon (":8443"), or "" if there is no port.
 std::string port_part(std::string_view authority) {
   std::string_view host;
   std::string_view port;
@@ -60,7 +60,7 @@ std::string RegionHosts::regional_name(std::string_view region, std::string_view
   const auto tail = suffixes_.find(host);
   if (tail == suffixes_.end()) return {};
   std::string name = std::string(region) + tail->second;
-  // "eu" and "-west-shop.test" make the same name as "eu-west" and "-shop.test".
+  // Reject ambiguous names: "eu" + "-west-shop.test" equals "eu-west" + "-shop.test".
   const std::optional<RegionAndHost> meaning = find(name);
   return meaning && meaning->region == region && meaning->host == host ? name : std::string();
 }

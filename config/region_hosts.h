@@ -11,12 +11,11 @@
 
 namespace meridian::config {
 
-// The names by which clients reach a site in one region, as `region_redirect.host` says:
-// "eu-west.shop.example.test" for the host shop.example.test. Only hosts that the site names in full have
-// them. Immutable.
+// Maps between a site's hosts and their per-region host names, as configured by `region_redirect.host`:
+// "eu-west.shop.example.test" for shop.example.test. Wildcard hosts have no regional names. Immutable.
 class RegionHosts {
  public:
-  // No host has such names.
+  // Creates an empty mapping.
   RegionHosts() = default;
   RegionHosts(const std::vector<SiteConfig>& sites, const std::vector<std::string>& regions);
 
@@ -24,14 +23,15 @@ class RegionHosts {
 
   struct RegionAndHost {
     std::string_view region;
-    std::string_view host;  // of the site
+    std::string_view host;  // the site's configured host
   };
-  // `name`: in lower case, without port. Returns nullopt if `name` is not a site's name in a region.
+  // Splits a regional host name into region and site host. `name` must be in lower case, without a port.
+  // Returns nullopt if the name is unknown.
   std::optional<RegionAndHost> find(std::string_view name) const;
-  // The name that find() takes for this region and host; "": there is none.
+  // Returns the regional name of `host` (the inverse of find()), or "" if there is none.
   std::string regional_name(std::string_view region, std::string_view host) const;
-  // The same for authorities as clients write them, whose port stays: from the site's own host to its name in
-  // a region, and back. "": there is none.
+  // Convert a request authority (host[:port]) to its regional name and back, preserving the port. Both return
+  // "" if there is no mapping.
   std::string to_regional_authority(std::string_view region, std::string_view authority) const;
   std::string to_site_authority(std::string_view authority) const;
 
@@ -42,13 +42,14 @@ class RegionHosts {
   };
   using StringMap = std::unordered_map<std::string, std::string, Hash, std::equal_to<>>;
 
-  StringMap suffixes_;  // by host: what follows the region in its names
-  StringMap hosts_;     // by tail
+  StringMap suffixes_;  // site host -> suffix after the region in its regional names
+  StringMap hosts_;     // suffix -> site host
   std::unordered_set<std::string, Hash, std::equal_to<>> regions_;
-  std::vector<std::size_t> lengths_;  // of their names, the longest first, each once
+  std::vector<std::size_t> lengths_;  // distinct lengths of the region names, longest first
 };
 
-// The suffix after the region in the names that the site has for this host; "": it has none.
+// Returns the suffix that follows the region in the regional names of `host`, or "" if the host has no
+// regional names.
 std::string region_host_suffix(const SiteConfig& site, const HostPattern& host);
 
 }  // namespace meridian::config

@@ -5,7 +5,7 @@
 
 namespace meridian::config {
 
-// Converts the block `resolver` to the options of lib/net.
+// Converts the `resolver` configuration block to Resolver::Options.
 inline Resolver::Options resolver_options(const ResolverConfig& config) {
   Resolver::Options options;
   options.min_ttl_ms = config.min_ttl_ms;

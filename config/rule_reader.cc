@@ -4,11 +4,11 @@
 #include "config/site_settings.h"
 #include "config/yaml_reader.h"
 
-// Reading the parts of YAML that only rules have.
+// Parses the YAML constructs that occur only in rules.
 namespace meridian::config {
 namespace {
 
-// Lists the keys of the tables that a mapping has.
+// Visitor that lists the known configuration keys present in a YAML mapping.
 class PresentKeys {
  public:
   PresentKeys(const YAML::Node& mapping, std::string path, std::vector<std::string>& to)
@@ -59,7 +59,7 @@ void warn_of_path(const YAML::Node& pattern, PathPatternPurpose use, const std::
   if (!advice.empty()) problems.warn_at(position_of(pattern), path, advice);
 }
 
-// Returns true, and reports an error with the corrected form if there is one, unless the pattern is valid.
+// Reports an error, with a suggested correction if possible, and returns true if the path pattern is invalid.
 bool report_invalid_path(const YAML::Node& pattern, PathPatternPurpose use, const std::string& path,
                          Diagnostics& problems) {
   if (pattern.IsScalar() && parse_list_item(PathPatterns{}, pattern.Scalar())) return false;

@@ -17,7 +17,8 @@ bool read_short_path(std::string_view text, const std::string& folder, std::stri
 
 }  // namespace
 
-// Each "*" stands for the one at its place in the rule's path. The query is kept unless the text has one.
+// The nth "*" in the target refers to the nth "*" in the rule's path. The request's query is kept unless the
+// target has its own.
 bool parse_shorthand(std::string_view text, const std::string&, RedirectConfig& to) {
   if (text.empty() || !parse(Text{}, text)) return false;
   const bool has_query =

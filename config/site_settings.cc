@@ -9,8 +9,8 @@
 namespace meridian::config {
 namespace {
 
-// Visits the keys of a site in the order of the tables, and calls member() for those that settings have.
-// Lists and optional mappings count as one key.
+// Visits a site's keys in table order and calls member() for each key that the settings override. A list or
+// optional mapping counts as one key.
 template <class Derived>
 class SettingsVisitor {
  public:
@@ -47,7 +47,7 @@ class SettingsVisitor {
   std::string path_;
 };
 
-// The two visitors meet the same members in the same order, so that the types fit.
+// Source and Target visit the same members in the same order, which makes the cast from void* safe.
 class Source final : public SettingsVisitor<Source> {
  public:
   using SettingsVisitor::SettingsVisitor;

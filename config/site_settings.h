@@ -8,32 +8,33 @@
 
 namespace meridian::config {
 
-// Some keys of a site with their values: what a rule changes.
+// A subset of a site's keys with their values: the overrides that a rule applies.
 struct SiteSettings {
-  SiteConfig values;              // only the keys below mean something
-  std::vector<std::string> keys;  // "cache.enabled", "origins"; sorted
+  SiteConfig values;              // only the members listed in `keys` are meaningful
+  std::vector<std::string> keys;  // sorted paths of the overridden keys, such as "cache.enabled"
 
   bool has(std::string_view key) const;
 };
 
-// Gives `to` the values of these settings. Headers are merged by name.
+// Copies the overridden values into `to`. Headers are merged by name.
 void apply(const SiteSettings& settings, SiteConfig& to);
 
-// A site as the given rules make it, in their order. `site` has no rules itself: it may have thousands, and
-// is copied.
+// Returns a copy of `site` with `rules` applied in order. Pass a `site` without its own rules, because
+// copying thousands of them is expensive.
 SiteConfig site_with_rules(const SiteConfig& site, const std::vector<const RuleConfig*>& rules);
 
-// Whether the condition depends on anything.
+// Returns true if the condition has at least one criterion.
 bool has_conditions(const RuleConditionConfig& condition);
 
-// Whether the configuration depends on the client's location.
+// Returns true if the configuration depends on the client's location.
 bool needs_client_location(const RuleConditionConfig& condition);
 bool needs_client_location(const SiteConfig& site);
 
-// Whether any region may have the site's responses: not where `serve_from` limits the regions.
+// Returns true if any region may hold the site's responses, that is, `serve_from` does not restrict the
+// regions.
 bool allows_all_regions(const SiteConfig& site);
 
-// Whether the site, or one of its rules, sends clients to other regions.
+// Returns true if the site, or one of its rules, redirects clients to other regions.
 bool redirects_to_regions(const SiteConfig& site);
 
 }  // namespace meridian::config

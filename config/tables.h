@@ -3,11 +3,10 @@
 #include "config/allowed.h"
 #include "config/edge_config.h"
 
-// Walks the tables of config/params with a visitor that has
-//   param(key, member, kind, allowed, doc), block(key, member, doc), optional_block(key, member, doc) and
-//   blocks(key, member, least, most, doc)
-// and settings(member, doc): some keys of a site, as rules and defaults have them.
-// The loader and the reference page are two such visitors; neither knows any parameter by name.
+// Walks the parameter tables in config/params. A visitor provides param(key, member, kind, allowed, doc),
+// block(key, member, doc), optional_block(key, member, doc), blocks(key, member, min, max, doc) and
+// settings(member, doc); the last visits the site overrides of rules and defaults. The loader and the
+// reference page generator are such visitors; neither knows any parameter by name.
 namespace meridian::config {
 
 #include "config/table_visits.def"

@@ -15,7 +15,7 @@ struct Unit {
   std::string_view name;
   std::uint64_t factor;
 };
-// The largest first, so that show() takes the largest that divides.
+// Units are listed largest first, so that show() picks the largest unit that divides the value.
 constexpr Unit kSizeUnits[] = {{"TiB", 1ULL << 40U},
                                {"GiB", 1ULL << 30U},
                                {"MiB", 1ULL << 20U},
@@ -66,7 +66,7 @@ std::string lower(std::string_view text) {
   return out;
 }
 
-// A registered name: labels of letters, digits, '-' and '_', at most 253 bytes.
+// Returns true for a valid host name: labels of letters, digits, '-' and '_', at most 253 bytes in total.
 bool is_host_name(std::string_view name) {
   if (name.empty() || name.size() > 253) return false;
   std::size_t label = 0;
@@ -94,7 +94,7 @@ bool has_control_characters(std::string_view text) {
                      [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
 }
 
-// The part of an authority behind its host: "" or ":1" to ":65535".
+// Returns true if `text` is a valid port suffix of an authority: "" or ":1" to ":65535".
 bool is_port_part(std::string_view text) {
   if (text.empty()) return true;
   if (text.front() != ':') return false;
@@ -114,7 +114,7 @@ std::optional<std::uint64_t> parse(Bytes, std::string_view text) {
   return parse_with_unit(text, kSizeUnits, std::numeric_limits<std::int64_t>::max());
 }
 std::optional<std::int64_t> parse(Milliseconds, std::string_view text) {
-  // A hundred years: sums of such durations cannot overflow.
+  // Cap durations at 100 years so that their sums cannot overflow.
   const auto ms = parse_with_unit(text, kTimeUnits, 100ULL * 365 * 86'400'000);
   return ms ? std::optional(static_cast<std::int64_t>(*ms)) : std::nullopt;
 }
@@ -247,7 +247,8 @@ std::optional<WeightedServer> parse_list_item(Servers, std::string_view text) {
 }
 std::optional<int> parse_status(std::string_view text) {
   const auto status = parse_number<int>(text);
-  // 1xx is no answer; 206 and 304 are parts of others and have no lifetime of their own.
+  // 1xx responses are not final, and 206 and 304 have no TTL of their own because they refer to another
+  // response.
   if (text.size() != 3 || !status || *status < 200 || *status > 599 || *status == 206 || *status == 304)
     return {};
   return status;

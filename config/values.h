@@ -8,8 +8,8 @@
 #include "config/choices.h"
 #include "config/kinds.h"
 
-// Conversion between text and value for each kind, without YAML. parse() returns nothing when the text does
-// not fit the kind; expected() then describes the allowed text.
+// Conversions between text and value for each parameter kind, independent of YAML. parse() returns nullopt if
+// the text is invalid; expected() describes the allowed text.
 namespace meridian::config {
 
 std::optional<std::uint64_t> parse(Bytes, std::string_view text);
@@ -20,16 +20,16 @@ std::optional<double> parse(Share, std::string_view text);
 std::optional<Rate::Value> parse(Rate, std::string_view text);
 std::optional<bool> parse(Flag, std::string_view text);
 std::optional<std::string> parse(Text, std::string_view text);
-std::optional<std::string> parse(Token, std::string_view text);  // "" too; see Allowed::may_be_empty
+std::optional<std::string> parse(Token, std::string_view text);  // also accepts ""; see Allowed::may_be_empty
 std::optional<std::string> parse(FilePath, std::string_view text);
 std::optional<SocketAddress> parse(Address, std::string_view text);
 std::optional<geo::Country> parse(CountryCode, std::string_view text);
-std::optional<std::string> parse(Url, std::string_view text);  // scheme and host come out in lower case
+std::optional<std::string> parse(Url, std::string_view text);  // converts scheme and host to lower case
 
-// The value for an unknown place, in a list of places.
+// The keyword for an unknown location in a list of countries, continents or AS numbers.
 inline constexpr std::string_view kUnknown = "unknown";
 
-// One member of a list kind.
+// Parses one element of a list-valued parameter.
 std::optional<HostPattern> parse_list_item(Hosts, std::string_view text);
 std::optional<Cidr> parse_list_item(Networks, std::string_view text);
 std::optional<std::string> parse_list_item(FilePaths, std::string_view text);
@@ -40,11 +40,11 @@ std::optional<std::string> parse_list_item(Continents, std::string_view text);
 std::optional<std::uint32_t> parse_list_item(Systems, std::string_view text);
 std::optional<std::string> parse_list_item(Tokens, std::string_view text);
 std::optional<std::string> parse_list_item(Texts, std::string_view text);
-// In the normal form of a cache key's path.
+// Returns the pattern normalized like the path of a cache key.
 std::optional<std::string> parse_list_item(PathPatterns, std::string_view text);
 std::optional<std::string> parse_list_item(LimitKeys, std::string_view text);
 std::optional<WeightedServer> parse_list_item(Servers, std::string_view text);
-// `status` and `ttl` as the key and the value of one line.
+// Parses the status code that is the key of a `status: ttl` entry.
 std::optional<int> parse_status(std::string_view text);
 
 std::string_view expected(Bytes);
@@ -82,10 +82,10 @@ std::string show(Milliseconds, std::int64_t value);
 std::string show(Seconds, std::uint32_t value);
 std::string show(Count, unsigned value);
 std::string show(Share, double value);
-std::string show(Rate, const Rate::Value& value);  // empty: there is none
+std::string show(Rate, const Rate::Value& value);  // returns "" if no rate is set
 std::string show(Flag, bool value);
 std::string show(const HostPattern& host);
-std::string show(const WeightedServer& server);  // without its weight
+std::string show(const WeightedServer& server);  // omits the weight
 
 template <class E>
 std::optional<E> parse(Choice<E>, std::string_view text) {
@@ -109,7 +109,7 @@ std::string show(Choice<E>, E value) {
   return std::string(names_of(E{})[static_cast<std::size_t>(value)]);
 }
 
-// The kinds that are numbers and can have bounds.
+// The numeric parameter kinds, which can have bounds.
 template <class Kind>
 concept Numeric = std::is_same_v<Kind, Bytes> || std::is_same_v<Kind, Milliseconds> ||
     std::is_same_v<Kind, Seconds> || std::is_same_v<Kind, Count> || std::is_same_v<Kind, Share>;
@@ -119,7 +119,8 @@ bool is_within_bounds(Kind, typename Kind::Value value, const ValueConstraints& 
   const double number = static_cast<double>(value);
   return !allowed.bounded || (number >= allowed.min_value && number <= allowed.max_value);
 }
-// "a size such as 256MiB, between 1MiB and 16TiB".
+// Describes the allowed values with their bounds, for example "a size such as 256MiB, between 1MiB and
+// 16TiB".
 template <class Kind>
 std::string describe_allowed_values(Kind kind, const ValueConstraints& allowed) {
   std::string words(expected(kind));

@@ -1,7 +1,7 @@
 #include "config/values.h"
 #include "lib/wire/limit_counts.h"
 
-// The kinds of value that only rate limits have.
+// Parsing and formatting of the value kinds used only by rate limits.
 namespace meridian::config {
 
 std::optional<Rate::Value> parse(Rate, std::string_view text) {

@@ -9,8 +9,8 @@
 #include "config/kinds.h"
 #include "lib/base/result.h"
 
-// A world for meridian-lab: regions, places and what is between them, as plain values made from tables like
-// an edge's configuration (config/edge_config.h).
+// Configuration of a simulated network ("world") for meridian-lab: regions, client locations and the links
+// between them. The structs are generated from parameter tables, as in config/edge_config.h.
 namespace meridian::config {
 
 #include "config/table_members.def"
@@ -30,25 +30,26 @@ struct WorldConfig {
 
 #include "config/table_end.def"
 
-// The kinds of resolvers that a place can have.
+// The kinds of DNS resolver that a simulated client location can have.
 inline constexpr std::string_view kResolverKinds[] = {"subnet", "plain", "late"};
 
-// Name servers, and origins, that a world can have at most.
+// Maximum number of name servers, and of origins, in a simulated network.
 inline constexpr std::size_t kMaxWorldServers = 8;
 
-// Places, of a world whose regions use BGP. An edge can have as many routers.
+// Maximum number of client locations in a simulated network that uses BGP. Matches the maximum number of
+// routers per edge.
 inline constexpr std::size_t kMaxPlacesWithBgp = 64;
 
-// Reads and checks a file; errors as load_edge() gives them. Lists that the file leaves out have their
+// Loads and validates a simulated network's file, reporting errors like load_edge(). Omitted lists get their
 // defaults.
 [[nodiscard]] Result<WorldConfig> load_world(const std::string& path);
 [[nodiscard]] Result<WorldConfig> load_world_text(std::string_view text, const std::string& name);
-// Reads a world whose regions are those of a fleet. The file must have no `regions`. `control`,
-// `name_servers`, `origins` and `places` stay empty if the file leaves them out.
+// Loads a simulated network that uses a fleet's regions, so the file must have no `regions`. `control`,
+// `name_servers`, `origins` and `places` stay empty if omitted.
 [[nodiscard]] Result<WorldConfig> load_world_with_regions(std::vector<WorldRegionConfig> regions,
                                                           std::string_view text, const std::string& name);
 
-// Bits per second of "100mbit", "64kbit", "1gbit" or "9600bit".
+// Parses a rate such as "100mbit", "64kbit", "1gbit" or "9600bit" into bits per second.
 std::optional<std::uint64_t> parse_bit_rate(std::string_view text);
 
 }  // namespace meridian::config

@@ -4,7 +4,7 @@
 #include "config/tables.h"
 #include "config/world_config.h"
 
-// Walks the tables of a world as config/tables.h walks those of an edge.
+// Walks the parameter tables of meridian-lab, as config/tables.h does for an edge.
 namespace meridian::config {
 
 #include "config/table_visits.def"

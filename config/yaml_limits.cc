@@ -29,10 +29,10 @@ LimitExceeded too_many_values(FilePosition place) {
   return {place, "up to here the file has more values than allowed: " + std::to_string(kMaxValues)};
 }
 
-// The parser's input. yaml-cpp queues all tokens of a flow collection that could still be a key before it
-// reports the first of them, at over 100 bytes for each. This class inspects the text before the parser gets
-// it, and bounds the punctuation between two events. It cannot tell syntax from quoted text, so its bounds
-// are far above the exact limits that DocumentBounds applies.
+// Stream buffer that bounds the lookahead of yaml-cpp. The parser queues all tokens of a flow collection that
+// could still be a key before it reports the first, at over 100 bytes each. This class scans the text first
+// and limits the punctuation between two parser events. It cannot distinguish syntax from quoted text, so its
+// bounds are far above the exact limits of DocumentBounds.
 class LookaheadGuard final : public std::streambuf {
  public:
   explicit LookaheadGuard(std::string& text) : text_(text) {}
@@ -43,7 +43,7 @@ class LookaheadGuard final : public std::streambuf {
  private:
   static constexpr std::size_t kChunkBytes = 4096;
   static constexpr std::size_t kMaxOpenBrackets = 50'000;
-  // A value in JSON costs at most 6, or a little more with punctuation in its text.
+  // A JSON value has a cost of at most 6 in inspect(), or slightly more if its text contains punctuation.
   static constexpr std::size_t kMaxCost = 7 * kMaxValues;
 
   int_type underflow() override {
@@ -78,7 +78,7 @@ class LookaheadGuard final : public std::streambuf {
   FilePosition first_too_deep_;
 };
 
-// Checks the limits of a file on the parser's events, before any node is built.
+// Enforces the file limits on the parser's events, before any node is built.
 class DocumentBounds final : public YAML::EventHandler {
  public:
   explicit DocumentBounds(LookaheadGuard& input) : input_(input) {}
@@ -90,7 +90,7 @@ class DocumentBounds final : public YAML::EventHandler {
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override { add_leaf(mark, anchor, {1, 0}); }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
-    // An alias inside its own anchor expands without end.
+    // An alias inside its own anchor would expand infinitely.
     const auto known = anchors_.find(anchor);
     add(mark, known == anchors_.end() ? Size{kMaxValues + 1, 0} : known->second);
   }
@@ -151,13 +151,13 @@ class DocumentBounds final : public YAML::EventHandler {
   int documents_ = 0;
   Size total_;
   std::vector<Open> open_;
-  std::unordered_map<YAML::anchor_t, Size> anchors_;  // the size of what each alias stands for
+  std::unordered_map<YAML::anchor_t, Size> anchors_;  // expanded size of each anchor
 };
 
-// The estimated memory of a part of the configuration, once it is read.
+// The estimated memory use of a part of the configuration after loading.
 struct ExpandedSize {
   std::size_t bytes = 0;
-  std::size_t rules = 0;  // not included in `bytes`
+  std::size_t rules = 0;  // number of rules; their size is not included in `bytes`
 };
 
 void add_expanded_size(const YAML::Node& node, ExpandedSize& to) {
@@ -230,7 +230,7 @@ YAML::Node load_yaml_within_limits(std::string_view text, Diagnostics& problems)
     parser.HandleNextDocument(bounds);
     YAML::Node document = YAML::Load(copy);
     if (!document.IsMap()) return document;
-    // YAML::LoadAll is not used: on some texts (a comma first) it finds documents without end.
+    // Avoid YAML::LoadAll: it loops forever on some inputs, such as a leading comma.
     parser.HandleNextDocument(bounds);
     check_expanded_size(document);
     return document;

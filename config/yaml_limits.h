@@ -11,13 +11,13 @@
 // The limits that bound the memory and time of loading a configuration. Included by loaders only.
 namespace meridian::config {
 
-// Limits of a file, with each alias counted as everything that the alias stands for.
+// Limits per file, measured with all YAML aliases expanded.
 inline constexpr std::size_t kMaxFileBytes = 8 * kMiB;
 inline constexpr std::size_t kMaxValues = 300'000;
 inline constexpr std::size_t kMaxNesting = 64;
 inline constexpr std::size_t kMaxListMembers = 10'000;
 inline constexpr std::size_t kMaxKeys = 1'000;
-inline constexpr std::size_t kMaxRules = 100'000;  // of all sites
+inline constexpr std::size_t kMaxRules = 100'000;  // total across all sites
 // Every site holds a copy of `site_defaults`, and every rule is checked on a temporary copy of its site.
 inline constexpr std::size_t kMaxExpandedDefaultsBytes = 64 * kMiB;
 inline constexpr std::size_t kMaxExpandedRulesBytes = 1024 * kMiB;
@@ -27,8 +27,8 @@ inline FilePosition position_of(const YAML::Mark& mark) {
 }
 inline FilePosition position_of(const YAML::Node& node) { return position_of(node.Mark()); }
 
-// Returns the document in `text`. If the text exceeds a limit, adds a problem and returns a null node; limits
-// of the text are checked before any node is built. Throws YAML::Exception for a syntax error.
+// Parses the YAML document in `text`. If a limit is exceeded, records an error and returns a null node;
+// limits on the text are checked before any node is built. Throws YAML::Exception for a syntax error.
 YAML::Node load_yaml_within_limits(std::string_view text, Diagnostics& problems);
 
 }  // namespace meridian::config

@@ -13,8 +13,8 @@ constexpr std::string_view kSpaceMistake = "a no-break space, which only looks l
 
 bool has_no_break_space(std::string_view text) { return text.find(kNoBreakSpace) != std::string_view::npos; }
 
-// Names what looks like a space and is none, in the line where the parser stopped or the one before it; "":
-// there is nothing such.
+// Describes a tab indent or no-break space on the line where the parser stopped, or the previous line.
+// Returns "" if there is none.
 std::string describe_bad_whitespace(std::string_view text, int last_line) {
   for (int line = 1; line <= last_line && !text.empty(); ++line) {
     const std::string_view row = text.substr(0, text.find('\n'));
@@ -98,7 +98,7 @@ MappingReader::MappingReader(ConfigReadState& state, const YAML::Node& mapping, 
 YAML::Node MappingReader::lookup(std::string_view key) {
   for (const Entry& entry : entries_) {
     if (entry.key != key) continue;
-    // An empty value has no place of its own worth showing: its key has.
+    // A null value has no useful position, so use the position of its key.
     state_.problems.record_position(
         child_path(key), entry.value.IsNull() ? position_of(entry.key_node) : position_of(entry.value));
     return entry.value;
@@ -145,7 +145,8 @@ void MappingReader::param(std::string_view key, StatusTtls::Value& to, StatusTtl
           "found " + describe_node(bad) + ", allowed: " + std::string(expected(kind)));
       continue;
     }
-    // Not *status: g++ 12 at -O2 takes that for a read of what may not be there, in spite of the check above.
+    // Use value_or(), because g++ 12 at -O2 warns that `*status` may be uninitialized despite the check
+    // above.
     const StatusTtl line{status.value_or(0), ttl_s.value_or(0)};
     if (std::any_of(to.begin(), to.end(), [&](const StatusTtl& t) { return t.status == line.status; })) {
       state_.problems.add_error_at(position_of(status_node), path,

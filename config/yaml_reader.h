@@ -16,32 +16,33 @@
 #include "config/values.h"
 #include "config/yaml_limits.h"
 
-// Reads YAML into the structs of the tables. Included by loaders only: yaml-cpp is slow to compile.
+// Reads YAML into the configuration structs. Include it only from loaders, because yaml-cpp is slow to
+// compile.
 namespace meridian::config {
 
-// The text that a message shows for a node.
+// Returns a description of the node for error messages.
 std::string describe_node(const YAML::Node& node);
-// Text relative to `folder`, unless it is absolute, empty, or "-", which stands for a stream.
+// Resolves `path` against `folder`. Returns it unchanged if it is absolute, empty, or "-" (a standard
+// stream).
 std::string resolved_path(const std::string& folder, std::string path);
 
 std::string parent_directory(const std::string& file);
 [[nodiscard]] Result<std::string> read_file(const std::string& path);
-// The error for a file with mistakes.
+// Converts the collected configuration errors to a Failure.
 Failure to_config_failure(const Diagnostics& problems);
 
-// The state that all mappings of one load share.
+// Parser state shared by all mappings of one configuration load.
 struct ConfigReadState {
   Diagnostics& problems;
-  std::string folder;  // the base of relative paths
-  // Top-level keys that belong in another kind of file, and the message for them.
+  std::string folder;  // base directory of relative paths
+  // Top-level keys that belong in another kind of file, and the error message for them.
   std::span<const std::string_view> misplaced_keys = {};
   std::string_view misplaced_message = {};
   // The initial value of every site, once `site_defaults` has been read.
   std::optional<SiteConfig> default_site = {};
 };
 
-// The visitor (see tables.h) that fills one struct from one mapping. finish() reports the keys that no
-// parameter has read.
+// Visitor (see tables.h) that fills one struct from one YAML mapping. finish() reports unknown keys.
 class MappingReader {
  public:
   MappingReader(ConfigReadState& state, const YAML::Node& mapping, std::string path);
@@ -86,12 +87,12 @@ class MappingReader {
     const auto allowed = [&] {
       return "a list of " + std::to_string(least) + " to " + std::to_string(most) + " mappings";
     };
-    // Sites may have it by default.
+    // The key is optional if `site_defaults` already filled the list.
     const YAML::Node node = consume_key(key, least > 0 && to.empty(), allowed);
     if (!node.IsDefined()) return;
     const std::string path = child_path(key);
     if constexpr (std::is_same_v<Struct, LimitConfig>) {
-      // One limit needs no list around it.
+      // A single rate limit may be written without an enclosing list.
       if (node.IsMap()) {
         to.assign(1, {});
         state_.problems.record_position(path + "[0]", position_of(node));
@@ -109,7 +110,7 @@ class MappingReader {
     }
   }
 
-  // The keys of a site among those of this mapping.
+  // Reads the site keys in this mapping as overrides.
   void settings(std::shared_ptr<const SiteSettings>& to, std::string_view);
 
   void finish();
@@ -125,8 +126,8 @@ class MappingReader {
   void report_invalid(const std::string& path, const YAML::Node& node, std::string_view allowed) {
     state_.problems.add_invalid_value(path, describe_node(node), allowed);
   }
-  // Returns the value of a key and notes the key as known. Undefined when the key is missing; a missing
-  // required key is reported.
+  // Returns the value of `key` and marks the key as known. Returns an undefined node if the key is missing,
+  // and reports an error if it is required.
   template <class Describe>
   YAML::Node consume_key(std::string_view key, bool required, Describe&& allowed) {
     known_.push_back(key);
@@ -136,7 +137,7 @@ class MappingReader {
     return node;
   }
   YAML::Node lookup(std::string_view key);
-  // The same for a value that is a mapping of pairs. Any other value is reported, and undefined here.
+  // Like take(), for a value that must be a mapping. Reports any other value and returns an undefined node.
   template <class Kind>
   YAML::Node consume_mapping(std::string_view key, Kind kind, const ValueConstraints& allowed) {
     const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });
@@ -169,7 +170,7 @@ class MappingReader {
     if constexpr (std::is_same_v<Kind, FilePath>) *value = resolved_path(state_.folder, std::move(*value));
     to = std::move(*value);
   }
-  // A list that may be written as a single value if it has one member.
+  // Reads a list; a one-element list may be written as a scalar.
   template <class Kind>
   void read_scalar_or_list(std::string_view key, typename Kind::Value& to, Kind kind,
                            const ValueConstraints& allowed) {
@@ -205,7 +206,7 @@ class MappingReader {
   }
 
   ConfigReadState& state_;
-  const YAML::Node& mapping_;  // outlives the reader
+  const YAML::Node& mapping_;  // must outlive the reader
   std::string path_;
   struct Entry {
     std::string key;
@@ -214,13 +215,13 @@ class MappingReader {
   };
   std::vector<Entry> entries_;
   std::vector<std::string_view> known_;
-  bool is_partial_ = false;  // no key is required
+  bool is_partial_ = false;  // true while reading overrides, where no key is required
 };
 
-// Parses `text` (one YAML document, a mapping) into `to`; mistakes go to the state's problems.
+// Parses `text` as one YAML document that must be a mapping. Errors go to `problems`.
 YAML::Node parse_document(std::string_view text, Diagnostics& problems);
 
-// Returns false when the text is not a document and `to` holds nothing that could be checked.
+// Reads `text` into `to`. Returns false if the text could not be parsed, so there is nothing to validate.
 template <class Root>
 bool read_document(std::string_view text, ConfigReadState& state, Root& to) {
   const YAML::Node document = parse_document(text, state.problems);
@@ -231,7 +232,8 @@ bool read_document(std::string_view text, ConfigReadState& state, Root& to) {
   return true;
 }
 
-// Reads a whole configuration. `check(config, problems)` adds the mistakes that no key shows by itself.
+// Parses and validates a whole configuration. `check(config, problems)` adds errors that involve several
+// keys.
 template <class Root, class Check>
 Result<Root> read_config(std::string_view text, const std::string& name, Check&& check) {
   Diagnostics problems(name);

@@ -20,7 +20,7 @@ struct YamlTree {
   // Returns nullptr if this is not a map or has no such key. Adding or erasing a key invalidates the result.
   YamlTree* find(std::string_view key);
   const YamlTree* find(std::string_view key) const;
-  // Replaces or appends the key. A null value becomes a map first.
+  // Sets the value of `key`, appending the key if new. Converts this node to a map first if necessary.
   YamlTree& set(std::string_view key, YamlTree value);
   // Returns false if there was no such key.
   bool erase(std::string_view key);
@@ -28,12 +28,12 @@ struct YamlTree {
   bool operator==(const YamlTree&) const = default;
 
   Kind kind = Kind::kNull;
-  std::string text;               // of a scalar
-  std::vector<YamlTree> items;    // members of a list, or values of a map
-  std::vector<std::string> keys;  // of a map, one for each item
+  std::string text;               // value of a scalar node
+  std::vector<YamlTree> items;    // elements of a list, or values of a map
+  std::vector<std::string> keys;  // keys of a map, parallel to `items`
 };
 
-// Parses a mapping, within the limits of all configuration files. Errors begin with `name`.
+// Parses a YAML mapping, enforcing the limits of configuration files. Error messages begin with `name`.
 [[nodiscard]] Result<YamlTree> parse_yaml_tree(std::string_view text, const std::string& name);
 // Returns the content of a configuration file.
 [[nodiscard]] Result<std::string> read_yaml_text(const std::string& path);

@@ -9,19 +9,19 @@
 
 namespace meridian::config {
 
-// The names of all zones in `steering`, with relative names resolved and precedence applied.
+// The DNS names of all zones in `steering`, with relative names resolved and precedence applied.
 struct ZoneLayout {
   struct SteeredName {
     dns::Name name;
-    std::size_t site = 0;  // an index of FleetConfig::sites
-    std::string region;    // not empty: the name of the site in this region, for `region_redirect`
+    std::size_t site = 0;  // index into FleetConfig::sites
+    std::string region;    // set if `name` is the site's per-region name for `region_redirect`
   };
   std::vector<dns::Name> additional_zones;
   std::vector<dns::Record> records;
   std::vector<SteeredName> steered;
 };
 
-// `config` must have been checked.
+// Builds the zone layout. `config` must have been validated.
 ZoneLayout zone_layout(const FleetConfig& config);
 
 }  // namespace meridian::config

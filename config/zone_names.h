@@ -6,7 +6,7 @@
 #include "lib/dns/name.h"
 #include "lib/dns/wire.h"
 
-// The names of the zone in `steering`, as the checks and meridian-dns read them.
+// Parses the DNS names of the zone in `steering`, for validation and for meridian-dns.
 namespace meridian::config {
 
 class Diagnostics;
@@ -14,12 +14,12 @@ void check_zone(const FleetConfig& config, Diagnostics& problems);
 
 dns::Type to_dns_type(RecordType type);
 
-// These need a checked `zone` and `contact`.
+// These functions require that `zone` and `contact` have been validated.
 dns::Name zone_name(const SteeringConfig& steering);
 dns::Name zone_contact(const SteeringConfig& steering);
 // Returns an error if `contact` is not a plain mail address.
 [[nodiscard]] Result<dns::Name> parse_zone_contact(const SteeringConfig& steering);
-// Reads the name of a site or a record as dns::Name::parse_owner() does, relative to `zone`.
+// Parses a site or record name relative to `zone`, as dns::Name::parse_owner() does.
 [[nodiscard]] Result<dns::Name> parse_name_in_zone(const SteeringConfig& steering, const std::string& name);
 
 }  // namespace meridian::config

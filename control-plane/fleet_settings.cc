@@ -58,7 +58,8 @@ void FleetSettingsReader::reload_if_changed(const ClusterState& state) {
                      });
 }
 
-// A node of a later release has checked the document.
+// Logs a parse failure. The configuration was validated before, so a node of a newer release must have
+// accepted it.
 void FleetSettingsReader::log_parse_error(const Error& error) const {
   std::fprintf(
       stderr,

@@ -14,18 +14,18 @@
 
 namespace meridian::control {
 
-// The parts of the fleet's document that the leader's duties need.
+// The parts of the fleet configuration that the leader's tasks need.
 struct FleetSettings {
   std::uint64_t version = 0;
-  std::optional<HealthProbeSettings> health;  // nothing: the document has no such block
-  // The regions and the classes of sites; nullptr: the document has no `steering`, or no regions.
+  std::optional<HealthProbeSettings> health;  // nullopt if the fleet configuration has no health block
+  // The regions and site classes; nullptr if the fleet configuration has no `steering` block or no regions.
   std::shared_ptr<const steering::SteeringSnapshot> steering;
-  std::shared_ptr<const acme::Settings> acme;  // nullptr: the document has no such block
+  std::shared_ptr<const acme::Settings> acme;  // nullptr if the fleet configuration has no `acme` block
   std::vector<SocketAddress> name_servers;     // the addresses in `steering.name_servers`
 };
 
-// Reads the fleet's document whenever another version has come into force on all edges. A version that cannot
-// be read leaves the settings unchanged. Runs on the log's loop, but reads a large document on `thread`.
+// Parses the fleet configuration whenever a new version has been rolled out to all edges. A version that
+// cannot be parsed leaves the settings unchanged. Runs on the log's event loop; parsing happens on `thread`.
 class FleetSettingsReader final : private LogObserver {
  public:
   using Changed = std::function<void(const FleetSettings&)>;
@@ -45,7 +45,7 @@ class FleetSettingsReader final : private LogObserver {
   ClusterLog& log_;
   BlockingThread& thread_;
   const Changed changed_;
-  std::uint64_t version_ = 0;  // that was read last
+  std::uint64_t version_ = 0;  // the configuration version parsed last
 };
 
 }  // namespace meridian::control

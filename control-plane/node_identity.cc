@@ -10,7 +10,7 @@ namespace meridian::control {
 namespace {
 
 constexpr std::int64_t kMinRenewalPauseMs = 1000;
-// In pieces, as the clock of the wall may be set.
+// Check at least this often, because the wall clock may jump.
 constexpr std::int64_t kMaxRenewalPauseMs = 60'000;
 
 }  // namespace
@@ -49,7 +49,7 @@ Result<void> NodeTlsIdentity::issue_certificate(const Membership& members, TlsSe
 void NodeTlsIdentity::refresh_certificates() {
   const Membership& members = log_.state()->members();
   std::string trusted = members.trusted_ca_pem();
-  // A certificate that was signed in the future was signed by a wrong clock: others may not accept it yet.
+  // Also renew a certificate issued in the future: the clock was wrong, and peers may not accept it yet.
   const std::int64_t now_ms = loop_.wall_ms();
   const bool is_due = own_ && (now_ms >= renew_ms_ || now_ms < signed_ms_);
   if (trusted.empty()) return;

@@ -12,12 +12,12 @@
 
 namespace meridian::control {
 
-// Keeps the listener's certificate and its trusted authorities current, as the log names them. The
-// certificate is the operator's, or one of the cluster's own authority, which this class signs, keeps in
-// memory alone, and renews. On the log's loop.
+// Keeps the API listener's certificate and trusted CAs in sync with the cluster log. The certificate is
+// either supplied by the operator or issued by the cluster CA; in that case this class issues it, holds it
+// only in memory, and renews it. Runs on the log's event loop.
 class NodeTlsIdentity final : private LogObserver {
  public:
-  // For a certificate of the cluster's own authority.
+  // Parameters for a certificate issued by the cluster CA.
   struct ClusterCertOptions {
     ClusterCertOptions(ClusterCa& by, std::vector<std::string> for_names, std::int64_t lives_ms)
         : authority(by), names(std::move(for_names)), life_ms(lives_ms) {}
@@ -25,8 +25,8 @@ class NodeTlsIdentity final : private LogObserver {
     std::vector<std::string> names;
     std::int64_t life_ms;
   };
-  // `given`: the operator's settings. `ca_file`: the file to which the authorities' certificates are written,
-  // for people and other programs; they are no secret.
+  // `given` holds the operator's TLS settings. The CA certificates, which are public, are written to
+  // `ca_file` for users and other programs.
   NodeTlsIdentity(EventLoop& loop, ClusterLog& log, std::shared_ptr<TlsServerContext> context,
                   const TlsServerOptions& given, std::string ca_file, std::optional<ClusterCertOptions> own);
   ~NodeTlsIdentity();
@@ -49,7 +49,7 @@ class NodeTlsIdentity final : private LogObserver {
   const std::string ca_file_;
   const std::optional<ClusterCertOptions> own_;
   std::string trusted_;
-  // When the own certificate was signed, and when it must be replaced.
+  // When the node's certificate was issued, and when it is due for renewal.
   std::int64_t signed_ms_ = 0, renew_ms_ = 0;
   Timer timer_;
 };

@@ -14,18 +14,18 @@
 
 namespace meridian::control {
 
-// This node as an observer of regions, with its neighbours: other control nodes, and name servers. On the
-// log's loop.
+// Runs this control node's health probes of regions, and exchanges observations with other control nodes and
+// name servers. Runs on the log's event loop.
 class NodeHealthObserver final : private LogObserver {
  public:
   struct Dependencies {
     EventLoop& loop;
     ClusterLog& log;
-    std::shared_ptr<const OutboundAddressRules> reach;  // which addresses edges may have
+    std::shared_ptr<const OutboundAddressRules> reach;  // the addresses that edges are allowed to have
     std::function<void()> on_update;
     std::function<void(const std::string&)> say;
   };
-  // The configuration has `observe`.
+  // Creates the observer. Requires `config.observe` to be set.
   [[nodiscard]] static Result<std::unique_ptr<NodeHealthObserver>> create(const config::ControlConfig& config,
                                                                           Dependencies parts);
   ~NodeHealthObserver();

@@ -10,7 +10,7 @@
 
 namespace meridian::control {
 
-// Answers `POST /v1/observers`. On the log's loop.
+// Handles `POST /v1/observers`. Runs on the log's event loop.
 class ObserverRoutes final : public RouteHandler {
  public:
   // The observers' secret is derived from the cluster key, so that all control nodes hand out the same one.

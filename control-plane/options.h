@@ -8,9 +8,9 @@
 namespace meridian::control {
 
 struct CommandLine : config::CommandLine<config::ControlConfig> {
-  std::string restore;  // not empty: the backup to restore; the node is not to serve
+  std::string restore;  // if not empty, restore this backup and exit instead of serving
 };
-// Reads the command line, and the file that it names; flags win over the file.
+// Parses the command line and the configuration file that it names. Flags override the file.
 CommandLine parse_command_line(int argc, const char* const* argv);
 
 config::CommandDescription command_text();

@@ -25,7 +25,7 @@
 namespace meridian::control {
 namespace {
 
-// Trouble that lasts so long gets a line on standard error.
+// Interval at which problems with the log are checked and reported on standard error.
 constexpr std::int64_t kTroubleMs = 2000;
 
 std::string machine_name() {
@@ -34,8 +34,8 @@ std::string machine_name() {
   return std::string(name.data()).substr(0, kMaxNameBytes);
 }
 
-// Makes a folder and its missing parents. Syncs each parent, because a log is lost with its folder, however
-// carefully it was written.
+// Creates a directory and its missing parents. Fsyncs each parent, because a crash that loses the directory
+// entry loses the log too.
 Result<void> make_folder(const std::filesystem::path& path) {
   std::error_code error;
   if (std::filesystem::is_directory(path, error)) return {};
@@ -291,11 +291,12 @@ Result<void> Program::start_health_observer() {
   return {};
 }
 
-// Edges identify themselves by certificates, so they can join only where there is TLS.
+// Edges authenticate with client certificates, so they can join only if TLS is enabled.
 Result<void> Program::load_cluster_key() {
   const Result<std::optional<Aes256Gcm::Key>> key = open_cluster_key(config_);
   if (!key && config_.tls) return Failure(key.error());
-  // Without the cluster's key a node knows only its own sessions, until it restarts.
+  // Without a cluster key, sign sessions with a random key: they are then valid only on this node and until
+  // it restarts.
   Aes256Gcm::Key own{};
   fill_random(own.data(), own.size());
   sessions_ = std::make_unique<ConsoleSessions>(key && *key ? **key : own, config_.tls.has_value());
@@ -342,7 +343,7 @@ std::vector<ObservedEdge> Program::observed_edges() const {
   return edges;
 }
 
-// Says on standard error what /readyz does not: why the log is not current, whenever that changes.
+// Logs to standard error, on every change, why the log is not current. /readyz does not give the reason.
 void Program::log_store_problems() {
   const std::string full = store_->full_reason();
   const std::string trouble = !log_->is_current() ? "the log is not current: " + log_->not_current_reason()
@@ -385,7 +386,7 @@ void Program::reload() {
       say("cannot reload the certificate, so the old one stays in use: " + reloaded.error().context);
   };
   if (etcd_tls_ != nullptr) complain(etcd_tls_->replace_options(etcd_tls_options(*config_.etcd)));
-  // The cluster's own certificate is not read from a file.
+  // A certificate issued by the cluster CA has no file to reload.
   if (tls_ != nullptr && !config_.tls->own) complain(tls_->reload());
 }
 

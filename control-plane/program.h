@@ -33,11 +33,12 @@
 
 namespace meridian::control {
 
-// A whole meridian-control. All of it runs on one loop, on the caller's thread, except for long computations
-// and SQLite, which have threads of their own.
+// The top-level object of meridian-control. Everything runs on one event loop on the caller's thread, except
+// for long computations and SQLite, which have their own threads.
 class Program {
  public:
-  // Opens everything that can fail: the folder, the store, the socket, the certificate.
+  // Creates the program and opens everything that can fail: the data directory, the store, the socket and the
+  // certificate.
   [[nodiscard]] static Result<std::unique_ptr<Program>> create(const config::ControlConfig& config);
   ~Program();
 
@@ -45,19 +46,19 @@ class Program {
   EventLoop& loop() { return *loop_; }
   std::string store_description() const { return store_->description(); }
 
-  // Serves until end().
+  // Runs the event loop until end() has completed.
   void run();
-  // On the loop: gives the lease back, ends streams, and lets running requests finish, for at most
-  // `drain_timeout`.
+  // Shuts down gracefully: releases the leader lease, ends streams, and lets running requests finish for at
+  // most `drain_timeout`. Call on the event loop.
   void begin_shutdown();
-  // Reloads the certificates. On failure the old ones stay in use, and standard error says why.
+  // Reloads the certificates. On failure, keeps the old certificates and logs the reason to standard error.
   void reload();
 
  private:
   explicit Program(const config::ControlConfig& config) : config_(config) {}
   [[nodiscard]] Result<void> open_store();
   [[nodiscard]] Result<void> open_etcd(const config::ControlEtcdConfig& etcd);
-  // In a log that was put in the place of another one.
+  // Starts a new era in a log that was restored from a backup.
   void begin_era(SqliteLogFile& file) const;
   [[nodiscard]] Result<void> open_listener();
   [[nodiscard]] Result<void> load_cluster_key();
@@ -70,26 +71,27 @@ class Program {
   std::vector<std::string> certificate_names() const;
   void report(stats::MetricSink& scrape) const;
 
-  // In the order of use: each member may use those before it.
+  // Members are in dependency order: each may use those declared before it.
   const config::ControlConfig config_;
-  std::shared_ptr<TlsClientContext> etcd_tls_;  // nullptr: no server of etcd has https
+  std::shared_ptr<TlsClientContext> etcd_tls_;  // nullptr if no etcd endpoint uses https
   std::unique_ptr<stats::Registry> registry_;
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
   std::unique_ptr<LogStore> store_;
-  LogCopier* copier_ = nullptr;                   // the store, if it can copy its log
-  std::unique_ptr<BlockingThread> thread_;        // for long computations
-  std::unique_ptr<BlockingThread> purge_thread_;  // for large purges alone
-  std::unique_ptr<BlockingThread> map_thread_;    // for the map of who serves whom alone
+  LogCopier* copier_ = nullptr;                   // the store, if it supports backups; else nullptr
+  std::unique_ptr<BlockingThread> thread_;        // runs long computations
+  std::unique_ptr<BlockingThread> purge_thread_;  // dedicated to large purges
+  std::unique_ptr<BlockingThread> map_thread_;    // dedicated to computing the steering map
   std::unique_ptr<ClusterLog> log_;
   std::unique_ptr<LeaderElection> leadership_;
   std::unique_ptr<AdminTokenBootstrap> bootstrap_;
   std::unique_ptr<EdgeStreams> streams_;
   std::unique_ptr<ApiRateLimiter> rates_;
-  std::unique_ptr<ClusterCa> cluster_ca_;  // nullptr: edges cannot join
+  std::unique_ptr<ClusterCa> cluster_ca_;  // the cluster CA; nullptr if edges cannot join
   std::unique_ptr<CaRotationController> ca_controller_;
-  std::unique_ptr<CertificateSecrets> secrets_;  // nullptr: the same
-  std::unique_ptr<Resolver> allowed_resolver_;   // for the urls of the fleet's document
+  std::unique_ptr<CertificateSecrets> secrets_;  // nullptr without TLS or a cluster key
+  // Resolves URLs from the fleet configuration, to allowed addresses only.
+  std::unique_ptr<Resolver> allowed_resolver_;
   std::unique_ptr<FleetCertificateController> certificate_controller_;
   std::unique_ptr<CertificateRoutes> certificates_;
   std::unique_ptr<EdgeReports> reports_;
@@ -98,7 +100,7 @@ class Program {
   std::unique_ptr<HealthController> health_;
   std::unique_ptr<ClientLoadAggregator> load_;
   std::unique_ptr<SteeringMapController> maps_;
-  std::unique_ptr<NodeHealthObserver> node_votes_;  // nullptr: this node does not observe
+  std::unique_ptr<NodeHealthObserver> node_votes_;  // nullptr if this node does not probe regions
   std::unique_ptr<ObserverRoutes> observers_;
   std::unique_ptr<FleetSettingsReader> settings_;
   std::unique_ptr<DrainExpiryController> drains_;
@@ -120,7 +122,7 @@ class Program {
   std::unique_ptr<ApiServer> server_;
   std::unique_ptr<stats::Registry::SourceHandle> source_;
   std::unique_ptr<Timer> watch_;
-  std::string last_problem_;  // the last trouble that was reported on standard error
+  std::string last_problem_;  // the log problem last reported on standard error
   std::unique_ptr<Timer> drain_;
   int parts_to_end_ = 0;
 };

@@ -12,7 +12,7 @@
 namespace meridian::control {
 namespace {
 
-// One metric with a label, by the label's values.
+// Reports one labelled metric, with a sample for each label value.
 void report_each(stats::SourcedMetric metric,
                  std::initializer_list<std::pair<std::string_view, std::uint64_t>> values,
                  stats::MetricSink& scrape) {
@@ -22,7 +22,7 @@ void report_each(stats::SourcedMetric metric,
 void report_regions(const std::map<std::string, RegionTotals>& regions, const SteeringState::Drains& drains,
                     stats::MetricSink& scrape) {
   using stats::SourcedMetric;
-  // Values for the same region add up.
+  // Values set for the same region are summed, so the 0 below does not overwrite this 1.
   for (const auto& [region, drain] : drains) scrape.set(SourcedMetric::kControlRegionDraining, 1, {region});
   for (const auto& [region, sum] : regions) {
     scrape.set(SourcedMetric::kControlRegionDraining, 0, {region});
@@ -68,8 +68,8 @@ void report_rollout(const wire::FleetConfig& fleet, stats::MetricSink& scrape) {
     scrape.set(stats::SourcedMetric::kControlRolloutState, state == now ? 1 : 0, {state});
 }
 
-// `listener`, `etcd`: until when the certificates of this node's own listener, and the one for etcd, are
-// valid; 0: there is none.
+// Reports the remaining lifetime of certificates. `listener_ms` and `etcd_ms` are the expiry times of this
+// node's listener and etcd client certificates; 0 means none.
 void report_certificates(const Membership& members, std::int64_t listener_ms, std::int64_t etcd_ms,
                          std::int64_t wall_ms, stats::MetricSink& scrape) {
   const auto set = [&](std::string_view what, std::int64_t until_ms) {

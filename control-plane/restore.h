@@ -7,11 +7,10 @@
 
 namespace meridian::control {
 
-// Where a node without etcd has its log.
+// Returns the path of the SQLite log of a node that does not use etcd.
 std::string sqlite_log_path(const config::ControlConfig& config);
 
-// Puts a backup in the place of the log of this node, which must be stopped. Returns a sentence for the
-// operator.
+// Replaces this node's log with a backup. The node must be stopped. Returns a message for the operator.
 [[nodiscard]] Result<std::string> restore_node_log(const config::ControlConfig& config,
                                                    const std::string& backup);
 

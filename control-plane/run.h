@@ -2,7 +2,7 @@
 
 namespace meridian::control {
 
-// The program: reads its command line, starts a Program, and turns signals into its commands. Returns the
+// Entry point of meridian-control: parses the command line, runs a Program and handles signals. Returns the
 // exit status.
 int run(int argc, char** argv);
 

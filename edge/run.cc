@@ -45,7 +45,7 @@ Result<config::EdgeConfig> load(const Flags& flags, config::Warnings& logged) {
   return made;
 }
 
-// Logs the line, and shows it in `systemctl status` until the next one.
+// Logs the line and sets it as the status shown by `systemctl status`.
 void log_status(const std::string& line) {
   say(line);
   notify_systemd("STATUS=" + line);
@@ -78,7 +78,7 @@ class SignalHandler {
 
   void upgrade() {
     if (server_.draining()) return log_status("upgrade refused: this process is draining");
-    // The successor claims the sockets in this order, beginning with the admin listener.
+    // The new process claims the sockets in this order, beginning with the admin listener.
     std::vector<const ListenSocket*> sockets;
     if (admin_ != nullptr) sockets.push_back(&admin_->socket());
     for (const ListenSocket* socket : server_.listeners().sockets()) sockets.push_back(socket);
@@ -90,8 +90,8 @@ class SignalHandler {
         return log_status("upgrade failed: the new process " + std::to_string(upgrade_.successor_pid()) +
                           " exited before it was ready, so this one continues to serve");
       }
-      // Listening stops first: after the handover this process may miss purges, and revalidates every
-      // response.
+      // Stop listening first, because after the handover this process may miss purges and must revalidate
+      // every response.
       server_.stop_listening([this] { hand_over(); });
     });
     if (started) return;
@@ -133,7 +133,7 @@ int check(const Flags& flags) {
     std::fprintf(stderr, "%s\n", config.error().context.c_str());
     return 1;
   }
-  // Building the table finds the errors that the parser cannot: in error pages, origin names and
+  // Build the site table to find errors that the parser cannot: in error pages, origin names and
   // certificates.
   const auto table = SiteTable::make(*config, nullptr);
   if (!table) {

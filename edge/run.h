@@ -2,8 +2,8 @@
 
 namespace meridian::edge {
 
-// The program: reads its command line, starts a Server, and turns signals into its commands. Returns the exit
-// status.
+// Entry point of meridian-edge: parses the command line, runs the Server and handles signals. Returns the
+// exit status.
 int run(int argc, char** argv);
 
 }  // namespace meridian::edge

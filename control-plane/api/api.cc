@@ -32,7 +32,8 @@ void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed)
     http::append_field(answer.fields, "Allow", match.allowed);
     return call->respond(answer);
   }
-  // Without the state no caller can be known, and none should count as a stranger who asks too much.
+  // Without cluster state no caller can be authenticated. Return 503 rather than rate-limiting everyone as
+  // anonymous.
   if (!match.route->access.is_public() && !log_.has_state())
     return call->respond(problem_response(
         503, "store-unavailable",
@@ -41,16 +42,18 @@ void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed)
   ApiRequest request{call, {}, {}, std::string(query_of(head.path)), std::move(match.id)};
   const AuthResult verdict =
       match.route->access.is_public() ? AuthResult() : authorise(*match.route, request);
-  // Health probes share their address with other clients, whose limit must not make the node look ill.
+  // Exempt health probes from rate limits: they may share an address with other clients, and a rejection
+  // would make the node look unhealthy.
   const bool is_probe = match.route->id == RouteId::kHealth || match.route->id == RouteId::kReady;
   if (!refreshed && !is_probe && !check_rate_limits(request)) return;
   if (verdict.is_unknown && !refreshed) {
-    // Another node may have made it a moment ago. Requests that arrive meanwhile share one look at the log.
+    // Another node may have just created the token, so refresh the log. Concurrent requests share one
+    // refresh.
     return log_.refresh([this, call] {
       if (call->is_open()) handle(call, true);
     });
   }
-  // Other nodes may know a token that this one could not look for.
+  // The refresh failed, so the token may exist without this node knowing it.
   if (verdict.is_unknown && !log_.is_current())
     return call->respond(
         problem_response(503, "store-unavailable",
@@ -77,7 +80,7 @@ bool ApiDispatcher::check_rate_limits(const ApiRequest& request) {
 }
 
 void ApiDispatcher::dispatch_to_handler(const Route& route, const ApiRequest& request) {
-  // A token or an edge may have been revoked while the body was on its way.
+  // The token or the edge may have been revoked while the body was being received.
   const ClusterState& state = *log_.state();
   const bool is_revoked = request.edge
                               ? !is_edge_authorized(*request.edge, state.members(), loop_.wall_ms())
@@ -90,7 +93,7 @@ void ApiDispatcher::dispatch_to_handler(const Route& route, const ApiRequest& re
   request.respond(problem_response(404, "no-such-path", "The API has no such path."));
 }
 
-// An edge is known by the certificate of its connection.
+// Authenticates an edge by its TLS client certificate.
 ApiDispatcher::AuthResult ApiDispatcher::authorise_edge(ApiRequest& request) const {
   const TlsInfo& tls = *request.call->tls();
   EdgePrincipal edge{std::string(tls.client_name), std::string(tls.client_serial), tls.client_until_ms};

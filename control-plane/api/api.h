@@ -14,28 +14,28 @@
 
 namespace meridian::control {
 
-// Decides who may use which route: finds the route of a call, identifies the caller by token or certificate,
-// checks the rate limits, reads the body, and passes the request to the handler of the route's group. On the
-// log's loop.
+// Routes and authorizes API calls: finds the route, authenticates the caller by token or certificate, checks
+// the rate limits, reads the body, and passes the request to the handler of the route's group. Runs on the
+// log's event loop.
 class ApiDispatcher {
  public:
-  // `sessions`: of browsers; nullptr: there are none.
+  // `sessions` holds the browser sessions and may be nullptr.
   ApiDispatcher(EventLoop& loop, ClusterLog& log, ApiRateLimiter& rates, const RouteHandlerTable& handlers,
                 const ConsoleSessions* sessions = nullptr)
       : loop_(loop), log_(log), rates_(rates), handlers_(handlers), sessions_(sessions) {}
 
-  // Answers a call, now or later. Reads its body only when the caller may use the route.
+  // Handles a call, possibly asynchronously. Reads the body only if the caller is authorized for the route.
   void handle(const std::shared_ptr<ApiCall>& call) { handle(call, false); }
-  // Tells all handlers that this node is about to end.
+  // Notifies all route handlers that this node is shutting down.
   void begin_drain();
-  // Whether the session in which a call was made has ended since.
+  // Returns true if the browser session that made the call has since ended.
   bool has_session_ended(const ApiCall& call) const;
-  // Answers by class of status: [2] is 2xx.
+  // Returns the response counts by status class: index 2 is 2xx.
   const std::array<std::uint64_t, 6>& response_counts() const { return response_counts_; }
   void count_response(int status) { ++response_counts_[static_cast<std::size_t>(status / 100) % 6]; }
 
  private:
-  // `refreshed`: the log has been read for this call, so that an unknown token does not exist.
+  // `refreshed` means that the log was re-read for this call, so an unknown token really does not exist.
   void handle(const std::shared_ptr<ApiCall>& call, bool refreshed);
   struct AuthResult {
     bool is_unknown = false;  // this node does not know the token or the edge
@@ -43,9 +43,10 @@ class ApiDispatcher {
   };
   AuthResult authorise(const Route& route, ApiRequest& request) const;
   AuthResult authorise_edge(ApiRequest& request) const;
-  // The token of the request, as its own text or a session says it.
+  // Authenticates the request by its bearer token or session cookie.
   AuthResult authenticate(ApiRequest& request) const;
-  // Whether the caller is within the rate limits. Otherwise the call has been answered.
+  // Returns true if the caller is within the rate limits. Otherwise sends the error response and returns
+  // false.
   bool check_rate_limits(const ApiRequest& request);
   void dispatch_to_handler(const Route& route, const ApiRequest& request);
 

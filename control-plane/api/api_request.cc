@@ -46,7 +46,7 @@ void respond_to_failed_command(ClusterLog& log, const ApiRequest& request, const
                                const RejectionExplainer& refusal) {
   if (error.code != ErrorCode::kInvalid) return request.respond(response_for_error(error));
   log.refresh([&log, request, error, refusal] {
-    // The state may have changed all the same, unseen by this node.
+    // The refresh failed, so the state may have changed without this node seeing it.
     if (!log.is_current())
       return request.respond(response_for_error({ErrorCode::kUnavailable, ErrorSource::kOperator, true, ""}));
     const std::optional<ApiResponse> why = refusal(*log.state());

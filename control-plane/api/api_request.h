@@ -15,54 +15,56 @@
 
 namespace meridian::control {
 
-// An edge, identified by a certificate of the cluster's authority.
+// An edge, authenticated by a certificate from the cluster CA.
 struct EdgePrincipal {
   std::string name;
   std::string serial;
   std::int64_t until_ms = 0;
 };
-// Whether the cluster has this edge and accepts its certificate, which has not expired.
+// Returns true if the edge is a cluster member and its certificate is accepted and not expired.
 bool is_edge_authorized(const EdgePrincipal& edge, const Membership& members, std::int64_t wall_ms);
-// The reason why the edge is not admitted, and what an operator can do.
+// Returns a message that explains why the edge is rejected and what an operator can do.
 std::string edge_rejection_message(const EdgePrincipal& edge, const Membership& members);
 
-// A call whose caller is known and may use the route.
+// An authenticated and authorized API call.
 struct ApiRequest {
   std::shared_ptr<ApiCall> call;
-  ApiToken token;                     // for an edge: one made up in its name
-  std::optional<EdgePrincipal> edge;  // for a caller with a certificate in place of a token
+  ApiToken token;                     // the caller's token; for an edge, a synthetic token with its name
+  std::optional<EdgePrincipal> edge;  // set if the caller authenticated with a certificate
   std::string query;
-  std::string id;                     // the {id} of the path
-  std::int64_t session_until_ms = 0;  // for a browser that has signed in; 0: the caller has sent its token
+  std::string id;                     // the {id} segment of the request path
+  std::int64_t session_until_ms = 0;  // expiry of the browser session; 0 if the caller sent a bearer token
 
   void respond(const ApiResponse& answer) const { call->respond(answer); }
 };
 
-// The rights of a token in a browser that has signed in with it: no more than an operator's. So a stolen
-// session cannot make a token that outlives it.
+// Returns the token with its role capped at operator, for use in a browser session. A stolen session thus
+// cannot create a token that outlives it.
 ApiToken with_session_rights(ApiToken token);
 
-// A command in the caller's name. The log refuses it when the caller's token or certificate has been revoked.
+// Builds a log command on behalf of the caller. The log rejects it if the caller's token or certificate has
+// been revoked.
 LogCommand make_caller_command(const ApiRequest& request, std::string kind, std::string payload);
 
-// Answers a command that has failed. If the log has refused the command, an earlier entry has made it
-// invalid. This node may not have read that entry yet. Once it has, `refusal` gives the reason.
+// answer_failed() responds to a failed command. If the log rejected the command, an earlier entry that this
+// node may not have read yet made it invalid. The log is then refreshed, and `refusal` derives the response
+// from the new state.
 using RejectionExplainer = std::function<std::optional<ApiResponse>(const ClusterState&)>;
 void respond_to_failed_command(ClusterLog& log, const ApiRequest& request, const Error& error,
                                const RejectionExplainer& refusal);
 
-// Answers the routes of one group. On the log's loop.
+// Handles the API routes of one group. Runs on the log's event loop.
 class RouteHandler {
  public:
-  // Answers a request, now or later.
+  // Handles a request; the response may be sent asynchronously.
   virtual void handle(RouteId route, const ApiRequest& request) = 0;
-  // This node is about to end.
+  // Called when this node begins to shut down.
   virtual void begin_drain() {}
 
  protected:
   ~RouteHandler() = default;
 };
-// By group; nullptr: this node does not have these routes.
+// Handlers indexed by route group; nullptr if this node does not serve that group.
 using RouteHandlerTable = std::array<RouteHandler*, kRouteGroups>;
 
 }  // namespace meridian::control

@@ -24,7 +24,8 @@ void ApiServer::listen(ListenSocket socket, std::shared_ptr<TlsServerContext> tl
 
 ApiServer::~ApiServer() {
   listener_.reset();
-  // The connections tell their calls that they are over, and those look for themselves in calls_.
+  // Destroy the connections while `calls_` is still valid: closing them makes each call remove itself from
+  // it.
   auto connections = std::move(connections_);
   connections.clear();
 }
@@ -50,13 +51,13 @@ void ApiServer::on_request(http::Exchange& exchange) {
   auto call = std::make_shared<ApiCall>(exchange, bodies_, [this](ApiCall& over) {
     api_.count_response(over.status());
     const auto found = calls_.find(&over);
-    // The call may be on the stack: it is destroyed at the end of the turn.
+    // The call may still be on the stack, so destroy it at the end of the event loop iteration.
     if (found == calls_.end()) return;
     loop_.at_end_of_iteration([last = std::move(found->second)] {});
     calls_.erase(found);
   });
   calls_.emplace(call.get(), call);
-  // By it operators see which clock is wrong.
+  // Send a Date header, so that operators can detect clock skew.
   char date[http::kHttpDateBytes];
   http::format_http_date(loop_.wall_ms() / 1000, date);
   std::string field;
@@ -93,7 +94,7 @@ void ApiServer::drain(std::function<void()> empty) {
   listener_.reset();
   if (connections_.empty()) return empty();
   empty_ = std::move(empty);
-  // Streams have no end of their own.
+  // End streaming responses explicitly, since they never finish by themselves.
   std::vector<std::shared_ptr<ApiCall>> calls;
   for (const auto& [key, call] : calls_) calls.push_back(call);
   for (const auto& call : calls) call->drain();

@@ -13,40 +13,40 @@
 
 namespace meridian::control {
 
-// The listener of the API: its connections and the calls on them. On one loop.
+// The API's HTTP server: owns the listener, its connections and their calls. Runs on one event loop.
 class ApiServer final : private http::ConnectionHost {
  public:
   struct Limits {
     http::ServerLimits http;
     std::size_t connections = 4096;
     std::size_t connections_per_address = 1024;
-    std::size_t bodies = 256 * 1024 * 1024;  // bytes of all that is being read
+    std::size_t bodies = 256 * 1024 * 1024;  // total memory limit for request bodies, in bytes
   };
   ApiServer(EventLoop& loop, ApiDispatcher& api, const Limits& limits);
   ~ApiServer();
   ApiServer(const ApiServer&) = delete;
   ApiServer& operator=(const ApiServer&) = delete;
 
-  // Once. `tls` may be nullptr.
+  // Starts listening. Call only once. `tls` may be nullptr.
   void listen(ListenSocket socket, std::shared_ptr<TlsServerContext> tls);
-  // Takes the connection of a new client.
+  // Accepts a new client connection, unless a connection limit is reached.
   void accept(std::unique_ptr<Stream> stream);
-  // After listen().
+  // Returns the listening address. Valid only after listen().
   const SocketAddress& address() const { return socket_->address(); }
   std::size_t connections() const { return connections_.size(); }
   std::uint64_t refused_connections() const { return refused_; }
   std::uint64_t refused_by_address_limit() const { return refused_of_address_; }
   std::uint64_t refused_bodies() const { return bodies_->refused; }
   std::uint64_t bad_requests() const { return bad_requests_; }
-  // Connections that were closed at a deadline.
+  // Returns the number of connections closed because of a timeout.
   std::uint64_t timed_out_connections() const { return timed_out_connections_; }
 
-  // Accepts no more connections, and lets running requests finish. Calls `empty` when no connection is left,
-  // perhaps inside.
+  // Stops accepting connections and lets running requests finish. Calls `empty`, possibly synchronously, when
+  // no connection is left.
   void drain(std::function<void()> empty);
 
  private:
-  // How long a stream may outlast the session in which it began.
+  // Interval between checks for streams whose browser session has ended.
   static constexpr std::int64_t kSessionCheckMs = 1000;
 
   void end_streams_without_session();
@@ -66,7 +66,7 @@ class ApiServer final : private http::ConnectionHost {
   const std::shared_ptr<RequestBodyBudget> bodies_;
   std::unordered_map<ApiCall*, std::shared_ptr<ApiCall>> calls_;
   std::unordered_map<http::ServerConnection*, Connection> connections_;
-  std::unordered_map<std::string, std::size_t> by_address_;  // how many each has
+  std::unordered_map<std::string, std::size_t> by_address_;  // number of open connections per client address
   std::optional<ListenSocket> socket_;
   std::unique_ptr<Listener> listener_;
   std::function<void()> empty_;

@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::size_t kBackupPieceBytes = std::size_t{128} * 1024;
 
-// Sends a copy to one client, as fast as the client takes it. Owned by the call's handlers.
+// Streams a backup to one client, with backpressure. Owned by the call's callbacks.
 class BackupSender final : public std::enable_shared_from_this<BackupSender> {
  public:
   BackupSender(std::shared_ptr<ApiCall> call, std::shared_ptr<const LogCopy> copy, BlockingThread* thread)
@@ -35,7 +35,7 @@ class BackupSender final : public std::enable_shared_from_this<BackupSender> {
   }
   void send(const Result<std::string>& piece) {
     reading_ = false;
-    // The client must not take a part for the whole.
+    // Abort the connection, so that the client cannot mistake a partial backup for a complete one.
     if (!piece) return call_->abort_connection();
     sent_ += piece->size();
     call_->send_body_piece(SharedBytes::copy_of(*piece));

@@ -10,11 +10,11 @@
 
 namespace meridian::control {
 
-// Sends backups of the log, each a copy that is made for the request.
+// Serves backups of the log. Each request gets a fresh copy.
 class BackupRoutes final : public RouteHandler {
  public:
-  // `copier`: nullptr when the store has tools of its own. `thread` reads the copies; nullptr: the loop does.
-  // `say` is called with sentences for the operator.
+  // `copier` is nullptr if the store has its own backup tools. `thread` reads the copies; if it is nullptr,
+  // the event loop does. `say` logs messages for the operator.
   BackupRoutes(LogCopier* copier, BlockingThread* thread, std::function<void(const std::string&)> say)
       : copier_(copier), thread_(thread), say_(std::move(say)) {}
 

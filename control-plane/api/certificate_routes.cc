@@ -10,7 +10,7 @@
 namespace meridian::control {
 namespace {
 
-// Those of the hosts that the log has.
+// Builds a response that lists those of `hosts` that are recorded in the log.
 ApiResponse taken_hosts(const std::vector<std::string>& hosts, const CertificateState& kept) {
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
@@ -23,7 +23,8 @@ ApiResponse taken_hosts(const std::vector<std::string>& hosts, const Certificate
   return answer;
 }
 
-// The hosts of a fleet that has not begun to order, each with the reason.
+// Returns placeholder records, with `obstacle` as their error, for a fleet that cannot order certificates
+// yet.
 CertificateState::ByName hindered_hosts(const acme::Settings& settings, const std::string& obstacle) {
   CertificateState::ByName hosts;
   for (const std::string& name : settings.names) {
@@ -76,7 +77,7 @@ void CertificateRoutes::list_certificates(const ApiRequest& request) {
   std::string last;
   std::size_t count = 0;
   const auto* each = all.first_after(paging.after);
-  // Errors may be long.
+  // Limit the page by size too, because error messages may be long.
   constexpr std::size_t kMaxPageBytes = 512 * 1024;
   for (; each != nullptr && count < paging.limit && answer.body.size() < kMaxPageBytes;
        each = all.first_after(last)) {
@@ -121,7 +122,8 @@ void CertificateRoutes::handle_certificate_request(const ApiRequest& request) {
     fresh.hosts.push_back(host);
   }
   if (fresh.hosts.empty()) return request.respond(taken_hosts(wish->hosts, kept));
-  // The log refuses the command if another edge was first, which is as good.
+  // Ignore the result: the log rejects the command if another edge requested the hosts first, which is just
+  // as good.
   log_.append(make_caller_command(request, std::string(CertificateState::kWantedKind),
                                   CertificateState::request_payload(fresh)),
               [this, request, hosts = wish->hosts](const Result<AppendReceipt>&) {
@@ -182,7 +184,8 @@ bool CertificateRoutes::send_pending_events(Subscriber& subscriber) {
     wire::ManagedCertificate sealed = next->record;
     sealed.order.key.clear();
     const Result<wire::ManagedCertificate> record = secrets_->decrypt_keys(std::move(sealed));
-    // Another node may have the right cluster key.
+    // Decryption failed. End the stream, so that the edge tries another node, which may have the right
+    // cluster key.
     if (!record) return false;
     line.clear();
     wire::JsonWriter writer(line);
@@ -201,7 +204,8 @@ void CertificateRoutes::update_all_subscribers() {
   for (ApiCall* const call : ended) end_stream(call);
 }
 
-// Edges of a node that does not reach its store go to another one.
+// Sends heartbeats. If this node cannot reach its store, ends the streams so that edges switch to another
+// node.
 void CertificateRoutes::send_heartbeats() {
   if (!log_.is_current()) return begin_drain();
   for (auto& [call, subscriber] : subscribers_) subscriber.last_fleet_event.clear();

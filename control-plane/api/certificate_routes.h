@@ -13,25 +13,25 @@
 
 namespace meridian::control {
 
-// The routes about the certificates of the fleet's hosts: operators list them, and edges ask for them and
-// follow them. Keys leave a node only on that stream, which needs the certificate of an edge. The stream's
-// lines:
+// API routes for the certificates of the fleet's hosts: operators list them, and edges request them and
+// subscribe to updates. Private keys leave a node only on that stream, which requires an edge certificate.
+// The stream's lines:
 //
-//   {"event":"fleet","era":E,"thumbprint":"...","ticket_secret":"..."}    first, at a change, and as
+//   {"event":"fleet","era":E,"thumbprint":"...","ticket_secret":"..."}    first, on change, and as
 //   heartbeat
 //   {"event":"certificate","revision":N,"certificate":{...}}              see wire::ManagedCertificate
 //
-// On the log's loop.
+// Runs on the log's event loop.
 class CertificateRoutes final : public RouteHandler, private LogObserver {
  public:
-  // `secrets`: nullptr: this node has no cluster key.
+  // `secrets` is nullptr if this node has no cluster key.
   CertificateRoutes(EventLoop& loop, ClusterLog& log, const CertificateSecrets* secrets,
                     std::int64_t heartbeat_ms);
   ~CertificateRoutes();
   CertificateRoutes(const CertificateRoutes&) = delete;
   CertificateRoutes& operator=(const CertificateRoutes&) = delete;
 
-  // `settings` is nullptr if the fleet's document has no `acme`.
+  // Sets the ACME settings; nullptr if the fleet configuration has no `acme` block.
   void set_acme_settings(std::shared_ptr<const acme::Settings> settings) { settings_ = std::move(settings); }
   void handle(RouteId route, const ApiRequest& request) override;
   void begin_drain() override;
@@ -43,14 +43,14 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
     EdgePrincipal edge;
     std::uint64_t era = 0;
     std::uint64_t revision = 0;
-    std::string last_fleet_event = {};  // the last line of the event "fleet"
+    std::string last_fleet_event = {};  // the last "fleet" event line sent
   };
   void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry> entries) override;
   void on_reset(const std::shared_ptr<const ClusterState>&) override;
   void list_certificates(const ApiRequest& request);
   void handle_certificate_request(const ApiRequest& request);
   void start_stream(const ApiRequest& request);
-  // False: the stream has to end.
+  // Sends pending events to a subscriber. Returns false if its stream must end.
   [[nodiscard]] bool send_pending_events(Subscriber& subscriber);
   void update_all_subscribers();
   void send_heartbeats();
@@ -63,7 +63,7 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
   std::shared_ptr<const acme::Settings> settings_;
   std::unordered_map<ApiCall*, Subscriber> subscribers_;
   CertificateSyncTracker edges_;
-  std::string members_;  // CertificateSecrets::digest_of(); empty: it has to be made
+  std::string members_;  // cached CertificateSecrets::digest_of(); empty if it must be recomputed
   DeferredCall pump_soon_;
   Timer heartbeat_;
 };

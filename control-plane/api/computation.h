@@ -7,9 +7,8 @@
 
 namespace meridian::control {
 
-// Computes something for a request without keeping others waiting: `work` on the thread (nullptr: on the
-// loop), and then `done` with its result on the loop, if the client is still there. Answers 503 when too many
-// wait.
+// Runs `work` on `thread` (or on the event loop if that is nullptr), then calls `done` with the result on the
+// loop if the client is still connected. Responds with 503 if the queue is full.
 template <class Work, class Done>
 void run_in_background(WorkQueue& queue, BlockingThread* thread, const ApiRequest& request, Work work,
                        Done done) {

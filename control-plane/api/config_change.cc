@@ -10,7 +10,7 @@
 namespace meridian::control {
 namespace {
 
-// As JSON. The plan shares one entry with a piece of the document.
+// Maximum JSON size of a rollout plan, which shares one log entry with part of the configuration text.
 constexpr std::size_t kMaxPlanBytes = std::size_t{16} * 1024;
 
 wire::JsonLimits body_limits() {
@@ -38,7 +38,7 @@ Result<void> check_plan(const wire::RolloutPlan& plan) {
 // A plan lists changed keys up to this size, because a slow client keeps the whole response in memory.
 constexpr std::size_t kMaxListedKeyBytes = std::size_t{8} * 1024 * 1024;
 
-// `budget`: the bytes that are left for keys.
+// Writes one change as JSON. `budget` is the number of bytes left for listing keys.
 void write_change(const config::FleetChange& change, std::size_t& budget, wire::JsonWriter& to) {
   constexpr std::size_t kSyntaxBytes = 34;
   to.begin_object().key("part").string(change.part).key("name").string(change.name);

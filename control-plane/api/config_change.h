@@ -21,53 +21,54 @@ namespace meridian::control {
 struct ConfigRequest {
   std::string document;
   std::string message;
-  std::vector<wire::RolloutStage> stages;  // none: those of the document
+  std::vector<wire::RolloutStage> stages;  // if empty, the configuration's own stages are used
   std::optional<std::uint64_t> error_budget_ppm;
 };
 [[nodiscard]] Result<ConfigRequest> parse_config_request(std::string_view body);
 
 // A request for a rollback: {"to": N, "message": TEXT}. Both members are optional, and so is the body.
 struct RollbackRequest {
-  std::uint64_t to = 0;  // 0: the version before
+  std::uint64_t to = 0;  // version to restore; 0 means the previous version
   std::string message;
 };
 [[nodiscard]] Result<RollbackRequest> parse_rollback_request(std::string_view body);
 
-// The plan for a request: its own stages, or else those of the document, and a last stage with all other
-// edges.
+// Builds the rollout plan: the request's stages, or else the configuration's, plus a final stage for all
+// remaining edges.
 [[nodiscard]] Result<wire::RolloutPlan> build_rollout_plan(const ConfigRequest& request,
                                                            const config::FleetConfig& document);
 
-// Refuses a stage that names a region or a label of no edge: the stage would end at once, and the version
-// would go to all other edges. `edges`: those of the cluster. While there are none, only the document's
-// regions are known.
+// Rejects a stage that names a region or label that no edge has: it would end at once, and the version would
+// go to all other edges. `edges` are the cluster's edges; if there are none, only the configured regions are
+// known.
 [[nodiscard]] Result<void> check_stages(const wire::RolloutPlan& plan, const config::FleetConfig& document,
                                         const Membership::Edges& edges);
 
-// The document of a version; empty when there is no version, or when its text can no longer be read.
+// Parses a version's fleet configuration. Returns an empty configuration if `version` is nullptr or its text
+// is unavailable or invalid.
 config::FleetConfig parse_version_config(const ConfigVersion* version);
 
-// An error with this sentence and the list of existing names.
+// Returns an error made of `sentence` followed by the list of valid names.
 Failure unknown_name_error(const std::string& sentence, const std::set<std::string>& known);
 
-// A request that has been read and checked whole.
+// A fully parsed and validated configuration request.
 struct CheckedConfig {
   ConfigRequest request;
   config::FleetConfig document;
   wire::RolloutPlan plan;
 };
-// Checks a request; a long document takes a second. `origins`: the addresses that origins may have; nullptr:
-// any. The error is the answer to the client.
+// Parses and validates a request, which can take a second for a large configuration. `origins` restricts
+// origin addresses; nullptr allows any. On failure, returns the error response for the client.
 [[nodiscard]] Expected<CheckedConfig, ApiResponse> check_config(std::string_view body,
                                                                 const OutboundAddressRules* origins,
                                                                 const Membership::Edges& edges);
 
-// The changes that a document would make, and on which edges in which order, as JSON: {"version", "changes":
-// [...], "stages": [{"stage", "wait_ms", "edges": [...]}], "touched": N}.
+// Returns, as JSON, the changes that a configuration would make and the edges of each rollout stage:
+// {"version", "changes": [...], "stages": [{"stage", "wait_ms", "edges": [...]}], "touched": N}.
 std::string rollout_plan_json(const ConfigHistory& history, const config::FleetConfig& document,
                               const wire::RolloutPlan& plan, std::span<const ObservedEdge> edges);
 
-// Writes a version without its text to an open object.
+// Writes a version's metadata, without the configuration text, into an open JSON object.
 void write_version(const ConfigVersion& version, wire::JsonWriter& to);
 
 }  // namespace meridian::control

@@ -26,8 +26,8 @@ ApiResponse with_etag(ApiResponse answer, std::uint64_t version) {
   return answer;
 }
 
-// Compares the version that the caller takes for the newest (If-Match, RFC 9110 section 13.1.1) with the one
-// that is; a refusal when they differ, or when the caller names none.
+// Checks If-Match (RFC 9110 section 13.1.1) against the newest version. Returns an error response if it is
+// missing or differs.
 std::optional<ApiResponse> refuse_if_changed(const http::FieldList& fields, std::uint64_t version) {
   std::string scratch;
   const std::string_view said = http::trim(fields.combined_value("If-Match", scratch));
@@ -57,7 +57,7 @@ ApiResponse conflict_response() {
       "decide again.");
 }
 
-// The answer to a request whose idempotency key has been used; nothing when the key is new.
+// Returns the response for a reused idempotency key, or nullopt if the key is new.
 std::optional<ApiResponse> answer_to_key(const ClusterState& state, const std::string& key,
                                          const std::function<bool(const ConfigVersion&)>& is_wanted) {
   const auto use = key.empty() ? std::nullopt : state.idempotency_keys().find(key);
@@ -77,7 +77,8 @@ void write_documents(const ConfigHistory& config, wire::JsonWriter& to) {
     to.key("before").number(before->number);
 }
 
-// Checks a request's document against the state of this moment. The result may run on another thread.
+// Returns a function that validates the request's configuration against a snapshot of the current state. It
+// may run on another thread.
 auto document_check(const ConfigRoutes::Dependencies& parts, const ApiRequest& request) {
   return [body = request.call->shared_body(), origins = parts.origins, state = parts.log.state(),
           oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
@@ -220,8 +221,8 @@ void ConfigRoutes::append_version(const ApiRequest& request, const LogCommand& l
                 [this, request, version, key = like.key, is_wanted](const Result<AppendReceipt>& receipt) {
                   if (receipt)
                     return request.respond(receipt_answer(version, receipt->seq, receipt->repeated));
-                  // The change that came first may be the same request, whose answer was lost or is on its
-                  // way.
+                  // The conflicting change may be an earlier attempt of this same request, whose response was
+                  // lost or is in flight.
                   respond_to_failed_command(parts_.log, request, receipt.error(),
                                             [key, is_wanted](const ClusterState& state) {
                                               const auto answer = answer_to_key(state, key, is_wanted);
@@ -246,7 +247,8 @@ void ConfigRoutes::roll_back(const ApiRequest& request) {
   if (const auto answer = answer_to_key(*parts_.log.state(), like.key, is_wanted))
     return request.respond(*answer);
   const ConfigHistory& config = parts_.log.state()->config();
-  // After another rollback, "the version before" is another one.
+  // Without an explicit version, require If-Match: a concurrent rollback changes what "the previous version"
+  // means.
   if (wanted->to == 0 || fields.find("If-Match") != nullptr) {
     if (const auto refusal = refuse_if_changed(fields, config.fleet().version()))
       return request.respond(*refusal);

@@ -15,19 +15,19 @@
 
 namespace meridian::control {
 
-// The fleet's configuration: its versions, and how they are rolled out.
+// API routes for the fleet configuration: its versions and their rollout.
 class ConfigRoutes final : public RouteHandler {
  public:
   using OldestNode = std::function<std::optional<ReportedOlderNode>()>;
   struct Dependencies {
     ClusterLog& log;
     RolloutController& rollout;
-    BlockingThread* thread = nullptr;  // for long computations; nullptr: on the loop
-    // The addresses that origins may have; nullptr: any.
+    BlockingThread* thread = nullptr;  // runs long computations; if nullptr, they run on the event loop
+    // The addresses that origins may have; nullptr allows any.
     std::shared_ptr<const OutboundAddressRules> origins = nullptr;
-    OldestNode oldest_node = nullptr;  // nullptr: this node gets no reports of edges
+    OldestNode oldest_node = nullptr;  // nullptr if this node receives no edge reports
   };
-  // `most_checks`: documents that may wait to be checked, of those to apply and of those to plan.
+  // `most_checks` limits each of the two validation queues, for apply and for plan requests.
   ConfigRoutes(const Dependencies& parts, std::size_t max_checks)
       : parts_(parts), checks_(max_checks), plans_(max_checks) {}
 
@@ -35,7 +35,7 @@ class ConfigRoutes final : public RouteHandler {
   std::uint64_t refused_checks() const { return checks_.rejected_count() + plans_.rejected_count(); }
 
  private:
-  // Whether a version is the one that the caller wants, when the caller has repeated its idempotency key.
+  // Returns true if an existing version matches the request, when the caller repeats an idempotency key.
   using MatchesRequest = std::function<bool(const ConfigVersion&)>;
 
   void get_current_config(const ApiRequest& request);

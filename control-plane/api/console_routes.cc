@@ -60,7 +60,8 @@ void ConsoleRoutes::serve_page(const ApiRequest& request) const {
     answer.status = 304;
     return request.respond(answer);
   }
-  // Every browser takes gzip, and whoever does not say what it takes, takes all (RFC 9110, 12.5.3).
+  // Always send gzip: every browser accepts it, and a client without Accept-Encoding accepts any coding (RFC
+  // 9110, 12.5.3).
   http::append_field(answer.fields, "Content-Encoding", "gzip");
   answer.body = console::gzipped_page_html();
   request.respond(answer);

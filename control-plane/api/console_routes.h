@@ -9,10 +9,10 @@
 
 namespace meridian::control {
 
-// The console's page, and its sessions. On the log's loop.
+// Serves the web console's page and its session routes. Runs on the log's event loop.
 class ConsoleRoutes final : public RouteHandler {
  public:
-  // `nodes`: the addresses of all nodes, for people.
+  // `nodes` holds the addresses of all control nodes, for display.
   ConsoleRoutes(const EventLoop& loop, const ClusterLog& log, ConsoleSessions& sessions,
                 std::vector<std::string> nodes);
 
@@ -26,7 +26,7 @@ class ConsoleRoutes final : public RouteHandler {
   void end_session(const ApiRequest& request);
   void create_sign_in_link(const ApiRequest& request);
   void redeem_sign_in_link(const ApiRequest& request);
-  // The answer to a successful sign-in.
+  // Returns the response to a successful sign-in, with the session cookie.
   ApiResponse sign_in_response(const ApiRequest& request, const ApiToken& token) const;
   void write_session_json(const ApiToken& token, std::int64_t until_ms, ApiResponse& to) const;
 
@@ -34,7 +34,7 @@ class ConsoleRoutes final : public RouteHandler {
   const ClusterLog& log_;
   ConsoleSessions& sessions_;
   const std::vector<std::string> nodes_;
-  const std::string etag_;  // of the page
+  const std::string etag_;  // ETag of the console page
 };
 
 }  // namespace meridian::control

@@ -14,7 +14,8 @@ std::string hex_of(const Aes256Gcm::Key& key) {
   return hex(std::string_view(reinterpret_cast<const char*>(key.data()), key.size()));
 }
 
-// Browsers send a cookie to every port of a host. A name of its own keeps fleets on one host apart.
+// Returns a cookie name unique to the fleet, because browsers send a cookie to every port of a host and
+// several fleets may share one.
 std::string cookie_name(const Aes256Gcm::Key& key, bool is_encrypted) {
   // The prefix makes browsers refuse the cookie from other hosts and without TLS (RFC 6265bis, 4.1.3.2).
   return (is_encrypted ? "__Host-meridian-" : "meridian-") +
@@ -33,7 +34,7 @@ ConsoleSessions::ConsoleSessions(const Aes256Gcm::Key& key, bool is_encrypted)
       is_encrypted_(is_encrypted),
       cookie_(cookie_name(key_, is_encrypted)) {}
 
-// "TOKEN.UNTIL.CODE"
+// The cookie value has the format "TOKEN.EXPIRY.MAC".
 std::string ConsoleSessions::encode_cookie_value(const Session& session) const {
   const std::string said = session.token + "." + std::to_string(session.until_ms);
   return said + "." + hex_of(derive_key(key_, "session " + said));
@@ -97,7 +98,7 @@ bool ConsoleSessions::is_active(const Session& session, std::int64_t wall_ms) co
   return session.until_ms > wall_ms && !ended_.contains({session.until_ms, session.token});
 }
 
-// "TOKEN.SECRET"
+// The sign-in code has the format "TOKEN.SECRET".
 std::string ConsoleSessions::create_sign_in_code(const std::string& token, std::int64_t now_ms) {
   std::erase_if(links_, [&](const auto& each) { return each.second.until_ms <= now_ms; });
   std::string secret(16, '\0');

@@ -10,7 +10,7 @@
 namespace meridian::control {
 namespace {
 
-// The same answer for every reason, so that nobody learns which names exist.
+// Returns the same 403 response for every failure, so that callers cannot enumerate edge names.
 ApiResponse invalid_token_response() {
   return problem_response(
       403, "join-token",
@@ -20,7 +20,7 @@ ApiResponse invalid_token_response() {
 
 bool is_valid_join_token(const EdgeRecord* edge, const std::string& secret, const std::string& key,
                          std::int64_t now_ms) {
-  // Compares also when there is no token, so that the time taken tells nothing either.
+  // Compare even if the edge has no token, to avoid a timing side channel.
   const JoinToken token =
       edge != nullptr && edge->token ? *edge->token : JoinToken{std::string(64, '0'), 0, ""};
   const bool is_it = equals_in_constant_time(sha256_hex(secret), token.digest);
@@ -39,7 +39,7 @@ void EdgeRoutes::handle_join(const ApiRequest& request) {
   const auto asked = wire::parse_join_request(request.call->body(), true);
   if (!asked) return request.respond(problem_response(400, "invalid-join", asked.error().context));
   const auto token = wire::parse_join_token(asked->token);
-  // Cheap checks first: a caller without a token cannot make this node check signatures.
+  // Check the token first, so that unauthenticated callers cannot force signature verification.
   const EdgeRecord* const known = token ? log_.state()->members().edge(token->edge) : nullptr;
   const bool may_be_it = token && known != nullptr && known->token &&
                          is_valid_join_token(known, token->secret, known->token->used_key, loop_.wall_ms());
@@ -97,7 +97,7 @@ void EdgeRoutes::renew_certificate(const ApiRequest& request) {
       return {{}, {}, problem_response(400, "invalid-join", issued.error().context)};
     if (!issued) return {{}, {}, response_for_error(issued.error())};
     EdgeRecord changed = *edge;
-    // The old certificate stays valid, because the answer with the new one may be lost.
+    // The old certificate stays valid, because the response with the new certificate may be lost.
     changed.serials = {issued->serial, principal.serial};
     changed.key = issued->key;
     changed.until_ms = issued->until_ms;
@@ -121,8 +121,8 @@ void EdgeRoutes::handle_report(const ApiRequest& request) {
   record_report(request, *std::move(read), false);
 }
 
-// The entry that an edge has applied counts when it is of this log. After this log was restored from a
-// backup, an edge that had followed it further says so here, before it comes back to the stream.
+// Records an edge's report; its applied position counts only if it belongs to this log. After a restore from
+// a backup, an edge that is ahead of the log reports that here before it resumes its event stream.
 void EdgeRoutes::record_report(const ApiRequest& request, wire::EdgeStatusReport report, bool refreshed) {
   const EdgeStreams::Position at{report.applied_seq, report.chain, report.epoch,
                                  report.era == 0 ? std::nullopt : std::optional(report.era), false};
@@ -130,7 +130,7 @@ void EdgeRoutes::record_report(const ApiRequest& request, wire::EdgeStatusReport
     const auto again = [this, request, report] {
       if (request.call->is_open()) record_report(request, report, true);
     };
-    // Another node may have told the edge of entries that this one has not read yet.
+    // The edge may have received entries from another node that this node has not read yet.
     if (!refreshed) return log_.refresh(again);
     if (!log_.is_current())
       return request.respond(
@@ -141,7 +141,7 @@ void EdgeRoutes::record_report(const ApiRequest& request, wire::EdgeStatusReport
                        again();
                      });
   }
-  // An edge that has not heard of the new era yet reports entries that this log has lost.
+  // An edge that is still in the previous era reports entries that this log has lost: ignore them.
   if (report.era != 0 && report.era != log_.state()->era()) {
     report.applied_seq = 0;
     report.purge_hits.clear();
@@ -151,7 +151,7 @@ void EdgeRoutes::record_report(const ApiRequest& request, wire::EdgeStatusReport
   append_dead_letters(request, report.widened);
 }
 
-// Answers the report once all of them are in the log.
+// Appends a dead letter to the log for each widened purge, and responds once all are committed.
 void EdgeRoutes::append_dead_letters(const ApiRequest& request,
                                      const std::vector<wire::WidenedPurge>& widened) {
   struct Letters {
@@ -180,7 +180,7 @@ void EdgeRoutes::append_dead_letters(const ApiRequest& request,
   if (commands.empty()) return finish();
   for (LogCommand& command : commands) {
     log_.append(std::move(command), [letters, finish](const Result<AppendReceipt>& receipt) {
-      // The edge has said so before, perhaps in other words: that is in the log.
+      // kInvalid means that the log already has a dead letter for this edge and purge, so it is not an error.
       if (!receipt && receipt.error().code != ErrorCode::kInvalid) letters->error = receipt.error();
       if (--letters->left == 0) finish();
     });
@@ -227,7 +227,7 @@ void EdgeRoutes::rotate_ca(const ApiRequest& request) {
     return {"authority-key", ca_key_payload(*made)};
   };
   commit_change(request, make, [request, made](const AppendReceipt& receipt) {
-    // The leader announces the new authority, which signs from then on.
+    // The new CA starts signing certificates once the leader has announced it.
     ApiResponse answer;
     answer.status = 202;
     wire::JsonWriter writer(answer.body);

@@ -1,4 +1,4 @@
-// The routes that list edges, and the purges that edges had to widen.
+// The API routes that list edges and dead letters (purges that an edge had to widen).
 #include <array>
 #include <cstdio>
 
@@ -8,7 +8,7 @@
 namespace meridian::control {
 namespace {
 
-// Three decimal places are as exact as such a number is.
+// Formats `value` with three decimal places, which is all the precision that these measurements have.
 std::string fraction_text(double value) {
   std::array<char, 32> text{};
   std::snprintf(text.data(), text.size(), "%.3f", value);
@@ -55,7 +55,7 @@ void EdgeRoutes::write_edge(const EdgeRecord& edge, wire::JsonWriter& to, bool w
     const std::uint64_t log_seq = log_.state()->edge_seq();
     to.key("applied_seq").number(known->report.applied_seq);
     to.key("lag").number(log_seq - std::min(log_seq, known->report.applied_seq));
-    // A report has the traffic of all sites, and errors that quote the configuration.
+    // Site-scoped tokens must not see reports, which hold all sites' traffic and quote the configuration.
     if (with_report) write_report(*known, to);
   }
   to.end_object();

@@ -15,8 +15,8 @@ namespace meridian::control {
 // Reads the body of POST /v1/edges: {"name", "region", "addresses"?, "peer"?, "labels"?, "weight"?}.
 [[nodiscard]] Result<EdgeRecord> parse_edge_request(std::string_view body);
 
-// The body of PATCH /v1/edges/{id} (RFC 7396 in its simplest form): members that are absent stay as they are,
-// and labels that are null are removed.
+// The body of PATCH /v1/edges/{id}, a simple JSON merge patch (RFC 7396): absent members are unchanged, and
+// null labels are removed.
 struct EdgeChanges {
   std::optional<std::string> region;
   std::optional<std::vector<std::string>> addresses;

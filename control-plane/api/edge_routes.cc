@@ -35,7 +35,7 @@ EdgeRoutes::~EdgeRoutes() { log_.remove_observer(*this); }
 
 void EdgeRoutes::on_entries(const std::shared_ptr<const ClusterState>& state,
                             std::span<const LogEntry> entries) {
-  // Purges come by the thousand, and there may be thousands of edges: purges must not cost a look at each.
+  // Scan all edges only if an entry may revoke one: purges are frequent, and there may be thousands of edges.
   if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) return on_reset(state);
   reports_.on_log_advanced(state->edge_seq(), loop_.now_ms());
 }
@@ -85,20 +85,19 @@ void EdgeRoutes::handle(RouteId route, const ApiRequest& request) {
   }
 }
 
-// --- changing what the log says
+// --- appending changes to the log
 
 void EdgeRoutes::commit_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done,
                                int tries) {
   Change wanted = make(*log_.state());
   if (wanted.refusal) return request.respond(*wanted.refusal);
   LogCommand command = make_caller_command(request, std::move(wanted.kind), std::move(wanted.payload));
-  // An edge that joins has no identity yet.
+  // A joining edge has no identity yet.
   if (command.author.empty()) command.author = "join";
   log_.append(std::move(command), [this, request, make = std::move(make), done = std::move(done),
                                    tries](const Result<AppendReceipt>& receipt) mutable {
     if (receipt) return done(*receipt);
-    // Another change came first, and this one was made from an older state. Made again once that change has
-    // been read from the log.
+    // A concurrent change made this entry stale. Read that change from the log, then retry.
     if (receipt.error().code == ErrorCode::kInvalid && tries > 0 && request.call->is_open()) {
       return log_.refresh([this, request, make = std::move(make), done = std::move(done), tries] {
         if (request.call->is_open()) commit_change(request, make, done, tries - 1);

@@ -18,19 +18,20 @@
 
 namespace meridian::control {
 
-// The routes about edges: operators declare, change and remove edges, and edges join, renew their
-// certificates and report. On the log's loop; owns neither the log nor the authority.
+// Handles the API routes for edges: operators add, change and remove edges, and edges join, renew their
+// certificates and send reports. Runs on the cluster log's event loop. Does not own the log or the CA.
 class EdgeRoutes final : public RouteHandler, private LogObserver {
  public:
   struct Options {
     std::int64_t certificate_ms = 0;
     std::int64_t token_ms = 0;
-    // The addresses that edges may declare for other edges; nullptr: any.
+    // Restricts the peer addresses that edges may declare; nullptr allows any address.
     std::shared_ptr<const OutboundAddressRules> peers = nullptr;
-    // Called with sentences for the operator.
+    // Callback that logs a message for the operator.
     std::function<void(const std::string&)> say = nullptr;
-    BlockingThread* thread = nullptr;  // see FleetRegions
-    // The questions to send in the answer to an edge's report; "": none. See lib/live/question.h.
+    BlockingThread* thread = nullptr;  // worker thread for region checks; see FleetRegions
+    // Returns the live-request queries to send in the response to an edge's report, or "" if there are none.
+    // See lib/live/question.h.
     std::function<std::string(const std::string& edge)> questions = nullptr;
   };
   struct Counts {
@@ -38,7 +39,7 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
     std::uint64_t joins_refused = 0;
     std::uint64_t renewals = 0;
   };
-  // `authority`: nullptr: edges cannot join, because this node has no TLS or no cluster key.
+  // `authority` is nullptr if this node has no TLS or no cluster key; edges then cannot join.
   EdgeRoutes(EventLoop& loop, ClusterLog& log, const EdgeStreams& streams, EdgeReports& reports,
              ClusterCa* authority, const Options& limits);
   ~EdgeRoutes();
@@ -52,17 +53,17 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   void on_entries(const std::shared_ptr<const ClusterState>& state, std::span<const LogEntry>) override;
   void on_reset(const std::shared_ptr<const ClusterState>& state) override;
 
-  // The entry to append, or the refusal to answer instead.
+  // Either a log entry to append, or an error response to send instead.
   struct Change {
     std::string kind, payload;
     std::optional<ApiResponse> refusal = {};
   };
   using ChangeBuilder = std::function<Change(const ClusterState&)>;
   using CommitCallback = std::function<void(const AppendReceipt&)>;
-  // Appends the entry that `make` makes from the state. When another change came first, makes it again, at
-  // most `tries` times.
+  // Appends the entry that `make` builds from the current state. If a concurrent change wins, rebuilds the
+  // entry and retries at most `tries` times.
   void commit_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done, int tries = 8);
-  // The same for one existing edge, which must have the version that the caller named.
+  // Like change(), but for an existing edge, whose version must match the request's If-Match header.
   void commit_edge_change(const ApiRequest& request, std::function<Change(const EdgeRecord&)> make,
                           CommitCallback done);
   void respond_with_edge(const ApiRequest& request, int status = 200);
@@ -83,9 +84,9 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   void list_dead_letters(const ApiRequest& request);
   void list_cas(const ApiRequest& request);
   void rotate_ca(const ApiRequest& request);
-  // Why edges cannot join on this node; nothing when they can.
+  // Returns an error response if edges cannot join through this node, otherwise nullopt.
   std::optional<ApiResponse> check_joining_enabled() const;
-  // Why other edges must not connect to an address; nothing when they may.
+  // Returns an error response if the peer address is forbidden or belongs to another edge, otherwise nullopt.
   std::optional<ApiResponse> check_peer_address(const std::string& edge, const std::string& peer) const;
   void write_edge(const EdgeRecord& edge, wire::JsonWriter& to, bool with_report = true) const;
   std::string format_join_token(const std::string& edge, const std::string& secret) const;
@@ -97,11 +98,11 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   ClusterCa* const authority_;
   const Options limits_;
   RegionValidator regions_;
-  std::uint64_t era_ = 0;  // of the entries in the reports
+  std::uint64_t era_ = 0;  // log era to which the reports' sequence numbers refer
   Counts counts_;
 };
 
-// The version of an edge as an entity tag: "\"12\"".
+// Returns the edge's version as a quoted ETag, such as "12".
 std::string edge_etag(const EdgeRecord& edge);
 
 }  // namespace meridian::control

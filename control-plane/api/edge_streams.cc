@@ -9,14 +9,14 @@
 namespace meridian::control {
 namespace {
 
-// After encoding a snapshot, the next one waits this many times as long as the encoding took.
+// The pause after encoding a snapshot, as a multiple of the time that the encoding took.
 constexpr std::int64_t kEncodingPause = 4;
-// How often followers that wait for a snapshot check for room.
+// Interval at which followers waiting for a snapshot check for a free snapshot slot.
 constexpr std::int64_t kFullPauseMs = 200;
 
 SharedBytes encode_event(const wire::Event& event) { return SharedBytes::copy_of(serialize(event) + "\n"); }
 
-// A snapshot on its way to one follower. Lives for as long as the connection has some of it to send.
+// A snapshot in flight to one follower. Lives until the connection has sent all of it.
 class SnapshotTransfer final : public RefCounted {
  public:
   explicit SnapshotTransfer(std::shared_ptr<const SharedBytes> snapshot) : snapshot_(std::move(snapshot)) {}
@@ -49,11 +49,11 @@ EdgeStreams::~EdgeStreams() {
   for (auto& [call, follower] : followers_) call->set_stream_callbacks(nullptr, nullptr);
 }
 
-// --- what is kept
+// --- retained events and snapshots
 
 void EdgeStreams::on_entries(const std::shared_ptr<const ClusterState>& state,
                              std::span<const LogEntry> entries) {
-  // After a new era edges need a snapshot: only that says that everything stored before is older.
+  // A new era requires a snapshot: only a snapshot tells edges that everything they cached earlier is older.
   if (std::any_of(entries.begin(), entries.end(), [](const LogEntry& entry) { return entry.kind == "era"; }))
     return on_reset(state);
   for (const LogEntry& entry : entries) {
@@ -95,7 +95,7 @@ void EdgeStreams::evict_old_events() {
 }
 
 void EdgeStreams::on_reset(const std::shared_ptr<const ClusterState>& state) {
-  // A follower that has read all earlier lines has still missed the entries that the base replaces.
+  // Skip one index: even an up-to-date follower has missed the entries that the new base snapshot replaces.
   first_number_ += lines_.size() + 1;
   lines_.clear();
   kept_bytes_ = 0;
@@ -107,11 +107,10 @@ void EdgeStreams::on_reset(const std::shared_ptr<const ClusterState>& state) {
   send_pending_to_all();
 }
 
-// Nullptr: a snapshot cannot be made now; encoding_ fires when it can.
+// Returns nullptr if no snapshot can be encoded now; `encoding_` then fires when it is time to retry.
 const EdgeStreams::EncodedEvent* EdgeStreams::get_or_encode_snapshot(std::uint64_t min_seq) {
   const ClusterState& state = *log_.state();
-  // An older snapshot will do while the events after it are kept. That saves encoding one for each slow
-  // edge.
+  // Reuse the cached snapshot while the events after it are retained, to avoid encoding one per slow edge.
   if (snapshot_ && snapshot_epoch_ == state.epoch() && snapshot_->seq >= min_seq &&
       snapshot_number_ >= first_number_ &&
       snapshot_number_ + limits_.kept_events / 4 >= first_number_ + lines_.size()) {
@@ -135,7 +134,7 @@ const EdgeStreams::EncodedEvent* EdgeStreams::get_or_encode_snapshot(std::uint64
   snapshot_number_ = first_number_ + lines_.size();
   snapshot_epoch_ = event.epoch;
   ++counts_.encoded_snapshots;
-  // Encoding a large state takes a while, and followers may cause it as often as there are events.
+  // Rate-limit encoding: it is slow for a large state, and followers could trigger it for every event.
   const std::int64_t ended_ms = loop_.clock().mono_ms();
   next_encoding_ms_ = ended_ms + kEncodingPause * (ended_ms - began_ms);
   return &*snapshot_;
@@ -151,8 +150,8 @@ void EdgeStreams::release_unused_snapshots() {
   std::erase_if(replaced_, [](const SharedBytes& snapshot) { return snapshot.owner->unique(); });
 }
 
-// Cuts off followers that do not finish reading an old snapshot, because others wait for its place. The
-// connection's own deadline is not enough: a few bytes now and then satisfy it.
+// Disconnects followers that are too slow to read an old snapshot, because others wait for its slot. The
+// connection's own timeout is not enough: a trickle of bytes resets it.
 void EdgeStreams::disconnect_slow_followers() {
   release_unused_snapshots();
   if (replaced_.size() < kMaxReplaced) return;
@@ -168,8 +167,8 @@ void EdgeStreams::disconnect_slow_followers() {
 
 // --- followers
 
-// The number of the line after this place in the log; nothing when it is no longer kept, or the place is
-// not in this log.
+// Returns the index of the event after this log position, or nullopt if that event was evicted or the
+// position is not in this log.
 std::optional<std::uint64_t> EdgeStreams::event_index_after(std::uint64_t seq,
                                                             std::optional<std::uint64_t> chain) const {
   const auto fits = [&](std::uint64_t kept) { return !chain || *chain == kept; };
@@ -181,13 +180,13 @@ std::optional<std::uint64_t> EdgeStreams::event_index_after(std::uint64_t seq,
   return first_number_ + static_cast<std::uint64_t>(found - lines_.begin()) + 1;
 }
 
-// The number of the first line for a follower at this position; nothing: the follower needs a snapshot.
+// Returns the index of the first event to send to a follower at `from`, or nullopt if it needs a snapshot.
 std::optional<std::uint64_t> EdgeStreams::resume_index(const Position& from) const {
   const ClusterState& state = *log_.state();
   if (from.wants_snapshot || from.epoch > state.epoch() || from.era.value_or(state.era()) != state.era())
     return std::nullopt;
   const auto number = event_index_after(from.seq, from.chain);
-  // After a restore from a backup, the next entry may be of an older leader than the follower has seen.
+  // After a restore from a backup, the next entry may have an older leader epoch than the follower has seen.
   const bool has_next = number && *number < first_number_ + lines_.size();
   if (has_next && lines_[*number - first_number_].epoch < from.epoch) return std::nullopt;
   return number;
@@ -223,8 +222,7 @@ void EdgeStreams::add_follower(const std::shared_ptr<ApiCall>& call, const std::
       [this, key = call.get()] { followers_.erase(key); });
   call->begin_ndjson_stream();
   send_pending(follower);
-  // A follower that is up to date gets a heartbeat at once. Only by that an edge knows that this is the
-  // history it has followed.
+  // Send an up-to-date follower a heartbeat at once, to confirm that this is the log it has been following.
   if (!follower.was_sent_to && !follower.wants_snapshot) call->send_line(encode_heartbeat());
 }
 
@@ -276,7 +274,7 @@ void EdgeStreams::end_revoked_streams(const ClusterState& state) {
     const bool is_taking = !each->second.snapshot_in_flight.expired();
     each = followers_.erase(each);
     call->set_stream_callbacks(nullptr, nullptr);
-    // The time of a replaced snapshot that is still being read is no longer watched.
+    // Abort a snapshot transfer in progress: its deadline is no longer enforced once the follower is erased.
     if (is_taking) {
       call->abort_connection();
     } else {
@@ -297,13 +295,13 @@ SharedBytes EdgeStreams::encode_heartbeat() const {
 }
 
 void EdgeStreams::send_heartbeats() {
-  // This node can no longer follow the log, but another one may.
+  // This node can no longer read the log; disconnect the edges so that they try another node.
   if (log_.has_fatal_error()) end_all_streams();
-  // A certificate may have expired, which no entry of the log says.
+  // A certificate may have expired, and expiry produces no log entry.
   end_revoked_streams(*log_.state());
   const SharedBytes bytes = encode_heartbeat();
   for (auto& [call, follower] : followers_) {
-    // Only to idle followers: a heartbeat says that everything has been sent.
+    // Only idle followers get a heartbeat, because it implies that all events have been sent.
     const bool is_idle = !follower.was_sent_to && call->queued_bytes() == 0 && !follower.wants_snapshot &&
                          follower.number == first_number_ + lines_.size();
     if (is_idle) call->send_line(bytes);

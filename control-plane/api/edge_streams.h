@@ -13,28 +13,29 @@
 
 namespace meridian::control {
 
-// The streams that edges follow (lib/wire/event.h). Every event is encoded once, and its bytes go to all
-// sockets by reference. Recent events are kept, so that an edge that reconnects gets those that it has
-// missed, and a slow one continues where it was. An edge that needs older events gets a snapshot. So a slow
-// edge costs only its own queue, which is bounded, and the snapshot that it is reading; followers share the
-// few snapshots that exist at a time.
+// Serves the event streams that edges follow (lib/wire/event.h). Each event is encoded once and shared by
+// reference among all sockets. Recent events are retained, so that a reconnecting or slow edge can resume; an
+// edge that needs older events gets a snapshot. A slow edge therefore costs only its bounded queue and the
+// snapshot that it is reading, and followers share the few snapshots that exist at a time.
 //
-// On the log's loop; does not own the log.
+// Runs on the cluster log's event loop. Does not own the log.
 class EdgeStreams final : private LogObserver {
  public:
   struct Limits {
     std::size_t kept_events = 10'000;
     std::size_t kept_bytes = 64 * 1024 * 1024;
-    std::size_t queue_bytes = 1024 * 1024;  // of one follower; at least http::Exchange::kHighWater
+    // Send queue limit per follower; at least http::Exchange::kHighWater.
+    std::size_t queue_bytes = 1024 * 1024;
     std::int64_t heartbeat_ms = 5000;
-    std::int64_t snapshot_ms = 60'000;  // to read a snapshot, while other followers wait for theirs
+    // Time allowed for reading a snapshot while other followers wait for a new one.
+    std::int64_t snapshot_ms = 60'000;
   };
   struct Counts {
-    std::uint64_t events = 0;     // encoded
-    std::uint64_t sent = 0;       // to followers
-    std::uint64_t snapshots = 0;  // sent
+    std::uint64_t events = 0;     // events encoded
+    std::uint64_t sent = 0;       // events sent to followers
+    std::uint64_t snapshots = 0;  // snapshots sent to followers
     std::uint64_t encoded_snapshots = 0;
-    std::uint64_t lagged = 0;   // snapshots for followers that were too slow
+    std::uint64_t lagged = 0;   // followers that fell so far behind that they needed a snapshot
     std::uint64_t cut_off = 0;  // followers that did not read their snapshot in time
   };
   EdgeStreams(EventLoop& loop, ClusterLog& log, const Limits& limits);
@@ -42,38 +43,37 @@ class EdgeStreams final : private LogObserver {
   EdgeStreams(const EdgeStreams&) = delete;
   EdgeStreams& operator=(const EdgeStreams&) = delete;
 
-  // The position that a follower reports.
+  // The log position that a follower (an edge reading the event stream) reports.
   struct Position {
     std::uint64_t seq = 0;
     std::optional<std::uint64_t> chain;
     std::uint64_t epoch = 0;           // the latest epoch that the follower has seen
-    std::optional<std::uint64_t> era;  // of the log that the follower has read
-    // The follower has missed something before this position.
+    std::optional<std::uint64_t> era;  // generation number of the log that the follower has read
+    // True if the follower has missed events before this position.
     bool wants_snapshot = false;
   };
-  // Whether a position shows that this log has lost entries: the follower has read further than the log goes,
-  // or has read other entries, as after a restore from a backup. Also true when the follower has read a
-  // younger log. In both cases edges may have stored responses that count as newer than any purge that this
-  // log can append.
+  // Returns true if `position` shows that this log has lost entries, as after a restore from a backup: the
+  // follower is ahead of the log, has read different entries, or has read a later era. Edges may then hold
+  // responses that count as newer than any purge that this log can append.
   bool has_lost_entries(const Position& position) const;
-  // Answers the call with the stream. The stream begins with a snapshot when there is no position, when the
-  // follower wants one, when the next events are no longer kept, and when the position is not of this log's
-  // history. Only in the last case the snapshot may be older than the position. Ends the stream when
-  // `may_follow` says no.
+  // Responds to `call` with the event stream. The stream starts with a snapshot if there is no position, the
+  // follower requests one, the next events are no longer retained, or the position is not in this log's
+  // history. Only in the last case may the snapshot be older than the position. The stream ends when
+  // `may_follow` returns false.
   void add_follower(const std::shared_ptr<ApiCall>& call, const std::optional<Position>& from,
                     StreamAuthCheck may_follow);
-  // Ends all streams, because the program ends.
+  // Ends all streams, for shutdown.
   void end_all_streams();
 
   std::size_t follower_count() const { return followers_.size(); }
   const Counts& counts() const { return counts_; }
 
  private:
-  // How many events are known to be in this log, long after their lines were dropped.
+  // Maximum number of event positions to remember; they outlive the encoded events.
   static constexpr std::size_t kMaxPlaces = 100'000;
-  // How many older snapshots followers may still be reading.
+  // Maximum number of superseded snapshots that followers may still be reading.
   static constexpr std::size_t kMaxReplaced = 4;
-  // How far an era may begin ahead of this node's clock.
+  // Maximum time by which an era's start may be ahead of this node's clock.
   static constexpr std::int64_t kMaxClockErrorMs = 24 * 60 * 60 * 1000;
   struct EventPosition {
     std::uint64_t seq = 0;
@@ -88,11 +88,12 @@ class EdgeStreams final : private LogObserver {
   struct Follower {
     std::shared_ptr<ApiCall> call;
     StreamAuthCheck may_follow;
-    std::uint64_t number = 0;   // of the next line; see first_number_
-    std::uint64_t min_seq = 0;  // an older snapshot would look like another history
+    std::uint64_t number = 0;   // index of the next event to send; see `first_number_`
+    std::uint64_t min_seq = 0;  // minimum snapshot seq; an older snapshot would look like a diverged log
     bool wants_snapshot = false;
-    bool was_sent_to = false;                             // since the last heartbeat
-    std::weak_ptr<const SharedBytes> snapshot_in_flight;  // the last snapshot, until the client has read it
+    bool was_sent_to = false;  // true if anything was sent since the last heartbeat
+    // The snapshot in flight; expires once the client has read it.
+    std::weak_ptr<const SharedBytes> snapshot_in_flight;
     std::int64_t snapshot_sent_ms = 0;
   };
 
@@ -120,22 +121,22 @@ class EdgeStreams final : private LogObserver {
   const Limits limits_;
   std::deque<EventPosition> positions_;
   std::deque<EncodedEvent> lines_;
-  std::uint64_t first_number_ = 0;  // of lines_.front(), counted over all lines there were
+  std::uint64_t first_number_ = 0;  // index of the oldest retained event, counting all events ever added
   std::size_t kept_bytes_ = 0;
-  // The last event, which the next one follows; and the event before the first kept line.
+  // Sequence number and chain hash of the newest event, and of the event before the oldest retained event.
   std::uint64_t last_seq_ = 0;
   std::uint64_t last_chain_ = 0;
   std::uint64_t floor_seq_ = 0;
   std::uint64_t floor_chain_ = 0;
   std::optional<EncodedEvent> snapshot_;
-  std::uint64_t snapshot_number_ = 0;  // of the line behind it
+  std::uint64_t snapshot_number_ = 0;  // index of the first event after the snapshot
   std::uint64_t snapshot_epoch_ = 0;
   std::int64_t next_encoding_ms_ = 0;
   std::vector<SharedBytes> replaced_;  // older snapshots that followers may still be reading
   std::unordered_map<ApiCall*, Follower> followers_;
   Counts counts_;
   Timer heartbeat_;
-  Timer encoding_;  // followers wait for a snapshot
+  Timer encoding_;  // armed while followers wait for a snapshot
 };
 
 }  // namespace meridian::control

@@ -11,7 +11,7 @@ namespace {
 using Kind = FleetProblem::Kind;
 using Presence = EdgeReports::Liveness;
 
-// A region or site with fewer requests a second has too few for a share of errors to mean much.
+// Below this many requests per second, the error rate of a region or site is not significant.
 constexpr double kMinRequests = 1;
 constexpr double kMaxRegionErrors = 0.01;
 constexpr double kMaxSiteErrors = 0.05;
@@ -19,7 +19,7 @@ constexpr double kMaxLoad = 0.9;
 
 struct ProblemLabels {
   std::string_view name;
-  std::string_view runbook;  // its section in docs/runbooks
+  std::string_view runbook;  // section name in docs/runbooks
 };
 ProblemLabels problem_labels(const FleetProblem& finding) {
   switch (finding.kind) {
@@ -45,10 +45,10 @@ ProblemLabels problem_labels(const FleetProblem& finding) {
   return {};
 }
 
-// Since when the edges of a region that are gone have been silent.
+// The time since which a region's unreachable edges have not reported.
 struct Silence {
   std::int64_t since_ms = INT64_MAX;
-  bool has_unheard = false;  // this node has never heard one of them
+  bool has_unheard = false;  // at least one of these edges has never reported to this node
 };
 std::map<std::string, Silence> silences(const FleetView& view) {
   std::map<std::string, Silence> found;
@@ -95,7 +95,7 @@ void check_region(const std::string& name, const RegionTotals& sum, const FleetV
   if (load >= kMaxLoad) to.push_back({.kind = Kind::kEdgeBusy, .subject = name, .share = load});
 }
 
-// Clients' own errors do not count.
+// Returns the fraction of requests that failed at the edge or the origin. Client errors do not count.
 double error_rate(const wire::SiteCounts& counts) {
   return counts.requests == 0 ? 0
                               : static_cast<double>(counts.edge_errors + counts.origin_errors) /
@@ -191,7 +191,7 @@ void ProblemStartTimes::assign_start_times(std::vector<FleetProblem>& findings, 
     const auto [at, is_new] = begins_.try_emplace({finding.kind, finding.subject});
     StartTime& begin = at->second;
     if (is_new) begin = {wall_ms, !has_checked_ || finding.was_before, wall_ms};
-    // What the log or a report says holds, whatever this node has seen.
+    // A start time from the log or a report overrides this node's own observation.
     if (finding.began_ms) begin = {*finding.began_ms, false, wall_ms};
     begin.seen_ms = wall_ms;
     finding.since_ms = begin.since_ms;

@@ -16,32 +16,32 @@
 
 namespace meridian::control {
 
-// Something that is wrong with the fleet.
+// A problem detected in the fleet, for display to operators.
 struct FleetProblem {
   enum class Kind : std::uint8_t {
-    kRegionDead,        // by the verdict of the other regions
-    kRegionIll,         // the same
-    kEdgesUnreachable,  // edges of a region send no reports to this node
-    kNoCommands,        // this node takes no commands
-    kRegionErrors,      // of all answers in a region
-    kSiteErrors,        // of all answers of a site
+    kRegionDead,        // the other regions' verdict is `dead`
+    kRegionIll,         // the other regions' verdict is `ill`
+    kEdgesUnreachable,  // some edges of a region have stopped reporting to this node
+    kNoCommands,        // this node cannot accept commands
+    kRegionErrors,      // high error rate in a region
+    kSiteErrors,        // high error rate for a site
     kEdgesLate,         // edges of a region have not applied the newest purges
-    kEdgeBusy,          // the busiest edge of a region
-    kRolloutHalted,     // a version of the configuration waits for a decision
+    kEdgeBusy,          // a region's busiest edge is near capacity
+    kRolloutHalted,     // a halted configuration rollout awaits a decision
   };
   Kind kind = Kind::kNoCommands;
-  std::string subject = {};  // the region, or the site
-  std::uint64_t edges = 0;   // so many, of all that have joined there
+  std::string subject = {};  // name of the affected region or site
+  std::uint64_t edges = 0;   // number of affected edges, out of `of` joined edges in the region
   std::uint64_t of = 0;
-  double share = 0;                           // of answers that are errors, or of an edge's capacity
-  bool is_of_origin = false;                  // most of a site's errors are its origins'
-  std::optional<std::int64_t> began_ms = {};  // if the finding has its own start time
-  bool was_before = false;                    // the problem began before this node could see it
-  std::int64_t since_ms = 0;                  // see FindingTimes
+  double share = 0;                           // error rate, or load as a fraction of an edge's capacity
+  bool is_of_origin = false;                  // most of the site's errors come from its origins
+  std::optional<std::int64_t> began_ms = {};  // start time, if the log or the reports provide it
+  bool was_before = false;                    // the problem began before this node started observing
+  std::int64_t since_ms = 0;                  // start time to display; set by FindingTimes
   bool operator==(const FleetProblem&) const = default;
 };
 
-// The severity, from 0 to 100. From kUrgent on users are affected, or will be soon.
+// Returns the severity, from 0 to 100. At kUrgent or above, users are affected or soon will be.
 double problem_severity(const FleetProblem& finding);
 inline constexpr double kUrgent = 60;
 void write(const FleetProblem& finding, wire::JsonWriter& to);
@@ -49,23 +49,23 @@ void write(const FleetProblem& finding, wire::JsonWriter& to);
 // The inputs from which findings are computed.
 struct FleetView {
   const ClusterState& state;
-  bool is_current = false;  // this node takes commands
-  bool has_health = false;  // the fleet's document has `health`
+  bool is_current = false;  // true if this node accepts commands
+  bool has_health = false;  // true if the fleet configuration has a `health` section
   const std::map<std::string, RegionTotals>& regions;
   const EdgeReports& reports;
   const SiteHistory& sites;
   std::int64_t now_ms = 0;
 };
-// The verdict in force on a region; nullptr: it was never lost, or the region is not observed, so that the
-// verdict may be out of date.
+// Returns the current health verdict on a region. Returns nullptr if the region has never been down, or is
+// not probed, so that its verdict may be stale.
 const VerdictRecord* current_verdict(const std::string& region, const RegionTotals& sum,
                                      const ClusterState& state, bool has_health);
-// Worst first, and without `since_ms`.
+// Returns the fleet's current problems, most severe first. Leaves `since_ms` unset.
 std::vector<FleetProblem> detect_problems(const FleetView& view);
 
-// Records when each finding began. A finding that recurs within a minute keeps its start time, so that a
-// number near its limit does not make a new finding each time. A finding that is present at the first check
-// is marked as having begun earlier.
+// Records when each fleet problem began. A problem that recurs within a minute keeps its start time, so that
+// a value flapping around its threshold is not reported as new each time. A problem present at the first
+// check is marked as having begun earlier.
 class ProblemStartTimes {
  public:
   static constexpr std::int64_t kGapMs = 60'000;

@@ -13,8 +13,9 @@
 
 namespace meridian::control {
 
-// The last hour of the regions, as the edges have reported it to this node: for a console without Prometheus.
-// In memory only, so it begins when the node does. On the log's loop.
+// Per-region traffic rates of the last hour, from the edges' reports, so that the console works without
+// Prometheus. Held in memory only, so it starts empty when the node starts. Runs on the cluster log's event
+// loop.
 class FleetHistory {
  public:
   static constexpr std::int64_t kStepMs = 10'000;
@@ -22,13 +23,14 @@ class FleetHistory {
 
   FleetHistory(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports);
 
-  // Writes an object: when the last step was, and for each step the rates of a region; "": of all together.
+  // Writes a JSON object with the time of the last sample and a region's rates per sample. An empty `region`
+  // sums all regions.
   void write_json(std::string_view region, wire::JsonWriter& to) const;
   void add_sample(const std::map<std::string, RegionTotals>& sums, std::int64_t wall_ms);
 
  private:
   struct Rates {
-    float requests = 0, errors = 0, hits = 0;  // a second
+    float requests = 0, errors = 0, hits = 0;  // per second
   };
   struct Sample {
     std::int64_t wall_ms = 0;
@@ -40,7 +42,7 @@ class FleetHistory {
   EventLoop& loop_;
   const ClusterLog& log_;
   const EdgeReports& reports_;
-  std::deque<Sample> steps_;  // oldest first
+  std::deque<Sample> steps_;  // samples, oldest first
   Timer timer_;
 };
 

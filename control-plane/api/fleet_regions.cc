@@ -30,7 +30,7 @@ void RegionValidator::check(const ApiRequest& request, const std::string& region
                     });
 }
 
-// Where one edge has been added before its region, others may follow.
+// Also accepts a region that is not configured yet but already has an edge.
 void RegionValidator::accept_or_reject(const ApiRequest& request, const std::string& region,
                                        const std::function<void()>& on_valid) const {
   std::set<std::string> known = names_;

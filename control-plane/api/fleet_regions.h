@@ -11,14 +11,14 @@
 
 namespace meridian::control {
 
-// Refuses edges in a region that the fleet's newest configuration does not name. On the log's loop.
+// Rejects edges whose region is not in the newest fleet configuration. Runs on the cluster log's event loop.
 class RegionValidator {
  public:
-  // `thread` reads long configurations; nullptr: the loop does.
+  // `thread` parses the configuration, which may be large; if nullptr, the event loop does.
   RegionValidator(const ClusterLog& log, BlockingThread* thread) : log_(log), thread_(thread) {}
 
-  // Calls `go_on`, now or later, if there is such a region, if the configuration names none, or if the caller
-  // insists (`new_region=true`). Otherwise answers the request.
+  // Calls `go_on`, possibly asynchronously, if the region exists, the configuration defines no regions, or
+  // the request has `new_region=true`. Otherwise responds with an error.
   void check(const ApiRequest& request, const std::string& region, std::function<void()> on_valid);
 
  private:
@@ -30,8 +30,8 @@ class RegionValidator {
   const ClusterLog& log_;
   BlockingThread* const thread_;
   WorkQueue reads_{kMaxWaiting};
-  std::string digest_;           // of the configuration that has been read
-  std::set<std::string> names_;  // in it
+  std::string digest_;           // digest of the configuration that was last parsed
+  std::set<std::string> names_;  // region names in that configuration
 };
 
 }  // namespace meridian::control

@@ -13,11 +13,11 @@
 namespace meridian::control {
 namespace {
 
-// Without `follow` or `for_ms`.
+// Duration of a query that has neither `follow` nor `for_ms`.
 constexpr std::uint64_t kDefaultDurationMs = 10'000;
 constexpr std::uint64_t kMaxMs = 24 * 60 * 60 * 1000;
 constexpr std::uint64_t kDefaultShownKeys = 20;
-// Of all edges together: more than that nobody can look at, and a node has other things to do.
+// Limits for all edges together: more output would be unreadable and would overload the node.
 constexpr std::uint64_t kMaxLinesOfFleet = 2000;
 constexpr std::uint64_t kMaxKeysOfFleet = 32'768;
 constexpr std::uint64_t kMinKeys = 8;
@@ -28,7 +28,7 @@ Failure wrong(std::string sentence) {
 
 std::string new_id() { return random_hex(8); }
 
-// The parameters that are no filters, each taken out of the query.
+// Extracts the query parameters that are not filters.
 class Parameters {
  public:
   explicit Parameters(std::map<std::string, std::string> values) : values_(std::move(values)) {}
@@ -46,7 +46,7 @@ class Parameters {
     if (number && *number > 0) return *number;
     return wrong("`" + name + "` must be a number from 1 to " + std::to_string(most) + ".");
   }
-  // The rest are filters.
+  // Returns the remaining parameters as filters.
   [[nodiscard]] Result<std::vector<live::FilterText>> filters() const {
     std::vector<live::FilterText> texts;
     for (const auto& [name, value] : values_) {
@@ -188,7 +188,7 @@ void LiveRoutes::update_viewers() {
   const std::int64_t began_ms = loop_.clock().mono_ms();
   for (auto& [id, viewer] : viewers_) viewer.send_update(log_.state()->members().edges(), reports_, now_ms);
   end_viewers_if([now_ms](const LiveViewer& viewer) { return viewer.is_expired(now_ms); });
-  // In a large fleet less often: the loop has other things to do.
+  // Update less often in a large fleet, to use at most a tenth of the event loop's time.
   const std::int64_t took_ms = loop_.clock().mono_ms() - began_ms;
   if (!viewers_.empty()) update_timer_.arm(std::max(kUpdateIntervalMs, 9 * took_ms));
 }

@@ -11,11 +11,12 @@
 
 namespace meridian::control {
 
-// The routes by which operators look at live requests. Edges get the questions in the answers to their
-// reports, and so each node can ask all edges. Nothing of this is in the log. On the log's loop.
+// Handles the API routes that show operators live requests. Queries reach the edges in the responses to their
+// reports, so every node can query all edges. Nothing is written to the log. Runs on the cluster log's event
+// loop.
 class LiveRoutes final : public RouteHandler, private LogObserver {
  public:
-  // Clients that may look at the same time.
+  // Maximum number of concurrent viewers.
   static constexpr std::size_t kMaxViewers = 8;
 
   LiveRoutes(EventLoop& loop, ClusterLog& log, const EdgeReports& reports);
@@ -24,11 +25,11 @@ class LiveRoutes final : public RouteHandler, private LogObserver {
   LiveRoutes& operator=(const LiveRoutes&) = delete;
 
   void handle(RouteId route, const ApiRequest& request) override;
-  // The questions to an edge, as the answer to its report has them; "": there are none.
+  // Returns the open queries for an edge, serialized for the response to its report, or "" if there are none.
   std::string queries_for_edge(std::string_view edge) const;
-  // Takes the answer of an edge. False: this node does not ask the edge this question.
+  // Passes an edge's query result to its viewer. Returns false if this node has no such query for the edge.
   bool deliver_result(std::string_view edge, std::string_view question, live::QueryResult answer);
-  // Clients that were refused because the limit of viewers was reached.
+  // Returns the number of clients rejected because the viewer limit was reached.
   std::uint64_t refused_viewers() const { return refused_viewers_; }
 
  private:
@@ -38,7 +39,7 @@ class LiveRoutes final : public RouteHandler, private LogObserver {
                   std::span<const LogEntry> entries) override;
   void on_reset(const std::shared_ptr<const ClusterState>& state) override;
 
-  // Parses the parameters of a request. An error is a sentence for the client.
+  // Parses the request's query parameters. The error message is meant for the client.
   [[nodiscard]] Result<LiveViewer::Options> parse_viewer_options(const ApiRequest& request,
                                                                  bool is_top) const;
   [[nodiscard]] Result<void> validate_scope(const LiveQueryScope& scope) const;
@@ -50,7 +51,7 @@ class LiveRoutes final : public RouteHandler, private LogObserver {
   EventLoop& loop_;
   ClusterLog& log_;
   const EdgeReports& reports_;
-  std::map<std::string, LiveViewer, std::less<>> viewers_;  // by the id of the question
+  std::map<std::string, LiveViewer, std::less<>> viewers_;  // keyed by query ID
   std::uint64_t refused_viewers_ = 0;
   Timer update_timer_;
 };

@@ -6,7 +6,8 @@
 namespace meridian::control {
 namespace {
 
-// An edge hears of a question in the answer to its next report.
+// Grace period before an edge counts as unresponsive: it only receives a query in the response to its next
+// report.
 constexpr std::int64_t kGracePeriodMs = 3000;
 constexpr std::size_t kMaxNamed = 20;
 
@@ -25,7 +26,7 @@ void LiveViewer::on_edge_result(const std::string& edge, live::QueryResult answe
     problems_[edge] = std::move(answer.problem);
     return;
   }
-  // It was started again since, perhaps as a later release.
+  // Clear any earlier error: the edge may have been restarted with a newer release.
   problems_.erase(edge);
   responding_.insert(edge);
   if (options_.question.top) {
@@ -35,7 +36,7 @@ void LiveViewer::on_edge_result(const std::string& edge, live::QueryResult answe
   }
 }
 
-// A client that reads slowly misses lines. The next one stands for them.
+// Drops lines for a slow client, and adds their weight to the next line that is sent.
 void LiveViewer::send_request_line(const live::WeightedLogLine& line) {
   unsent_ += line.weight;
   if (call_->queued_bytes() >= http::Exchange::kHighWater) return;
@@ -78,14 +79,14 @@ void LiveViewer::send_update(const Membership::Edges& edges, const EdgeReports& 
                              std::int64_t now_ms) {
   const EdgeStatus now = collect_edge_status(edges, reports, now_ms);
   if (options_.question.top) return send_top_keys(now.text);
-  // An edge that has not answered yet may do so in a moment.
+  // During the grace period, do not report edges that have not responded yet.
   const bool is_early = now.has_silent && now_ms - began_ms_ < kGracePeriodMs;
   if ((is_early && !is_expired(now_ms)) || std::exchange(last_status_, now.text) == now.text) return;
   call_->send_line(SharedBytes::copy_of("{\"edges\":" + now.text + "}\n"));
 }
 
 void LiveViewer::send_top_keys(const std::string& edges) {
-  // Only the latest counts.
+  // Skip this update for a slow client: the next top list supersedes it.
   if (call_->queued_bytes() >= http::Exchange::kHighWater) return;
   std::vector<const std::vector<live::KeyCount>*> lists;
   lists.reserve(tops_.size());

@@ -16,24 +16,26 @@
 
 namespace meridian::control {
 
-// The edges that a question is for.
+// Selects the edges to which a live-request query is sent.
 struct LiveQueryScope {
-  std::string edge;    // empty: any
-  std::string region;  // the same
+  std::string edge;    // empty matches any edge
+  std::string region;  // empty matches any region
   bool includes_edge(const EdgeRecord& record) const {
     return record.has_joined() && (edge.empty() || edge == record.name) &&
            (region.empty() || region == record.region);
   }
 };
 
-// A client that asks about live requests: sends it the edges' answers, as lines. On the log's loop.
+// An API client that watches live requests. Streams the edges' query results to it as JSON lines. Runs on the
+// cluster log's event loop.
 class LiveViewer {
  public:
   struct Options {
     live::LiveQuery question;
     LiveQueryScope scope;
-    std::size_t max_shown = 0;             // keys of a top
-    std::optional<std::int64_t> until_ms;  // by the loop's clock; nothing: until the client leaves
+    std::size_t max_shown = 0;  // maximum number of keys in a top-N list
+    // Deadline on the loop's clock; nullopt means until the client disconnects.
+    std::optional<std::int64_t> until_ms;
   };
   LiveViewer(std::shared_ptr<ApiCall> call, Options options, StreamAuthCheck may_follow, std::int64_t now_ms);
 
@@ -44,14 +46,14 @@ class LiveViewer {
   bool is_expired(std::int64_t now_ms) const { return options_.until_ms && *options_.until_ms <= now_ms; }
 
   void on_edge_result(const std::string& edge, live::QueryResult answer);
-  // Sends the client the new answers, and the edges that do not answer. Call this every second.
+  // Sends the client new results and the list of unresponsive edges. Call once per second.
   void send_update(const Membership::Edges& edges, const EdgeReports& reports, std::int64_t now_ms);
 
  private:
   void send_request_line(const live::WeightedLogLine& line);
   void send_top_keys(const std::string& edges);
   struct EdgeStatus {
-    std::string text;  // JSON
+    std::string text;  // status of the queried edges, as JSON
     bool has_silent = false;
   };
   EdgeStatus collect_edge_status(const Membership::Edges& edges, const EdgeReports& reports,
@@ -61,11 +63,11 @@ class LiveViewer {
   const Options options_;
   const StreamAuthCheck may_follow_;
   const std::int64_t began_ms_;
-  std::set<std::string, std::less<>> responding_;  // edges that answer
+  std::set<std::string, std::less<>> responding_;  // edges that have responded
   std::map<std::string, std::string> problems_;
   std::map<std::string, live::QueryResult> tops_;
-  std::uint64_t unsent_ = 0;  // requests of lines that the client was too slow for
-  std::string last_status_;   // of the edges
+  std::uint64_t unsent_ = 0;  // requests whose lines were dropped because the client was slow
+  std::string last_status_;   // edge status JSON last sent to the client
 };
 
 }  // namespace meridian::control

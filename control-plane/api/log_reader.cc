@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::int64_t kRetryMs = 500;
 
-// A page under way.
+// State of a page read in progress.
 struct Page {
   LogReadQueue& reads;
   std::uint64_t after;
@@ -21,10 +21,9 @@ struct Page {
   std::function<bool()> is_wanted;
   std::function<void(Result<LogPage>)> done;
   std::string entries = {};
-  std::size_t count = 0;  // of reads
+  std::size_t count = 0;  // store reads so far
 };
-// Bounds the reads of one request, so that a rare kind of entry is not searched through the whole log at
-// once.
+// Limits the store reads per request, so that filtering for a rare kind does not scan the whole log at once.
 constexpr std::size_t kMaxReadsOfPage = 64;
 
 void finish(const Page& page, bool has_more) {
@@ -53,7 +52,8 @@ void continue_page_read(const std::shared_ptr<Page>& page) {
       });
 }
 
-// Neither digests of tokens nor encrypted keys are of use to anybody, but there is no reason to show them.
+// Writes `json` without token digests and encrypted keys. They are useless to an attacker, but clients do not
+// need them.
 void write_without_secrets(const wire::Json& json, wire::JsonWriter& to) {
   if (!json.is(wire::Json::Kind::kObject)) {
     to.raw(json.to_text());
@@ -114,7 +114,7 @@ void read_log_page(LogReadQueue& reads, std::optional<std::uint64_t> after, std:
   });
 }
 
-// --- following
+// --- LogFollower
 
 LogFollower::LogFollower(EventLoop& loop, LogReadQueue& reads, ClusterLog& log, std::shared_ptr<ApiCall> call,
                          std::uint64_t after, LogFilter filter, StreamAuthCheck may_follow)
@@ -134,7 +134,7 @@ void LogFollower::start(EventLoop& loop, LogReadQueue& reads, ClusterLog& log, s
                         std::uint64_t after, LogFilter filter, StreamAuthCheck may_follow) {
   const auto follower =
       std::make_shared<LogFollower>(loop, reads, log, call, after, std::move(filter), std::move(may_follow));
-  // The call keeps the follower alive until the client has gone.
+  // The callback keeps the follower alive until the client disconnects.
   call->set_stream_callbacks([follower] { follower->read_next_batch(); }, nullptr);
   call->begin_ndjson_stream();
   follower->read_next_batch();
@@ -173,8 +173,8 @@ void LogFollower::on_read(const Result<std::vector<LogEntry>>& entries) {
   reading_ = false;
   if (is_finished_) return;
   if (!entries && entries.error().code == ErrorCode::kNotFound) {
-    // The next entries have been compacted. The end of the lines tells the client, who finds the new begin
-    // of the log in a page.
+    // The next entries have been compacted. End the stream; the client finds the log's new start by
+    // requesting a page.
     is_finished_ = true;
     return call_->end_ndjson_stream();
   }

@@ -13,13 +13,13 @@
 
 namespace meridian::control {
 
-// An entry without its secrets, as one line without its end.
+// Serializes a log entry without its secrets, as one line without a newline.
 std::string serialize_redacted(const LogEntry& entry);
 
-// Which entries a client wants to see.
+// Selects the log entries that a client sees.
 struct LogFilter {
-  std::string kind = {};    // one, or several with commas between them; empty: of every kind
-  std::string author = {};  // empty: by anybody
+  std::string kind = {};    // comma-separated entry kinds; empty matches all
+  std::string author = {};  // empty matches any author
   ApiToken caller = {};     // a site-scoped token sees only the purges that it could have made
   bool matches(const LogEntry& entry) const;
 };
@@ -31,14 +31,14 @@ struct LogPage {
   bool has_more = false;
 };
 inline constexpr std::uint64_t kMaxPage = 1000;
-// Reads a page; without `after` it begins at the first entry that has not been compacted. When `is_wanted`
-// says no in between, reading ends without a call of `done`.
+// Reads one page of the log, by default from the first entry that has not been compacted. Stops without
+// calling `done` if `is_wanted` returns false.
 void read_log_page(LogReadQueue& reads, std::optional<std::uint64_t> after, std::uint64_t limit,
                    LogFilter filter, std::function<bool()> is_wanted,
                    std::function<void(Result<LogPage>)> done);
 
-// Sends entries as lines until the client leaves: first the stored ones, as fast as the client reads them,
-// and then each new one. Owned by the call's handlers; ends with the call, or when `may_follow` says no.
+// Streams log entries as JSON lines: first the stored entries, at the client's pace, then each new entry.
+// Owned by the call's callbacks. Ends when the client disconnects or `may_follow` returns false.
 class LogFollower final : private LogObserver, public std::enable_shared_from_this<LogFollower> {
  public:
   static void start(EventLoop& loop, LogReadQueue& reads, ClusterLog& log, std::shared_ptr<ApiCall> call,

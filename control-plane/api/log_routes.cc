@@ -110,9 +110,8 @@ void LogRoutes::handle_stream(const ApiRequest& request) {
 
 void LogRoutes::follow_stream(const ApiRequest& request, const std::optional<EdgeStreams::Position>& from,
                               bool refreshed) {
-  // A node that is behind must not take an edge back in time. Another node may just have told the edge of
-  // entries that this one has not read: it looks at the log before it takes the edge for one of another
-  // history.
+  // A lagging node must not roll an edge back. The edge may have received newer entries from another node, so
+  // re-read the log before concluding that the histories have diverged.
   const ClusterState& state = *parts_.log.state();
   const bool is_ahead = from && (from->seq > state.edge_seq() || from->epoch > state.epoch() ||
                                  from->era.value_or(0) > state.era());
@@ -133,7 +132,7 @@ void LogRoutes::follow_stream(const ApiRequest& request, const std::optional<Edg
     return request.respond(
         problem_response(503, "behind", "This node can no longer follow the log. Ask another node."));
   if (request.call->request().method == http::Method::kHead) return request.respond({});
-  // A new era costs as much as a purge of everything.
+  // Starting a new era invalidates every cache, so it needs permission to purge everything.
   const bool may_purge_all = request.token.role >= Role::kPurger && request.token.sites.empty();
   if (from && may_purge_all && parts_.streams.has_lost_entries(*from)) {
     return begin_era(parts_.log, make_caller_command(request, "", ""), *from, parts_.say,

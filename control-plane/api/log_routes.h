@@ -13,7 +13,7 @@
 
 namespace meridian::control {
 
-// The routes that read the log: the state, the entries, and the stream that edges follow.
+// Handles the API routes that read the log: the cluster state, the entries, and the edges' event stream.
 class LogRoutes final : public RouteHandler {
  public:
   struct Dependencies {
@@ -21,29 +21,29 @@ class LogRoutes final : public RouteHandler {
     LogStore& store;
     ClusterLog& log;
     EdgeStreams& streams;
-    BlockingThread* thread = nullptr;  // for long computations; nullptr: on the loop
-    // Called with sentences for the operator.
+    BlockingThread* thread = nullptr;  // runs long computations; if nullptr, the event loop does
+    // Callback that logs a message for the operator.
     std::function<void(const std::string&)> say = nullptr;
   };
   struct Limits {
-    std::size_t past_states = 8;  // requests for one that may wait for the one under way
-    std::size_t log_reads = 32;   // reads that may wait for the one under way
+    std::size_t past_states = 8;  // maximum queued requests for a past state
+    std::size_t log_reads = 32;   // maximum queued log reads
   };
   LogRoutes(const Dependencies& parts, const Limits& limits);
 
   void handle(RouteId route, const ApiRequest& request) override;
-  // From now on the stream takes no new followers.
+  // Rejects new followers of the event stream from now on.
   void begin_drain() override { draining_ = true; }
   std::uint64_t refused_past_states() const { return past_states_.refused(); }
   std::uint64_t refused_log_reads() const { return reads_.refused(); }
 
  private:
-  // The answer to a client when reading the log has failed. Reports damage on standard error, once.
+  // Returns the error response for a failed log read. Logs each distinct I/O error once.
   ApiResponse read_error_response(const Error& error);
   void handle_state(const ApiRequest& request);
   void handle_entries(const ApiRequest& request);
   void handle_stream(const ApiRequest& request);
-  // `refreshed`: the log has been looked at for this request.
+  // `refreshed` is true if the log has already been re-read for this request.
   void follow_stream(const ApiRequest& request, const std::optional<EdgeStreams::Position>& from,
                      bool refreshed);
   StreamAuthCheck make_access_check(const ApiRequest& request) const;
@@ -51,7 +51,7 @@ class LogRoutes final : public RouteHandler {
   const Dependencies parts_;
   PastStateReader past_states_;
   LogReadQueue reads_;
-  std::string last_logged_error_;  // the damage last reported on standard error
+  std::string last_logged_error_;  // the I/O error that was last logged
   bool draining_ = false;
 };
 

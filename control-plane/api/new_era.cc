@@ -19,7 +19,7 @@ void begin_era(ClusterLog& log, LogCommand author, const EdgeStreams::Position& 
       }
       return done({});
     }
-    // Another edge came first with the same; that entry may not have been read yet.
+    // Another edge started the era first; re-read the log to see its entry.
     if (receipt.error().code == ErrorCode::kInvalid) return log.refresh([done] { done({}); });
     done(Failure(receipt.error()));
   });

@@ -8,10 +8,10 @@
 
 namespace meridian::control {
 
-// Begins a new era, because the log has lost entries and now uses their numbers again. Everything that edges
-// have stored until now is then older than the next purge. `author`: the follower that has read the lost
-// entries up to `from`, in whose name the command is appended. Calls `done` when the era has begun, by this
-// command or by that of another follower; or with the error.
+// Starts a new era (log generation), because the log has lost entries and will reuse their numbers.
+// Everything that edges have cached so far then counts as older than the next purge. `author` identifies the
+// follower that has read the lost entries up to `from`; the command is appended in its name. Calls `done`
+// with an error, or once this or another follower's command has started the era.
 void begin_era(ClusterLog& log, LogCommand author, const EdgeStreams::Position& from,
                const std::function<void(const std::string&)>& say, std::function<void(Result<void>)> done);
 

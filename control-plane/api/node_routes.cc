@@ -26,7 +26,7 @@ void NodeRoutes::handle(RouteId route, const ApiRequest& request) {
         http::negotiate_metrics_format(request.call->request().fields),
         [call = request.call](const http::MetricsPage& page) { call->respond(page); });
   if (draining_) return request.respond(text_answer(503, "draining\n"));
-  // Whether the log is current does not matter to a probe that restarts nodes.
+  // Only readiness depends on the log being current: a failed liveness probe would restart the node.
   if (route == RouteId::kReady && !log_.is_current())
     return request.respond(text_answer(503, std::string(unavailability_reason(log_)) + "\n"));
   if (route == RouteId::kReady && !store_.full_reason().empty()) {

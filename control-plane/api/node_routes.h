@@ -9,17 +9,17 @@
 
 namespace meridian::control {
 
-// Why commands do not work now, without the details that only the operator of this node may see.
+// Returns why this node cannot accept commands, without details that only its operator may see.
 std::string_view unavailability_reason(const ClusterLog& log);
 
-// Health, readiness and metrics of this node.
+// Serves this node's health, readiness and metrics endpoints.
 class NodeRoutes final : public RouteHandler {
  public:
   NodeRoutes(EventLoop& loop, const ClusterLog& log, const LogStore& store, stats::Registry& registry)
       : log_(log), store_(store), metrics_(loop, registry) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
-  // From now on /healthz and /readyz say that this node is about to end.
+  // Makes /healthz and /readyz report that this node is shutting down.
   void begin_drain() override { draining_ = true; }
 
  private:

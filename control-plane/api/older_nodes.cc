@@ -7,14 +7,14 @@
 namespace meridian::control {
 namespace {
 
-// The log format that a document needs, and a block that needs it.
+// The log format version that a fleet configuration requires, and the section that requires it.
 struct FormatRequirement {
   std::uint64_t log_format = 0;
   std::string_view block = {};
 };
 
-// Every block that leads to new kinds of entries stands here, the latest format first. `acme` does not: its
-// first entry waits for the nodes (edge/certificates/node_roll.h), which also need the cluster key for it.
+// Must list every section that produces new entry kinds, newest format first. `acme` is not listed: its first
+// entry waits for all nodes (edge/certificates/node_roll.h), which also need the cluster key for it.
 FormatRequirement required_log_format(const config::FleetConfig& document) {
   if (document.health) return {2, "health"};
   if (document.steering) return {2, "steering"};

@@ -9,23 +9,24 @@
 #include "control-plane/cluster/edge_reports.h"
 #include "control-plane/log/config_history.h"
 
-// Some blocks of the fleet's document make the leader write log entries at which older nodes stop. A node
-// refuses to turn such a block on while an edge reports an older node. A block that is on needs no check:
-// failover must not depend on nodes that are away.
+// A control node with an older release, as reported by an edge. Some sections of the fleet configuration make
+// the leader write log entries that older nodes cannot read, so enabling them is rejected while such a node
+// is reported. Sections that are already enabled are not checked: failover must not depend on unreachable
+// nodes.
 namespace meridian::control {
 
 struct ReportedOlderNode {
   wire::OutdatedControlNode node;
-  std::string edge;  // the edge that reports it
+  std::string edge;  // the edge that reported the node
 };
 
-// The oldest node that an edge reports. Silent edges do not count. Returns nullopt if no edge knows an older
-// node.
+// Returns the reported control node with the oldest log format, or nullopt if there is none. Ignores edges
+// that have stopped reporting.
 std::optional<ReportedOlderNode> oldest_reported_node(const EdgeReports& reports,
                                                       const Membership::Edges& edges, std::int64_t now_ms);
 
-// The refusal of a document that turns on a block whose entries `oldest` cannot read. Returns nullopt if the
-// document may be applied. May read the newest document of `history`, which takes up to a second.
+// Returns an error response if `document` enables a section whose log entries `oldest` cannot read, otherwise
+// nullopt. May parse the newest configuration in `history`, which takes up to a second.
 std::optional<ApiResponse> check_node_compatibility(const config::FleetConfig& document,
                                                     const ConfigHistory& history,
                                                     const ReportedOlderNode& oldest);

@@ -10,10 +10,10 @@
 
 namespace meridian::control {
 
-// The parts of an answer to GET /v1/sites.
+// Pre-serialized pieces of the response to GET /v1/sites.
 struct SiteListing {
   std::uint64_t version = 0;
-  std::vector<std::pair<std::string, std::string>> sites;  // name, JSON object
+  std::vector<std::pair<std::string, std::string>> sites;  // pairs of site name and JSON object
   std::string regions;                                     // JSON array
 };
 

@@ -19,27 +19,28 @@ namespace meridian::control {
 
 struct SiteListing;
 
-// The fleet at a glance. Small however many edges there are, because consoles ask for it all the time. On the
-// log's loop.
+// Serves a summary of the fleet. Its size is bounded regardless of the number of edges, because consoles poll
+// it. Runs on the cluster log's event loop.
 class OverviewRoutes final : public RouteHandler {
  public:
-  // How many edges that are not up are listed.
+  // Maximum number of unreachable or lagging edges to list.
   static constexpr std::size_t kMaxTroubled = 100;
   static constexpr std::size_t kMaxFindings = 20;
 
-  // `thread` reads the fleet's document; nullptr: the loop does. `silence_ms`: within this time after the
-  // start every edge that runs has reported.
+  // `thread` parses the fleet configuration; if nullptr, the event loop does. Every running edge is expected
+  // to report within `silence_ms` of startup.
   OverviewRoutes(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports, const SiteHistory& sites,
                  const HealthController& health, BlockingThread* thread, std::int64_t silence_ms);
 
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  // How often findings are computed without a request, so that their start times are known.
+  // Interval of background problem detection, which records when each problem began.
   static constexpr std::int64_t kCheckIntervalMs = 2000;
 
   void show_overview(const ApiRequest& request);
-  // Findings, roll-out errors and the sums of regions concern all sites, so they need `is_fleet_wide`.
+  // Builds the overview. Includes problems, rollout errors and region totals only if `is_fleet_wide`, because
+  // they cover all sites.
   ApiResponse build_overview(bool is_fleet_wide);
   using Regions = std::map<std::string, RegionTotals>;
   std::vector<FleetProblem> check_for_problems(const Regions& regions);
@@ -55,15 +56,15 @@ class OverviewRoutes final : public RouteHandler {
   const SiteHistory& site_history_;
   const HealthController& health_;
   BlockingThread* const thread_;
-  const std::int64_t settled_ms_;  // when every running edge has reported to this node
+  const std::int64_t settled_ms_;  // time by which every running edge has reported to this node
   FleetHistory history_;
   ProblemStartTimes finding_times_;
   Timer check_timer_;
-  // The overview of this second and this entry, however many consoles ask.
+  // Cached overview, shared by all consoles. Valid for one second, or until the log advances.
   ApiResponse cached_;
   std::uint64_t cached_seq_ = 0;
   std::int64_t cached_ms_ = 0;
-  // The sites in the newest version of the fleet's document. Read once, however many consoles ask.
+  // Cached list of the sites in the newest fleet configuration, shared by all consoles.
   std::shared_ptr<const SiteListing> sites_;
   std::uint64_t sites_version_ = 0;
   WorkQueue reads_{20};

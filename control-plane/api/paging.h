@@ -9,8 +9,7 @@
 
 namespace meridian::control {
 
-// The part of a list that a client wants: `limit` members after the one that `after` names, in the order of
-// names.
+// Pagination parameters: up to `limit` items whose names sort after `after`.
 struct Paging {
   std::string after;
   std::size_t limit = 0;
@@ -18,13 +17,13 @@ struct Paging {
 };
 inline constexpr std::size_t kMaxListed = 1000;
 Paging parse_paging(std::string_view query);
-// The answer to a malformed query.
+// Returns the 400 response for malformed pagination parameters.
 ApiResponse invalid_paging_response();
 
-// Ends the object of a page: writes "more", and "next" when there is more.
+// Closes a page's JSON object, after writing "more" and, if more items follow, "next".
 void end_page(bool has_more, std::string_view last, wire::JsonWriter& to);
 
-// Adds a Link field (RFC 8288) to the following page: the same query with another `after`.
+// Adds a Link header (RFC 8288) that points to the next page: the same query with a new `after`.
 void add_next_page_link(std::string_view path, std::string_view query, std::string_view after,
                         ApiResponse& answer);
 

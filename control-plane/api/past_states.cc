@@ -14,10 +14,11 @@ Error not_found(std::string sentence) {
 
 }  // namespace
 
-// The store and the thread may answer after the owner has gone: they hold the reading weakly.
+// One replay of the log. Store and thread callbacks hold weak pointers to it, because they may outlive its
+// owner.
 class PastStateReader::Replay : public std::enable_shared_from_this<Replay> {
  public:
-  // Gets nothing when nobody waits for the state any more.
+  // Receives nullopt if the caller no longer wants the state.
   using Finish = std::function<void(std::optional<Result<ClusterState>>)>;
   Replay(PastStateReader& owner, std::uint64_t at, std::function<bool()> is_wanted, Finish finish)
       : owner_(owner), at_(at), is_wanted_(std::move(is_wanted)), finish_(std::move(finish)) {}
@@ -74,7 +75,7 @@ class PastStateReader::Replay : public std::enable_shared_from_this<Replay> {
     read_on();
   }
   void finish(std::optional<Result<ClusterState>> state) {
-    // The next reading takes its place in the owner.
+    // Detach from the owner first, because the callback may start the next replay.
     const auto self = std::move(owner_.replay_);
     finish_(std::move(state));
   }

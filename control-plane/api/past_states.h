@@ -11,19 +11,19 @@
 
 namespace meridian::control {
 
-// Computes the state at an earlier entry of the log, from the store's base. That may take reading the whole
-// window of the log, so one state is computed at a time, and a computation that nobody waits for ends. On the
-// store's loop; destroying it ends all without an answer.
+// Reconstructs the cluster state at an earlier log entry by replaying from the store's base snapshot. A
+// replay may read the whole log, so only one runs at a time, and it stops if its caller has left. Runs on the
+// store's event loop. Destruction cancels all replays without calling their callbacks.
 class PastStateReader {
  public:
   using Done = std::function<void(Result<ClusterState>)>;
-  // `thread` reads bases, for which a large one takes a second; nullptr: on the loop.
+  // `thread` parses base snapshots, which can take a second; if nullptr, the event loop does.
   PastStateReader(LogStore& store, BlockingThread* thread, std::size_t max_waiting);
   ~PastStateReader();
 
-  // Computes the state after entry `at`. When `is_wanted` says no in between, `done` is not called.
-  // kNotFound: the entry has been compacted, or does not exist yet. kInvalid: this version does not know one
-  // of the entries. kRefused: too many requests wait.
+  // Computes the state after entry `at`. Skips `done` if `is_wanted` returns false meanwhile. Fails with
+  // kNotFound if the entry was compacted or does not exist yet, kInvalid if this release cannot apply an
+  // entry, and kRefused if the queue is full.
   void read(std::uint64_t at, std::function<bool()> is_wanted, Done done);
   std::uint64_t refused() const { return queue_.rejected_count(); }
 
@@ -32,7 +32,7 @@ class PastStateReader {
 
   LogStore& store_;
   BlockingThread* const thread_;
-  std::shared_ptr<Replay> replay_;  // the one that is under way
+  std::shared_ptr<Replay> replay_;  // the replay in progress
   WorkQueue queue_;
 };
 

@@ -24,7 +24,7 @@ ApiResponse response_for_error(const Error& error) {
     case ErrorCode::kInvalid:
       return problem_response(422, "invalid", error.context);
     case ErrorCode::kTooLarge:
-      // What is too large for now: the store has no room.
+      // A retryable kTooLarge means that the store is full.
       if (error.retryable) return problem_response(503, "disk-full", error.context);
       return problem_response(413, "too-large", error.context);
     case ErrorCode::kNotFound:
@@ -34,7 +34,7 @@ ApiResponse response_for_error(const Error& error) {
     case ErrorCode::kRefused:
       return problem_response(503, "overloaded", error.context);
     default:
-      // The store's address and its errors are for the operator of this node alone.
+      // Hide the store's address and errors: only this node's operator may see them.
       return problem_response(
           503, "store-unavailable",
           "The store does not answer: the request has failed, or its outcome is unknown. Send it again. If "

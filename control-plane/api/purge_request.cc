@@ -22,7 +22,7 @@ Failure invalid(std::string sentence) {
   return fail(ErrorCode::kInvalid, ErrorSource::kClient, std::move(sentence));
 }
 
-// A target whose URL may be in any spelling.
+// Parses a purge target and normalizes its URL.
 Result<PurgeTarget> parse_target(const Json& json, const std::string& path) {
   const bool is_prefix = json.find("prefix") != nullptr;
   if (!is_prefix && json.find("url") == nullptr) return wire::parse_purge_target(json, path);
@@ -38,8 +38,8 @@ Result<PurgeTarget> parse_target(const Json& json, const std::string& path) {
     fields.report_invalid(name, "is too long in its normal form");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   target.value = *std::move(normal);
-  // Reads the target as edges will. A URL whose query has a malformed escape keeps its other bytes as they
-  // are, and a purge cannot contain all of them.
+  // Re-parse the target as the edges will: a query with a malformed escape is not normalized, and may contain
+  // bytes that a purge does not allow.
   std::string text;
   wire::JsonWriter writer(text);
   write(target, writer);
@@ -81,7 +81,7 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
   if (mode != "hard" && mode != "soft") fields.report_invalid("mode", "must be hard or soft");
   if (!fields.has("targets")) {
     if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
-    // Everything except the mode is the single target.
+    // All members except "mode" form the single target.
     std::string alone;
     wire::JsonWriter writer(alone);
     writer.begin_object();
@@ -89,7 +89,7 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
       if (json->names()[i] != "mode") writer.key(json->names()[i]).raw(json->items()[i].to_text());
     }
     writer.end_object();
-    // The text may be longer than the body: a control character takes six bytes.
+    // The re-serialized text may be longer than the body: an escaped control character takes six bytes.
     limits.bytes = kMaxTargetBytes;
     const Result<Json> rest = Json::parse(alone, limits);
     if (!rest) return Failure(rest.error());

@@ -9,19 +9,20 @@
 
 namespace meridian::control {
 
-// Reads the body of POST /v1/purges: {"mode": "hard" | "soft", "targets": [...]}, or a single target with
-// "mode" in the outermost object. The default mode is hard. With "targets" there may be a "challenge". URLs
-// are brought into the form of a cache key (http::make_key). Errors name the target.
+// Parses the body of POST /v1/purges: {"mode": "hard" | "soft", "targets": [...]}, or a single target with
+// "mode" in the same object. The default mode is hard. A "challenge" may accompany "targets". URLs are
+// normalized as cache keys (http::make_key). Errors name the offending target.
 [[nodiscard]] Result<wire::Purge> parse_purge_request(std::string_view body);
 
-// A URL, or the prefix of one, in the form of a cache key.
+// Normalizes a URL or URL prefix in the same way as a cache key.
 [[nodiscard]] Result<std::string> normalize_purge_url(std::string_view url);
 
-// Why a token may not make a purge; "" when it may.
+// Returns why `token` may not issue `purge`, or "" if it may.
 std::string purge_denial_reason(const ApiToken& token, const wire::Purge& purge);
 
-// The idempotency key of one entry of a request: the caller's key with the token and the number of the part.
-// The key of the last part is marked, so that a request with more or fewer parts has other keys.
+// Returns the idempotency key for one log entry of a split purge, from the token, the caller's key and the
+// part number. The last part is marked, so that a request with a different number of parts has different
+// keys.
 std::string part_idempotency_key(const ApiToken& token, std::string_view key, std::size_t part, bool is_last);
 
 }  // namespace meridian::control

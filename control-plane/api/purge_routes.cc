@@ -11,7 +11,8 @@
 namespace meridian::control {
 namespace {
 
-// Gathers the answers to a request that became several entries; the last one answers the client.
+// Collects the append results of a purge that was split into several log entries. The last result triggers
+// the response.
 struct PurgeBatch {
   std::size_t targets = 0;
   std::size_t left = 0;
@@ -23,7 +24,7 @@ struct PurgeBatch {
   void add(const Result<AppendReceipt>& receipt) {
     --left;
     if (!receipt) {
-      // An error that the caller can mend is worth more than a failure.
+      // Prefer an error that the caller can fix over an internal failure.
       if (!error || receipt.error().code == ErrorCode::kInvalid) error = receipt.error();
       return;
     }
@@ -44,7 +45,7 @@ struct PurgeBatch {
   }
 };
 
-// Larger bodies are read beside the loop: reading the largest takes some 100 ms, even when it is refused.
+// Larger bodies are parsed off the event loop: the largest takes about 100 ms, even if it is rejected.
 constexpr std::size_t kSmallPurgeBytes = std::size_t{16} * 1024;
 
 Expected<PurgePayloads, ApiResponse> read_purge(std::string_view body, const ApiToken& token) {
@@ -60,8 +61,8 @@ Expected<PurgePayloads, ApiResponse> read_purge(std::string_view body, const Api
   return payloads;
 }
 
-// Whether a key has been used for another request: one with another part in the same place, or with more or
-// fewer parts. Checked before anything is appended, so that a refused request leaves nothing in the log.
+// Returns true if the idempotency key was used for a request with different parts or a different number of
+// parts. Checked before appending, so that a rejected request leaves nothing in the log.
 bool is_key_reused(const std::vector<LogCommand>& parts, const ApiToken& token, const std::string& key,
                    const ClusterState& state) {
   for (std::size_t i = 0; !key.empty() && i < parts.size(); ++i) {
@@ -73,8 +74,8 @@ bool is_key_reused(const std::vector<LogCommand>& parts, const ApiToken& token, 
   return false;
 }
 
-// Where a purge comes from. An edge that passes on a client's purge names the client; the log shows that name
-// as it was sent, and always with the edge's own address.
+// Returns the source of a purge, for the log. An edge that forwards a client's purge names the client; that
+// name is logged as sent, always together with the edge's own address.
 std::string purge_source(const ApiCall& call) {
   const http::Field* const field = call.request().fields.find(wire::kPurgeClientField);
   const std::string_view client = field == nullptr ? std::string_view() : field->value;

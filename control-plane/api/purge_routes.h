@@ -18,11 +18,11 @@ struct PurgePayloads {
   std::vector<std::string> entries;
 };
 
-// POST /v1/purges.
+// Handles POST /v1/purges.
 class PurgeRoutes final : public RouteHandler {
  public:
-  // `thread` reads large purges, and nothing else, so that they wait for no other computation; nullptr: on
-  // the loop.
+  // `thread` is dedicated to parsing large purges, so that they never wait for other work; if nullptr, the
+  // event loop parses them.
   PurgeRoutes(EventLoop& loop, ClusterLog& log, ApiRateLimiter& rates, BlockingThread* thread)
       : loop_(loop), log_(log), rates_(rates), thread_(thread) {}
 
@@ -35,7 +35,7 @@ class PurgeRoutes final : public RouteHandler {
   ClusterLog& log_;
   ApiRateLimiter& rates_;
   BlockingThread* const thread_;
-  // Without a limit of its own: the bodies of all calls have one together.
+  // Unbounded queue: the shared limit on request body memory already bounds it.
   WorkQueue reads_{SIZE_MAX};
 };
 

@@ -20,7 +20,7 @@ void PurgeLatencyTracker::on_entries(const std::shared_ptr<const ClusterState>&,
     if (entry.kind != "purge" || entry.node != log_.node() || waiting_.size() >= kMaxWaiting) continue;
     if (slowest_edge_.empty() || reports_.has_stopped_reporting(slowest_edge_, loop_.now_ms()))
       record_completed_purges();
-    // Without edges there is nothing to measure, also not when some come back later.
+    // Do not measure while no edge is reporting, even if edges return later.
     if (!slowest_edge_.empty()) waiting_.push_back({entry.seq, entry.time_ms});
   }
 }
@@ -31,7 +31,8 @@ void PurgeLatencyTracker::on_report(const std::string& edge) {
   if (waiting_.empty()) return;
   if (slowest_edge_.empty() || edge == slowest_edge_) return record_completed_purges();
   if (!reports_.has_stopped_reporting(slowest_edge_, loop_.now_ms())) return;
-  // Whoever was waited for will not report any more, and when the others were done is not known.
+  // The slowest edge has stopped reporting, and the others' completion times are unknown: discard the
+  // measurements.
   waiting_.clear();
   slowest_edge_.clear();
 }

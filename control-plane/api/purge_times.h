@@ -10,11 +10,12 @@
 
 namespace meridian::control {
 
-// Measures how long the purges that this node has accepted take to the last edge that reports. Most reports
-// cost one comparison, because only the edge that is furthest behind can end the wait. On the log's loop.
+// Measures how long the purges accepted by this node take to reach the slowest reporting edge. Most reports
+// cost one comparison, because only the edge furthest behind can complete a measurement. Runs on the cluster
+// log's event loop.
 class PurgeLatencyTracker final : private LogObserver, private ReportObserver {
  public:
-  // Purges that are measured at the same time; of a flood the rest is left out.
+  // Maximum number of purges measured at a time; further purges are not measured.
   static constexpr std::size_t kMaxWaiting = 10'000;
 
   PurgeLatencyTracker(EventLoop& loop, ClusterLog& log, EdgeReports& reports,
@@ -26,7 +27,7 @@ class PurgeLatencyTracker final : private LogObserver, private ReportObserver {
  private:
   struct PendingPurge {
     std::uint64_t seq = 0;
-    std::int64_t accepted_ms = 0;  // since the Unix epoch
+    std::int64_t accepted_ms = 0;  // Unix time
   };
   void on_entries(const std::shared_ptr<const ClusterState>& state,
                   std::span<const LogEntry> entries) override;
@@ -38,8 +39,8 @@ class PurgeLatencyTracker final : private LogObserver, private ReportObserver {
   ClusterLog& log_;
   EdgeReports& reports_;
   stats::ThreadCounters& counters_;
-  std::deque<PendingPurge> waiting_;  // the oldest first
-  std::string slowest_edge_;          // the edge that is furthest behind; "" while that is not known
+  std::deque<PendingPurge> waiting_;  // purges being measured, oldest first
+  std::string slowest_edge_;          // name of the edge furthest behind; "" if unknown
 };
 
 }  // namespace meridian::control

@@ -8,8 +8,8 @@
 namespace meridian::control {
 namespace {
 
-// The fields RateLimit-Policy and RateLimit of draft-ietf-httpapi-ratelimit-headers: the quota `q` of a
-// window of `w` seconds, of which `r` are left; the whole quota is available again after `t` seconds.
+// Builds the RateLimit-Policy and RateLimit fields of draft-ietf-httpapi-ratelimit-headers: `q` is the quota
+// per window of `w` seconds, `r` the remaining quota, and `t` the seconds until the quota is fully restored.
 ApiRateLimiter::Decision make_rate_decision(const TokenBuckets& buckets, const RateLimitResult& verdict,
                                             std::string_view policy) {
   const RateLimit& limit = buckets.limit();

@@ -10,25 +10,26 @@
 
 namespace meridian::control {
 
-// The rate limits of the API: for each token its requests and the targets of its purges, and for each address
-// the requests without a valid token. On the API's loop.
+// The API's rate limits: requests and purge targets per token, and unauthenticated requests per address. Runs
+// on the API's event loop.
 class ApiRateLimiter {
  public:
   struct Limits {
     RateLimit requests{1000, 2000};
     RateLimit addresses{50, 200};
     RateLimit targets{20'000, 100'000};
-    std::size_t callers = 10'000;  // tokens, and addresses, with a limit of their own
+    std::size_t callers = 10'000;  // maximum number of tokens, and of addresses, with their own bucket
   };
   explicit ApiRateLimiter(const Limits& limits);
 
-  // The header fields about the caller's limit, and the refusal when the limit is exceeded.
+  // The RateLimit header fields for the response, and the 429 response if the limit is exceeded.
   struct Decision {
     std::string fields;
     std::optional<ApiResponse> refusal;
   };
   Decision charge_request(std::string_view principal, std::int64_t now_ms);
-  // All IPv6 addresses of one /64 network share a limit, because one caller may have the whole network.
+  // Charges an unauthenticated request to its address. An IPv6 /64 shares one limit, because one caller may
+  // own all of it.
   Decision charge_anonymous_request(const SocketAddress& address, std::int64_t now_ms);
   Decision charge_purge_targets(std::string_view principal, std::size_t targets, std::int64_t now_ms);
 
@@ -42,7 +43,7 @@ class ApiRateLimiter {
   TokenBuckets targets_;
 };
 
-// The address, or for IPv6 its /64 network.
+// Returns the rate limit key of an address: the IP address, or for IPv6 its /64 prefix.
 std::string address_limit_key(const SocketAddress& address);
 
 }  // namespace meridian::control

@@ -10,7 +10,7 @@
 namespace meridian::control {
 namespace {
 
-// After working this long, a round pauses for kLookPause times as long, so that others get the loop.
+// After working this long, an update round yields the event loop for kLookPause times as long.
 constexpr std::int64_t kMaxUpdateMs = 5;
 constexpr std::int64_t kUpdatePauseFactor = 9;
 constexpr std::int64_t kMinUpdatePauseMs = 20;
@@ -65,7 +65,7 @@ PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::edge_progress(const EdgeRec
     const auto hits = known->hits.find(seq);
     if (hits != known->hits.end()) line.objects = hits->second;
   }
-  // An acknowledged entry stays applied, also when the edge falls silent.
+  // An entry that the edge has acknowledged stays applied, even if the edge stops reporting.
   if (known != nullptr && known->has_applied(seq)) {
     line.stage = Stage::kApplied;
   } else if (reports_.has_stopped_reporting(edge.name, now_ms)) {
@@ -143,7 +143,7 @@ PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::send_if_changed(Follower& f
   const EdgeProgress line = edge_progress(edge, follower.seq);
   const auto told = follower.last_sent.find(edge.name);
   if (told != follower.last_sent.end() && told->second == line) return line;
-  // A client that reads slowly gets the latest state when there is room.
+  // Skip a slow client; it gets the latest state once its send queue has drained.
   if (follower.call->queued_bytes() >= http::Exchange::kHighWater)
     return told == follower.last_sent.end() ? EdgeProgress() : told->second;
   follower.last_sent[edge.name] = line;
@@ -176,13 +176,13 @@ void PurgeReceiptRoutes::finish_if_complete(Follower& follower, const Totals& su
 }
 
 void PurgeReceiptRoutes::on_report(const std::string&) {
-  // Only the first report since the last round brings the next round forward. Otherwise endless reports
-  // would put it off for good.
+  // Only the first report since the last round rearms the timer; otherwise a steady flow of reports would
+  // postpone the round forever.
   if (followers_.empty() || std::exchange(has_new_report_, true)) return;
   timer_.arm(next_update_ms_ - loop_.clock().mono_ms());
 }
 
-// Updates the followers with new reports, and with what time alone changes: an edge is late now, or silent.
+// Sends followers the changes caused by new reports and by timeouts (an edge has become late or unreachable).
 void PurgeReceiptRoutes::update_followers() {
   has_new_report_ = false;
   const std::int64_t began_ms = loop_.clock().mono_ms();

@@ -11,12 +11,13 @@
 
 namespace meridian::control {
 
-// Receipts: which edges have applied an entry of the log, by their reports to this node. A client gets the
-// receipt at once, or follows it as lines until all edges have applied the entry. Updating the followers
-// takes only a small part of the loop's time, however many follow and report. On the log's loop.
+// Serves purge receipts, which list the edges that have reported applying a log entry. A client gets the
+// current receipt, or a stream of updates until all edges have applied the entry. Updates use only a small
+// share of the loop's time, regardless of the number of clients and edges. Runs on the cluster log's event
+// loop.
 class PurgeReceiptRoutes final : public RouteHandler, private ReportObserver {
  public:
-  // How many clients may follow receipts at the same time; more get 503.
+  // Maximum number of clients that stream receipts at a time; further clients get 503.
   static constexpr std::size_t kMaxFollowers = 512;
   static constexpr std::int64_t kUpdateIntervalMs = 200;
 
@@ -25,14 +26,14 @@ class PurgeReceiptRoutes final : public RouteHandler, private ReportObserver {
   PurgeReceiptRoutes(const PurgeReceiptRoutes&) = delete;
   PurgeReceiptRoutes& operator=(const PurgeReceiptRoutes&) = delete;
 
-  // GET /v1/purges/{id}
+  // Handles GET /v1/purges/{id}.
   void handle(RouteId route, const ApiRequest& request) override;
   void end_all_streams();
 
  private:
   enum class Stage : std::uint8_t { kApplied, kWaiting, kLate, kUnreachable };
   static std::string_view name_of(Stage stage);
-  // The line of a receipt for one edge.
+  // One edge's progress in applying the entry.
   struct EdgeProgress {
     Stage stage = Stage::kWaiting;
     std::uint64_t objects = 0;
@@ -55,10 +56,10 @@ class PurgeReceiptRoutes final : public RouteHandler, private ReportObserver {
   EdgeProgress edge_progress(const EdgeRecord& edge, std::uint64_t seq) const;
   void write_progress(const EdgeRecord& edge, std::uint64_t seq, const EdgeProgress& line,
                       wire::JsonWriter& to) const;
-  // Sends the line of an edge to a follower if it has changed; returns the line.
+  // Sends an edge's progress to a follower if it has changed. Returns the progress as the follower knows it.
   EdgeProgress send_if_changed(Follower& follower, const EdgeRecord& edge);
   void update_follower(Follower& follower);
-  // Ends the lines when all edges have applied the entry.
+  // Sends the totals and ends the stream if all edges have applied the entry.
   void finish_if_complete(Follower& follower, const Totals& sum);
   void on_report(const std::string& edge) override;
   void update_followers();
@@ -67,9 +68,9 @@ class PurgeReceiptRoutes final : public RouteHandler, private ReportObserver {
   ClusterLog& log_;
   EdgeReports& reports_;
   std::map<ApiCall*, Follower> followers_;
-  ApiCall* last_ = nullptr;  // the last follower that the current round has updated; nullptr: no round
-  std::int64_t next_update_ms_ = 0;  // the earliest time for the next round
-  bool has_new_report_ = false;      // an edge has reported since the last round
+  ApiCall* last_ = nullptr;          // follower last updated in the current round; nullptr between rounds
+  std::int64_t next_update_ms_ = 0;  // earliest start of the next update round
+  bool has_new_report_ = false;      // an edge has reported since the last update round
   Timer timer_;
 };
 

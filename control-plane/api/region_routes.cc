@@ -26,7 +26,7 @@ void write_drain(const DrainRecord& kept, wire::JsonWriter& to) {
 void RegionRoutes::write_region_health(const RegionHealth& region, double requests_per_s,
                                        wire::JsonWriter& to) const {
   const VerdictRecord* const kept = log_.state()->verdicts().find(region.name);
-  // Without edges it is not observed, and what was true of it may no longer be.
+  // A region without edges is not probed, so its last verdict may be stale.
   const bool is_known =
       health_.is_enabled() && region.has_joined && (kept != nullptr || !region.count.votes.empty());
   const wire::Verdict in_force = kept == nullptr ? wire::Verdict() : kept->verdict;

@@ -7,8 +7,7 @@
 
 namespace meridian::control {
 
-// Serves the routes about the health of regions: the verdict in force with its evidence, and this node's
-// current count of the votes.
+// Serves the region health routes: the current verdict with its evidence, and this node's current vote count.
 class RegionRoutes final : public RouteHandler {
  public:
   RegionRoutes(const EventLoop& loop, const ClusterLog& log, const HealthController& health,

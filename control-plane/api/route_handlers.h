@@ -13,8 +13,8 @@
 
 namespace meridian::control {
 
-// Makes the classes that answer the API's routes from the parts of a node, and finds each by its group. Owns
-// nothing of the log. On the log's loop.
+// Constructs the API's route handlers from a node's components, and indexes them by route group. Does not own
+// the log. Runs on the cluster log's event loop.
 class RouteHandlers {
  public:
   struct Dependencies {
@@ -25,18 +25,19 @@ class RouteHandlers {
     stats::Registry& registry;
     ApiRateLimiter& rates;
     RolloutController& rollout;
-    BlockingThread* thread = nullptr;        // for long computations; nullptr: on the loop
-    BlockingThread* purge_thread = nullptr;  // for large purges alone; nullptr: on the loop
+    BlockingThread* thread = nullptr;  // runs long computations; if nullptr, the event loop does
+    // Dedicated to large purges; if nullptr, the event loop parses them.
+    BlockingThread* purge_thread = nullptr;
     LogRoutes::Limits log_limits = {};
-    std::size_t config_checks = 8;  // documents that may wait to be checked: to apply, and to plan
-    // The addresses that origins of the fleet's configuration may have; nullptr: any.
+    std::size_t config_checks = 8;  // maximum configurations queued for validation, per queue (apply, plan)
+    // Restricts origin addresses in the fleet configuration; nullptr allows any address.
     std::shared_ptr<const OutboundAddressRules> origins = nullptr;
-    // Called with sentences for the operator.
+    // Callback that logs a message for the operator.
     std::function<void(const std::string&)> say = nullptr;
-    // Made elsewhere; nullptr: this node does not have their routes.
+    // Handlers owned by the caller; nullptr if this node does not serve their routes.
     RouteHandler* edges = nullptr;
     RouteHandler* receipts = nullptr;
-    LogCopier* copier = nullptr;  // nullptr: the store has tools of its own for backups
+    LogCopier* copier = nullptr;  // nullptr if the store has its own backup tools
     RouteHandler* regions = nullptr;
     RouteHandler* steering = nullptr;
     RouteHandler* targets = nullptr;

@@ -22,13 +22,13 @@ constexpr RouteAccess kViewerOrEdge = {Role::kViewer, true};
 constexpr RouteAccess kSitePurgerOrEdge = {Role::kPurger, true, true};
 
 constexpr std::size_t kNoBody = 0;
-// Holds a join token and a certificate request, and anybody may send it.
+// Body limit for unauthenticated join requests: enough for a join token and a CSR.
 constexpr std::size_t kJoinBody = std::size_t{16} * 1024;
 constexpr std::size_t kLinkBody = 1024;
 constexpr std::size_t kSmallBody = std::size_t{128} * 1024;
 constexpr std::size_t kReportBody = wire::kMaxReportBytes;
 constexpr std::size_t kAnswerBody = live::kMaxAnswerBytes;
-// Limited by the parameter `body` alone.
+// No per-route limit: only the `body` configuration parameter applies.
 constexpr std::size_t kLargeBody = std::numeric_limits<std::size_t>::max();
 
 constexpr auto kRoutes = std::to_array<Route>({
@@ -55,7 +55,7 @@ bool decode(std::string_view text, std::string& to) {
   return true;
 }
 
-// Whether a path matches the pattern of a route. `id` gets the text in the place of {id}.
+// Returns true if `path` matches the route pattern, and stores the value of {id} in `id`.
 bool matches(std::string_view pattern, std::string_view path, std::string& id) {
   const std::size_t place = pattern.find(kIdPlaceholder);
   if (place == std::string_view::npos) return pattern == path;
@@ -96,7 +96,7 @@ std::span<const Route> all_routes() { return kRoutes; }
 
 RouteMatch find_route(http::Method method, std::string_view path) {
   RouteMatch match;
-  // A HEAD request takes the route of GET, and the answer has no body.
+  // HEAD uses the GET route; the response has no body.
   const http::Method wanted = method == http::Method::kHead ? http::Method::kGet : method;
   for (const Route& route : kRoutes) {
     std::string id;

@@ -12,14 +12,14 @@
 
 namespace meridian::control {
 
-// The routes of routes.def.
+// Identifies an API route; generated from routes.def.
 enum class RouteId : std::uint8_t {
 #define ROUTE(id, group, method, path, access, body, summary) id,
 #include "control-plane/api/routes.def"
 #undef ROUTE
 };
 
-// Routes that one class answers.
+// A set of routes that share one handler class.
 enum class RouteGroup : std::uint8_t {
   kNode,
   kLog,
@@ -43,13 +43,13 @@ inline constexpr std::size_t kRouteGroups = 17;
 
 // The callers that may use a route.
 struct RouteAccess {
-  std::optional<Role> role;  // the least role of a token; nothing: tokens are not accepted
-  bool edges = false;        // whether edges may use it, with their certificates
-  // Whether site-scoped tokens may use it. The handler must then leave out everything about other sites.
+  std::optional<Role> role;  // minimum token role; nullopt if tokens are not accepted
+  bool edges = false;        // true if edges may use the route with their client certificates
+  // True if site-scoped tokens may use the route. The handler must then omit all data about other sites.
   bool site_tokens = false;
   bool is_public() const { return !role && !edges; }
 };
-// "viewer", "edge", "viewer or edge", "open".
+// Describes an access rule, such as "viewer", "edge", "viewer or edge" or "open".
 std::string describe_access(const RouteAccess& access);
 
 struct Route {
@@ -58,13 +58,13 @@ struct Route {
   http::Method method;
   std::string_view path;
   RouteAccess access;
-  std::size_t max_body_bytes;  // 0: a body is not read
+  std::size_t max_body_bytes;  // 0 means that the request body is not read
   std::string_view summary;
 };
 std::span<const Route> all_routes();
 
-// The route of a request with the text in the place of {id}; or else the methods that the path allows, ""
-// when there is no such path.
+// The result of routing a request: the route and the value of its {id} placeholder. If no route matches,
+// `allowed` lists the methods that the path supports, or is "" for an unknown path.
 struct RouteMatch {
   const Route* route = nullptr;
   std::string id;
@@ -72,18 +72,19 @@ struct RouteMatch {
 };
 RouteMatch find_route(http::Method method, std::string_view path);
 
-// The value of a name in a query (application/x-www-form-urlencoded, without '+' for a space); nothing when
-// the name is absent, "" when it has no value. Broken: the name comes twice, or an escape is malformed.
+// One query parameter (application/x-www-form-urlencoded, but '+' is not a space). `value` is nullopt if the
+// name is absent, and "" if it has no value. `is_broken` is set for a repeated name or a malformed escape.
 struct QueryParam {
   std::optional<std::string> value;
   bool is_malformed = false;
 };
 QueryParam query_value(std::string_view query, std::string_view name);
 
-// All names of a query with their values; nothing when a name comes twice, or an escape is malformed.
+// Parses all query parameters. Returns nullopt if a name is repeated or an escape is malformed.
 std::optional<std::map<std::string, std::string>> query_values(std::string_view query);
 
-// A number in a query; nothing when the name is absent. Broken: the value is not a number.
+// A numeric query parameter. `value` is nullopt if the name is absent; `is_broken` is set if it is not a
+// number.
 struct QueryNumber {
   std::optional<std::uint64_t> value;
   bool is_malformed = false;

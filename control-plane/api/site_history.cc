@@ -54,7 +54,7 @@ void SiteHistory::evict_idle_sites() {
 std::int64_t SiteHistory::last_interval() const { return (loop_.now_ms() - kLateMs) / kStepMs - 1; }
 
 std::int64_t SiteHistory::first_interval() const {
-  // The ring also has the steps that are not complete yet.
+  // The ring buffer also holds the intervals that are still incomplete.
   const std::int64_t oldest = loop_.now_ms() / kStepMs - kMaxSteps + 1;
   return std::max((began_ms_ + kStepMs - 1) / kStepMs, oldest);
 }

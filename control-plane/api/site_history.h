@@ -14,15 +14,15 @@
 
 namespace meridian::control {
 
-// The last hour of each site, as the edges report it to this node. In memory only, some 16 KiB for a site
-// that has requests, so it begins when the node does. On the log's loop.
+// Per-site traffic of the last hour, from the edges' reports. Held in memory only (about 16 KiB per active
+// site), so it starts empty when the node starts. Runs on the cluster log's event loop.
 class SiteHistory final : private ReportObserver {
  public:
   static constexpr std::int64_t kStepMs = 30'000;
   static constexpr std::int64_t kMaxSteps = 120;
-  // Edges report requests up to this long after them, so newer steps are incomplete.
+  // Edges report requests with up to this delay, so more recent intervals are incomplete.
   static constexpr std::int64_t kLateMs = 12'000;
-  // Further sites are added up under the name that edges give to sites without metrics of their own.
+  // Further sites are aggregated under kOther, the name that edges use for sites without their own metrics.
   static constexpr std::size_t kMaxSites = 1000;
   static constexpr std::string_view kOther = "other";
 
@@ -33,17 +33,18 @@ class SiteHistory final : private ReportObserver {
 
   void add(const wire::SiteTraffic& traffic);
 
-  // When the last complete step ended, by the wall clock.
+  // Returns the wall-clock time at which the last complete interval ended.
   std::int64_t last_interval_end_ms() const;
-  // The complete steps that this node has received, oldest first. All zero: of a site without requests.
+  // Returns a site's counts for each complete interval, oldest first. All counts are zero for a site without
+  // requests.
   std::vector<wire::SiteCounts> counts_per_interval(std::string_view site) const;
-  // The last minute of each site that had requests in it.
+  // Number of intervals (one minute) that for_each_recent() sums for each site with requests.
   static constexpr std::int64_t kRecentSteps = 2;
   void for_each_recent(const std::function<void(const std::string&, const wire::SiteCounts&)>& take) const;
-  // The length of that period: less than a minute while this node has not run for that long.
+  // Returns the period that for_each_recent() covers: one minute, or less just after startup.
   std::int64_t recent_window_ms() const;
-  // The wall-clock time at which the state of the last steps began; nothing: before this node received
-  // reports.
+  // Returns the wall-clock time since which `is_so` has held for every interval, or nullopt if it holds for
+  // the whole history.
   std::optional<std::int64_t> condition_start_ms(
       std::string_view site, const std::function<bool(const wire::SiteCounts&)>& condition) const;
 
@@ -52,14 +53,14 @@ class SiteHistory final : private ReportObserver {
     std::int64_t number = -1;
     wire::SiteCounts counts;
   };
-  // By number modulo kMostSteps.
+  // Ring buffer, indexed by interval number modulo kMostSteps.
   using IntervalRing = std::vector<Interval>;
 
   void on_report(const std::string& edge) override;
   IntervalRing& find_or_add_site(const std::string& site);
-  // Makes room, at most once for each step.
+  // Evicts sites without traffic in the last hour. Runs at most once per interval.
   void evict_idle_sites();
-  // The number of the last complete step, and of the first that is known.
+  // Return the numbers of the last complete interval and of the first available interval.
   std::int64_t last_interval() const;
   std::int64_t first_interval() const;
   static wire::SiteCounts counts_at(const IntervalRing& steps, std::int64_t number);
@@ -68,7 +69,7 @@ class SiteHistory final : private ReportObserver {
   EdgeReports& reports_;
   const std::int64_t began_ms_;
   std::map<std::string, IntervalRing, std::less<>> sites_;
-  std::int64_t last_eviction_ = -1;  // the step in which room was last made
+  std::int64_t last_eviction_ = -1;  // interval in which idle sites were last evicted
 };
 
 }  // namespace meridian::control

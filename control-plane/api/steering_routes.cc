@@ -20,7 +20,7 @@ struct DrainRequest {
   bool force = false;
 };
 
-// The body may be absent: then the drain lasts until the region is restored.
+// Parses a drain request. With an empty body, the drain lasts until the region is restored.
 Result<DrainRequest> parse_drain_request(std::string_view body) {
   DrainRequest request;
   if (body.empty()) return request;
@@ -63,7 +63,7 @@ void write_region(const steering::Region& region, wire::JsonWriter& to) {
 }  // namespace
 
 void SteeringRoutes::handle(RouteId route, const ApiRequest& request) {
-  // A drain outlives the configuration that it was made for.
+  // Allow restoring even without steering: a drain outlives the configuration under which it began.
   if (route == RouteId::kRestoreRegion) return restore_region(request);
   if (!maps_.is_enabled()) return request.respond(no_steering(*log_.state()));
   if (route == RouteId::kDrainRegion) return drain_region(request);

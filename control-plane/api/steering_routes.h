@@ -7,11 +7,12 @@
 
 namespace meridian::control {
 
-// Shows the map that says which region serves whom, and drains regions if the others can carry their load. On
-// the log's loop.
+// Serves the steering map, which assigns clients to regions, and drains a region if the others can carry its
+// load. Runs on the cluster log's event loop.
 class SteeringRoutes final : public RouteHandler {
  public:
-  // `thread` computes who could serve the clients of a region; nullptr: the loop does.
+  // `thread` checks whether other regions can absorb a drained region's clients; if nullptr, the event loop
+  // does.
   SteeringRoutes(ClusterLog& log, const SteeringMapController& maps, BlockingThread* thread)
       : log_(log), maps_(maps), thread_(thread) {}
 

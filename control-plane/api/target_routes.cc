@@ -19,8 +19,8 @@ bool is_loopback(const SocketAddress& address) {
   return v4.contains(address) || v6.contains(address);
 }
 
-// A label of an edge may be named as a label that the metrics have, which it would push aside. Prometheus
-// allows only these characters in names, and drops the whole list for one that has others.
+// Converts an edge label into a Prometheus label name. The prefix keeps it from overriding a metric's own
+// label. Invalid characters are replaced, because one invalid name makes Prometheus drop the whole list.
 std::string label_name(std::string_view name) {
   std::string made = "label_";
   for (const char c : name) {
@@ -40,7 +40,8 @@ void write_target(const EdgeRecord& edge, const MetricsTarget& target, wire::Jso
   to.end_object().end_object();
 }
 
-// The refusal of a region that no edge is in; nothing when there is no edge at all, which is no mistake.
+// Returns an error response if no edge is in `region`. Returns nullopt otherwise, or if the fleet has no
+// edges yet.
 std::optional<ApiResponse> check_region_exists(const std::string& region, const Membership::Edges& edges) {
   std::set<std::string_view> regions;
   for (const auto& [name, edge] : edges) regions.insert(edge.region);
@@ -90,7 +91,8 @@ void PrometheusTargetRoutes::handle(RouteId, const ApiRequest& request) {
   for (const auto& [name, edge] : edges) {
     if (!edge.has_joined() || (region.value && edge.region != *region.value)) continue;
     const EdgeReports::EdgeStatus* const known = reports_.find(name);
-    // Prometheus keeps its last list when there is no answer, and forgets what is missing in one.
+    // Fail rather than send a partial list: Prometheus keeps its last list on errors, but drops targets
+    // missing from a response.
     if (known == nullptr && !is_complete)
       return request.respond(
           problem_response(503, "starting",

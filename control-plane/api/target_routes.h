@@ -10,26 +10,27 @@
 
 namespace meridian::control {
 
-// Where Prometheus finds the metrics of an edge.
+// The endpoint at which Prometheus scrapes an edge's metrics.
 struct MetricsTarget {
   std::string scheme;
   std::string address;  // host:port
   bool operator==(const MetricsTarget&) const = default;
 };
-// An edge's metrics address, as others can reach it: an edge that listens on every address is where its
-// reports come from. Returns nullopt if the edge reports none, or listens on a loopback address of another
-// machine.
+// Returns an edge's externally reachable metrics endpoint. A wildcard address is replaced by the source
+// address of the edge's reports. Returns nullopt if the edge reports no endpoint, or listens on the loopback
+// address of another machine.
 std::optional<MetricsTarget> metrics_target(const std::string& metrics, const std::string& reports_from);
 
-// Lists the edges for Prometheus (https://prometheus.io/docs/prometheus/latest/http_sd/). On the log's loop.
+// Lists the edges for Prometheus HTTP service discovery
+// (https://prometheus.io/docs/prometheus/latest/http_sd/). Runs on the cluster log's event loop.
 class PrometheusTargetRoutes final : public RouteHandler {
  public:
-  // `silence_ms`: within this time after the start every edge that runs has reported.
+  // Every running edge is expected to report within `silence_ms` of startup.
   PrometheusTargetRoutes(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports,
                          std::int64_t silence_ms)
       : loop_(loop), log_(log), reports_(reports), complete_ms_(loop.now_ms() + silence_ms) {}
 
-  // GET /v1/targets
+  // Handles GET /v1/targets.
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:

@@ -8,29 +8,29 @@
 
 namespace meridian::control {
 
-// A rate limit: `burst` at once, and `rate` a second in the long run.
+// Token bucket parameters: `burst` is the capacity, and `rate` the refill per second.
 struct RateLimit {
   double rate = 0;
   double burst = 0;
 };
 
-// The outcome of a request, with the numbers for the header fields of the answer.
+// The result of a rate limit check, with the values for the RateLimit response headers.
 struct RateLimitResult {
   bool allowed = true;
-  std::uint64_t remaining = 0;     // of the burst
-  std::int64_t full_again_s = 0;   // until the whole burst is available again
-  std::int64_t retry_after_s = 0;  // for a refusal: until a retry can succeed
+  std::uint64_t remaining = 0;     // tokens left in the bucket
+  std::int64_t full_again_s = 0;   // seconds until the bucket is full again
+  std::int64_t retry_after_s = 0;  // if rejected, seconds until a retry can succeed
 };
 
-// One bucket of tokens for each caller, in a table of limited size. When a place is needed, a caller whose
-// bucket is full again is forgotten. When there is none, new callers share one bucket, so that many names
-// gain nothing. The caller gives the time. Plain values; on one thread.
+// A bounded table of token buckets, one per caller. When the table is full, the least recently used bucket is
+// evicted if it has refilled completely. Otherwise new callers share one bucket, so that using many names
+// gains nothing. The current time is passed in. Not thread-safe.
 class TokenBuckets {
  public:
   TokenBuckets(const RateLimit& limit, std::size_t max_callers) : limit_(limit), max_callers_(max_callers) {}
 
-  // Takes `cost` from the bucket of `caller`, or refuses and takes nothing. A cost above the burst is always
-  // refused.
+  // Removes `cost` tokens from the caller's bucket, or rejects the request and removes none. A cost above the
+  // burst is always rejected.
   RateLimitResult try_consume(std::string_view caller, double cost, std::int64_t now_ms);
 
   const RateLimit& limit() const { return limit_; }
@@ -50,9 +50,9 @@ class TokenBuckets {
 
   const RateLimit limit_;
   const std::size_t max_callers_;
-  std::list<Bucket> order_;  // the latest caller first
+  std::list<Bucket> order_;  // LRU list, most recently used first
   std::unordered_map<std::string_view, std::list<Bucket>::iterator>
-      buckets_;  // by caller, a name in the list
+      buckets_;  // keys point to the caller names in `order_`
   Bucket shared_;
   bool has_shared_ = false;
   std::uint64_t rejected_count_ = 0;

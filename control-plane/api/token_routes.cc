@@ -34,7 +34,8 @@ Result<TokenRequest> parse_token_request(std::string_view body) {
   return request;
 }
 
-// Why the state cannot take a token. When that changes while the command waits, the log refuses the command.
+// Returns an error response if the token's name is taken or the token limit is reached. If that happens while
+// the command is queued, the log rejects the command.
 std::optional<ApiResponse> refusal_to_make(const ApiToken& token, const ClusterState& state) {
   if (state.has_token_named(token.name))
     return problem_response(409, "name-taken",

@@ -5,7 +5,7 @@
 
 namespace meridian::control {
 
-// Lists, makes and revokes tokens.
+// Handles the API routes that list, create and revoke access tokens.
 class TokenRoutes final : public RouteHandler {
  public:
   explicit TokenRoutes(ClusterLog& log) : log_(log) {}

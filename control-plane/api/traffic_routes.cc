@@ -47,7 +47,7 @@ std::optional<double> ttfb_quantile_ms(const FirstByteHistogram& counts, double 
     left -= count;
     from_ms = to_ms;
   }
-  // No bound says how much slower it was.
+  // The quantile is in the overflow bucket, which has no upper bound.
   return from_ms;
 }
 

@@ -5,8 +5,8 @@
 
 namespace meridian::control {
 
-// The traffic of the sites, as edges report it to this node: all sites now, and one site over the last hour.
-// On the log's loop.
+// Serves site traffic from the edges' reports: current rates of all sites, and one site's last hour. Runs on
+// the cluster log's event loop.
 class TrafficRoutes final : public RouteHandler {
  public:
   explicit TrafficRoutes(const SiteHistory& history) : history_(history) {}
@@ -20,8 +20,8 @@ class TrafficRoutes final : public RouteHandler {
   const SiteHistory& history_;
 };
 
-// The time within which this share of first bytes came, in milliseconds, between the bounds as if they had
-// come evenly; nothing: there were none.
+// Returns the `share` quantile of the time to first byte in milliseconds, interpolated linearly within its
+// histogram bucket. Returns nullopt if there are no samples.
 std::optional<double> ttfb_quantile_ms(const wire::FirstByteHistogram& counts, double share);
 
 }  // namespace meridian::control

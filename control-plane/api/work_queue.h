@@ -11,24 +11,25 @@
 
 namespace meridian::control {
 
-// Long work that requests ask for: one piece at a time, in turn, so that the loop and the store have time for
-// reports and leases meanwhile. Work that nobody waits for any more is not begun. On one loop; destroying the
-// queue ends all without an answer.
+// Runs long jobs for API requests one at a time in FIFO order, so that the event loop and the store stay
+// responsive for reports and leases. Skips jobs whose caller has left. Used on one event loop. Destroying the
+// queue drops all jobs without calling their callbacks.
 class WorkQueue {
  public:
-  // Called when it is the turn of a piece of work. Returns whether a caller still waits for the result.
+  // Called before a job starts. Returns true if a caller still waits for the result.
   using IsWanted = std::function<bool()>;
   template <class Result>
   using Done = std::function<void(Result)>;
 
-  // `most_waiting`: beside the piece that is under way.
+  // `most_waiting` does not count the running job.
   explicit WorkQueue(std::size_t max_waiting) : max_waiting_(max_waiting) {}
   ~WorkQueue() { *alive_ = false; }
   WorkQueue(const WorkQueue&) = delete;
   WorkQueue& operator=(const WorkQueue&) = delete;
 
-  // Calls `begin` when its turn comes, with a function that takes the result, on the loop and once. The next
-  // piece begins then, and `done` gets the result. False: too many wait, and neither is called.
+  // Queues a job. When it is due, calls `begin` with a completion callback, which must be called once, on the
+  // event loop. The next job then starts, and `done` receives the result. Returns false, and calls neither,
+  // if the queue is full.
   template <class Result>
   [[nodiscard]] bool submit(IsWanted is_wanted, std::function<void(Done<Result>)> begin, Done<Result> done) {
     return push({std::move(is_wanted), [this, begin = std::move(begin), done = std::move(done)]() mutable {
@@ -40,8 +41,8 @@ class WorkQueue {
                  }});
   }
 
-  // The same for a computation on a thread, which outlives the queue; nullptr: on the loop. `work` may run
-  // after everything else is destroyed, so it must own the data that it reads.
+  // Like ask(), but runs `work` on `thread`, or on the event loop if that is nullptr. The thread outlives the
+  // queue, so `work` must own the data that it reads.
   template <class Work, class Then>
   [[nodiscard]] bool submit_to_thread(BlockingThread* thread, IsWanted is_wanted, Work work, Then done) {
     using Result = std::invoke_result_t<Work&>;
@@ -54,7 +55,7 @@ class WorkQueue {
         std::move(done));
   }
 
-  // How often work was refused because the queue was full.
+  // Returns the number of jobs rejected because the queue was full.
   std::uint64_t rejected_count() const { return rejected_count_; }
 
  private:

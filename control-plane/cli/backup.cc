@@ -14,7 +14,7 @@
 namespace meridian::cli {
 namespace {
 
-// A new file that only its owner can read. Removed, unless it has got its final name.
+// A temporary file that only its owner can read. Deleted on destruction unless it has been renamed.
 class TemporaryFile {
  public:
   explicit TemporaryFile(std::string path) : path_(std::move(path)) {

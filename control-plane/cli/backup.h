@@ -5,7 +5,7 @@
 
 namespace meridian::cli {
 
-// Saves a backup of the log in a file, which it replaces only by a whole and sound one.
+// Downloads a backup of the log. Replaces the target file only after the backup is complete and verified.
 [[nodiscard]] Result<void> save_backup(ApiSession& session, const Options& options);
 
 }  // namespace meridian::cli

@@ -18,7 +18,7 @@ Result<Certificates> certificates_of_fleet(const Options& options) {
 }
 
 Result<Certificates> certificates_of_edge(const Options& options) {
-  // An admin listener with TLS shows the certificate of the cluster, which names no host.
+  // A TLS admin listener presents its cluster certificate, which contains no host name.
   const std::string name(options.ca_file.empty() ? "" : wire::kAnyEdge);
   const auto session = ApiSession::open({{options.edge}, "", options.ca_file}, name);
   if (!session) return Failure(session.error());
@@ -41,7 +41,7 @@ std::string certificate_time(const wire::Json& certificate, std::string_view nam
   return ms == nullptr ? "-" : format_utc_time(static_cast<std::int64_t>(ms->number(INT64_MAX).value_or(0)));
 }
 
-// The host of its directory.
+// Returns the host name of the issuing CA's ACME directory URL.
 std::string issuer_of(const wire::Json& certificate) {
   const std::string url = json_member_text(certificate, "authority");
   const std::size_t scheme = url.find("://");

@@ -4,7 +4,8 @@
 
 namespace meridian::cli {
 
-// `meridian certificates`: of the fleet, or of the edge whose admin address the options name.
+// Runs `meridian certificates`: lists the certificates of the fleet, or of the edge whose admin address is
+// given.
 [[nodiscard]] Result<void> show_certificates(const Options& options);
 
 }  // namespace meridian::cli

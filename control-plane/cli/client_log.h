@@ -10,17 +10,17 @@
 
 namespace meridian::cli {
 
-// The clients of an edge's access log, in either of its formats.
+// Request counts per client, read from an edge's access log in JSON or combined format.
 class AccessLogClients {
  public:
   static constexpr std::size_t kMaxClients = 5'000'000;
 
-  // `file`: "-" stands for standard input.
+  // Reads the access log `file`; "-" means standard input.
   [[nodiscard]] static Result<AccessLogClients> read(const std::string& file);
 
-  // Requests by client and site. A log in the combined format names no sites.
+  // Returns the request counts by client address and site. The site is empty for the combined format.
   const std::map<std::pair<std::string, std::string>, std::uint64_t>& requests() const { return requests_; }
-  // Lines that name no client.
+  // Returns the number of lines without a valid client address.
   std::uint64_t skipped_lines() const { return skipped_; }
 
  private:

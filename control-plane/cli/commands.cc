@@ -33,7 +33,7 @@ namespace {
 
 void print_json(const wire::Json& json) { print(json.to_text() + "\n"); }
 
-// A list that came in pages, as one object.
+// Prints the items of a paginated list as one JSON object.
 Result<void> print_list(std::string_view name, const std::vector<wire::Json>& items) {
   std::string text;
   wire::JsonWriter writer(text);
@@ -44,10 +44,10 @@ Result<void> print_list(std::string_view name, const std::vector<wire::Json>& it
   return {};
 }
 
-// Where other nodes can be asked, one that hangs is not waited for.
+// Login timeout per node, used if there are other nodes to try.
 constexpr std::int64_t kLoginMs = 5000;
 
-// Tries the token at one node.
+// Verifies the token against one control node.
 Result<void> try_login(SavedLogin login, const std::string& server) {
   const bool has_others = login.servers.size() > 1;
   login.servers = {server};
@@ -61,7 +61,7 @@ Result<void> try_login(SavedLogin login, const std::string& server) {
   return Failure(std::move(error));
 }
 
-// A login that works nowhere is not saved. Of several nodes some may be away.
+// Saves the credentials if at least one node accepts them; the other nodes may be down.
 Result<void> login(const Options& options, const std::string& path) {
   Result<std::string> token = read_token(options.token_file);
   if (!token) return Failure(token.error());
@@ -138,7 +138,7 @@ Result<void> make_token(ApiSession& session, const Options& options) {
   return {};
 }
 
-// The id of the token that has this id or name.
+// Resolves a token's ID or name to its ID.
 Result<std::string> token_id_of(ApiSession& session, const std::string& text) {
   const auto tokens = session.fetch_all_pages("/v1/tokens", "tokens");
   if (!tokens) return Failure(tokens.error());

@@ -20,7 +20,7 @@ struct DnsExportOptions {
   std::vector<std::string> aliases;
 };
 
-// The command and its options, as parse_command_line() has read them.
+// The command and its options, as parsed by parse_command_line().
 struct Options {
   enum class Command : std::uint8_t {
     kNone,
@@ -81,19 +81,19 @@ struct Options {
   std::string login_file;
   bool json = false;
 
-  // login
+  // Options of `meridian login`.
   std::vector<std::string> servers;
   std::string token_file;
   std::string ca_file;
   std::string ca_fingerprint;
-  // state, log
+  // Options of `meridian state` and `meridian log`.
   std::optional<std::uint64_t> at;
   std::optional<std::uint64_t> after;
-  std::optional<std::int64_t> since_ms;  // since the Unix epoch
-  std::string kind;                      // also of `names`
+  std::optional<std::int64_t> since_ms;  // Unix time
+  std::string kind;                      // also used by `meridian names`
   std::string author;
   bool follow = false;
-  // purge
+  // Options of `meridian purge`.
   std::vector<std::string> urls, prefixes, tags;
   std::string site;
   bool all = false;
@@ -102,74 +102,75 @@ struct Options {
   std::int64_t timeout_ms = 30'000;
   bool verify = false;
   std::vector<std::string> verify_urls;
-  std::uint64_t seq = 0;  // of `purge status`
-  // edge
+  std::uint64_t seq = 0;  // log entry number for `purge status`
+  // Options of `meridian edge`.
   std::string region, peer;
-  bool is_new_region = false;  // the fleet's configuration need not name it yet
+  bool is_new_region = false;  // accept a region that is not in the fleet configuration yet
   std::vector<std::string> addresses, labels;
   std::optional<std::uint64_t> weight;
-  // region drain
+  // Options of `meridian region drain`.
   std::optional<std::int64_t> for_ms;
   bool force = false;
-  // token
+  // Options of `meridian token`.
   std::string name, role, id;
   std::vector<std::string> sites;
-  // config, backup
+  // Options of `meridian config` and `meridian backup`.
   std::string file, message;
   std::vector<std::string> stages;
-  std::optional<double> error_budget;  // a share
+  std::optional<double> error_budget;  // tolerated error rate, as a fraction
   std::optional<std::uint64_t> version;
   bool yes = false;
   bool wait = false;
   std::int64_t rollout_timeout_ms = 3'600'000;
-  // store migrate
+  // Options of `meridian store migrate`.
   std::string from, to;
-  // geo
-  // The sources of `geo fetch`; an empty one is not tried.
+  // Options of `meridian geo`. The first two are download sources for `geo fetch`; an empty source is
+  // skipped.
   std::string releases = "https://github.com/sapics/ip-location-db/releases/download";
   std::string registry = "https://registry.npmjs.org";
   std::string folder = ".";
   bool city = false;
-  std::string edge;  // url of its admin listener
+  std::string edge;  // URL of the edge's admin listener
   std::string address;
   std::vector<std::string> databases;
-  // map, explain
+  // Options of `meridian map` and `meridian explain`.
   std::vector<std::string> dead, drained, weights;
   std::string access_log;
   bool areas = false;
   std::string url;
   drill::DrillOptions drill;
-  // logs, top: the query of the API, by name; what is empty is not sent
+  // API query parameters for `meridian logs` and `meridian top`; empty values are not sent.
   std::map<std::string, std::string> live;
-  // bird, doctor
+  // Options of `meridian bird` and `meridian doctor`.
   std::vector<std::string> files, sources;
   bool verbose = false;
-  // sign, with `url`, `for_ms`, `file` and `address`
+  // Options of `meridian sign`, which also uses `url`, `for_ms`, `file` and `address`.
   std::string paths;
   std::string key_id = "meridian";
   std::string token_name = "__token__";
   bool cookies = false;
-  // dns export, with `file`, `site` and `to`
+  // Options of `meridian dns export`, which also uses `file`, `site` and `to`.
   DnsExportOptions dns_export;
-  // completion
+  // Option of `meridian completion`.
   std::string shell;
 };
 
-// Runs the command, and prints the answer to standard output. The caller prints the error and sets the exit
+// Runs the command and prints its result to standard output. The caller prints errors and sets the exit
 // status.
 [[nodiscard]] Result<void> run(const Options& options);
 
-// The exit status for an error, as `meridian --help` lists them.
+// Returns the exit status for an error, as listed in `meridian --help`.
 int exit_status_of(const Error& error);
-// Errors about a purge or a version that is in the log:
-inline constexpr ErrorCode kNotEverywhere = ErrorCode::kCancelled;  // not every edge has applied it in time
+// Error codes for a purge or configuration version that was committed to the log but not confirmed.
+// Not every edge applied the change in time.
+inline constexpr ErrorCode kNotEverywhere = ErrorCode::kCancelled;
 inline constexpr ErrorCode kNotProven =
-    ErrorCode::kNotFound;  // not every edge has proven that it is in force
-// Whether a drill failed because the impact on its users exceeded the budget.
+    ErrorCode::kNotFound;  // not every edge has proven that the change is in effect
+// Returns true if a failover drill failed because its impact on users exceeded the budget.
 inline bool is_drill_over_budget(const Error& error) {
   return error.code == ErrorCode::kRefused && error.source == ErrorSource::kClient;
 }
-// Whether a drill did not run because nobody confirmed it.
+// Returns true if a failover drill only printed its forecast, because the user did not confirm it.
 inline bool is_unconfirmed_drill(const Error& error) {
   return error.code == ErrorCode::kRefused && error.source == ErrorSource::kOperator;
 }

@@ -10,7 +10,7 @@ namespace {
 using config::CommandDescription;
 using config::OptionDescription;
 
-// Calls `see` for a command and all below it, with its path: " token make".
+// Calls `see` for a command and all its subcommands, passing each command's path, such as " token make".
 void each_command(const CommandDescription& command, const std::string& path,
                   const std::function<void(const CommandDescription&, const std::string&)>& visit) {
   visit(command, path);
@@ -24,14 +24,15 @@ std::string joined(const std::vector<std::string>& words, std::string_view betwe
   return text;
 }
 
-// Within single quotes of a shell.
+// Wraps `text` in single quotes for a shell.
 std::string shell_quote(std::string_view text) {
   std::string out = "'";
   for (const char c : text) c == '\'' ? out += "'\\''" : out += c;
   return out + "'";
 }
 
-// What `meridian names` prints for a value of this type: "edge" for EDGE; "" when it knows no names of such.
+// Returns the `meridian names` argument that lists this option's values, such as "edge" for EDGE, or "" if
+// there is none.
 std::string kind_of_names(const OptionDescription& option) {
   for (const auto& [value, kind] : {std::pair{"EDGE", "edge"}, std::pair{"REGION", "region"},
                                     std::pair{"SITE", "site"}, std::pair{"TOKEN", "token"}}) {
@@ -40,7 +41,7 @@ std::string kind_of_names(const OptionDescription& option) {
   return {};
 }
 
-// Of the argument of a command; "" when it is none.
+// Like kind_of_names(), for the command's positional argument.
 std::string kind_of_argument(const CommandDescription& command) {
   for (const OptionDescription& option : command.options) {
     if (option.is_argument && !kind_of_names(option).empty()) return kind_of_names(option);
@@ -48,8 +49,8 @@ std::string kind_of_argument(const CommandDescription& command) {
   return {};
 }
 
-// What may stand at the end of a command: commands below it, the choices of its argument, options of it and
-// of the program.
+// Returns the completions after a command: its subcommands, its argument's choices, its options and the
+// global options.
 std::vector<std::string> words_of(const CommandDescription& program, const CommandDescription& command) {
   std::vector<std::string> words;
   for (const CommandDescription& below : command.commands) words.push_back(below.name);
@@ -72,8 +73,8 @@ bool takes_a_file(const CommandDescription& command) {
   });
 }
 
-// A pattern of the shell for an option behind its command: ' log --kind'. The same name may mean something
-// else to another command. An option of a command that has others below it may stand behind these, too.
+// Returns a shell case pattern that matches an option after its command, such as ' log --kind', because
+// commands may use the same option name differently. A command's options also match after its subcommands.
 std::string pattern_of(const CommandDescription& command, const std::string& path,
                        const OptionDescription& option) {
   const std::string name = " " + option.long_name();
@@ -81,18 +82,18 @@ std::string pattern_of(const CommandDescription& command, const std::string& pat
   return (path.empty() ? "*" : shell_quote(path) + "*") + shell_quote(name);
 }
 
-// The parts that bash and zsh have in common: how the commands before the cursor are found, and which options
-// have a value. In `at` stands the path, in `prev` the word before the cursor.
+// Case patterns shared by the bash and zsh scripts, to find the command before the cursor and the options
+// that take a value. In the scripts, $at holds the command path and $prev the word before the cursor.
 struct CasePatterns {
   struct Valued {
     std::string pattern;
     const OptionDescription* option;
   };
-  std::vector<std::string> paths;       // ' token'
-  std::vector<std::string> with_value;  // patterns
-  std::vector<std::string> with_file;   // the value is a file
-  std::vector<Valued> choices;          // the value is one of these
-  std::vector<Valued> names;            // the value is a name that the control plane knows
+  std::vector<std::string> paths;       // quoted command paths, such as ' token'
+  std::vector<std::string> with_value;  // options that take a value
+  std::vector<std::string> with_file;   // options whose value is a file
+  std::vector<Valued> choices;          // options with a fixed set of values
+  std::vector<Valued> names;            // options whose value is a name known to the control plane
 };
 CasePatterns case_patterns(const CommandDescription& program) {
   CasePatterns parts;
@@ -126,10 +127,10 @@ std::string bash(const CommandDescription& program) {
   const CasePatterns parts = case_patterns(program);
   std::string text =
       "# Completion of " + program.name + " for bash: source <(" + program.name + " completion bash)\n";
-  // A shell that cannot be told of file names, or is not completing, goes without.
+  // Ignore errors from compopt: it may be missing, and it fails outside of completion.
   text += "_" + program.name + "_files() {\n  local IFS=$'\\n'\n" +
           "  compopt -o filenames 2>/dev/null || true\n  COMPREPLY=($(compgen -f -- \"$1\"))\n}\n";
-  // Not by compgen, which would run what stands in a name.
+  // Avoid compgen, which would execute shell expansions in the names.
   text += "_" + program.name + "_names() {\n  local name\n  compopt -o filenames 2>/dev/null || true\n" +
           "  while IFS= read -r name; do\n    if [[ $name == \"$2\"* ]]; then COMPREPLY+=(\"$name\"); fi\n" +
           "  done < <(\"${COMP_WORDS[0]}\" names \"$1\" 2>/dev/null)\n}\n";
@@ -166,7 +167,7 @@ std::string bash(const CommandDescription& program) {
       .append("\n");
 }
 
-// "name:what it is", as _describe of zsh takes it.
+// Formats "name:description" for zsh's _describe.
 std::string described(std::string_view name, std::string_view about) {
   std::string text(name);
   text += ':';
@@ -227,7 +228,7 @@ std::string fish(const CommandDescription& program) {
   each_command(program, "", [&](const CommandDescription& command, const std::string& path) {
     std::string condition = "__fish_use_subcommand";
     if (!path.empty()) {
-      // Every command of the path, and none that is below it.
+      // Require every command of the path, and none of its subcommands.
       condition.clear();
       std::string_view left = path;
       while (!left.empty()) {

@@ -7,7 +7,7 @@
 
 namespace meridian::cli {
 
-// The script with which a shell (bash, zsh or fish) completes the command lines of a program.
+// Generates the tab completion script of `program` for bash, zsh or fish.
 std::string completion_script(std::string_view shell, const config::CommandDescription& program);
 
 }  // namespace meridian::cli

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::int64_t kRolloutPollMs = 300;
 
-// Checked here, so that an error names the file.
+// Reads and validates the configuration locally, so that errors name the file.
 Result<std::string> checked_document(const Options& options) {
   Result<std::string> text = read_config_file(options.file);
   if (!text) return text;
@@ -50,7 +50,7 @@ Result<std::string> request_body(const Options& options, const std::string& docu
   return body;
 }
 
-// What the document would change, and the request that applies just that.
+// The changes that a configuration would make, and the request body that applies them.
 struct PlannedChange {
   std::string body;
   wire::Json plan;
@@ -72,7 +72,7 @@ Result<void> diff(ApiSession& session, const Options& options) {
   return {};
 }
 
-// Asks on a terminal. Without a terminal nobody could answer.
+// Prompts the user for confirmation. Fails without a terminal.
 Result<void> confirmed(const std::string& question) {
   if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDOUT_FILENO) == 0)
     return user_error(
@@ -99,7 +99,7 @@ bool is_under_way(const wire::Json& status, std::uint64_t version) {
   return false;
 }
 
-// The first edge that reports that it has refused the version which it should run; "": there is none.
+// Returns the first edge that has rejected its target configuration version, or "" if there is none.
 std::string refusing_edge(const wire::Json& status) {
   const wire::Json* const edges = status.find("edges");
   if (edges == nullptr) return {};
@@ -113,8 +113,7 @@ std::string refusing_edge(const wire::Json& status) {
   return {};
 }
 
-// Waits until every edge runs the version, or until it is clear that they will not. Prints each change
-// meanwhile.
+// Polls until every edge runs `version` or the rollout fails, and prints each status change.
 Result<void> wait_for(ApiSession& session, const Options& options, std::uint64_t version) {
   std::string said;
   for (;;) {
@@ -163,11 +162,11 @@ Result<void> finish(ApiSession& session, const Options& options, const wire::Jso
   return {};
 }
 
-// Makes a change once, however often it is sent, and only while `newest` is the newest version: the change
-// that was shown is the change that is made.
+// Sends an idempotent request, conditional on `newest` still being the latest version, so that exactly the
+// displayed change is applied.
 Result<wire::Json> change(ApiSession& session, const Options& options, const std::string& path,
                           const std::string& body, const std::string& newest) {
-  // The time that somebody took to confirm does not count.
+  // Restart the timeout, to exclude the time spent at the confirmation prompt.
   session.set_timeout(options.rollout_timeout_ms);
   std::string fields;
   http::append_field(fields, "If-Match", "\"" + newest + "\"");
@@ -233,8 +232,8 @@ Result<void> rollback(ApiSession& session, const Options& options) {
   const std::string path = "/v1/config/rollback";
   const std::string named = options.version ? std::to_string(*options.version) : "";
   if (!options.key.empty()) {
-    // Perhaps it has been done, and the answer was lost: then the newest version is that way back. This says
-    // that it follows none, so that nothing new is done.
+    // The rollback may have succeeded already with its response lost. Replay the key with If-Match "0", which
+    // returns the earlier result but cannot make a new change.
     const auto earlier = change(session, options, path, rollback_body(options, named), "0");
     if (earlier) return finish(session, options, *earlier);
     if (earlier.error().code != ErrorCode::kInvalid) return Failure(earlier.error());
@@ -247,7 +246,7 @@ Result<void> rollback(ApiSession& session, const Options& options) {
   const wire::Json& newest = all->items().back();
   const std::string number = json_member_text(newest, "version");
   const std::string restores = json_member_text(newest, "restores");
-  // Somebody, or the leader by itself, has gone back already; one further is seldom what is meant.
+  // An operator or the leader has already rolled back; a second rollback is rarely intended.
   if (!options.version && !restores.empty())
     return user_error("version " + number + " is already a rollback to version " + restores + ", made by " +
                       json_member_text(newest, "author") + "; name the version to restore with --to");

@@ -7,13 +7,13 @@
 
 namespace meridian::cli {
 
-// The commands `meridian config ...`. config check needs no server.
+// The `meridian config` subcommands. `config check` needs no server.
 [[nodiscard]] Result<void> check_config(const Options& options);
 [[nodiscard]] Result<void> run_config_command(ApiSession& session, const Options& options);
 
-// A plan of the API as text: the changes, and the edges that they affect.
+// Formats a configuration plan from the API: the changes and the affected edges.
 std::string format_config_plan(const wire::Json& plan);
-// The progress of a roll-out as text.
+// Formats the progress of a rollout.
 std::string format_rollout_status(const wire::Json& status);
 
 }  // namespace meridian::cli

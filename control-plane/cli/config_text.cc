@@ -2,7 +2,7 @@
 #include "control-plane/cli/output.h"
 #include "control-plane/cli/table.h"
 
-// Answers of the API about configuration, as people read them.
+// Text formatting of the API's configuration responses.
 namespace meridian::cli {
 namespace {
 
@@ -12,7 +12,7 @@ const std::vector<wire::Json>& items_of(const wire::Json& json, std::string_view
   return value == nullptr ? kNone : value->items();
 }
 
-// One line, without what could drive a terminal.
+// Replaces newlines and other terminal control characters with spaces.
 std::string in_one_line(std::string_view text) { return replace_control_chars(text, ' '); }
 
 std::string wait_text(const wire::Json& stage) {
@@ -71,7 +71,7 @@ std::string format_config_plan(const wire::Json& plan) {
 }
 
 std::string format_rollout_status(const wire::Json& status) {
-  // A rollback is in force itself; the version that was rolled back is the one that it replaces.
+  // A rollback is itself the active version; the version that it replaces is the rolled-back one.
   const std::string restores = json_member_text(status, "restores");
   std::string text =
       "version " + json_member_text(status, "version") + ": " +

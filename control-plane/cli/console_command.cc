@@ -16,10 +16,10 @@
 namespace meridian::cli {
 namespace {
 
-// Where other nodes can be asked, one that hangs is not waited for.
+// Timeout per control node, so that a hung node does not delay trying the others.
 constexpr std::int64_t kNodeMs = 5000;
 
-// Only the node that makes a link knows it, so the link leads there.
+// Requests a sign-in link from `server`. The link points to that node, because no other node knows its code.
 Result<std::string> link_from(SavedLogin login, const std::string& server) {
   login.servers = {server};
   const auto session = ApiSession::open(login);
@@ -39,8 +39,7 @@ bool has_browser() {
   return ::isatty(STDOUT_FILENO) == 1 && (is_set("DISPLAY") || is_set("WAYLAND_DISPLAY"));
 }
 
-// Other users of the machine see the arguments of programs. So the browser gets a file that only its owner
-// can read, and that leads on to the link.
+// Opens the link through a private redirect file, because other users can read a process's arguments.
 void open_in_browser(const std::string& link, const std::string& file) {
   const std::string page =
       "<!doctype html><title>Meridian</title><meta http-equiv=\"refresh\" content=\"0; url=" + link + "\">\n";
@@ -52,7 +51,7 @@ void open_in_browser(const std::string& link, const std::string& file) {
   for (const int output : {STDOUT_FILENO, STDERR_FILENO})
     ::posix_spawn_file_actions_addopen(&actions, output, "/dev/null", O_WRONLY, 0);
   pid_t pid = 0;
-  // Without the program the printed link does.
+  // Ignore failure: without xdg-open, the user can open the printed link.
   static_cast<void>(::posix_spawnp(&pid, program.c_str(), &actions, nullptr, arguments, environ));
   ::posix_spawn_file_actions_destroy(&actions);
 }

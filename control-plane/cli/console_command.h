@@ -5,7 +5,7 @@
 
 namespace meridian::cli {
 
-// `meridian console`: prints a link that signs a browser in once, and opens it where there is a browser.
+// Runs `meridian console`: prints a single-use sign-in link, and opens it if a browser is available.
 [[nodiscard]] Result<void> open_console(const Options& options);
 
 }  // namespace meridian::cli

@@ -83,8 +83,8 @@ Result<ExportFiles> export_octodns(dns_export::ExportPlan& plan) {
   return ExportFiles{{plan.settings.zone + ".yaml", *zone}};
 }
 
-// Refuses to overwrite an octoDNS zone file with the user's own records, which would be deleted at the next
-// sync.
+// Writes the exported files. Refuses to overwrite a hand-written octoDNS zone file, whose records the next
+// sync would delete.
 Result<void> write_export(const std::filesystem::path& folder, const ExportFiles& files) {
   for (const auto& [name, text] : files) {
     std::error_code error;

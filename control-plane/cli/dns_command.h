@@ -5,7 +5,7 @@
 
 namespace meridian::cli {
 
-// `meridian dns export`. Warnings go to standard error.
+// Runs `meridian dns export`. Warnings go to standard error.
 [[nodiscard]] Result<void> export_dns(const Options& options);
 
 }  // namespace meridian::cli

@@ -11,7 +11,7 @@
 namespace meridian::cli {
 namespace {
 
-// A node that hangs is not waited for long.
+// Total timeout for requests to the control plane, in case a node hangs.
 constexpr std::int64_t kAnswersMs = 15'000;
 
 Result<void> examine_fleet(const std::string& login_path, doctor::DoctorReport& to) {
@@ -43,7 +43,7 @@ Result<void> examine(const Options& options, doctor::DoctorReport& to) {
   Result<void> fleet = has_login ? examine_fleet(login, to) : Result<void>();
   if (has_login && (fleet || to.examined.empty())) return fleet;
   if (!fleet) {
-    // What was found on this machine is worth telling all the same.
+    // Record the failure as a finding, so that the local results are still reported.
     to.findings.begin_check("login", doctor::kFleet);
     to.findings.add_error(fleet.error().context, "The fleet cannot be checked.",
                           "Correct that, or log in again with `meridian login`.");
@@ -55,7 +55,7 @@ Result<void> examine(const Options& options, doctor::DoctorReport& to) {
       "Name a configuration: meridian doctor --file edge.yaml");
 }
 
-// Names and answers of others may hold anything.
+// Replaces control characters except newlines, because names and responses from other hosts are untrusted.
 std::string for_terminals(const std::string& text) {
   std::string clean;
   for (std::size_t begin = 0; begin < text.size();) {

@@ -9,7 +9,7 @@ class App;
 
 namespace meridian::cli {
 
-// `meridian doctor`.
+// Registers the `meridian doctor` subcommand.
 void add_doctor_command(CLI::App& app, Options& options);
 [[nodiscard]] Result<void> run_doctor(const Options& options);
 

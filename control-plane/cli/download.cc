@@ -17,7 +17,7 @@ constexpr std::int64_t kDownloadSilenceMs = 30'000;
 struct Downloaded {
   int status = 0;
   std::string location;
-  std::string body;  // only with status 200
+  std::string body;  // set only for status 200
 };
 
 // Returns the length of "scheme://authority".

@@ -59,7 +59,7 @@ std::vector<std::string> doubts_about(const FleetSteeringMap& fleet,
   return doubts;
 }
 
-// Adds who goes where.
+// Adds the load that moves between regions to the forecast.
 void add_moves(const SteeringMap& before, const SteeringMap& after, const SteeringModel& world,
                DrainForecast& to) {
   for (std::size_t i = 0; i < world.classes().size(); ++i) {
@@ -86,7 +86,7 @@ Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
   const SteeringModel world(fleet.now);
   DrainForecast forecast;
   forecast.region = region;
-  // See steering::next().
+  // Each map update moves one step of the clients per DNS TTL; see steering::next().
   forecast.min_duration_ms = fleet.now.ttl_ms * (SteeringMap::kParts / control::steering::kMaxPartsPerStep);
   const std::vector<RegionClientStats> now = client_stats_by_region(fleet.map, world, std::nullopt),
                                        then = client_stats_by_region(after, world, std::nullopt);

@@ -10,25 +10,25 @@
 
 namespace meridian::cli {
 
-// The effect of draining a region of a fleet, once all of its clients have moved.
+// The predicted load distribution after draining a region, once all its clients have moved.
 struct DrainForecast {
   struct Region {
     std::string name;
-    double now = 0, then = 0;                              // requests/s
-    double capacity = 0;                                   // 0: no limit is known
-    std::map<std::string, double> gained_by_country = {};  // requests/s of its new clients, by country
+    double now = 0, then = 0;                              // requests/s before and after the drain
+    double capacity = 0;                                   // requests/s; 0 means no known limit
+    std::map<std::string, double> gained_by_country = {};  // requests/s gained from the drain, by country
   };
   std::string region;
   std::vector<Region> regions;
   double all = 0;                    // requests/s of all clients
-  double moved = 0;                  // of those who leave the region
-  double moved_elsewhere = 0;        // of others, who make room
-  std::int64_t min_duration_ms = 0;  // the shortest time in which all clients can move
-  std::vector<std::string> caveats;  // the unknowns of the forecast
+  double moved = 0;                  // requests/s that leave the drained region
+  double moved_elsewhere = 0;        // requests/s that move between other regions to free capacity
+  std::int64_t min_duration_ms = 0;  // minimum time for all clients to move
+  std::vector<std::string> caveats;  // caveats to print with the forecast
 };
 
-// An error says why the region should not be drained now: another one is lost, drains, or has no room.
-// `sight`: the regions as the control plane sees them.
+// Predicts the effect of draining `region`. Fails if another region is down, is draining or lacks capacity.
+// `sight` is the control plane's view of the regions.
 [[nodiscard]] Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
                                                    const std::vector<drill::RegionView>& views,
                                                    const std::string& region);

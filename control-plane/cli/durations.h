@@ -6,8 +6,8 @@
 
 namespace meridian::cli {
 
-// Replaces a duration in the format of configurations by milliseconds. Returns an error message, or "". A
-// bare number is refused, as it would be taken for seconds.
+// CLI11 validator that rewrites a duration such as "30s" as milliseconds. Returns an error message, or "" on
+// success. Rejects a bare number, whose unit would be ambiguous.
 inline std::string convert_duration_to_ms(std::string& text) {
   if (const auto ms = config::parse(config::Milliseconds{}, text)) {
     text = std::to_string(*ms);

@@ -8,7 +8,7 @@
 namespace meridian::cli {
 namespace {
 
-// Several values in one cell.
+// Joins a JSON array's values with spaces, for one table cell.
 std::string words_of(const wire::Json& json, std::string_view name) {
   const wire::Json* const list = json.find(name);
   std::string words;
@@ -23,14 +23,15 @@ std::string path_of(const Options& options, std::string_view behind = "") {
 
 std::string region_query(const Options& options) { return options.is_new_region ? "?new_region=true" : ""; }
 
-// Prints the answer as JSON, or what it means.
+// Prints the response as JSON if requested, otherwise the message `meaning`.
 Result<void> show(const Options& options, const Result<wire::Json>& answer, const std::string& meaning) {
   if (!answer) return Failure(answer.error());
   print(options.json ? answer->to_text() + "\n" : meaning);
   return {};
 }
 
-// What is declared about an edge. `is_new`: with its name; else labels without a value are removed.
+// Builds the request body that adds (`is_new`) or changes an edge. In a change, labels with an empty value
+// are removed.
 Result<std::string> edge_body(const Options& options, bool is_new) {
   std::string body;
   wire::JsonWriter writer(body);
@@ -68,7 +69,7 @@ Result<void> show_token(const Options& options, const Result<wire::Json>& made) 
     print(made->to_text() + "\n");
     return {};
   }
-  // The token alone on standard output, so that it can go into a file; the rest is for people.
+  // Print only the token to standard output, so that it can be redirected to a file.
   std::fprintf(
       stderr,
       "Write this join token to the file that control.join_token names on the edge. The token admits this "

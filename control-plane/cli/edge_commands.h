@@ -5,11 +5,11 @@
 
 namespace meridian::cli {
 
-// The commands about edges and the cluster's authority.
+// Runs the `meridian edge` and `meridian authority` subcommands.
 [[nodiscard]] Result<void> run_edge_command(ApiSession& session, const Options& options);
 bool is_edge_command(Options::Command command);
 
-// Lists the purges that edges had to widen.
+// Lists the dead letters: purges that an edge had to widen, so that it removed more than they named.
 [[nodiscard]] Result<void> show_dead_letters(ApiSession& session, const Options& options);
 
 }  // namespace meridian::cli

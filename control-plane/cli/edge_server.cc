@@ -5,7 +5,7 @@
 namespace meridian::cli {
 namespace {
 
-// The host of a URL, as a certificate names it.
+// Returns the host of an authority without port or brackets, as it appears in a certificate.
 std::string name_in(std::string_view authority) {
   if (authority.starts_with('[')) return std::string(authority.substr(1, authority.find(']') - 1));
   return std::string(authority.substr(0, authority.find(':')));

@@ -7,15 +7,15 @@
 #include "lib/http/client.h"
 #include "lib/wire/json.h"
 
-// An edge as its clients reach it.
+// Functions for connecting to an edge at its client-facing address.
 namespace meridian::cli {
 
-// Where clients reach an edge (a member of GET /v1/edges) by the URL's scheme; "" when the edge has declared
-// no such address.
+// Returns the edge's client-facing address for the URL's scheme, or "" if it has none. `edge` is an item of
+// GET /v1/edges.
 std::string edge_address_for_url(const wire::Json& edge, std::string_view url);
-// The target of a URL, such as "/a?b".
+// Returns the request target of a URL, such as "/a?b".
 std::string url_request_target(std::string_view url);
-// The server at this address, asked for the site of the URL.
+// Returns a server that connects to `address` but uses the URL's host for the Host header and SNI.
 [[nodiscard]] Result<http::ServerEndpoint> edge_server_for_url(const std::string& address,
                                                                std::string_view url,
                                                                const std::shared_ptr<TlsClientContext>& tls);

@@ -42,7 +42,7 @@ std::string place_text(const geo::LocatedNetwork& found, const geo::Area& area) 
          found.network.to_string();
 }
 
-// What is said of the region that a client is sent to.
+// Appends the reasons why this region was chosen and nearer regions were not.
 void explain_region(const SteeringMap& map, const SteeringSnapshot& now, SteeringMap::ClassId of,
                     geo::AreaId area, const std::string& name, Lines& to) {
   const Region& region = *std::find_if(now.regions.begin(), now.regions.end(),
@@ -56,7 +56,8 @@ void explain_region(const SteeringMap& map, const SteeringSnapshot& now, Steerin
   for (const auto& each : passed) to.emplace_back("not " + each.region, "that region " + each.why);
 }
 
-// Any edge of the region may get the request. What each has stored decides where the response comes from.
+// Appends each live edge of the region with its cached copy of the URL, because any of them may get the
+// request.
 Result<void> name_edges(ApiSession& session, const std::string& region, const std::string& url, Lines& to) {
   Result<std::vector<wire::Json>> edges =
       session.fetch_all_pages("/v1/edges?region=" + url_encode(region), "edges");
@@ -125,7 +126,7 @@ Result<void> explain_steering(const Options& options) {
       map.find_site_class(control::steering::site_region_constraint(*site)).value_or(0);
   const geo::LocatedNetwork found = locator->find(*client);
   const geo::AreaId area = geo::nearest_area(found.place.country, found.place.at);
-  // While the region takes no clients, its name leads to where the site's own host does.
+  // While a region accepts no clients, its regional host name resolves like the site's own host.
   const Region* const by_host = named ? find_pinned_region(now, map.classes()[of], named->region) : nullptr;
   const Region* const by_hand =
       by_host != nullptr ? by_host : find_pinned_region(now, map.classes()[of], found.place.region);

@@ -5,7 +5,7 @@
 
 namespace meridian::cli {
 
-// `meridian explain`: to which region a client is sent, and why.
+// Runs `meridian explain`: shows the region to which a client is steered, and why.
 [[nodiscard]] Result<void> explain_steering(const Options& options);
 
 }  // namespace meridian::cli

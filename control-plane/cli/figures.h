@@ -4,16 +4,16 @@
 #include <string>
 #include <vector>
 
-// Figures as tables show them.
+// Number formatting for the CLI's tables.
 namespace meridian::cli {
 
-std::uint64_t round_to_uint(double number);      // rounded, for JSON
-std::string percent_text(double share);          // "12.5 %"
-std::string kilometres_text(double kilometres);  // "610 km"
-std::string population_text(double thousands);   // "1.5 M", "830 k"
-// "6200 of 20000/s"; a capacity of 0 is no limit.
+std::uint64_t round_to_uint(double number);      // rounds to an integer, for JSON
+std::string percent_text(double share);          // for example "12.5 %"
+std::string kilometres_text(double kilometres);  // for example "610 km"
+std::string population_text(double thousands);   // for example "1.5 M" or "830 k"
+// Formats load against capacity, such as "6200 of 20000/s". A capacity of 0 means no limit.
 std::string load_text(double load, double capacity);
-// "DE, FR, PL and 30 more".
+// Joins the first few names, such as "DE, FR, PL and 30 more".
 std::string abbreviated_list(const std::vector<std::string>& names);
 
 }  // namespace meridian::cli

@@ -8,11 +8,11 @@
 #include "control-plane/cli/region_drill.h"
 #include "control-plane/cli/session.h"
 
-// `meridian drill region` for the fleet of the user's login.
+// Implements `meridian drill region` for a real fleet, using the saved credentials.
 namespace meridian::cli {
 namespace {
 
-// Why a fault is for labs only; "": a real fleet can have it too.
+// Returns why this fault kind is allowed only in a lab, or "" if it is safe for a real fleet.
 std::string why_only_in_labs(const std::string& kind) {
   if (kind == "drain") return {};
   const std::string why = kind == "flap"
@@ -22,7 +22,7 @@ std::string why_only_in_labs(const std::string& kind) {
          ". Use --kind drain, or add --lab for the lab that runs on this machine";
 }
 
-// The first host that stands for itself.
+// Returns an https URL for the first exact (non-wildcard) host of the fleet.
 std::string url_of(const config::FleetConfig& fleet) {
   for (const config::SiteConfig& site : fleet.sites) {
     for (const config::HostPattern& host : site.hosts) {

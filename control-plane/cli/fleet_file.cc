@@ -10,7 +10,7 @@
 namespace meridian::cli {
 namespace {
 
-// How well a pattern fits a host; 0: not at all. The most exact one wins.
+// Returns how specifically `pattern` matches `host`: higher is more specific, and 0 is no match.
 std::size_t fit_of(const config::HostPattern& pattern, const std::string& host) {
   switch (pattern.kind) {
     case config::HostPattern::Kind::kExact:
@@ -26,7 +26,7 @@ std::size_t fit_of(const config::HostPattern& pattern, const std::string& host) 
 }  // namespace
 
 Result<std::string> read_config_file(const std::string& file) {
-  // The limit of a YAML file. A control node accepts less (wire::kMostDocumentBytes).
+  // The size limit for YAML files. A control node accepts less (wire::kMostDocumentBytes).
   constexpr std::size_t kMaxBytes = 8 * config::kMiB;
   Result<std::string> text = file == "-" ? read_bounded_fd(STDIN_FILENO, file_display_name(file), kMaxBytes)
                                          : read_bounded_file(file, kMaxBytes);

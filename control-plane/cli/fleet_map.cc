@@ -15,7 +15,7 @@ namespace {
 
 Failure not_a_map(const std::string& why) { return user_error("the server's answer is not a map: " + why); }
 
-// What the control plane says of the regions.
+// Copies region health and drains from the control plane's response into the snapshot.
 Result<void> apply_region_states(const wire::Json& answer, control::steering::SteeringSnapshot& to) {
   const wire::Json* const regions = answer.find("regions");
   if (regions == nullptr) return not_a_map("`regions` is missing");
@@ -66,7 +66,7 @@ Result<FleetSteeringMap> fetch_current_map(ApiSession& session) {
   const wire::Json* const map = answer->find("map");
   const Result<steering::SteeringMap> read = steering::parse_map(map == nullptr ? "" : map->to_text());
   if (!read) return not_a_map(read.error().context);
-  // The document may be a newer one than that of the map.
+  // Adapt the map to the current regions: the configuration may be newer than the map.
   made.map = remove_dead_regions(*read, made.now);
   const wire::Json* const seq = answer->find("seq");
   const wire::Json* const since = answer->find("since_ms");

@@ -12,28 +12,29 @@
 
 namespace meridian::cli {
 
-// A fleet, and the map that says which region serves whom.
+// A fleet configuration with its steering map, which assigns clients to regions.
 struct FleetSteeringMap {
-  std::string source;  // of the document, for errors
+  std::string source;  // where the configuration came from, for error messages
   config::FleetConfig fleet;
   control::steering::SteeringSnapshot now;
   steering::SteeringMap map;
-  control::steering::ClientLoad load = {};  // that edges have counted; empty: it is estimated
-  // The log entry with the control plane's current map, and its time. `seq` is unset if the map follows from
-  // the document alone.
+  control::steering::ClientLoad load = {};  // client load measured by the edges; estimated if empty
+  // Log entry number and time of the control plane's current map. `seq` is unset if the map was computed
+  // locally from the configuration.
   std::optional<std::uint64_t> seq = std::nullopt;
   std::int64_t since_ms = 0;
 };
 
-// The document of a file, with all regions up; "-" stands for standard input.
+// Computes the steering map for a configuration file, assuming that all regions are up. "-" means standard
+// input.
 [[nodiscard]] Result<FleetSteeringMap> map_from_config_file(const std::string& file);
-// Asks the control plane for its map, the health of the regions and their drains.
+// Fetches the steering map, region health and drains from the control plane.
 [[nodiscard]] Result<FleetSteeringMap> fetch_current_map(ApiSession& session);
-// The same fleet with another document, in the same health and with the same load. The map stays.
+// Replaces the configuration in `map`, keeping the region health, the load and the steering map.
 FleetSteeringMap with_fleet_config(FleetSteeringMap map, config::FleetConfig document);
-// With the login of the options.
+// Opens an API session with the saved credentials.
 [[nodiscard]] Result<std::unique_ptr<ApiSession>> open_session(const Options& options);
-// An empty name of a file stands for the control plane.
+// Loads the steering map from `file`, or from the control plane if `file` is empty.
 [[nodiscard]] Result<FleetSteeringMap> load_steering_map(const Options& options, const std::string& file);
 
 }  // namespace meridian::cli

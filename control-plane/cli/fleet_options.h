@@ -9,7 +9,7 @@ namespace CLI {
 class App;
 }
 
-// The commands about the fleet. Each sets `options` when it is on the command line.
+// Register the fleet subcommands with the parser. Each subcommand fills in `options` when it is used.
 namespace meridian::cli {
 
 void add_config_commands(CLI::App& app, Options& options);
@@ -22,7 +22,7 @@ void add_live_commands(CLI::App& app, Options& options);
 void add_dns_commands(CLI::App& app, Options& options);
 void add_sign_command(CLI::App& app, Options& options);
 
-// --timeout; `otherwise`: its default, for people.
+// Adds the --timeout option. `otherwise` is the default value to show in the help text.
 void add_timeout_option(CLI::App& command, std::int64_t& timeout_ms, const std::string& otherwise);
 
 }  // namespace meridian::cli

@@ -63,7 +63,7 @@ Result<void> look_up(const Options& options) {
   return {};
 }
 
-// The error of an edge that could not be asked. A likely mistake in the command is named, and counts as one.
+// Adds a hint to a connection error that a wrong option probably caused, and reclassifies it as kInvalid.
 Error with_advice(Error error, const Options& options) {
   const bool is_https = options.edge.starts_with("https://");
   const bool is_distrusted = error.context.find("certificate") != std::string::npos;
@@ -74,9 +74,9 @@ Error with_advice(Error error, const Options& options) {
   return error;
 }
 
-// What an edge says of its database files when it is asked whether it is ready.
+// Prints the status of an edge's geolocation databases, from its /readyz response.
 Result<void> show_status(const Options& options) {
-  // An admin listener with TLS shows the certificate of the cluster, which names no host.
+  // A TLS admin listener presents its cluster certificate, which contains no host name.
   const std::string name(options.ca_file.empty() ? "" : wire::kAnyEdge);
   const auto session = ApiSession::open({{options.edge}, "", options.ca_file}, name);
   if (!session) return Failure(session.error());

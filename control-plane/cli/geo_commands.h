@@ -5,7 +5,7 @@
 
 namespace meridian::cli {
 
-// The commands `meridian geo ...`, which need no control plane.
+// Runs the `meridian geo` subcommands, which need no control plane.
 [[nodiscard]] Result<void> run_geo_command(const Options& options);
 bool is_geo_command(Options::Command command);
 

@@ -5,8 +5,8 @@
 
 namespace meridian::cli {
 
-// Fetches free country or city data from GitHub Releases or an npm registry, and installs them with their
-// licence. A concurrent reader finds the old file or the new one.
+// Downloads free country or city geolocation data from GitHub Releases or an npm registry, and installs it
+// with its licence. Each file is replaced atomically.
 [[nodiscard]] Result<void> fetch_geo_databases(const Options& options);
 
 }  // namespace meridian::cli

@@ -12,11 +12,11 @@
 namespace meridian::cli {
 namespace {
 
-// The city data have about a quarter of this size.
+// Download size limit, about four times the size of the city data.
 constexpr std::size_t kMaxPackageBytes = 512 * 1024 * 1024;
 constexpr std::size_t kMaxMetadataBytes = 16 * 1024 * 1024;
 
-// A release has no licence file of its own.
+// Licence notice to install with GitHub releases, which have no licence file.
 constexpr std::string_view kDbIpNotice =
     "IP geolocation data by DB-IP (https://db-ip.com), converted by "
     "https://github.com/sapics/ip-location-db.\n"
@@ -28,7 +28,7 @@ std::string url_below(std::string base, const std::string& path) {
   return base + "/" + path;
 }
 
-// The tag `latest` has the data, and the tag `checksum` the output of sha256sum for each file.
+// Downloads a file from the `latest` tag and verifies it against its sha256sum output in the `checksum` tag.
 Result<std::string> release_asset(const std::string& url, const std::string& name,
                                   const std::string& ca_file) {
   const Result<std::string> sum =
@@ -42,7 +42,7 @@ Result<std::string> release_asset(const std::string& url, const std::string& nam
 
 struct NpmRelease {
   std::string version;
-  std::string integrity;  // "sha512-" and base64
+  std::string integrity;  // "sha512-" followed by the base64 digest
 };
 
 Result<NpmRelease> newest_npm_release(std::string_view metadata) {

@@ -10,16 +10,16 @@ namespace meridian::cli {
 
 struct GeoEdition {
   std::string name;                // "country" or "city"
-  std::vector<std::string> files;  // without the publisher's prefix: "country.mmdb"
+  std::vector<std::string> files;  // file names without the publisher's prefix, such as "country.mmdb"
 };
 
 struct GeoPackage {
-  std::string origin;                  // for the user: "release 2.3.4 from https://registry.npmjs.org"
+  std::string origin;  // source for display, such as "release 2.3.4 from https://registry.npmjs.org"
   std::vector<std::string> databases;  // the contents of GeoEdition::files
   std::string licence;
 };
 
-// `url` is the part of the download URLs of GitHub Releases that precedes the tag.
+// Downloads an edition from GitHub Releases. `url` is the part of the download URL before the tag.
 [[nodiscard]] Result<GeoPackage> package_from_releases(const GeoEdition& edition, const std::string& url,
                                                        const std::string& ca_file);
 [[nodiscard]] Result<GeoPackage> package_from_npm(const GeoEdition& edition, const std::string& url,

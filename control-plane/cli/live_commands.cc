@@ -14,8 +14,8 @@
 namespace meridian::cli {
 namespace {
 
-// Puts the cursor into the upper left corner, and clears the screen. Until kWrap, the terminal cuts off long
-// lines: a URL of several lines would push the most frequent ones out of sight.
+// Moves the cursor home, clears the screen and disables line wrapping until kWrap, so that long URLs cannot
+// scroll the top entries away.
 constexpr std::string_view kClear = "\x1b[H\x1b[2J\x1b[?7l";
 constexpr std::string_view kWrap = "\x1b[?7h";
 
@@ -29,8 +29,8 @@ std::string query_of(const Options& options, bool is_endless) {
   return query;
 }
 
-// Tells which edges answer, whenever that has changed. On standard error, so that the output has
-// requests alone.
+// Prints changes in the set of responding edges. Uses standard error, so that standard output contains only
+// requests.
 class EdgeStatusPrinter {
  public:
   void update(const wire::Json& edges) {
@@ -79,7 +79,7 @@ std::string request_table_header() {
 }
 
 std::string format_request_row(const wire::Json& request) {
-  // "2026-11-21T18:40:07.123Z"
+  // The time has the format "2026-11-21T18:40:07.123Z".
   const std::string time = json_member_text(request, "time");
   const std::string error = json_member_text(request, "error");
   return format_fixed_row(

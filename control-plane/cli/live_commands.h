@@ -9,17 +9,17 @@
 
 namespace meridian::cli {
 
-// Prints requests as the fleet's edges answer them.
+// Prints live requests as the fleet's edges serve them.
 [[nodiscard]] Result<void> show_requests(ApiSession& session, const Options& options);
-// Prints the most frequent URLs, errors or clients: on a terminal as they change, else once.
+// Prints the most frequent URLs, errors or clients: continuously on a terminal, otherwise once.
 [[nodiscard]] Result<void> show_top(ApiSession& session, const Options& options);
 
-// A request as one line, with columns of fixed width.
+// Formats a request as one line with fixed-width columns.
 std::string format_request_row(const wire::Json& request);
 std::string request_table_header();
-// A top as a table.
+// Formats a top-N list as a table.
 std::string format_top_table(const wire::Json& top);
-// The edges that do not answer, and why, in a sentence; "": all do.
+// Returns a sentence about the edges that do not respond and why, or "" if all respond.
 std::string describe_missing_edges(const wire::Json& edges);
 
 }  // namespace meridian::cli

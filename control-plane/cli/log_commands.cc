@@ -8,7 +8,7 @@
 namespace meridian::cli {
 namespace {
 
-// The filters of `log`, as the end of a query.
+// Returns the --kind and --author filters as a query string suffix.
 std::string filter_of(const Options& options) {
   std::string filter;
   if (!options.kind.empty()) filter += "&kind=" + url_encode(options.kind);
@@ -29,7 +29,7 @@ Result<void> follow_log(ApiSession& session, const Options& options) {
     return is_stdout_ok();
   });
   if (!end || !is_stdout_ok()) return end;
-  // The stream has no end of its own.
+  // The stream is endless, so its end is always an error.
   return fail(ErrorCode::kClosed, ErrorSource::kOperator,
               "the server has ended the stream: the server restarts, the token was revoked, or the next "
               "entry has been "
@@ -38,7 +38,7 @@ Result<void> follow_log(ApiSession& session, const Options& options) {
 }
 
 struct EntryTime {
-  std::uint64_t seq = 0;  // 0: there is no such entry
+  std::uint64_t seq = 0;  // 0 if there is no such entry
   std::int64_t time_ms = INT64_MAX;
 };
 Result<EntryTime> first_entry(ApiSession& session, const std::string& query) {
@@ -52,8 +52,8 @@ Result<EntryTime> first_entry(ApiSession& session, const std::string& query) {
   return EntryTime{seq->number().value_or(0), static_cast<std::int64_t>(time->number(INT64_MAX).value_or(0))};
 }
 
-// The number behind which the entries since a time begin. They are in the order of their times, as far as the
-// clocks of the nodes agree.
+// Binary-searches for the number of the last entry before `time_ms`. Entries are ordered by time only as far
+// as the nodes' clocks agree.
 Result<std::uint64_t> entry_before(ApiSession& session, std::int64_t time_ms) {
   const Result<EntryTime> first = first_entry(session, "");
   if (!first) return Failure(first.error());
@@ -73,7 +73,7 @@ Result<std::uint64_t> entry_before(ApiSession& session, std::int64_t time_ms) {
 }
 
 Result<void> list_log(ApiSession& session, const Options& options) {
-  // Without one the first page begins at the first entry that is kept.
+  // Without --after, the first page starts at the oldest retained entry.
   std::string after = options.after ? "after=" + std::to_string(*options.after) : "";
   std::vector<std::vector<std::string>> rows = {log_table_header()};
   for (bool has_more = true; has_more;) {
@@ -88,7 +88,7 @@ Result<void> list_log(ApiSession& session, const Options& options) {
       if (options.json) print(entry.to_text() + "\n");
       rows.push_back(log_entry_row(entry));
     }
-    // Page by page, so that a long log needs no memory.
+    // Print each page at once, so that memory use does not grow with the log.
     if (!options.json) print(format_table(rows));
     after = "after=" + next->text();
     has_more = more->as_bool() && is_stdout_ok();

@@ -6,7 +6,7 @@
 
 namespace meridian::cli {
 
-// Lists the entries of the log, or follows it.
+// Runs `meridian log`: lists the cluster log's entries, or streams new ones with --follow.
 [[nodiscard]] Result<void> show_log(ApiSession& session, const Options& options);
 
 }  // namespace meridian::cli

@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t kMaxBytes = 64 * 1024;
 constexpr std::size_t kMaxServers = 32;
 
-// Beside `server`, which older programs read too.
+// Reads the additional servers. The first stays in `server`, for compatibility with older releases.
 void read_more_servers(wire::JsonObjectReader& fields, SavedLogin& login) {
   const wire::Json* const more =
       fields.has("more_servers") ? fields.array("more_servers", kMaxServers) : nullptr;
@@ -74,7 +74,7 @@ Result<void> write_login(const std::string& path, const SavedLogin& login) {
     for (std::size_t i = 1; i < login.servers.size(); ++i) writer.string(login.servers[i]);
     writer.end_array();
   }
-  // An absolute path works from any folder.
+  // Store an absolute path, so that it works from any working directory.
   if (!login.ca_file.empty())
     writer.key("ca").string(std::filesystem::absolute(login.ca_file, error).string());
   if (!login.pin.empty()) writer.key("pin").string(login.pin);
@@ -87,8 +87,7 @@ std::string explain_login_failure(const SavedLogin& login, const std::string& se
   const bool is_https = server.starts_with("https://");
   if (!is_https && error.code == ErrorCode::kClosed)
     return error.context + "; if the server uses TLS, write https:// in --server";
-  // OpenSSL's words for a certificate that no trusted authority has signed. For a wrong name or date it has
-  // others.
+  // These are OpenSSL's messages for an untrusted issuer; name and expiry errors have different ones.
   if (!is_https || (!says("self-signed certificate") && !says("issuer certificate"))) return error.context;
   if (!login.pin.empty())
     return error.context + "; none of the server's certificates has the fingerprint of --ca-fingerprint";

@@ -7,24 +7,23 @@
 
 namespace meridian::cli {
 
-// The addresses of the control plane's nodes and the token for them, kept in a file that only its owner can
-// read.
+// The control nodes' addresses and the API token, saved in a file that only its owner can read.
 struct SavedLogin {
   std::vector<std::string> servers;  // http(s)://host[:port], at least one
   std::string token;
-  std::string ca_file = {};  // for https; without this and `pin`: the system's authorities
-  std::string pin = {};      // for https: SHA-256 of the authority's certificate, in hex
+  std::string ca_file = {};  // CA file for https; the system's CAs are used if this and `pin` are empty
+  std::string pin = {};      // for https: hex SHA-256 of the CA certificate
 };
 
-// The default file: $MERIDIAN_LOGIN, or ~/.config/meridian/login.json.
+// Returns the default credentials file: $MERIDIAN_LOGIN, or ~/.config/meridian/login.json.
 std::string login_file();
-// An error when other users can read the file.
+// Reads the saved credentials. Fails if other users can access the file.
 [[nodiscard]] Result<SavedLogin> read_login(const std::string& path);
 [[nodiscard]] Result<void> write_login(const std::string& path, const SavedLogin& login);
-// The message for a server that could not be asked, with the likely mistake in the login.
+// Returns the message for a failed login, with a hint about the likely mistake.
 std::string explain_login_failure(const SavedLogin& login, const std::string& server, const Error& error);
-// Reads the first line of a file, or of standard input for "-". A token is never an argument, which other
-// users see.
+// Reads the API token from the first line of a file, or of standard input for "-". Tokens are never passed as
+// arguments, which other users can see.
 [[nodiscard]] Result<std::string> read_token(const std::string& path);
 
 }  // namespace meridian::cli

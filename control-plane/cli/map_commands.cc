@@ -32,7 +32,7 @@ Result<Region*> region_named(SteeringSnapshot& now, const std::string& name) {
   return user_error("the document has no region '" + name + "'; it has " + names);
 }
 
-// What somebody asks to imagine.
+// Returns the map that would result from the hypothetical --drain and --dead options.
 Result<SteeringMap> simulate_outages(const Options& options, SteeringMap map, SteeringSnapshot& now) {
   for (const std::string& name : options.drained) {
     const auto region = region_named(now, name);
@@ -55,7 +55,7 @@ std::string state_text(const Region& region) {
   return region.draining ? state + ", draining" : state;
 }
 
-// `with_states`: the health of the regions is known.
+// Formats the per-region table. `with_states` adds a column for the regions' health.
 std::string regions_text(const SteeringMap& map, const SteeringModel& world,
                          std::optional<SteeringMap::ClassId> only, bool with_states) {
   const std::vector<RegionClientStats> all = client_stats_by_region(map, world, only);
@@ -75,7 +75,7 @@ std::string regions_text(const SteeringMap& map, const SteeringModel& world,
   return format_table(rows);
 }
 
-// "eu-west 60 % (610 km), us-east 40 % (5200 km)".
+// Formats the regions that serve an area, such as "eu-west 60 % (610 km), us-east 40 % (5200 km)".
 std::string shares_text(const SteeringMap& map, const SteeringModel& world, SteeringMap::ClassId of,
                         geo::AreaId area) {
   std::map<std::uint16_t, unsigned> parts;

@@ -5,7 +5,7 @@
 
 namespace meridian::cli {
 
-// The commands `meridian map ...`: by a fleet's document, or by the control plane's current state.
+// The `meridian map` subcommands. They use a fleet configuration file or the control plane's current state.
 [[nodiscard]] Result<void> show_map(const Options& options);
 [[nodiscard]] Result<void> compare_maps(const Options& options);
 

@@ -14,7 +14,7 @@
 #include "control-plane/steering/next.h"
 #include "control-plane/steering/reasons.h"
 
-// `meridian map diff`: whom another document would move.
+// Implements `meridian map diff`: shows which clients a different configuration would move.
 namespace meridian::cli {
 namespace {
 
@@ -22,10 +22,10 @@ using control::steering::RegionConstraint;
 using control::steering::SteeringMap;
 using control::steering::SteeringSnapshot;
 
-// A document, and the map that it leads to.
+// One side of the comparison: a fleet configuration and its steering map.
 struct Side : FleetSteeringMap {
   geo::Locator locator;
-  std::map<std::string, RegionConstraint> fences = {};  // by site
+  std::map<std::string, RegionConstraint> fences = {};  // region constraints by site name
 
   SteeringMap::ClassId class_of(const std::string& site) const {
     const auto found = fences.find(site);
@@ -42,7 +42,7 @@ Result<Side> side_of(const Options& options, FleetSteeringMap map) {
   return side;
 }
 
-// Gives the clients of the log the whole load of the fleet, in place of all people.
+// Distributes the fleet's total load according to the access log's clients instead of the world population.
 void apply_logged_demand(const AccessLogClients& log, Side& side) {
   double load = 0, requests = 0;
   for (control::steering::SiteClass& each : side.now.classes) {
@@ -71,10 +71,10 @@ std::string region_for(const Side& side, const SocketAddress& client, const std:
   return side.map.regions()[side.map.region_for(of, area, steering::network_hash(client))].name;
 }
 
-// Clients who would go from one region to another one.
+// The clients that would move from one region to another.
 struct Moved {
-  double clients = 0;   // counted, or as a share of all people
-  double requests = 0;  // counted
+  double clients = 0;   // count from the access log, or else a fraction of the world population
+  double requests = 0;  // count from the access log
   std::set<std::string> countries = {};
 };
 using Moves = std::map<std::pair<std::string, std::string>, Moved>;
@@ -86,7 +86,7 @@ double all_people() {
 }
 
 Moves moves_of_people(const Side& before, const Side& after) {
-  // Sites that are alike in both documents are looked at once.
+  // Group sites by their steering classes before and after, to evaluate each pair only once.
   std::map<std::pair<SteeringMap::ClassId, SteeringMap::ClassId>, double> sites;
   double all_sites = 0;
   for (const config::SiteConfig& site : after.fleet.sites) {
@@ -195,7 +195,7 @@ Result<void> set_weights(const std::vector<std::string>& weights, config::FleetC
   return {};
 }
 
-// The fleet as it would be with another document or other weights, in the same health and with the same load.
+// Returns the fleet with the new configuration or weights, keeping its health and load.
 Result<FleetSteeringMap> new_fleet(const Options& options, const FleetSteeringMap& old) {
   FleetSteeringMap made = old;
   if (!options.to.empty()) {
@@ -234,7 +234,7 @@ Result<void> compare_maps(const Options& options) {
     log = *std::move(read);
     apply_logged_demand(*log, *before);
     apply_logged_demand(*log, *after);
-    // The control plane's map stays what it is.
+    // Recompute the old map for this load, unless it came from the control plane.
     if (!before->seq) before->map = next_steering_map(SteeringMap(), before->now);
   }
   after->map = converged_map(next_steering_map(before->map, after->now), after->now);

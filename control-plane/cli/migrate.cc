@@ -9,8 +9,8 @@
 #include "control-plane/store/etcd_store.h"
 #include "control-plane/store/sqlite_store.h"
 
-// Copies a log from one store to another: the base and the entries as they are, and the epoch, so that no
-// earlier leader can write there.
+// Copies a log between stores: the base snapshot, the entries and the epoch, which fences off earlier
+// leaders.
 namespace meridian::cli {
 namespace {
 
@@ -22,14 +22,14 @@ using control::LogSnapshot;
 using control::LogStore;
 using control::ReadConsistency;
 
-// Asks two stores on one loop, one request after the other.
+// Copies between two stores with sequential requests on one event loop.
 class StoreMigrator {
  public:
-  // `ca_file`: the authorities to trust for https; empty: those of the system.
+  // `ca_file` holds the CAs to trust for https; if empty, the system's CAs are used.
   StoreMigrator(std::unique_ptr<EventLoop> loop, std::string ca_file)
       : loop_(std::move(loop)), resolver_(Resolver::create(*loop_, {})), ca_file_(std::move(ca_file)) {}
 
-  // `may_create`: false for the store to read from, which has to exist.
+  // `may_create` is false for the source store, which must exist.
   Result<std::unique_ptr<LogStore>> open(const std::string& place, bool may_create) {
     if (place.starts_with("sqlite:")) return open_sqlite(place.substr(7), may_create);
     if (place.starts_with("etcd:")) return open_etcd(place.substr(5));
@@ -42,7 +42,7 @@ class StoreMigrator {
     const auto head = wait<Result<LogHead>>([&](auto done) { from.head(ReadConsistency::kLatest, done); });
     if (!head) return Failure(head.error());
     if (*head == LogHead()) return user_error("no log found in " + from.description());
-    // Checked here, because a retry would not help.
+    // Report a non-empty target here as a user error, because a retry would not help.
     const auto there = wait<Result<LogHead>>([&](auto done) { to.head(ReadConsistency::kLatest, done); });
     if (!there) return Failure(there.error());
     if (*there != LogHead())
@@ -68,7 +68,7 @@ class StoreMigrator {
     if (!file) return Failure(file.error());
     return std::unique_ptr<LogStore>(std::make_unique<control::SqliteStore>(*loop_, *std::move(file), path));
   }
-  // "http://a:2379,http://b:2379/prefix/"
+  // Opens an etcd store from text such as "http://a:2379,http://b:2379/prefix/".
   Result<std::unique_ptr<LogStore>> open_etcd(std::string_view text) {
     control::EtcdOptions options;
     while (!text.empty()) {
@@ -93,7 +93,7 @@ class StoreMigrator {
     return std::unique_ptr<LogStore>(std::make_unique<control::EtcdStore>(*loop_, *resolver_, options));
   }
 
-  // The TLS context for one server; nullptr for http.
+  // Returns the TLS context for `url`, or nullptr for plain http.
   Result<std::shared_ptr<TlsClientContext>> trust(std::string_view url) const {
     if (!url.starts_with("https://")) return std::shared_ptr<TlsClientContext>();
     TlsClientOptions options;
@@ -105,7 +105,7 @@ class StoreMigrator {
     auto entries = wait<Result<std::vector<LogEntry>>>(
         [&](auto done) { from.read(at.seq, LogStore::kMaxAppend, ReadConsistency::kLatest, done); });
     if (!entries) return Failure(entries.error());
-    // One append may hold only so many bytes.
+    // Truncate the batch to stay within the store's size limit per append.
     std::size_t bytes = 0;
     std::size_t count = 0;
     while (count < entries->size() && (count == 0 || bytes < LogStore::kMaxAppendBytes / 2))

@@ -11,7 +11,7 @@
 namespace meridian::cli {
 namespace {
 
-// Somebody waits at a prompt.
+// Short timeout, because the user is waiting for tab completion.
 constexpr std::int64_t kPromptMs = 2000;
 
 std::optional<config::FleetConfig> fleet_of(ApiSession& session) {
@@ -40,7 +40,7 @@ Result<std::vector<std::string>> names_of(ApiSession& session, const std::string
     return names.empty() ? listed(session, "/v1/edges", "edges", "region") : names;
   }
   if (!fleet) {
-    // A site-scoped token cannot read the document.
+    // A site-scoped token cannot read the fleet configuration, so list its sites instead.
     Result<std::vector<std::string>> own = listed(session, "/v1/sites", "sites", "name");
     return own ? *std::move(own) : names;
   }

@@ -8,7 +8,7 @@
 
 namespace meridian::cli {
 
-// Prints all names of the kind `options.kind`, one a line: for scripts and for completion in shells.
+// Prints all names of the kind `options.kind`, one per line, for scripts and shell completion.
 [[nodiscard]] Result<void> print_names(ApiSession& session, const Options& options);
 
 // Warns on standard error when the fleet's configuration has no such site, because a mistyped name would look

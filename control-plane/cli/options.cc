@@ -60,7 +60,7 @@ void add_login(CLI::App& app, Options& options) {
       ->callback([&] { options.command = Command::kConsole; });
 }
 
-// A time in UTC, as tables show it or without its end.
+// Parses a UTC time in the tables' format; the seconds or the time of day may be omitted.
 std::optional<std::int64_t> parse_time(const std::string& text) {
   for (const char* const form : {"%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d"}) {
     std::tm parts{};
@@ -71,7 +71,7 @@ std::optional<std::int64_t> parse_time(const std::string& text) {
   return std::nullopt;
 }
 
-// Puts milliseconds since the Unix epoch in place of a time, or of how long ago it was.
+// CLI11 validator that rewrites a time or an age such as "2h" as Unix milliseconds.
 std::string convert_since_to_ms(std::string& text) {
   const auto ago_ms = config::parse(config::Milliseconds{}, text);
   const auto time_ms = ago_ms ? system_clock().wall_ms() - *ago_ms : parse_time(text);
@@ -196,7 +196,7 @@ void add_completion(CLI::App& app, Options& options) {
   names->callback([&] { options.command = Command::kNames; });
 }
 
-// Everything; `output` is what --output says.
+// Registers all subcommands and global options. `output` receives the value of --output.
 void add_all(CLI::App& app, std::string& output, Options& options) {
   app.footer(std::string(kFooter));
   app.require_subcommand(1);

@@ -10,7 +10,7 @@ namespace meridian::cli {
 // The options of a command; or, when there is no command to run, the text to print and the exit status.
 struct CommandLine {
   Options options;
-  std::string print;  // to standard output when exit_status is 0, else to standard error
+  std::string print;  // text for standard output if `exit_status` is 0, otherwise for standard error
   int exit_status = 0;
 };
 CommandLine parse_command_line(int argc, const char* const* argv);

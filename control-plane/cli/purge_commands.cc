@@ -13,7 +13,7 @@
 namespace meridian::cli {
 namespace {
 
-// The URLs to check, in the form of a cache key.
+// Returns the URLs to verify, normalized as cache keys.
 Result<std::vector<std::string>> urls_to_verify(const Options& options) {
   std::vector<std::string> urls;
   for (const auto* const given : {&options.urls, &options.verify_urls}) {
@@ -30,7 +30,7 @@ Result<std::vector<std::string>> urls_to_verify(const Options& options) {
   return urls;
 }
 
-// The receipt together with the checks, as one object.
+// Merges the receipt and the verification results into one JSON object.
 std::string as_json(const wire::Json& receipt, const std::vector<PurgeCheck>& looks) {
   std::string text;
   wire::JsonWriter writer(text);
@@ -110,7 +110,8 @@ Result<void> run_purge(ApiSession& session, const Options& options) {
   if (verifies) {
     auto urls = urls_to_verify(options);
     if (!urls) return Failure(urls.error());
-    // The same key gives the same secret, so that a retry is the same purge. Nobody else can know the secret.
+    // Derive the secret from the idempotency key and the token, so that a retry sends the same purge and
+    // nobody else can compute it.
     wanted = {0, options.soft, session.derive_secret("verifier " + key), *std::move(urls)};
   }
   const auto body = purge_body(options, verifies ? sha256_hex(wanted.verifier) : "");
@@ -127,7 +128,7 @@ Result<void> run_purge(ApiSession& session, const Options& options) {
   if (!options.json)
     print("purge " + seq->text() + " is in the log: " + targets->text() +
           (targets->text() == "1" ? " target\n" : " targets\n"));
-  // The purge is made all the same: an older version of the configuration may have other sites.
+  // Only warn: the site may exist in an older configuration version.
   if (!options.site.empty()) warn_of_unknown_site(session, options.site);
   if (!waits) return {};
 

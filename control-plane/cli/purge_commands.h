@@ -8,28 +8,28 @@
 
 namespace meridian::cli {
 
-// `meridian purge`: appends the purge to the log; on request waits until every edge has applied it, and
-// verifies that.
+// Runs `meridian purge`: appends the purge to the log, and optionally waits for all edges to apply it and
+// verifies the result.
 [[nodiscard]] Result<void> run_purge(ApiSession& session, const Options& options);
 
-// `meridian purge status`: which edges have applied an entry. An error when one has not.
+// Runs `meridian purge status`: shows which edges have applied a purge. Fails if any edge has not.
 [[nodiscard]] Result<void> show_purge_status(ApiSession& session, const Options& options);
 
-// The body of POST /v1/purges. An error when the options name no target, or contradict one another.
-// `challenge`: see wire::Purge; may be empty.
+// Builds the body of POST /v1/purges. Fails if the options name no target or conflict. `challenge` may be
+// empty; see wire::Purge.
 [[nodiscard]] Result<std::string> purge_body(const Options& options, const std::string& challenge = "");
 
-// Waits until every edge has applied the entry, and a moment for their counts, or until the session's time is
-// over. On a terminal, draws a progress bar for each region. Returns the latest receipt.
+// Polls until every edge has applied the purge and had time to report its object count, or until the
+// session's deadline. Draws per-region progress bars on a terminal. Returns the latest receipt.
 [[nodiscard]] Result<wire::Json> wait_for_receipt(ApiSession& session, const Options& options,
                                                   std::uint64_t seq);
 bool is_receipt_complete(const wire::Json& receipt);
 
-// A receipt of the API as text: a line for each edge.
+// Formats a purge receipt with one line per edge.
 std::string format_purge_receipt(const wire::Json& receipt, bool is_soft);
-// The progress of each region: "eu  [#####.....]  5 of 10 edges, 12 objects".
+// Formats a progress bar per region, such as "eu [#####.....] 5 of 10 edges, 12 objects".
 std::string region_progress_bars(const wire::Json& receipt);
-// The edges that have not applied the entry, with their states: "fra-1 (late), ams-1 (unreachable)".
+// Lists the edges that have not applied the purge, such as "fra-1 (late), ams-1 (unreachable)".
 std::string format_pending_edges(const wire::Json& receipt);
 
 }  // namespace meridian::cli

@@ -17,7 +17,7 @@ namespace {
 constexpr std::int64_t kAnswerMs = 10'000;
 constexpr std::size_t kMaxConcurrent = 64;
 
-// Sends all requests, a few at a time, and waits until each has an answer.
+// Sends all requests with limited concurrency, and waits until each has finished.
 class PurgeCheckRunner {
  public:
   PurgeCheckRunner(EventLoop& loop, const PurgeToVerify& purge, std::shared_ptr<TlsClientContext> tls,
@@ -59,7 +59,7 @@ class PurgeCheckRunner {
     request.fields = fields_;
     request.timeout_ms = kAnswerMs;
     http::Client::StreamHandlers handlers;
-    // The head is enough, and the body may be long.
+    // Stop after the response head; the body is not needed and may be large.
     handlers.on_head = [this, at](const http::ResponseHead& head) { on_response_head(at, head); };
     handlers.on_end = [this, at](const Result<void>& result) {
       end(at, result ? "" : result.error().context);
@@ -94,7 +94,7 @@ class PurgeCheckRunner {
   const std::shared_ptr<TlsClientContext> tls_;
   std::vector<PurgeCheck>& checks_;
   std::string fields_;
-  std::vector<PendingRequest> requests_;  // by look
+  std::vector<PendingRequest> requests_;  // same indexes as `looks_`
   std::size_t next_ = 0;
   std::size_t left_ = 0;
 };

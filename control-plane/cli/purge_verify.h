@@ -10,50 +10,51 @@
 #include "lib/wire/hop.h"
 #include "lib/wire/json.h"
 
-// Verifies that edges serve nothing older than a purge: requests URLs from each edge as its clients do. The
-// fill_seq of an answer (docs/purge.md) says whether it was fetched before or after the purge, without any
-// clock.
+// A purge to verify by requesting its URLs from each edge, as a client would. A response's fill_seq
+// (docs/purge.md) shows whether it was fetched before or after the purge, without relying on clocks.
 namespace meridian::cli {
 
 struct PurgeToVerify {
   std::uint64_t seq = 0;
   bool is_soft = false;
-  std::string verifier;  // the secret that belongs to the purge's challenge
+  std::string verifier;  // secret whose SHA-256 is the purge's challenge
   std::vector<std::string> urls;
 };
 
 enum class PurgeCheckOutcome : std::uint8_t {
   kRefetched,    // fetched after the purge
-  kStale,        // older, but stale by a soft purge: served while the edge revalidates it
-  kNotPurged,    // older, and served as if there had been no purge
-  kUnproven,     // the answer does not say how old it is
-  kUnreachable,  // no answer
+  kStale,        // fetched before a soft purge, and served stale during revalidation
+  kNotPurged,    // fetched before the purge, and still served as fresh
+  kUnproven,     // the response does not report its age
+  kUnreachable,  // the edge did not respond
 };
 std::string_view name_of(PurgeCheckOutcome served);
-// Whether an answer proves that the purge is in force.
+// Returns true if this outcome proves that the purge is in effect.
 constexpr bool confirms_purge(PurgeCheckOutcome served) {
   return served == PurgeCheckOutcome::kRefetched || served == PurgeCheckOutcome::kStale;
 }
 
-// The answer of one edge for one URL.
+// The result of requesting one URL from one edge.
 struct PurgeCheck {
   std::string edge, region, url;
-  std::string address = {};  // "" when the edge has none for the URL's scheme
+  std::string address = {};  // "" if the edge has no address for the URL's scheme
   PurgeCheckOutcome served = PurgeCheckOutcome::kUnreachable;
   int status = 0;
   std::uint64_t fill_seq = 0;
-  std::string why = {};  // why the answer is no proof
+  std::string why = {};  // reason why the response proves nothing
 };
 
-// Judges what an answer proves. `fill`: the edge's statement about its age; nothing: there is none.
+// Classifies a response relative to the purge. `fill` is the edge's report of the response's age, or nullopt
+// if there is none.
 PurgeCheckOutcome classify_response(const PurgeToVerify& purge,
                                     const std::optional<wire::PeerResponseHeader>& fill);
 
-// Asks those of `edges` (members of GET /v1/edges) that have joined, several at once, on a loop of its own.
+// Requests the URLs concurrently from all joined `edges` (items of GET /v1/edges). Blocks, using a private
+// event loop.
 [[nodiscard]] Result<std::vector<PurgeCheck>> verify_purge_on_edges(const PurgeToVerify& purge,
                                                                     const std::vector<wire::Json>& edges);
 
-// The answers as text: a line for each, and a summary.
+// Formats the results as a table, followed by a summary line.
 std::string format_purge_checks(const std::vector<PurgeCheck>& checks);
 void write(const std::vector<PurgeCheck>& checks, wire::JsonWriter& to);
 

@@ -1,4 +1,4 @@
-// Waiting until every edge has applied a purge.
+// Polls a purge's receipt until every edge has applied the purge.
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,8 +14,8 @@ namespace meridian::cli {
 namespace {
 
 constexpr std::int64_t kPollIntervalMs = 100;
-// An edge reports at once that it has applied a purge. It needs up to half a second to count the objects that
-// the purge has hit, and says so in its next report.
+// Extra wait for object counts. An edge acknowledges a purge at once, but needs up to half a second to count
+// the purged objects, and sends the count in its next report.
 constexpr std::int64_t kCountMs = 1800;
 constexpr std::size_t kBarWidth = 30;
 
@@ -30,7 +30,7 @@ const std::vector<wire::Json>& edges_of(const wire::Json& receipt) {
   return edges == nullptr ? kNone : edges->items();
 }
 
-// "1 edge", "2 edges"
+// Formats a count with its noun, such as "1 edge" or "2 edges".
 std::string count_of(std::uint64_t count, const std::string& what) {
   return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
 }
@@ -41,7 +41,7 @@ bool have_all_counted(const wire::Json& receipt) {
                      [](const wire::Json& edge) { return number_of(edge, "objects") > 0; });
 }
 
-// Draws the bars over the ones before, on a terminal.
+// Redraws the progress bars in place on a terminal.
 class Bars {
  public:
   void draw(const wire::Json& receipt) {
@@ -137,14 +137,14 @@ Result<wire::Json> wait_for_receipt(ApiSession& session, const Options& options,
     if (latest && is_receipt_complete(*latest)) {
       const std::int64_t now_ms = system_clock().mono_ms();
       if (counted_by_ms == 0) counted_by_ms = now_ms + kCountMs;
-      // A soft purge counts the objects that clients ask for again, whenever that is. A program that waits
-      // wants to go on as soon as there is a count.
+      // Do not wait for a soft purge's counts, which only grow as clients request the objects again. Scripts
+      // wait only until every edge has a count.
       const bool is_enough = options.soft || (!is_terminal && have_all_counted(*latest));
       if (is_enough || now_ms >= counted_by_ms) return latest;
     }
     session.pause(kPollIntervalMs);
     Result<wire::Json> next = session.request_json("GET", target);
-    // An older receipt is worth more than an error.
+    // Keep the previous receipt if this poll failed.
     if (next || !latest) latest = std::move(next);
   }
 }

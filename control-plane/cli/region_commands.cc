@@ -20,7 +20,7 @@ constexpr std::string_view kNobody =
     "No edge reports to this node, so the node has no votes on the regions: the last verdicts stay in "
     "force.\n";
 
-// Earlier verdicts that `why` shows.
+// Maximum number of past verdicts that `meridian why` shows.
 constexpr std::size_t kMaxEarlier = 20;
 
 std::string list_text(const wire::Json& json, std::string_view name) {
@@ -37,7 +37,7 @@ std::string since_text(const wire::Json& json, std::string_view name) {
                           : format_utc_time(static_cast<std::int64_t>(since->number(INT64_MAX).value_or(0)));
 }
 
-// What concerns all regions at once; usually nothing.
+// Returns a notice if all regions are dead or no edge reports, otherwise an empty string.
 std::string_view fleet_wide_notice(const wire::Json& answer) {
   const wire::Json* const regions = answer.find("regions");
   if (regions == nullptr || regions->items().empty()) return {};
@@ -55,7 +55,7 @@ std::string_view fleet_wide_notice(const wire::Json& answer) {
   return is_blind && has_edges ? kNobody : std::string_view();
 }
 
-// "2 of 3": the votes that agree with the state.
+// Formats how many votes agree with the region's state, such as "2 of 3".
 std::string votes_text(const wire::Json& region) {
   const wire::Json* const votes = region.find("votes");
   if (votes == nullptr || votes->items().empty()) return "none";
@@ -71,7 +71,7 @@ std::string origin_text(const wire::Json& region) {
   return reaches.empty() ? "" : reaches == "true" ? "reached" : "lost";
 }
 
-// "ops until 2026-11-21 18:40:07": who drains the region.
+// Formats the author and end of a region's drain, such as "by ops until 2026-11-21 18:40:07".
 std::string drain_text(const wire::Json& region) {
   const wire::Json* const drain = region.find("drain");
   if (drain == nullptr) return {};
@@ -94,7 +94,7 @@ std::string votes_table(const wire::Json& from, std::string_view name) {
   return format_table(rows);
 }
 
-// Returns the faults of a region or of a verdict.
+// Returns the failed addresses listed in a region's or a verdict's JSON.
 std::vector<wire::AddressFault> faults_of(const wire::Json& json) {
   Result<wire::Verdict> verdict = wire::parse_verdict(json);
   return verdict ? std::move(verdict->faults) : std::vector<wire::AddressFault>();
@@ -113,7 +113,7 @@ std::string faults_table(std::span<const wire::Json> regions) {
   return rows.size() == 1 ? "" : "\n" + format_table(rows);
 }
 
-// The verdicts on one region that the log still has, oldest first.
+// Fetches a region's health verdicts that are still in the log, oldest first.
 Result<std::vector<wire::Json>> verdicts_on(ApiSession& session, const std::string& region) {
   std::vector<wire::Json> verdicts;
   std::string after;

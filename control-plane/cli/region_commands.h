@@ -6,7 +6,7 @@
 
 namespace meridian::cli {
 
-// `meridian region ...` and `meridian why REGION`.
+// The `meridian region` subcommands and `meridian why REGION`.
 [[nodiscard]] Result<void> list_regions(ApiSession& session, const Options& options);
 [[nodiscard]] Result<void> drain_region(ApiSession& session, const Options& options);
 [[nodiscard]] Result<void> restore_region(ApiSession& session, const Options& options);

@@ -17,7 +17,7 @@
 namespace meridian::cli {
 namespace {
 
-// A node that the fault has reached is not waited for.
+// Short request timeout, because the injected fault may affect the control node.
 constexpr std::int64_t kNodeAnswerMs = 5000;
 
 Result<drill::ApiRequestFn> open_fleet(const std::string& login_file) {
@@ -33,7 +33,7 @@ Result<drill::ApiRequestFn> open_fleet(const std::string& login_file) {
       });
 }
 
-// A drill takes long. Nobody should learn at its end that there is no place for the report.
+// Checks that the report file is writable, so that a long drill does not fail at its end.
 Result<void> check_writable(const std::string& file) {
   if (file.empty()) return {};
   std::error_code failed;

@@ -10,10 +10,11 @@ class App;
 
 namespace meridian::cli {
 
-// `meridian drill region NAME` and `meridian drill all`.
+// Registers the `meridian drill region NAME` and `meridian drill all` subcommands.
 void add_drill_commands(CLI::App& app, Options& options);
 [[nodiscard]] Result<void> run_drill(const Options& options);
-// Drills the fleet of the user's login: prints which clients would move, and goes on if confirmed.
+// Runs a failover drill on the real fleet: prints which clients would move, and proceeds only with
+// --i-mean-it.
 [[nodiscard]] Result<drill::DrillResult> run_fleet_drill(const Options& options,
                                                          const drill::ApiClientFactory& open_fleet,
                                                          bool has_colours);

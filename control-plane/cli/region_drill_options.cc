@@ -27,7 +27,7 @@ void add_replay_log(CLI::App& command, drill::DrillOptions& plan) {
       ->excludes("--path");
 }
 
-// Returns the options that name the lab's files: --world and --fleet.
+// Adds the options for a temporary lab. Returns the --world and --fleet options.
 std::pair<CLI::Option*, CLI::Option*> add_own_lab(CLI::App& command, drill::LabOptions& lab) {
   CLI::Option* const world =
       command

@@ -12,7 +12,7 @@ namespace {
 using config::BgpRouterConfig;
 using config::RoutePreference;
 
-// Routers prefer any other path to one that is so much longer.
+// Number of AS path prepends; enough to make routers prefer any other path.
 constexpr int kPrepended = 3;
 
 struct Family {
@@ -32,8 +32,8 @@ std::string networks_of(const config::AnnounceConfig& announce, int family) {
   return list;
 }
 
-// What is on the device with the lower preference gets a longer path, and the community that asks a neighbour
-// to take any other path first (RFC 8326). Within an autonomous system a path cannot be made longer.
+// Generates the export filters. Routes on the low-preference device get AS path prepending and the
+// GRACEFUL_SHUTDOWN community (RFC 8326). iBGP cannot prepend, so it lowers the local preference instead.
 std::string filters(const config::AnnounceConfig& announce, const std::string& is_low) {
   std::string text;
   for (const Family& family : kFamilies) {
@@ -51,8 +51,8 @@ std::string filters(const config::AnnounceConfig& announce, const std::string& i
   return text;
 }
 
-// Over several hops BIRD checks a way only when it is told from which address. Nullptr: the way is not
-// checked.
+// Returns the source address for a multihop session, which BIRD needs for BFD. Returns nullptr for a direct
+// session or if there is none.
 const SocketAddress* source_to(const BgpRouterConfig& router, const SocketAddress& address,
                                const std::vector<SocketAddress>& sources) {
   const auto found = std::find_if(sources.begin(), sources.end(), [&](const SocketAddress& source) {
@@ -75,14 +75,14 @@ std::string session(const config::AnnounceConfig& announce, const BgpRouterConfi
   add(router.hops == 1 ? "direct" : "multihop " + std::to_string(router.hops));
   if (!password.empty()) add("password " + bird_text(password));
   add("hold time " + std::to_string(bgp.hold_s));
-  // After a fault BIRD would wait for a minute and more by default.
+  // Reconnect quickly: by default BIRD waits a minute or more after a failure.
   add("connect delay time 1");
   add("connect retry time 5");
-  // The wait doubles each time that BFD finds the way cut, for 5 minutes by default.
+  // Cap the backoff, which doubles after each BFD failure, by default up to 5 minutes.
   add("error wait time 2, 10");
   add("error forget time 60");
   if (bgp.bfd_ms != 0 && (router.hops == 1 || source != nullptr)) add("bfd on");
-  // A router must not keep the route when BIRD or the machine is gone.
+  // Routers must withdraw the route when BIRD or the machine goes down.
   add("graceful restart off");
   const std::string filter =
       "services" + std::string(family.number) + (router.as_number == bgp.own_as ? "_inside" : "");
@@ -91,7 +91,7 @@ std::string session(const config::AnnounceConfig& announce, const BgpRouterConfi
   return text;
 }
 
-// Everything that the edges of a machine announce, with the routers of the first one.
+// Merges the addresses and networks of all edges, using the first edge's routers.
 config::AnnounceConfig merged(const std::vector<config::AnnounceConfig>& edges) {
   config::AnnounceConfig all = edges.front();
   for (std::size_t i = 1; i < edges.size(); ++i) {
@@ -135,7 +135,8 @@ Result<std::vector<SocketAddress>> read_sources(const std::vector<std::string>& 
   return sources;
 }
 
-// What BIRD is told of routers, whatever is announced to them.
+// Returns the BIRD configuration with fixed addresses, for comparing only the BGP session settings of two
+// edges.
 std::string sessions_of(const config::AnnounceConfig& announce) {
   config::AnnounceConfig same = announce;
   same.device = "same";
@@ -163,7 +164,7 @@ std::string bird_config(const std::vector<config::AnnounceConfig>& edges,
       "# BIRD 2 announces what a Meridian edge has on its devices. Made by `meridian bird`; make it again "
       "when\n"
       "# `announce` in the edge's configuration has changed.\n\nlog syslog all;\n";
-  // Several edges have the same service addresses, and each needs an id of its own.
+  // Exclude the service addresses from the router ID: edges share them, and the ID must be unique.
   text += bgp.router_id.empty() ? "router id from " + others + "\"*\";\n\n"
                                 : "router id " + bgp.router_id + ";\n\n";
   text += "protocol device {\n}\n\nprotocol direct services {\n  ipv4;\n  ipv6;\n  interface " + devices +

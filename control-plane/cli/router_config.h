@@ -9,12 +9,13 @@
 
 namespace meridian::cli {
 
-// `meridian bird`, which needs no control plane.
+// Runs `meridian bird`, which prints a BIRD configuration and needs no control plane.
 [[nodiscard]] Result<void> print_bird_config(const Options& options);
 
-// A configuration of BIRD 2 that announces what the edges of a machine have on their devices, and nothing
-// else. The first one says to whom. `passwords`: one for each router; "" for none. `sources`: the machine's
-// addresses on the way to routers of other networks, at most one of each family. Pure.
+// Generates a BIRD 2 configuration that announces only the addresses on the devices of this machine's edges.
+// The first edge's settings define the BGP routers. `passwords` has one entry per router, "" for none.
+// `sources` are the local addresses for multihop sessions, at most one per address family. Has no side
+// effects.
 std::string bird_config(const std::vector<config::AnnounceConfig>& edges,
                         const std::vector<std::string>& passwords,
                         const std::vector<SocketAddress>& sources = {});

@@ -10,21 +10,21 @@
 
 namespace meridian::cli {
 
-// The service that a region gives to the selected clients.
+// The load and client statistics of one region under a steering map.
 struct RegionClientStats {
-  double load = 0;  // requests/s of all clients
+  double load = 0;  // requests/s for all sites
   double clients = 0;
-  double kilometres = 0;  // of all of these together
+  double kilometres = 0;  // sum of the selected clients' distances, weighted by their load
   std::map<std::string, double> countries;
 };
 
-// By region, in the order of the world, from whose snapshot the map was made. `only`: a class of sites;
-// nothing: all of them.
+// Returns the statistics of each region, in the order of `world`, which must come from the same snapshot as
+// `map`. `only` selects one class of sites; nullopt selects all.
 std::vector<RegionClientStats> client_stats_by_region(const steering::SteeringMap& map,
                                                       const control::steering::SteeringModel& world,
                                                       std::optional<steering::SteeringMap::ClassId> only);
 
-// The countries with most clients first.
+// Lists the countries in descending order of clients.
 std::string countries_text(const std::map<std::string, double>& countries);
 
 }  // namespace meridian::cli

@@ -10,13 +10,13 @@
 namespace meridian::cli {
 namespace {
 
-// A command waits some seconds for the store; the answer that says so is worth waiting for.
+// Request timeout. Longer than the server's own wait for the store, so that its error response arrives.
 constexpr std::int64_t kTimeoutMs = 30'000;
-// Each request gets this much, also when the time for all of them is over.
+// Minimum timeout per request, even after the session's deadline.
 constexpr std::int64_t kMinTimeoutMs = 2000;
-// A node that takes longer to say that it is ready is not asked for anything else.
+// Timeout of the readiness probe; slower nodes are skipped.
 constexpr std::int64_t kReadyMs = 2000;
-// A large answer may take the server long to make, and then comes without pauses.
+// The server may take long to prepare a large response, but then sends it without pauses.
 constexpr std::int64_t kMakingMs = 600'000;
 constexpr std::int64_t kMaxSilenceMs = 60'000;
 constexpr std::size_t kMaxLineBytes = 64 * 1024 * 1024;
@@ -28,19 +28,20 @@ wire::JsonLimits answer_limits() {
   return limits;
 }
 
-// The problem that the API has answered, in its own words.
+// Converts an API error response into a failure with the server's message.
 Failure refused(int status, std::string_view body) {
   const Result<wire::Json> json = wire::Json::parse(body, answer_limits());
   const wire::Json* const detail = json ? json->find("detail") : nullptr;
   std::string sentence = detail != nullptr ? detail->text() : "the server answered " + std::to_string(status);
   if (status == 401) sentence += " Log in again with `meridian login`.";
-  // A request that was answered with 503, or that failed on the way, may have taken effect.
+  // A request that failed with a server error may still have taken effect.
   const bool is_unknown = status >= 500 && status != 501;
   const ErrorCode code = is_unknown ? ErrorCode::kUnavailable : ErrorCode::kInvalid;
   return fail(code, ErrorSource::kOperator, std::move(sentence), is_unknown);
 }
 
-// An answer that cannot be parsed does not say whether the request took effect.
+// Marks an error as "outcome unknown": without a parsable response, the request may or may not have taken
+// effect.
 Error unknown(Error error) {
   if (error.code != ErrorCode::kClosed) error.code = ErrorCode::kUnavailable;
   return error;
@@ -109,7 +110,7 @@ Result<wire::Json> ApiSession::request_json(const std::string& method, const std
   asked.body = std::move(body);
   choose_node();
   Result<http::ClientResponse> answer = send(asked);
-  // A request that has reached nobody, or changes nothing, may go to another node.
+  // Fail over to another node only if the request was never delivered or is a GET.
   for (std::size_t i = 1; i < nodes_.size() && !answer && (answer.error().retryable || method == "GET");
        ++i) {
     try_next_node();
@@ -132,8 +133,8 @@ Result<http::ClientResponse> ApiSession::send(const http::ClientRequest& request
   return *std::move(answer);
 }
 
-// A node that hangs, or cannot reach the log, would otherwise cost a command its time. When none is ready,
-// the first is asked and says why.
+// Selects the first ready node, so that a hung or disconnected node cannot use up the command's timeout. If
+// none is ready, uses the first, which then reports the reason.
 void ApiSession::choose_node() {
   if (nodes_.size() == 1 || std::exchange(has_chosen_, true)) return;
   http::ClientRequest question;

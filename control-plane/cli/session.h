@@ -14,45 +14,46 @@
 
 namespace meridian::cli {
 
-// A random idempotency key.
+// Returns a random idempotency key.
 std::string random_idempotency_key();
 
-// See wire::percent_encoded().
 inline std::string url_encode(std::string_view text) { return wire::percent_encoded(text); }
 
-// Sends requests to a control plane, one after the other, and blocks until each is answered. Asks the first
-// node that is ready, and another one when that goes away. For the command line.
+// The CLI's blocking client for the control plane API. Sends requests one at a time to the first ready node,
+// and fails over to another node.
 class ApiSession {
  public:
-  // `certificate_name`: for https, the name in the servers' certificates; empty: that of each host.
+  // `certificate_name` is the name expected in the servers' TLS certificates; if empty, each server's host
+  // name.
   [[nodiscard]] static Result<std::unique_ptr<ApiSession>> open(const SavedLogin& login,
                                                                 const std::string& certificate_name = {});
 
-  // Sends one request, and returns the JSON of the answer. An error carries the detail of the API's problem.
+  // Sends one request and returns the response's JSON. For an API error, the message is the problem's
+  // `detail`.
   [[nodiscard]] Result<wire::Json> request_json(const std::string& method, const std::string& target,
                                                 std::string body = "",
                                                 const std::string& idempotency_key = "",
                                                 const std::string& fields = "");
-  // POSTs a command with an idempotency key, which takes effect once. When the outcome is unknown and there
-  // is time, sends the command again. When the outcome stays unknown, the error names the key for a retry.
+  // POSTs a command with an idempotency key, and retries once if the outcome is unknown and time remains. If
+  // the outcome stays unknown, the error includes the key for a manual retry.
   [[nodiscard]] Result<wire::Json> post_idempotent(const std::string& target, const std::string& body,
                                                    const std::string& idempotency_key,
                                                    const std::string& fields = "");
-  // A secret that only the holder of the token can compute, always the same for the same name.
+  // Derives a deterministic secret from `name` and the API token.
   std::string derive_secret(std::string_view name) const;
-  // Waits.
+  // Blocks for `ms` milliseconds.
   void pause(std::int64_t ms);
-  // Limits the time of all following requests together. Each request still gets a moment, because its answer
-  // tells the outcome.
+  // Sets a deadline for all following requests together. Each request still gets a minimum timeout, so that
+  // its outcome can be learned.
   void set_timeout(std::int64_t ms);
   bool is_past_deadline() const;
-  // Reads all pages of a list. `name`: the member of the answers that holds the list.
+  // Fetches all pages of a list. `name` is the JSON member that holds the items.
   [[nodiscard]] Result<std::vector<wire::Json>> fetch_all_pages(const std::string& path,
                                                                 std::string_view name);
   // Calls `line` for each line of a stream, until the server ends it or `line` returns false.
   [[nodiscard]] Result<void> stream_lines(const std::string& target,
                                           const std::function<bool(std::string_view)>& line);
-  // Calls `take` for each piece of an answer of bytes, until the whole has come or `take` returns false.
+  // Calls `take` for each chunk of the response body, until the body ends or `take` returns false.
   [[nodiscard]] Result<void> stream_body(const std::string& target,
                                          const std::function<bool(std::string_view)>& on_chunk);
 

@@ -26,9 +26,9 @@ std::string signing_key_file(const Options& options) {
   return (login.parent_path() / "signing.key").string();
 }
 
-// The first key of the file that can sign.
+// Returns the first private key or secret in the file.
 Result<signing::Key> read_signing_key(const std::string& path) {
-  constexpr std::size_t kMaxKeyFileBytes = std::size_t{16} * 1024 * 1024;  // as on an edge
+  constexpr std::size_t kMaxKeyFileBytes = std::size_t{16} * 1024 * 1024;  // same limit as on an edge
   const Result<std::string> text = read_bounded_file(path, kMaxKeyFileBytes);
   if (!text && text.error().code == ErrorCode::kTooLarge) return user_error(text.error().context);
   if (!text) return user_error("cannot read the key " + path + "; name its file with --key");
@@ -41,8 +41,8 @@ Result<signing::Key> read_signing_key(const std::string& path) {
   return found->key;
 }
 
-// A signature holds for the bytes that a client sends, so the URL gets a form that browsers leave as it is. A
-// "*" would be a wildcard in a policy.
+// Normalizes the URL so that browsers send it unchanged, because the signature covers the exact bytes.
+// Escapes "*", which would be a wildcard in a policy.
 Result<http::TargetKey> url_to_sign(std::string_view url) {
   const std::size_t mark = url.find("://");
   if (mark == std::string_view::npos) return user_error("the URL must begin with https:// or http://");

@@ -5,7 +5,7 @@
 
 namespace meridian::cli {
 
-// `meridian sign`, which needs no control plane.
+// Runs `meridian sign`, which signs a URL and needs no control plane.
 [[nodiscard]] Result<void> run_sign(const Options& options);
 
 }  // namespace meridian::cli

@@ -8,14 +8,14 @@
 
 namespace meridian::cli {
 
-// The copy that an edge has stored for a URL, in words.
+// A human-readable description of an edge's cached response for a URL.
 struct EdgeCacheStatus {
   std::string edge;
   std::string copy;
 };
 
-// Asks each of `edges` (members of GET /v1/edges) as its clients do, one after the other and for a short
-// time. The request does not reach an origin: an edge that has nothing stored says so.
+// Sends an only-if-cached request for `url` to each of `edges` (items of GET /v1/edges), sequentially and
+// with a short timeout. The requests never reach an origin.
 [[nodiscard]] Result<std::vector<EdgeCacheStatus>> probe_edge_caches(const std::vector<wire::Json>& edges,
                                                                      const std::string& url);
 

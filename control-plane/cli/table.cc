@@ -10,7 +10,7 @@
 namespace meridian::cli {
 namespace {
 
-// Characters and not bytes.
+// Returns the number of UTF-8 code points, not bytes.
 std::size_t width_of(std::string_view text) {
   return static_cast<std::size_t>(std::count_if(
       text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }));
@@ -25,8 +25,7 @@ std::int64_t time_of(const wire::Json& json) {
   return value == nullptr ? 0 : static_cast<std::int64_t>(value->number(INT64_MAX).value_or(0));
 }
 
-// As a person wants to see it in a line: of a long text, or one of several lines (a certificate, a document),
-// how it begins.
+// Writes `json` with long or multi-line strings, such as certificates, truncated to their beginning.
 void write_short(const wire::Json& json, wire::JsonWriter& to) {
   constexpr std::size_t kMaxTextBytes = 200;
   if (json.is(wire::Json::Kind::kString)) {
@@ -87,7 +86,7 @@ std::string format_table(const std::vector<std::vector<std::string>>& rows) {
   std::string text;
   for (const auto& row : shown) {
     for (std::size_t i = 0; i + 1 < row.size(); ++i) append_padded(row[i], widths[i] + 2, text);
-    // The last column may be long, and nothing stands behind it.
+    // Do not pad the last column.
     if (!row.empty()) text += row.back();
     text += '\n';
   }

@@ -8,23 +8,23 @@
 
 namespace meridian::cli {
 
-// Rows as text in columns, each as wide as its widest cell; the first row is the head. Control characters,
-// which a name may hold, are shown as '?', so that no text can drive the terminal.
+// Formats rows as aligned columns; the first row is the header. Replaces control characters with '?' to
+// prevent terminal escape injection.
 std::string format_table(const std::vector<std::vector<std::string>>& rows);
 
-// One row with columns of fixed width, for output without an end; the last column has the rest of the line.
+// Formats one row with fixed column widths, for streaming output. The last column takes the rest of the line.
 std::string format_fixed_row(const std::vector<std::string>& row, std::span<const std::size_t> widths);
 
-// An entry of the log as a row, and the head for such rows.
+// Return the table row for a log entry, and the header row of that table.
 std::vector<std::string> log_entry_row(const wire::Json& entry);
 std::vector<std::string> log_table_header();
-// An entry as one line, with columns of fixed width, for `log --follow`.
+// Formats a log entry as one fixed-width line, for `log --follow`.
 std::string format_log_entry(const wire::Json& entry);
 
-// The state as text.
+// Formats the cluster state for `meridian state`.
 std::string format_cluster_state(const wire::Json& state);
 
-// "2026-11-21 18:40:07" in UTC.
+// Formats Unix milliseconds as UTC, such as "2026-11-21 18:40:07".
 std::string format_utc_time(std::int64_t ms);
 
 }  // namespace meridian::cli

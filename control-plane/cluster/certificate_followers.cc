@@ -33,7 +33,7 @@ bool CertificateSyncTracker::all_edges_synced(const ClusterState& state, std::ui
   return std::all_of(edges.begin(), edges.end(), [&](const auto& edge) {
     if (!edge.second.has_joined()) return true;
     const auto found = followers_.find(edge.first);
-    // An edge without a listener for TLS never tells.
+    // An edge without a TLS listener never reports its progress.
     if (found == followers_.end()) return now_ms >= settled_ms_;
     const Follower& follower = found->second;
     return now_ms >= follower.silent_ms ||

@@ -10,22 +10,25 @@
 
 namespace meridian::control {
 
-// The progress of the edges that follow the stream of certificates. They report it to every node, while the
-// fleet's document has `acme`. In memory only; `now_ms` is a steady clock. On one thread.
+// Tracks how far each edge has read the certificate stream. Edges report their progress to every control node
+// while the fleet configuration has an `acme` section. Kept in memory only; `now_ms` is monotonic time. Not
+// thread-safe.
 class CertificateSyncTracker {
  public:
-  // A node that has run for this long has reports from all such edges.
+  // A node that has run for this long has received a report from every subscribed edge.
   static constexpr std::int64_t kSettleMs = 10'000;
 
   explicit CertificateSyncTracker(std::int64_t now_ms) : settled_ms_(now_ms + kSettleMs) {}
 
-  // `said`: {"era", "revision", "thumbprint", "waits_for", "again_ms"}.
+  // Records an edge's progress report. `said` is a JSON object with "era", "revision", "thumbprint",
+  // "waits_for" and "again_ms".
   [[nodiscard]] Result<void> record_progress(const std::string& edge, const wire::Json& progress,
                                              const ClusterState& state, std::int64_t now_ms);
-  // Whether all of them have the account's thumbprint, and the records up to `revision` unless that is 0.
-  // Edges that have fallen silent do not count.
+  // Returns true if all edges have the ACME account thumbprint and, unless `revision` is 0, the certificate
+  // records up to that revision. Ignores edges that have stopped reporting.
   bool all_edges_synced(const ClusterState& state, std::uint64_t revision, std::int64_t now_ms) const;
-  // Why some edge asks for no certificate yet, as a sentence; empty: none says so.
+  // Returns the reason why an edge does not request certificates yet, or an empty string if no edge reports a
+  // reason.
   std::string blocking_reason(std::int64_t now_ms) const;
 
  private:

@@ -9,11 +9,12 @@
 
 namespace meridian::control {
 
-// Uses the cluster key for the TLS of the fleet's clients: seals the keys of certificates and of the
-// ACME account, and yields the secret of session tickets. Immutable.
+// Protects the secrets of client-facing TLS with the cluster key: encrypts the private keys of certificates
+// and of the ACME account, and derives the session ticket secret. Immutable.
 class CertificateSecrets {
  public:
-  // A secret that was stolen from an edge opens the tickets of one such period.
+  // Rotation period of the session ticket secret. A secret stolen from an edge decrypts only one period's
+  // tickets.
   static constexpr std::int64_t kTicketPeriodMs = 7LL * 86'400'000;
 
   explicit CertificateSecrets(const Aes256Gcm::Key& cluster_key);
@@ -22,10 +23,10 @@ class CertificateSecrets {
   [[nodiscard]] Result<wire::ManagedCertificate> decrypt_keys(wire::ManagedCertificate record) const;
   std::string encrypt_account_key(std::string_view key, std::string_view thumbprint) const;
   [[nodiscard]] Result<std::string> decrypt_account_key(const CertificateState& log) const;
-  // The same on all nodes without an entry in the log, so that fleets without `acme` have one too. Differs
-  // for each `members`, so that an edge which has left knows no secret that is still in use.
+  // Derives the session ticket secret. All nodes compute the same value without a log entry, so it also works
+  // without `acme`. The value depends on `members`, so a removed edge knows no secret that is still in use.
   std::string ticket_secret(std::int64_t now_ms, std::string_view members) const;
-  // The digest of the edges that have joined, each with its join token: one that joins again is another.
+  // Returns a digest of the joined edges and their join tokens, so the digest changes when an edge rejoins.
   static std::string membership_digest(const Membership& members);
 
  private:

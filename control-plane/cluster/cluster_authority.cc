@@ -56,7 +56,8 @@ Result<ClusterCa::IssuedCertificate> ClusterCa::issue(const Membership& members,
   if (!certificate) return Failure(certificate.error());
   const Result<CertificateInfo> info = read_certificate(*certificate);
   if (!info) return Failure(info.error());
-  // Who has not heard of this authority yet knows one before it: a way to each that is still trusted.
+  // Append the cross-signed certificates, so that a peer that knows only an older, still trusted CA can
+  // verify the chain.
   std::string chain = *std::move(certificate);
   const std::vector<CaRecord>& authorities = members.cas();
   for (std::size_t i = authorities.size(); i-- > 1;) {
@@ -83,7 +84,7 @@ Result<ClusterCa::IssuedCertificate> ClusterCa::issue_for_node(const Membership&
                                                                std::string_view request, std::int64_t now_ms,
                                                                std::int64_t life_ms) {
   CertificateProfile purpose;
-  // No edge can be called so.
+  // The space in this name prevents a collision with any edge name.
   purpose.common_name = ("node " + node).substr(0, 64);
   purpose.names = names;
   purpose.validity = {now_ms - kBackdateMs, now_ms + life_ms};

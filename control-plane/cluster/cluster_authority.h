@@ -14,33 +14,34 @@
 
 namespace meridian::control {
 
-// The cluster's own certificate authority, as one node can use it. The log holds the authority's key,
-// encrypted with the cluster key, which only the nodes have, each in a file. This class decrypts the key to
-// sign, keeps it in memory for the next time, and never shows it. On one thread.
+// A control node's access to the cluster's internal CA. The log holds the CA's private key, encrypted with
+// the cluster key, which only control nodes have, each in a file. This class decrypts the private key for
+// signing, caches it in memory and never exposes it. Not thread-safe.
 class ClusterCa {
  public:
   explicit ClusterCa(const Aes256Gcm::Key& cluster_key);
 
-  // How long an authority lives; and how far in the past its certificates begin, as clocks differ.
+  // Lifetime of a CA, and how far certificates are backdated to tolerate clock skew.
   static constexpr std::int64_t kLifeMs = 10LL * 365 * 86'400'000;
   static constexpr std::int64_t kBackdateMs = 3'600'000;
 
-  // Makes the next authority, with its key encrypted. The new and the current authority both sign it.
+  // Creates the next CA, with its private key encrypted. Its certificate is self-signed and also cross-signed
+  // by the current CA.
   [[nodiscard]] Result<CaRecord> create_next_ca(const Membership& members, std::int64_t now_ms);
 
   struct IssuedCertificate {
-    std::string chain;  // the certificate, followed by those to send with it
+    std::string chain;  // the leaf certificate, followed by the CA certificates to send with it
     std::string serial;
     std::string key;  // digest of the public key
     std::int64_t until_ms = 0;
   };
-  // Signs a certificate for an edge, for use as a server and as a client. The common name is the edge's name;
-  // other programs check it for wire::certificate_name(), or for wire::kAnyEdge.
+  // Issues an edge certificate for both server and client authentication. The common name is the edge's name;
+  // peers verify it against wire::certificate_name() or wire::kAnyEdge.
   [[nodiscard]] Result<IssuedCertificate> issue_for_edge(const Membership& members, const std::string& edge,
                                                          std::string_view request, std::int64_t now_ms,
                                                          std::int64_t life_ms);
-  // Signs a certificate for a node's own listener. Every trusted authority follows in the chain, so that a
-  // client that knows one of them by its fingerprint finds it there.
+  // Issues a certificate for a control node's listener. The chain includes every trusted CA, so that a client
+  // that pins any of them by fingerprint finds it there.
   [[nodiscard]] Result<IssuedCertificate> issue_for_node(const Membership& members, const std::string& node,
                                                          const std::vector<std::string>& names,
                                                          std::string_view request, std::int64_t now_ms,
@@ -52,10 +53,10 @@ class ClusterCa {
                                                 std::string_view request);
 
   const PrivateKeyCipher seal_;
-  std::optional<SigningCa> cached_ca_;  // the one that was used last
+  std::optional<SigningCa> cached_ca_;  // cached decrypted key and certificate of the most recently used CA
 };
 
-// The fingerprint of an authority for people: SHA-256 of its certificate, as "sha256:..." in hex.
+// Returns the SHA-256 fingerprint of a CA certificate for display, as "sha256:<hex>".
 std::string fingerprint_text(const CaRecord& authority);
 
 }  // namespace meridian::control

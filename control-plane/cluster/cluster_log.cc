@@ -11,10 +11,10 @@ namespace {
 
 constexpr std::int64_t kMinRetryMs = 50;
 constexpr std::int64_t kMaxRetryMs = 1000;
-// A look without a cause: a quorum that was lost is noticed although nobody wants anything.
+// Idle poll interval, so that a lost quorum is detected even without traffic.
 constexpr std::int64_t kCheckMs = 2000;
 constexpr int kMaxEmptyReads = 8;
-constexpr std::int64_t kExpiryMs = 100;  // how exactly a command's deadline is kept
+constexpr std::int64_t kExpiryMs = 100;  // interval between checks of command deadlines
 
 std::string random_key(Random& random) {
   const std::array<std::uint64_t, 2> words = {random.u64(), random.u64()};
@@ -57,7 +57,7 @@ void ClusterLog::remove_observer(LogObserver& observer) { std::erase(observers_,
 
 void ClusterLog::publish_state(ClusterState state, std::span<const LogEntry> entries) {
   state_ = std::make_shared<const ClusterState>(std::move(state));
-  // What is called may remove observers.
+  // Iterate over a copy, because callbacks may remove observers.
   for (LogObserver* observer : std::vector<LogObserver*>(observers_)) {
     if (std::find(observers_.begin(), observers_.end(), observer) == observers_.end()) continue;
     if (entries.empty()) {
@@ -68,7 +68,7 @@ void ClusterLog::publish_state(ClusterState state, std::span<const LogEntry> ent
   }
 }
 
-// --- following
+// --- Reading the log
 
 void ClusterLog::poll_store() {
   if (!fatal_error_.empty()) return;
@@ -81,7 +81,7 @@ void ClusterLog::poll_store() {
   backoff_shortened_ = false;
   refreshes_running_ = std::exchange(refreshes_, {});
   empty_reads_ = 0;
-  // Without a quorum there is still what one server has.
+  // After a failure, alternate with local reads, which work without a quorum.
   read_more(failures_ % 2 == 1 ? ReadConsistency::kLocal : ReadConsistency::kLatest);
 }
 
@@ -90,14 +90,14 @@ void ClusterLog::refresh(std::function<void()> done) {
   if (refresh_.armed()) return;
   const std::int64_t pause_ms = refreshed_ms_ + kRefreshMs - loop_.clock().mono_ms();
   if (pause_ms > 0) return refresh_.arm(pause_ms);
-  // Not inside the call, also when nothing can be looked for any more.
+  // Post the work so that `done` never runs synchronously, even if reading has stopped permanently.
   loop_.post([this, here = std::weak_ptr<bool>(alive_)] {
     if (!here.expired()) poll_for_refreshes();
   });
 }
 
 void ClusterLog::poll_for_refreshes() {
-  // Some other look may have been theirs.
+  // Another poll may already have served the callbacks.
   if (refreshes_.empty()) return;
   refreshed_ms_ = loop_.clock().mono_ms();
   poll_store();
@@ -143,7 +143,7 @@ void ClusterLog::load_snapshot(ReadConsistency freshness) {
 
 void ClusterLog::on_snapshot_loaded(ReadConsistency freshness, Result<std::optional<LogSnapshot>> base) {
   if (!base) return on_store_error(base.error());
-  // A server that is behind has compacted and not got the base yet.
+  // A lagging store server may have compacted the entries without having the snapshot yet.
   if (!*base || (*base)->seq <= state_->seq())
     return on_store_error(error_of(ErrorCode::kUnavailable, "the log's base is missing"));
   Result<ClusterState> state = ClusterState::parse((*base)->state);
@@ -157,12 +157,12 @@ void ClusterLog::check_head(ReadConsistency freshness) {
   store_.head(freshness, [this, freshness](Result<LogHead> head) {
     if (!head) return on_store_error(head.error());
     if (head->seq > state_->seq()) {
-      // More has come meanwhile; unless nothing comes, time and again.
+      // New entries arrived meanwhile. Read again, but fail after too many empty reads.
       if (++empty_reads_ < kMaxEmptyReads) return read_more(freshness);
       return on_store_error(
           error_of(ErrorCode::kUnavailable, "the store reports newer log entries, but does not return them"));
     }
-    // A server that is behind says less than is known.
+    // Ignore the older head that a lagging store server reports.
     if (head->seq == state_->seq()) head_ = *head;
     has_state_ = true;
     if (freshness == ReadConsistency::kLatest) {
@@ -175,13 +175,13 @@ void ClusterLog::check_head(ReadConsistency freshness) {
       if (!is_current_) return set_fatal_error(last_error_);
       retry_.arm(kCheckMs);
     } else {
-      // Good for reading; whether it is all, only a quorum can say.
+      // A local read gives a usable state, but only a quorum read proves that it is current.
       ++failures_;
       retry_.arm(kMinRetryMs);
     }
     finish_poll();
-    // What waits goes first: an append finds out by itself whether there is more, and were looks first,
-    // commands would wait for as long as something happens in each of them.
+    // Append queued commands before polling again. An append detects new entries through a conflict, whereas
+    // polling first could starve commands on a busy log.
     append_next_batch();
     if (poll_again_ && !appending_) poll_store();
   });
@@ -202,7 +202,7 @@ void ClusterLog::set_fatal_error(std::string why) {
   expire_commands();
 }
 
-// --- appending
+// --- Appending to the log
 
 void ClusterLog::append(LogCommand command, AppendCallback done) {
   QueuedCommand waiting;
@@ -219,7 +219,7 @@ void ClusterLog::append(LogCommand command, AppendCallback done) {
         fatal_error_.empty()
             ? error_of(ErrorCode::kRefused, "too many commands wait for the store; try again soon")
             : error_of(ErrorCode::kUnavailable, fatal_error_);
-    // Not inside the call.
+    // Post the callback so that it never runs synchronously.
     loop_.post([done = std::move(waiting.done), error] { done(Failure(error)); });
     return;
   }
@@ -227,21 +227,22 @@ void ClusterLog::append(LogCommand command, AppendCallback done) {
   queue_.push_back(std::move(waiting));
   if (!expiry_.armed()) expiry_.arm(kExpiryMs);
   if (!is_current_ && !polling_ && !backoff_shortened_) {
-    // Somebody waits: no use in sitting out the whole pause.
+    // A command is waiting, so shorten the retry backoff.
     backoff_shortened_ = true;
     retry_.arm(kMinRetryMs);
   }
-  // At the end of this turn: whatever else it brings goes into the same append.
+  // Defer to the end of this event loop iteration, so that further commands join the same batch.
   pump_soon_.schedule();
 }
 
 void ClusterLog::complete_command(QueuedCommand& waiting, Result<AppendReceipt> receipt) {
-  // Nothing for one that was given up while it was under way.
+  // The callback is null if the command timed out while its append was in flight.
   const AppendCallback done = std::exchange(waiting.done, nullptr);
   if (done) done(std::move(receipt));
 }
 
-// Adds a command to a batch, or answers it. False: it was answered.
+// Adds a command to the batch. Returns false if the command was instead completed at once, as an error or a
+// duplicate.
 bool ClusterLog::add_to_batch(Batch& batch, QueuedCommand& waiting) {
   const LogCommand& command = waiting.command;
   if (const auto use = batch.state.idempotency_keys().find(command.key)) {
@@ -249,7 +250,7 @@ bool ClusterLog::add_to_batch(Batch& batch, QueuedCommand& waiting) {
       complete_command(waiting, Failure(error_of(ErrorCode::kInvalid,
                                                  "this idempotency key was used for another command")));
     } else if (use->seq > state_->seq()) {
-      // The same twice in one batch: the second is told when the first is in.
+      // The command is a duplicate within this batch; it completes when the original is appended.
       return true;
     } else {
       complete_command(waiting, AppendReceipt{use->seq, !waiting.was_tried});
@@ -297,11 +298,11 @@ bool ClusterLog::add_to_batch(Batch& batch, QueuedCommand& waiting) {
 
 void ClusterLog::append_next_batch() {
   if (appending_ || polling_ || !is_current_ || !fatal_error_.empty() || queue_.empty()) return;
-  // Whoever writes with a later epoch knows of a change that has not been seen here yet.
+  // A command with a later epoch implies a leader change that this node has not read yet.
   if (queue_.front().command.epoch > head_.epoch) return poll_store();
   auto batch = std::make_shared<Batch>();
   batch->state = *state_;
-  // Not appended twice while its answers are given, which may bring more.
+  // Set the flag early: completion callbacks run while the batch is built, and may submit more commands.
   appending_ = true;
   std::size_t bytes = 0;
   while (!queue_.empty() && batch->entries.size() < LogStore::kMaxAppend) {
@@ -350,7 +351,7 @@ void ClusterLog::on_appended(std::shared_ptr<Batch> batch, AppendResult appended
   }
   if (appended.status == AppendStatus::kFull) {
     ++counts_.unavailable;
-    // Callers are told at once. What the leader has to write waits for room.
+    // Fail API commands at once. Requeue the leader's commands until the store has free space.
     for (QueuedCommand& waiting : batch->commands) {
       if (waiting.command.epoch == 0)
         complete_command(waiting, Failure(error_of(store_.store_full_message())));
@@ -360,7 +361,8 @@ void ClusterLog::on_appended(std::shared_ptr<Batch> batch, AppendResult appended
   }
   if (appended.status == AppendStatus::kUnavailable) {
     ++counts_.unavailable;
-    // They may be in the log. What met a conflict is not: if its key is found there, it is another one's.
+    // The commands may have been written. After a conflict they never are, so a matching key then belongs to
+    // another request.
     for (QueuedCommand& waiting : batch->commands) waiting.was_tried = true;
     requeue_batch(*batch);
     return on_store_error(error_of(ErrorCode::kUnavailable, appended.why));
@@ -380,7 +382,7 @@ void ClusterLog::requeue_batch(Batch& batch) {
 
 void ClusterLog::expire_commands() {
   const std::int64_t now_ms = loop_.clock().mono_ms();
-  // All wait equally long, but what was put back may stand before what is older.
+  // Scan the whole queue: all commands have the same timeout, but requeuing can break the deadline order.
   std::vector<QueuedCommand> expired;
   std::deque<QueuedCommand> left;
   for (QueuedCommand& waiting : queue_) {
@@ -393,7 +395,7 @@ void ClusterLog::expire_commands() {
     }
   }
   queue_ = std::move(left);
-  // What is being appended may still be acknowledged, but nobody waits for it any longer.
+  // Also time out in-flight commands, although their append may still succeed.
   for (std::size_t i = 0; in_flight_ != nullptr && i < in_flight_->commands.size(); ++i) {
     QueuedCommand& under_way = in_flight_->commands[i];
     if (under_way.done && (under_way.deadline_ms <= now_ms || !fatal_error_.empty())) {

@@ -15,68 +15,70 @@
 
 namespace meridian::control {
 
-// A change that somebody asks for.
+// A requested change to the cluster state, to be appended to the log.
 struct LogCommand {
   std::string kind;
-  std::string payload;  // canonical JSON, as the kind's serialize() makes it
+  std::string payload;  // canonical JSON, as produced by serialize() for this kind of entry
   std::string author;
   std::string from;
-  // The idempotency key, which makes a retry harmless. Empty: the command gets a random one, by which it is
-  // recognised when the store's answer was lost.
+  // Idempotency key, which makes retries safe. If empty, a random key is assigned, so that the command can be
+  // found in the log if the store's response is lost.
   std::string key = {};
-  // Not 0: the command counts only in this epoch. For entries that only the leader may write.
+  // If nonzero, the command is valid only in this leader epoch. Used for entries that only the leader may
+  // write.
   std::uint64_t epoch = 0;
-  // Not empty: the id of the caller's token. The command is refused when the token has been revoked while the
-  // command waited.
+  // ID of the caller's API token, if any. The command is rejected if the token is revoked while the command
+  // is queued.
   std::string token = {};
-  // The same for an edge, and for the serial of its certificate.
+  // Name and certificate serial of the calling edge, if any. The command is rejected if the certificate is
+  // revoked while the command is queued.
   std::string edge = {};
   std::string serial = {};
 };
 
 struct AppendReceipt {
   std::uint64_t seq = 0;
-  bool repeated = false;  // the key had been used for this command before
+  bool repeated = false;  // true if this command was already appended under the same idempotency key
 };
 
-// Is notified of each change of the log, in order, on the log's loop.
+// Receives every change of the log, in order, on the log's event loop.
 class LogObserver {
  public:
-  // `entries` have led to `state` from the one before.
+  // Called after `entries` were applied to the previous state, producing `state`.
   virtual void on_entries(const std::shared_ptr<const ClusterState>& state,
                           std::span<const LogEntry> entries) = 0;
-  // The state was taken from a base, and the entries that led to it are not known here.
+  // Called when the state was loaded from a snapshot, so the entries that produced it are unavailable.
   virtual void on_reset(const std::shared_ptr<const ClusterState>& state) = 0;
 
  protected:
   ~LogObserver() = default;
 };
 
-// Whether a client that follows something may continue: its token or certificate may have been revoked.
+// Returns whether a streaming client is still authorized: its token or certificate may have been revoked.
 using StreamAuthCheck = std::function<bool(const ClusterState&)>;
-// Whether an entry may have changed who may follow. Purges, of which there are many, never do.
+// Returns true if the entry may revoke a client's authorization. Purges, which are frequent, never do.
 inline bool may_revoke_access(const LogEntry& entry) { return entry.kind != "purge"; }
 
-// The log as one node has it. Follows the entries of all nodes, folds them into the state, publishes the
-// state, and appends commands, many in one append. A command whose append met a conflict, or whose answer was
-// lost, is looked for in the new entries and tried again until its deadline.
+// One control node's view of the replicated log. Reads the entries of all nodes, applies them to the state,
+// publishes the state, and appends commands in batches. After a conflict or a lost response, a command is
+// searched for in the new entries and retried until its deadline.
 //
-// On one loop; does not own the store. State is a value that any thread may hold.
+// Runs on one event loop and does not own the store. A published State may be held by any thread.
 class ClusterLog {
  public:
   struct Limits {
-    std::size_t waiting = 10'000;                  // commands
-    std::size_t waiting_bytes = 64 * 1024 * 1024;  // of their payloads
-    std::int64_t command_ms = 8000;                // after which a command is given up
+    std::size_t waiting = 10'000;                  // maximum number of queued commands
+    std::size_t waiting_bytes = 64 * 1024 * 1024;  // maximum total payload size of queued commands
+    std::int64_t command_ms = 8000;                // timeout after which a command fails
   };
   struct Counts {
-    std::uint64_t appends = 0;      // that were acknowledged
-    std::uint64_t entries = 0;      // by this node, in them
+    std::uint64_t appends = 0;      // appends acknowledged by the store
+    std::uint64_t entries = 0;      // entries that this node wrote in acknowledged appends
     std::uint64_t conflicts = 0;    // appends that were retried because another node appended first
-    std::uint64_t unavailable = 0;  // without an answer from the store
-    std::uint64_t full = 0;         // commands refused because too many waited
-    std::uint64_t expired = 0;      // commands given up
-    std::uint64_t resets = 0;       // states taken from a base behind a gap
+    std::uint64_t unavailable = 0;  // appends that failed because the store was unavailable or full
+    std::uint64_t full = 0;         // commands rejected because the queue was full
+    std::uint64_t expired = 0;      // commands that timed out
+    std::uint64_t resets = 0;       // state reloads from a snapshot because entries had been compacted
   };
   using AppendCallback = std::function<void(Result<AppendReceipt>)>;
 
@@ -85,37 +87,40 @@ class ClusterLog {
   ClusterLog(const ClusterLog&) = delete;
   ClusterLog& operator=(const ClusterLog&) = delete;
 
-  // Begins to follow.
+  // Starts reading and watching the log.
   void start();
 
   const std::string& node() const { return node_; }
   const std::shared_ptr<const ClusterState>& state() const { return state_; }
-  // The head of the store, as this node last saw it.
+  // Returns the store's log head, as this node last read it.
   const LogHead& head() const { return head_; }
-  // Whether the log has been read to its end once, as far as a server knew the end. Before that the state is
-  // an old one, in which revoked tokens may still be valid.
+  // Returns true once the log has been read to the end known to some store server. Until then the state is
+  // stale and may still accept revoked tokens.
   bool has_state() const { return has_state_; }
-  // Whether the state covers the whole log and appends work, as far as this node knows. Otherwise why_not()
-  // says why.
+  // Returns true if, as far as this node knows, the state covers the whole log and appends succeed. Otherwise
+  // why_not() returns the reason.
   bool is_current() const { return is_current_ && fatal_error_.empty(); }
-  // Whether this program can no longer follow this log. Only another version, or another store, helps.
+  // Returns true if this process has permanently stopped reading the log. Recovery needs another program
+  // version or another store.
   bool has_fatal_error() const { return !fatal_error_.empty(); }
   const std::string& not_current_reason() const { return fatal_error_.empty() ? last_error_ : fatal_error_; }
   const Counts& counts() const { return counts_; }
   std::size_t queue_length() const { return queue_.size(); }
-  // Calls `took` after each append with the microseconds that the store took, however it ended.
+  // Sets a callback that receives the store's latency in microseconds after each append, successful or not.
   void set_append_latency_callback(std::function<void(std::int64_t us)> took) {
     on_append_latency_ = std::move(took);
   }
 
-  // Calls `done` once, never inside the call. kInvalid: the command does not fit the current state, or its
-  // key was used for another command. kRefused: too many commands wait, or another node leads. kCancelled:
-  // the caller's token has been revoked. kTooLarge: the store has no room, and nothing was changed.
-  // kUnavailable: the command may be in the log or not; a retry with the same key tells.
+  // Appends a command. Calls `done` once, never synchronously. Errors:
+  // - kInvalid: the command conflicts with the current state, or its key was used for another command.
+  // - kRefused: the queue is full, or another node is the leader.
+  // - kCancelled: the caller's token was revoked.
+  // - kTooLarge: the store is full, and nothing was changed.
+  // - kUnavailable: the outcome is unknown; retry with the same key to find out.
   void append(LogCommand command, AppendCallback done);
 
-  // Looks for new entries, and calls `done` when that has ended, also when it failed. Such looks are at least
-  // kRefreshMs apart, however often they are asked for.
+  // Minimum interval between polls triggered by refresh(), which polls for new entries and calls `done` when
+  // the poll has finished or failed.
   static constexpr std::int64_t kRefreshMs = 100;
   void refresh(std::function<void()> done);
 
@@ -128,7 +133,8 @@ class ClusterLog {
     std::uint64_t digest = 0;
     std::int64_t deadline_ms = 0;
     AppendCallback done;
-    bool was_tried = false;  // if its key is found in the log, it is this command's own
+    // An earlier append may have succeeded, so a log entry with this key is not a duplicate.
+    bool was_tried = false;
   };
   struct Batch {
     ClusterState state;
@@ -163,24 +169,25 @@ class ClusterLog {
   LogHead head_;
   bool has_state_ = false;
   bool is_current_ = false;
-  bool polling_ = false;            // a read is under way
-  bool poll_again_ = false;         // something may have changed since it began
-  bool backoff_shortened_ = false;  // the next look comes sooner, for a command
+  bool polling_ = false;            // a poll of the store is in progress
+  bool poll_again_ = false;         // poll again, as the log may have changed since the current poll began
+  bool backoff_shortened_ = false;  // the retry backoff was shortened because a command is waiting
   bool appending_ = false;
-  std::size_t failures_ = 0;  // failed looks in a row
-  int empty_reads_ = 0;       // in a row, although the head was ahead
+  std::size_t failures_ = 0;  // consecutive failed polls
+  int empty_reads_ = 0;       // consecutive reads that returned no entries although the log head was ahead
   std::string last_error_ = "the log has not been read yet";
-  std::string fatal_error_;  // not empty: an entry that this version cannot follow
+  std::string fatal_error_;  // reason why reading has stopped permanently; otherwise empty
   std::deque<QueuedCommand> queue_;
   std::size_t queued_bytes_ = 0;
-  std::vector<std::function<void()>> refreshes_;          // that wait for the next look
-  std::vector<std::function<void()>> refreshes_running_;  // of the look that is under way
-  std::int64_t refreshed_ms_ = -kRefreshMs;               // when a look for them began last
+  std::vector<std::function<void()>> refreshes_;  // refresh() callbacks waiting for the next poll
+  // refresh() callbacks waiting for the poll in progress.
+  std::vector<std::function<void()>> refreshes_running_;
+  std::int64_t refreshed_ms_ = -kRefreshMs;  // start time of the last poll triggered by refresh()
   std::vector<LogObserver*> observers_;
   Counts counts_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   DeferredCall pump_soon_;
-  std::shared_ptr<Batch> in_flight_;  // while appending_
+  std::shared_ptr<Batch> in_flight_;  // the batch being appended; set only while `appending_` is true
   std::int64_t append_began_ns_ = 0;
   std::function<void(std::int64_t)> on_append_latency_;
   Timer retry_;

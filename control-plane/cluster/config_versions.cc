@@ -54,7 +54,7 @@ void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigEnt
     part.kind = "config-part";
     part.key.clear();
     part.payload = serialize(wire::ConfigPart{entry.digest, i, std::move(pieces[i])});
-    // What fails here makes the last one fail, which is what is answered.
+    // Ignore the result: a failed part also fails the final entry, and the caller receives that error.
     log.append(std::move(part), [](const Result<AppendReceipt>&) {});
   }
   entry.parts = pieces.size() - 1;

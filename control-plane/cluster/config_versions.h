@@ -5,22 +5,24 @@
 #include "control-plane/cluster/cluster_log.h"
 #include "lib/wire/fleet_config.h"
 
-// Versions of the fleet's configuration as entries of the log: the API appends them, and so does the leader
-// when it rolls one back.
+// Builds and appends the log entries for versions of the fleet configuration. Used by the API, and by the
+// leader for rollbacks.
 namespace meridian::control {
 
-// The version that a rollback restores by default: the one that was in force before the current
-// one, or before the one that is being rolled out. Returns nullptr if there is none.
+// Returns the default rollback target: the version that was active before the current version, or before the
+// version being rolled out. Returns nullptr if there is none.
 const ConfigVersion* default_rollback_version(const ConfigHistory& history);
 
-// The entry of a new version, with its whole text; append_config() cuts it.
+// Builds the log entry for a new configuration version with its full text; append_config() splits the text
+// into parts.
 wire::ConfigEntry make_config_entry(const ConfigHistory& history, std::string text, std::string message);
-// The entry of a new version with the text of `to`, which every edge gets at once.
+// Builds the log entry for a new version that restores the text of `to` on all edges at once.
 wire::ConfigEntry make_rollback_entry(const ConfigHistory& history, const ConfigVersion& to,
                                       std::string message);
 
-// Appends a version, its pieces first. `like` has the author and so on, and the key of the entry that counts.
-// Calls `done` once. kInvalid: another version has come first, and this one no longer follows.
+// Appends a configuration version, preceded by the parts of its text. `like` supplies the author, the other
+// caller fields and the final entry's idempotency key. Calls `done` once, with kInvalid if another version
+// was appended first.
 void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigEntry entry,
                    ClusterLog::AppendCallback done);
 

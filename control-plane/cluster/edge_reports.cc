@@ -7,7 +7,7 @@
 namespace meridian::control {
 namespace {
 
-// By the second, over the window.
+// Returns a counter's increase per second over `span_ms`.
 double rate(std::uint64_t before, std::uint64_t after, std::int64_t span_ms) {
   return span_ms <= 0 || after < before
              ? 0
@@ -22,12 +22,12 @@ std::string_view name_of(EdgeReports::Liveness presence) {
 }
 
 std::optional<std::int64_t> EdgeReports::EdgeStatus::applied_at_ms(std::uint64_t seq) const {
-  // What it had before it was first heard of, it may have had for long.
+  // The time is unknown for entries that the edge had applied before its first report.
   if (seq <= first_seq) return std::nullopt;
   const auto found =
       std::lower_bound(steps.begin(), steps.end(), seq,
                        [](const ProgressRecord& step, std::uint64_t wanted) { return step.seq < wanted; });
-  // Before the first step that is remembered lies what is forgotten.
+  // If the history is full, the record for `seq` may already have been evicted.
   if (found == steps.end() || (found == steps.begin() && steps.size() == kMaxSteps)) return std::nullopt;
   return found->wall_ms;
 }
@@ -52,8 +52,8 @@ void EdgeReports::add(const wire::EdgeStatusReport& report, std::string from, st
   const bool is_new = !statuses_.contains(report.edge);
   EdgeStatus& known = statuses_[report.edge];
   if (is_new) known.first_seq = report.applied_seq;
-  // A report that was overtaken by a later one says nothing new; but an edge that has begun anew, on an older
-  // disk perhaps, has really gone back.
+  // Ignore a report that arrives out of order. A restarted edge, however, may really be at an earlier
+  // position, for example with an older disk.
   const bool is_same_run = !is_new && known.report.started_ms == report.started_ms;
   if (is_same_run && report.applied_seq < known.report.applied_seq && report.requests < known.report.requests)
     return;
@@ -75,7 +75,7 @@ void EdgeReports::add(const wire::EdgeStatusReport& report, std::string from, st
                            report.errors < known.samples.back().errors;
   if (counts_anew) known.samples.clear();
   known.samples.push_back({now_ms, report.requests, report.hits, report.errors});
-  // Reports that come in a burst are one sample, so that the window stays short.
+  // Merge reports that arrive in a burst into one sample, to bound the number of samples.
   const std::size_t count = known.samples.size();
   if (count > 2 && now_ms - known.samples[count - 3].now_ms < kWindowMs / 16)
     known.samples.erase(known.samples.end() - 2);
@@ -88,7 +88,7 @@ void EdgeReports::add(const wire::EdgeStatusReport& report, std::string from, st
     if (std::find(observers_.begin(), observers_.end(), observer) != observers_.end())
       observer->on_report(report.edge);
   }
-  // They have added it up, and it would take much room.
+  // Free the per-site statistics: they are large, and the observers have aggregated them.
   if (const auto last = statuses_.find(report.edge); last != statuses_.end()) last->second.report.sites = {};
 }
 
@@ -111,7 +111,7 @@ const EdgeReports::EdgeStatus* EdgeReports::find(std::string_view edge) const {
 
 void EdgeReports::on_log_advanced(std::uint64_t edge_seq, std::int64_t now_ms) {
   if (!log_.empty() && log_.back().seq == edge_seq) return;
-  // By the tenth of what decides, so that a flood of entries costs little memory.
+  // Merge records that are less than `late_ms` / 16 apart, so that a burst of entries uses little memory.
   const bool is_close = log_.size() > 1 && now_ms - log_[log_.size() - 2].now_ms < limits_.late_ms / 16;
   if (is_close) {
     log_.back() = {now_ms, edge_seq};

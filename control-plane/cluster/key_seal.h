@@ -8,16 +8,18 @@
 
 namespace meridian::control {
 
-// Encrypts private keys for the log, with a key that follows from the cluster key and the purpose. Immutable.
+// Encrypts private keys for storage in the log, with an AES-GCM key derived from the cluster key and a
+// purpose string. Immutable.
 class PrivateKeyCipher {
  public:
   PrivateKeyCipher(const Aes256Gcm::Key& cluster_key, std::string_view purpose)
       : cipher_(derive_key(cluster_key, purpose)) {}
 
-  // In base64: a random nonce, the encrypted key and its tag. Bound to `owner`, so that no key can be put in
-  // another's place. Empty: the crypto library has failed.
+  // Encrypts `key` and returns base64 of a random nonce, the ciphertext and the tag. `owner` is authenticated
+  // as associated data, so ciphertexts cannot be swapped. Returns an empty string if the crypto library
+  // fails.
   std::string encrypt_key(std::string_view key, std::string_view owner) const;
-  // `what` names the key in errors, such as "the authority's key".
+  // Decrypts a key encrypted by seal(). `what` describes the key in error messages.
   [[nodiscard]] Result<std::string> decrypt_key(std::string_view sealed, std::string_view owner,
                                                 const std::string& what) const;
 

@@ -2,15 +2,16 @@
 
 #include <string_view>
 
-// The console as `control-plane/console/build` has made it: one page, with its script and style inside. And
-// the runbooks that it shows.
+// Embedded assets of the web console: the single page built by `control-plane/console/build`, with inline
+// script and style, and the runbooks that it displays.
 namespace meridian::console {
 
-// HTML, compressed by gzip.
+// Returns the console's HTML page, gzip-compressed.
 std::string_view gzipped_page_html();
-// The Content-Security-Policy that the page needs, and no more.
+// Returns the strictest Content-Security-Policy under which the page works.
 std::string_view content_security_policy();
-// The section of docs/runbooks that an alert or a finding names, in Markdown; "": there is none.
+// Returns the Markdown of the docs/runbooks section with this name, as cited by alerts and findings. Returns
+// "" if there is none.
 std::string_view runbook_markdown(std::string_view name);
 
 }  // namespace meridian::console

@@ -6,7 +6,8 @@
 
 namespace meridian::name_server {
 
-// The operators' pages: /metrics, /healthz, and /readyz, which answers 503 unless `why_unready` is empty.
+// Handles the admin endpoints /metrics, /healthz and /readyz. /readyz returns 503 unless `why_unready` is
+// empty.
 http::Page handle_admin_request(const http::RequestHead& head, const std::string& why_unready);
 
 }  // namespace meridian::name_server

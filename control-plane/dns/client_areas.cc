@@ -6,7 +6,7 @@
 namespace meridian::name_server {
 namespace {
 
-// Networks as numbers of network_of(), with their end.
+// A half-open range of network numbers, as returned by network_of().
 struct Span {
   std::uint64_t first;
   std::uint64_t end;
@@ -20,7 +20,7 @@ Span span_of(const Cidr& network) {
   return {first, first + (std::uint64_t{1} << (width - std::min(network.prefix_length(), width)))};
 }
 
-// In their order, of IPv4 and then of IPv6.
+// Returns the private address ranges of an address family, in ascending order.
 const std::vector<Span>& private_networks(int family) {
   const auto spans = [](std::initializer_list<const char*> texts) {
     std::vector<Span> all;
@@ -33,7 +33,7 @@ const std::vector<Span>& private_networks(int family) {
   return family == AF_INET ? v4 : v6;
 }
 
-// Whether the network is the first part of what network_of() counts as one.
+// Returns true if the network starts on a /24 (IPv4) or /56 (IPv6) boundary.
 bool begins_a_network(const Cidr& network) {
   const dns::IpBytes ip = dns::IpBytes::from_sockaddr(network.base_address().raw());
   const std::size_t counted = (ip.size == 4 ? kV4Bits : kV6Bits) / 8;
@@ -94,7 +94,8 @@ ClientAreaIndex::Placement ClientAreaIndex::make_placement(const geo::Place& pla
   Placement found{geo::nearest_area(place.country, place.at)};
   if (place.region.empty()) return found;
   const auto known = std::find(pinned_regions_.begin(), pinned_regions_.end(), place.region);
-  // The table has room for more names than a fleet has regions, so the further names are not regions.
+  // The table can hold more names than a fleet can have regions, so any further names cannot be valid
+  // regions.
   if (known - pinned_regions_.begin() + 1 >= ClientPrefixTable::kMaxAnswers) return found;
   found.pin = static_cast<std::uint16_t>(known - pinned_regions_.begin() + 1);
   if (known == pinned_regions_.end()) pinned_regions_.emplace_back(place.region);

@@ -11,27 +11,29 @@
 
 namespace meridian::name_server {
 
-// The area of every client network. It is built once for each version of the GeoIP data, and does not depend
-// on the map. Networks count as in ClientTable; a network whose parts lie in several areas belongs to the
-// area of its first part. Immutable.
+// Maps every client network to its geographic area. Built once per version of the GeoIP data, independently
+// of the steering map. The granularity is that of ClientTable (/24 and /56); a network that spans several
+// areas gets the area of its first address. Immutable.
 class ClientAreaIndex {
  public:
   struct Placement {
-    // private_area() for a private network, whose clients are where their resolver is.
+    // Geographic area, or private_area() for a private network, whose clients are located by their resolver's
+    // address.
     geo::AreaId area = 0;
-    // 1 + an index of pinned_regions() if the configuration names the network's region, or else 0.
+    // Index into pinned_regions() plus 1 if the configuration pins the network to a region; otherwise 0.
     std::uint16_t pin = 0;
     bool operator==(const Placement&) const = default;
   };
   struct Range {
-    std::uint64_t first = 0;  // the range ends at the next one
+    std::uint64_t first = 0;  // first network of the range, which extends to the start of the next range
     Placement place;
   };
   static geo::AreaId private_area() { return static_cast<geo::AreaId>(geo::areas().size()); }
 
   explicit ClientAreaIndex(const geo::Locator& locator);
 
-  // These return a member of Place, with the widest network that has the same value.
+  // Looks up the client's Place::area (find_pin(): Place::pin). The result's scope is the widest network with
+  // the same value.
   ClientPrefixTable::LookupResult find_area(const dns::IpBytes& client) const {
     return area_table_.find(client);
   }
@@ -42,7 +44,7 @@ class ClientAreaIndex {
   const std::vector<Range>& ipv4_ranges() const { return ipv4_ranges_; }
   const std::vector<Range>& ipv6_ranges() const { return ipv6_ranges_; }
   const std::vector<std::string>& pinned_regions() const { return pinned_regions_; }
-  // Returns the memory of the lookup tables.
+  // Returns the memory used by the lookup tables.
   std::size_t memory_bytes() const {
     return area_table_.memory_bytes() + (pin_table_ ? pin_table_->memory_bytes() : 0);
   }

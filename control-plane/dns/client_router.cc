@@ -51,8 +51,8 @@ ClientPrefixTable::LookupResult ClientRouter::find_in_split_area(geo::AreaId are
           std::max(scope, client.size == 4 ? steering::kV4NetworkBits : steering::kV6NetworkBits)};
 }
 
-// The scope covers only unlocated networks, for all of which this resolver gets the same answer. It is never
-// 0, which resolvers also apply to clients of the other address family.
+// The returned scope covers only networks without a location, which all get the same answer from this
+// resolver. The scope is never 0, because resolvers would apply that to the other address family too.
 ClientPrefixTable::LookupResult ClientRouter::find_by_resolver(const dns::IpBytes& subnet,
                                                                const dns::IpBytes& resolver,
                                                                std::uint8_t scope) const {
@@ -66,7 +66,7 @@ void ClientRouter::widen_ecs_scopes() const {
   if (merged_table() != nullptr) return;
   std::vector<AnswerRange> v4 = merge_ranges(areas_->ipv4_ranges());
   std::vector<AnswerRange> v6 = merge_ranges(areas_->ipv6_ranges());
-  // If one region serves everybody, the resolver's location does not matter either.
+  // If one region serves all clients, the resolver's location does not matter either.
   if (const std::optional<std::uint16_t> common = common_answer(v4); common && common == common_answer(v6))
     v4 = v6 = {AnswerRange{0, *common}};
   merged_table_.store(new ClientPrefixTable(v4, v6), std::memory_order_release);

@@ -13,19 +13,21 @@
 
 namespace meridian::name_server {
 
-// The answer that stands for the resolver's own location, and the answer of the map's first region.
+// Answer index 0 means "locate the client by its resolver's address". The steering map's regions are numbered
+// from 1.
 inline constexpr std::uint16_t kUseResolverLocation = 0;
 inline constexpr std::uint16_t kFirstRegion = 1;
 
-// Finds the region of a client network for the sites of one class. Making a router takes time in proportion
-// to the number of areas, whatever the size of the GeoIP data: each query looks up the client's area, and
-// then chooses among that area's regions. Thread-safe.
+// Maps a client network to its serving region, for one class of sites. Construction time is proportional to
+// the number of areas, not to the size of the GeoIP data: each query looks up the client's area and then
+// chooses among that area's regions. Thread-safe.
 class ClientRouter {
  public:
-  // `may_pin` says for each region of the map whether a network that names it may be sent there.
+  // `may_pin` indicates, for each region of the map, whether networks pinned to that region may be routed
+  // there.
   ClientRouter(std::shared_ptr<const ClientAreaIndex> areas, std::shared_ptr<const steering::SteeringMap> map,
                steering::SteeringMap::ClassId class_id, const std::vector<bool>& may_pin);
-  // Answers from this table alone.
+  // Creates a router that uses only the given lookup table.
   explicit ClientRouter(ClientPrefixTable answers);
   ~ClientRouter() { delete merged_table_.load(); }
   ClientRouter(const ClientRouter&) = delete;
@@ -35,26 +37,27 @@ class ClientRouter {
     const ClientPrefixTable::LookupResult found = locate(client);
     return found.answer == kUnlocated ? find_unlocated(client, found.scope) : found;
   }
-  // The same for a resolver's Client Subnet. If the data have no place for the subnet, the resolver's place
-  // counts.
+  // Looks up an EDNS Client Subnet. Falls back to the resolver's location if the GeoIP data does not cover
+  // the subnet.
   ClientPrefixTable::LookupResult find(const dns::IpBytes& subnet, const dns::IpBytes& resolver) const {
     const ClientPrefixTable::LookupResult found = locate(subnet);
     return found.answer == kUnlocated ? find_by_resolver(subnet, resolver, found.scope) : found;
   }
 
-  // Merges neighbouring networks with the same answer, so that resolvers can cache an answer for more
-  // clients. This changes scopes but no answer, and takes time in proportion to the GeoIP data. It may run
-  // while other threads call find(), but not on two threads at once.
+  // Merges adjacent networks with the same answer, so that resolvers can cache an answer for more clients.
+  // Changes only ECS scopes, never answers, and takes time proportional to the GeoIP data. May run
+  // concurrently with find(), but not with itself.
   void widen_ecs_scopes() const;
-  // Returns the result of widen_scopes(), or nullptr.
+  // Returns the table built by widen_scopes(), or nullptr if it has not been built yet.
   const ClientPrefixTable* merged_table() const { return merged_table_.load(std::memory_order_acquire); }
-  // Returns nullptr for a router that answers from a table alone.
+  // Returns nullptr if the router was created from a lookup table only.
   const ClientAreaIndex* areas() const { return areas_.get(); }
 
  private:
-  // In place of an answer: the data have no place for the network.
+  // Sentinel answer index: the GeoIP data has no location for the network.
   static constexpr std::uint16_t kUnlocated = kFirstRegion + steering::kMaxRegions;
-  // In place of an answer, plus the number of an area: several regions share that area.
+  // Sentinel base: kFirstDivided plus an area ID means that the area's clients are split among several
+  // regions.
   static constexpr std::uint16_t kFirstSplitArea = kUnlocated + 1;
 
   // Like find(), but may return kUnlocated.
@@ -62,7 +65,7 @@ class ClientRouter {
     const ClientPrefixTable* const merged = merged_table_.load(std::memory_order_acquire);
     return resolve_split_area(merged != nullptr ? merged->find(client) : find_by_area(client), client);
   }
-  // Replaces a divided area by the region of this client.
+  // If the lookup result is an area split among several regions, resolves it to this client's region.
   ClientPrefixTable::LookupResult resolve_split_area(ClientPrefixTable::LookupResult found,
                                                      const dns::IpBytes& client) const {
     if (found.answer < kFirstSplitArea) return found;
@@ -77,16 +80,16 @@ class ClientRouter {
   ClientPrefixTable::LookupResult find_by_resolver(const dns::IpBytes& subnet, const dns::IpBytes& resolver,
                                                    std::uint8_t scope) const;
   std::vector<AnswerRange> merge_ranges(const std::vector<ClientAreaIndex::Range>& ranges) const;
-  // Returns the answer that all clients of these ranges get, if there is one.
+  // Returns the answer shared by all clients in these ranges, or nullopt if their answers differ.
   std::optional<std::uint16_t> common_answer(const std::vector<AnswerRange>& ranges) const;
 
   const std::shared_ptr<const ClientAreaIndex> areas_;
   const std::shared_ptr<const steering::SteeringMap> map_;
   const steering::SteeringMap::ClassId class_ = 0;
-  std::uint16_t for_unlocated_ = kUseResolverLocation;  // the answer for the area of unknown places
-  std::vector<std::uint16_t> by_area_;                  // the last entry is for private networks
-  std::vector<std::optional<std::uint16_t>> by_pin_;    // by ClientAreas::Place::pin
-  mutable std::atomic<const ClientPrefixTable*> merged_table_{nullptr};  // owned
+  std::uint16_t for_unlocated_ = kUseResolverLocation;  // answer index for clients whose location is unknown
+  std::vector<std::uint16_t> by_area_;  // answer index per area; the last entry is for private networks
+  std::vector<std::optional<std::uint16_t>> by_pin_;  // answer index per ClientAreas::Place::pin
+  mutable std::atomic<const ClientPrefixTable*> merged_table_{nullptr};  // owning pointer, set once
 };
 
 }  // namespace meridian::name_server

@@ -8,10 +8,10 @@
 namespace meridian::name_server {
 namespace {
 
-constexpr unsigned kScopeBits = 5;  // for 0 to 24
+constexpr unsigned kScopeBits = 5;  // enough bits for prefix lengths 0 to 24
 constexpr std::uint32_t kIsBlock = 1U << 31U;
 constexpr std::size_t kBlock = 256;
-constexpr std::size_t kTops = 65536;  // networks of /16
+constexpr std::size_t kTops = 65536;  // number of /16 networks
 
 std::uint16_t packed(ClientPrefixTable::LookupResult found) {
   return static_cast<std::uint16_t>((found.answer << kScopeBits) | found.scope);
@@ -21,7 +21,8 @@ ClientPrefixTable::LookupResult unpacked(std::uint32_t entry) {
           static_cast<std::uint8_t>(entry & ((1U << kScopeBits) - 1))};
 }
 
-// Divides neighbouring ranges with the same answer into the fewest networks, which are the widest ones.
+// Merges adjacent ranges with the same answer, splits them into the fewest CIDR prefixes, and calls `visit`
+// for each prefix.
 template <class Visit>
 void for_each_network(std::span<const AnswerRange> ranges, unsigned width, Visit visit) {
   CHECK(!ranges.empty() && ranges[0].first == 0);
@@ -71,7 +72,7 @@ void ClientPrefixTable::add_v4(std::uint64_t first, unsigned prefix, std::uint16
     std::fill_n(&top, count / kBlock, entry);
     return;
   }
-  // Networks ascend, so the first one of a /16 begins its block.
+  // Networks are added in ascending order, so the first network of a /16 allocates its block.
   if (first % kBlock == 0) {
     top = kIsBlock | static_cast<std::uint32_t>(v4_blocks_.size() / kBlock);
     v4_blocks_.resize(v4_blocks_.size() + kBlock);

@@ -9,8 +9,8 @@
 
 namespace meridian::name_server {
 
-// The answer for clients from `first` up to the next range. Addresses count in networks of /24 (IPv4) and /56
-// (IPv6), because resolvers send no longer prefixes.
+// The answer index for client networks from `first` up to the next range. Networks are numbered in units of
+// /24 (IPv4) and /56 (IPv6), because resolvers never send longer prefixes.
 struct AnswerRange {
   std::uint64_t first = 0;
   std::uint16_t answer = 0;
@@ -18,12 +18,12 @@ struct AnswerRange {
 inline constexpr unsigned kV4Bits = 24;
 inline constexpr unsigned kV6Bits = 56;
 
-// The network of an address, of an IPv4 or IPv6 one by its size.
+// Returns the number of the /24 (IPv4) or /56 (IPv6) network that contains the address.
 std::uint64_t network_number(const dns::IpBytes& ip);
 
-// Finds the answer for a client, and the widest network whose clients all get the same one. These networks
-// never overlap. An IPv4 address costs one or two reads of memory, and two bytes for each /24 of those /16
-// networks that are divided. Immutable.
+// Maps a client address to an answer index, and to the widest network whose clients all get that answer.
+// These networks never overlap. An IPv4 lookup costs one or two memory reads; each /16 with mixed answers
+// uses two bytes per /24. Immutable.
 class ClientPrefixTable {
  public:
   static constexpr std::uint16_t kMaxAnswers = 2048;
@@ -33,11 +33,11 @@ class ClientPrefixTable {
     bool operator==(const LookupResult&) const = default;
   };
 
-  // The ranges ascend from 0. Answers are below kMostAnswers.
+  // The ranges must be ascending and start at 0. Answers must be below kMostAnswers.
   ClientPrefixTable(std::span<const AnswerRange> v4, std::span<const AnswerRange> v6);
 
   LookupResult find(const dns::IpBytes& client) const;
-  // How many networks have an answer of their own.
+  // Returns the number of distinct network prefixes in the table.
   std::size_t network_count() const { return v4_networks_ + v6_.size(); }
   std::size_t memory_bytes() const;
 
@@ -50,12 +50,13 @@ class ClientPrefixTable {
   void index_v6();
   LookupResult find_v6(std::uint64_t network) const;
 
-  // For each /16: an answer and its scope, or the number of a block with one for each /24.
+  // One entry per /16: either an answer with its scope, or the index of a block that has one entry per /24.
   std::vector<std::uint32_t> v4_;
   std::vector<std::uint16_t> v4_blocks_;
   std::size_t v4_networks_ = 0;
-  std::vector<Network> v6_;              // ascending from 0
-  std::vector<std::uint32_t> v6_begin_;  // the first one within each /16, and the end
+  std::vector<Network> v6_;  // IPv6 networks in ascending order, starting at 0
+  // Index in `v6_` of the first network of each /16, plus an end sentinel.
+  std::vector<std::uint32_t> v6_begin_;
 };
 
 }  // namespace meridian::name_server

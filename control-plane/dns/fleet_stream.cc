@@ -70,14 +70,14 @@ Result<void> FleetEventStream::open() {
     if (!server) return Failure(server.error());
     nodes_.push_back(std::make_unique<http::Client>(loop_, *resolver_, *std::move(server)));
   }
-  // Nodes of a fleet begin with different ones.
+  // Start at a random control node, to spread the name servers across the nodes.
   node_ = loop_.random().u64() % nodes_.size();
   retry_.arm(1);
   return {};
 }
 
 void FleetEventStream::connect() {
-  // The file may have a new one since. While it cannot be read the last one stays in use.
+  // Reread the token, which may have been rotated. If the file is unreadable, keep the previous token.
   if (const Result<std::string> token = token_of(config_.token_file)) fields_ = fields_with(*token);
   http::ClientRequest request;
   request.target = "/v1/stream";
@@ -118,7 +118,7 @@ void FleetEventStream::on_bytes(std::string_view bytes) {
 }
 
 Result<void> FleetEventStream::handle_event(const wire::Event& event) {
-  // A snapshot does not say it; the next heartbeat does.
+  // Snapshots do not carry the `is_current` flag; the next heartbeat does.
   if (event.type != wire::Event::Type::kSnapshot) is_current_ = event.is_current;
   if (event.type == wire::Event::Type::kSnapshot) return apply_snapshot(event);
   if (!has_position_) return bad_event("the event came before a snapshot");
@@ -179,8 +179,8 @@ Result<void> FleetEventStream::apply_delta(const wire::Event& delta) {
   return {};
 }
 
-// An entry of another kind, or one that does not fit, is of no concern here or was written by a later
-// release: the next snapshot has its effect.
+// Applies a log entry. Entries of other kinds and entries that cannot be applied are ignored: they are
+// irrelevant here or come from a later release, and the next snapshot includes their effect.
 void FleetEventStream::apply_entry(std::string_view kind, const wire::Json& entry) {
   if (kind == "verdict") {
     apply_verdict(entry);
@@ -247,13 +247,13 @@ void FleetEventStream::notify_config() {
 void FleetEventStream::disconnect_and_retry(const std::string& why) {
   stream_.reset();
   is_up_ = false;
-  // Once for each reason, not for each try.
+  // Log once per reason, not once per attempt.
   if (why != last_logged_error_) say_("no event stream, so the last document stays in use: " + why);
   last_logged_error_ = why;
   node_ = (node_ + 1) % nodes_.size();
   const std::uint64_t rounds = std::min<std::uint64_t>(tries_++ / nodes_.size(), kMaxDoublings);
   const std::int64_t longest = std::min(config_.retry_ms, kFirstPauseMs << rounds);
-  // All nodes lose a server at the same moment: they do not come back at the same one.
+  // Add jitter, so that name servers that lost the same control node do not all reconnect at once.
   retry_.arm(longest / 2 +
              static_cast<std::int64_t>(loop_.random().u64() % static_cast<std::uint64_t>(longest)) / 2 + 1);
 }

@@ -20,21 +20,23 @@
 
 namespace meridian::name_server {
 
-// Follows the fleet's document and the health of its regions at the control plane (see lib/wire/event.h).
-// When a node is silent, it asks the next one; until one answers, the owner keeps using the last state. On
-// one loop.
+// Subscribes to the control plane's event stream for the fleet configuration and region health (see
+// lib/wire/event.h). Fails over to the next control node on silence; until a node responds, the owner keeps
+// using the last state. Runs on one event loop.
 class FleetEventStream {
  public:
   struct Callbacks {
-    // Each version that all edges may run.
+    // Called for each configuration version that has been released to all edges.
     std::function<void(const wire::FleetConfigVersion&)> document;
-    // All that hold now, whenever one changes.
+    // Called with all current region health verdicts whenever one changes.
     std::function<void(const std::vector<wire::Verdict>&)> verdicts;
-    // The names of all regions that an operator drains, or whose edges all drain, whenever these change.
+    // Called when the set of draining regions changes: those drained by an operator, or whose edges are all
+    // draining.
     std::function<void(const std::vector<std::string>&)> draining;
-    // The text of the leader's map (lib/steering), whenever it changes; nullptr: the log has none.
+    // Called with the leader's serialized steering map (lib/steering) whenever it changes; nullptr if the log
+    // has no map.
     std::function<void(const std::shared_ptr<const std::string>&)> map;
-    // The edges that take part in observing, whenever an edge changes.
+    // Called with the edges that take part in health probing, whenever an edge changes.
     std::function<void(const std::vector<probe::ObservedEdge>&)> edges;
   };
   using Say = std::function<void(const std::string&)>;
@@ -43,12 +45,13 @@ class FleetEventStream {
   FleetEventStream(const FleetEventStream&) = delete;
   FleetEventStream& operator=(const FleetEventStream&) = delete;
 
-  // Whether a node sends events.
+  // Returns true while a control node is sending events.
   bool is_up() const { return is_up_; }
-  // Whether the node reaches its store too. Else there may be no leader, and the last events may be old.
+  // Returns true if the connected control node also reaches its store. Otherwise there may be no leader, and
+  // the last events may be stale.
   bool is_leader_reachable() const { return is_up_ && is_current_; }
-  // The time of the log entry that is being passed to `Take`, which is the same on all nodes. Returns nullopt
-  // for a snapshot.
+  // Returns the timestamp of the log entry being passed to the callbacks, which is the same on all nodes.
+  // Returns nullopt for a snapshot.
   std::optional<std::int64_t> entry_time_ms() const { return entry_time_ms_; }
 
  private:
@@ -77,26 +80,26 @@ class FleetEventStream {
   std::string fields_;
   std::unique_ptr<Resolver> resolver_;
   std::vector<std::unique_ptr<http::Client>> nodes_;
-  std::size_t node_ = 0;     // that is asked
-  std::uint64_t tries_ = 0;  // since a node last answered
+  std::size_t node_ = 0;     // index of the control node in use
+  std::uint64_t tries_ = 0;  // connection attempts since a control node last responded
   std::string last_logged_error_;
   bool is_up_ = false;
-  bool is_current_ = true;  // the node, when it last said so
-  // The position in the log, and what the document is there. Each stream begins with a snapshot.
+  bool is_current_ = true;  // whether the control node last reported being up to date with its store
+  // Position in the log, and the state at that position. Every stream starts with a snapshot.
   bool has_position_ = false;
   std::uint64_t seq_ = 0;
   std::uint64_t chain_ = 0;
   std::optional<std::int64_t> entry_time_ms_;
   wire::FleetConfig fleet_;
-  std::map<std::string, wire::Verdict> verdicts_;  // by region
+  std::map<std::string, wire::Verdict> verdicts_;  // keyed by region name
   steering::DrainingRegions draining_;
   probe::ObservedEdges edges_;
   std::optional<std::vector<probe::ObservedEdge>> notified_edges_;
-  std::optional<std::vector<std::string>> drained_;  // as they were last told
+  std::optional<std::vector<std::string>> drained_;  // draining regions last passed to the callback
   wire::SteeringMapAssembler map_;
-  std::shared_ptr<const std::string> notified_map_;  // the text that was last told
+  std::shared_ptr<const std::string> notified_map_;  // steering map last passed to the callback
   bool has_notified_map_ = false;
-  std::string notified_config_digest_;  // digest of the last document
+  std::string notified_config_digest_;  // digest of the configuration last passed to the callback
   std::unique_ptr<wire::EventStreamParser> lines_;
   std::unique_ptr<Operation> stream_;
   Timer retry_;

@@ -10,8 +10,8 @@
 
 namespace meridian::name_server {
 
-// The zone of a fleet's document, which has been checked and has `steering.zone`. `map` was made from
-// `snapshot`, and that from the document.
+// Builds the DNS zone contents from a validated fleet configuration that has `steering.zone`. `map` must be
+// derived from `snapshot`, and `snapshot` from that configuration.
 Zone::Contents build_zone_contents(const config::FleetZoneConfig& document,
                                    const std::shared_ptr<const steering::SteeringMap>& map,
                                    const control::steering::SteeringSnapshot& snapshot,

@@ -16,9 +16,11 @@ class GeoStatus {
   GeoStatus(const geo::DatabaseReloader& keeper, const config::GeoConfig& geo, geo::DatabaseReloader::Say say)
       : keeper_(keeper), geo_(geo), say_(std::move(say)) {}
 
-  // Call when the data or the document have changed. `document` is nullptr while there is none.
+  // Call when the GeoIP data or the fleet configuration has changed. `document` is nullptr while there is no
+  // configuration.
   void update(const config::FleetZoneConfig* document);
-  // Returns why the node is not ready, or "". `is_indexed`: the current zone uses the current data.
+  // Returns why the node is not ready, or "" if it is. `is_indexed` is true if the current zone was built
+  // from the current GeoIP data.
   std::string not_ready_reason(bool is_indexed);
   void report_metrics(stats::MetricSink& to) const;
 
@@ -28,7 +30,7 @@ class GeoStatus {
   const geo::DatabaseReloader& keeper_;
   const config::GeoConfig& geo_;
   const geo::DatabaseReloader::Say say_;
-  bool has_incomplete_zone_ = false;  // the zone in use may lack the data of a file
+  bool has_incomplete_zone_ = false;  // the active zone may have been built while a GeoIP file was missing
   std::vector<std::string> logged_;
 };
 

@@ -10,16 +10,16 @@ namespace meridian::name_server {
 namespace {
 
 constexpr std::string_view kDocument = "/fleet.yaml";
-constexpr std::string_view kVerdicts = "/verdicts.json";         // one in each line
-constexpr std::string_view kOwnVerdicts = "/own-verdicts.json";  // one in each line
-constexpr std::string_view kDraining = "/draining";              // one region in each line
-constexpr std::string_view kEdges = "/edges.json";               // one in each line
-constexpr std::string_view kReached = "/reached";                // one region in each line
+constexpr std::string_view kVerdicts = "/verdicts.json";         // one verdict per line
+constexpr std::string_view kOwnVerdicts = "/own-verdicts.json";  // one verdict per line
+constexpr std::string_view kDraining = "/draining";              // one region per line
+constexpr std::string_view kEdges = "/edges.json";               // one edge per line
+constexpr std::string_view kReached = "/reached";                // one region per line
 constexpr std::string_view kObserverGroup = "/observers.json";
 constexpr std::string_view kMap = "/map.json";
 constexpr std::size_t kMaxLinesBytes = 16 * 1024 * 1024;
 
-// None if there is no such file.
+// Returns the lines of a file, or an empty vector if the file does not exist.
 Result<std::vector<std::string>> read_lines(const std::string& file) {
   const Result<std::optional<std::string>> text = read_private_file(file, kMaxLinesBytes);
   if (!text) return Failure(text.error());
@@ -37,7 +37,7 @@ Result<std::vector<wire::Verdict>> read_verdicts(const std::string& file) {
   if (!lines) return Failure(lines.error());
   std::vector<wire::Verdict> verdicts;
   for (const std::string& line : *lines) {
-    // A damaged line is one region that counts as well until somebody says more.
+    // Skip a corrupt line; its region counts as healthy until the next verdict arrives.
     const Result<wire::Json> json = wire::Json::parse(line);
     if (!json) continue;
     if (Result<wire::Verdict> verdict = wire::parse_verdict(*json)) verdicts.push_back(*std::move(verdict));

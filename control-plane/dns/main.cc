@@ -38,7 +38,7 @@ int run(const meridian::config::DnsConfig& config) {
 
 int main(int argc, char** argv) {
   meridian::install_crash_report("meridian-dns");
-  // A reload signal that arrives while the configuration is read must not end the process.
+  // Block SIGHUP early, so that a reload signal during startup does not terminate the process.
   SignalWatch::block({SIGHUP});
   const auto line = meridian::name_server::parse_command_line(argc, argv);
   if (line.config) return run(*line.config);

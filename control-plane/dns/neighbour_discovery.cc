@@ -26,7 +26,7 @@ Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(EventLoop
   Result<std::string> saved = read_observer_group(self->config_.data_folder);
   if (!saved) return Failure(saved.error());
   self->saved_ = *std::move(saved);
-  // The next round replaces a file that is missing or damaged.
+  // Ignore a missing or corrupt file; the next round rewrites it.
   Result<probe::ObserverGroup> group = probe::parse_observer_group(self->saved_);
   if (group && !group->secret.empty()) self->apply_group(*std::move(group));
   return self;
@@ -73,8 +73,9 @@ void NeighbourDiscovery::begin_round() {
   for (ControlNode& node : nodes_) send_registration(node);
 }
 
-// The control node admits by source address. A machine with several addresses may need to choose the listed
-// one, but that may have no route to a control node in a private network.
+// Sends a registration request. The control node admits by source address. A multihomed host may have to bind
+// the listed address, but that address may have no route to a control node on a private network, so both are
+// tried.
 void NeighbourDiscovery::send_registration(ControlNode& node) {
   node.request.reset();
   if (node.client != nullptr && (!node.answer || node.answer->secret.empty()))
@@ -119,11 +120,12 @@ void NeighbourDiscovery::end_round() {
   }
   if (admissions.empty()) {
     if (refusal == nullptr) return;
-    // A refusal of the machine's default address says nothing about the listed one.
+    // A rejection of the host's default source address does not imply that the listed address would be
+    // rejected.
     if (refusal->binds_source || !source_.valid()) apply_group({});
     return log_no_neighbours(refusal->answer.value_or(probe::ObserverGroup()).refusal);
   }
-  // Control nodes may see different addresses of this node. The one in use is preferred.
+  // Control nodes may see different addresses for this node. Prefer the address already in use.
   std::stable_partition(admissions.begin(), admissions.end(),
                         [this](const auto& each) { return each.self == group_.self; });
   probe::ObserverGroup merged = admissions.front();
@@ -168,8 +170,9 @@ void NeighbourDiscovery::apply_group(probe::ObserverGroup group) {
     say_("cannot save the neighbours for the next start: " + kept.error().context);
 }
 
-// Prefers the port that the neighbours know. Behind one-to-one NAT the listed address is not local, so the
-// socket takes all addresses. Another node of this machine may have the default port.
+// Opens the UDP socket, preferably on the port that the neighbours already know. Falls back to the wildcard
+// address, as the listed address is not local behind one-to-one NAT, and to any port, as another node on this
+// host may use the default port.
 Result<std::uint16_t> NeighbourDiscovery::open_socket(const probe::ObserverGroup& group) {
   const Result<probe::MessageCipher> seal = probe::MessageCipher::parse(group.secret);
   if (!seal) return Failure(seal.error());

@@ -14,15 +14,16 @@
 
 namespace meridian::name_server {
 
-// Finds the neighbours of a name server that has no `observe` block. Registers at every control node, gives
-// the group that they report to the observer, and saves it for a start without them. On the main loop.
+// Discovers the other name servers for a name server that has no `observe` block. Registers with every
+// control node, passes the group that they return to the observer, and saves it for a start without the
+// control plane. Runs on the main loop.
 class NeighbourDiscovery {
  public:
   static constexpr std::int64_t kRoundMs = 2000;
   static constexpr std::uint16_t kDefaultPort = 7453;
 
   using Say = std::function<void(const std::string&)>;
-  // The configuration has `control`. The observer outlives this object.
+  // `config.control` must be set. `observer` must outlive this object.
   [[nodiscard]] static Result<std::unique_ptr<NeighbourDiscovery>> create(EventLoop& loop,
                                                                           const config::DnsConfig& config,
                                                                           probe::NodeObserver& observer,
@@ -30,19 +31,20 @@ class NeighbourDiscovery {
   NeighbourDiscovery(const NeighbourDiscovery&) = delete;
   NeighbourDiscovery& operator=(const NeighbourDiscovery&) = delete;
 
-  // Registers while the fleet has `health`.
+  // Applies a fleet configuration. Registration runs only while the configuration has `health`.
   void set_fleet_config(const config::FleetConfig& fleet);
-  // Whether a control node has answered in the last rounds. This shows sooner than the event stream that the
-  // control plane is cut off.
+  // Returns true if a control node responded in the last few rounds. Detects a partition from the control
+  // plane sooner than the event stream does.
   bool is_control_plane_reachable() const;
 
  private:
   struct ControlNode {
     http::ServerEndpoint server;
-    bool binds_source = true;  // alternates until the node admits this name server
+    // Whether to bind to `source_`; toggled each round until the control node admits this name server.
+    bool binds_source = true;
     std::unique_ptr<http::Client> client = nullptr;
     std::unique_ptr<Operation> request = nullptr;
-    std::optional<probe::ObserverGroup> answer = {};  // of the current round
+    std::optional<probe::ObserverGroup> answer = {};  // the control node's response in the current round
   };
   NeighbourDiscovery(EventLoop& loop, const config::DnsConfig& config, probe::NodeObserver& observer,
                      Say say);
@@ -61,10 +63,10 @@ class NeighbourDiscovery {
   const Say say_;
   const std::unique_ptr<Resolver> resolver_;
   std::vector<ControlNode> nodes_;
-  SocketAddress source_;  // an address of `listen` that `steering.name_servers` has; may be invalid
+  SocketAddress source_;  // a `listen` address that also appears in `steering.name_servers`; may be invalid
   std::string fields_;
-  std::size_t pending_ = 0;     // requests of the current round
-  probe::ObserverGroup group_;  // in use; without a secret the node observes alone
+  std::size_t pending_ = 0;     // outstanding requests in the current round
+  probe::ObserverGroup group_;  // the active group; without a secret, this node probes alone
   std::string saved_;
   std::optional<std::int64_t> answered_ms_;
   bool has_reported_alone_ = false;

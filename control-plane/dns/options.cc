@@ -33,7 +33,7 @@ void add_options(CLI::App& app, Flags& flags) {
   app.set_version_flag("--version", version_line("meridian-dns"));
 }
 
-// Unusable GeoIP files are only warnings, because the node starts without them.
+// Implements --check. Unusable GeoIP files produce only warnings, because the node can start without them.
 config::CommandLine<config::DnsConfig> check_files_of(const config::DnsConfig& config) {
   const config::GeoInspection files = config::inspect_geo_files(config.geo, system_clock().wall_ms());
   std::vector<std::string> warnings = files.all_messages();

@@ -5,7 +5,7 @@
 
 namespace meridian::name_server {
 
-// Reads the command line, and the file that it names.
+// Parses the command line and loads the configuration file that it names.
 config::CommandLine<config::DnsConfig> parse_command_line(int argc, const char* const* argv);
 
 config::CommandDescription command_text();

@@ -20,7 +20,7 @@
 namespace meridian::name_server {
 namespace {
 
-// How often a port that the kernel chose for TCP may be taken by UDP.
+// Attempts to find an ephemeral port that is free for both TCP and UDP.
 constexpr int kPortTries = 16;
 
 void say(const std::string& text) { std::fprintf(stderr, "meridian-dns: %s\n", text.c_str()); }
@@ -186,7 +186,7 @@ bool DnsServerProgram::apply_steering_map(std::string_view text) {
 }
 
 void DnsServerProgram::set_fleet_config(config::FleetZoneConfig document) {
-  // New sources are indexed from the start, which takes seconds with a city database.
+  // Changing the GeoIP sources rebuilds the whole index, which takes seconds with a city database.
   const geo::DatabaseReloader::Sources sources = config::geo_sources(config_.geo, document.fleet.places);
   if (document_ && config::geo_sources(config_.geo, document_->fleet.places).configured_networks ==
                        sources.configured_networks)
@@ -205,7 +205,8 @@ std::uint32_t DnsServerProgram::next_serial(std::uint32_t checksum) {
   std::int64_t changed_ms = loop_->wall_ms();
   if (stream_ != nullptr) changed_ms = stream_->entry_time_ms().value_or(changed_ms);
   if (!config_.control) {
-    // At most one tick, at the start or right after another reload. Other threads answer the queries.
+    // Sleeps for at most one serial tick, at startup or right after another reload. Queries are answered on
+    // other threads.
     const std::int64_t delay_ms = serial_.delay_ms(changed_ms);
     std::this_thread::sleep_for(std::chrono::milliseconds(delay_ms));
     changed_ms += delay_ms;
@@ -260,7 +261,8 @@ Result<void> DnsServerProgram::open_listeners() {
   return {};
 }
 
-// The socket for TCP fails if another program has the address, which those for UDP would share with it.
+// Opens the TCP socket first: its bind fails if another program uses the address, whereas the UDP sockets
+// would silently share it.
 Result<void> DnsServerProgram::open_address(const SocketAddress& address) {
   Error last;
   for (int tries = address.port() == 0 ? kPortTries : 1; tries > 0; --tries) {

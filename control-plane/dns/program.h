@@ -21,21 +21,22 @@
 
 namespace meridian::name_server {
 
-// A whole meridian-dns. The owner's thread runs the main loop, with the admin listener and the making of
-// zones; one more thread answers by TCP, and the workers by UDP.
+// The meridian-dns server. The caller's thread runs the main loop, which serves the admin listener and
+// manages zone rebuilds. One more thread answers TCP queries, and the workers answer UDP queries.
 class DnsServerProgram {
  public:
-  // Opens everything that can fail: the files, the first zone, the sockets.
+  // Performs all initialization that can fail: reads the files, builds the first zone and opens the sockets.
   [[nodiscard]] static Result<std::unique_ptr<DnsServerProgram>> create(const config::DnsConfig& config);
   ~DnsServerProgram();
 
-  // In the order of the configuration, with the ports that the kernel chose.
+  // Returns the listening addresses in configuration order, with any kernel-assigned ports filled in.
   const std::vector<SocketAddress>& addresses() const { return addresses_; }
   const http::PageServer* admin() const { return admin_.get(); }
   EventLoop& loop() { return *loop_; }
   // Serves until the loop is stopped.
   void run();
-  // Reads the document and the secret again. If one cannot be read, its old value stays.
+  // Reloads the fleet configuration and the DNS cookie secret. If either cannot be read, its old value stays
+  // in use.
   void reload();
 
  private:
@@ -49,7 +50,7 @@ class DnsServerProgram {
   void set_fleet_config(config::FleetZoneConfig document);
   std::uint32_t next_serial(std::uint32_t checksum);
   void log_rejected_config(const Error& error);
-  // Returns false for a document that cannot be used.
+  // Parses and applies a fleet configuration. Returns false if it is invalid.
   bool apply_update(std::string_view text, const std::string& name);
   void apply_update(const wire::FleetConfigVersion& document);
   void apply_update(const std::vector<wire::Verdict>& verdicts);
@@ -57,14 +58,15 @@ class DnsServerProgram {
   void on_draining_regions(const std::vector<std::string>& regions);
   void set_verdicts(std::vector<wire::Verdict> verdicts);
   void on_steering_map(const std::shared_ptr<const std::string>& text);
-  // Empty: the control plane has none. Returns false for a map that cannot be read.
+  // Parses and applies the leader's steering map; empty `text` means that there is none. Returns false if the
+  // map cannot be parsed.
   bool apply_steering_map(std::string_view text);
   void publish_zone();
-  // Returns "" if the node is ready.
+  // Returns why the node is not ready, or "" if it is.
   std::string not_ready_reason();
   void report_metrics(stats::MetricSink& scrape) const;
 
-  // In the order in which each is used by what follows it.
+  // Declaration order matters: each member may depend on those above it.
   const config::DnsConfig config_;
   std::unique_ptr<stats::Registry> registry_;
   std::unique_ptr<EventLoop> loop_;
@@ -79,8 +81,8 @@ class DnsServerProgram {
   std::shared_ptr<const config::FleetZoneConfig> document_;
   std::unique_ptr<geo::DatabaseReloader> places_;
   std::unique_ptr<GeoStatus> geo_status_;
-  std::unique_ptr<FleetEventStream> stream_;             // nullptr: the document is a file
-  std::unique_ptr<RegionHealthMonitor> health_monitor_;  // nullptr: this node does not observe
+  std::unique_ptr<FleetEventStream> stream_;  // nullptr if the fleet configuration comes from a local file
+  std::unique_ptr<RegionHealthMonitor> health_monitor_;  // nullptr if this node does not probe regions
   std::vector<SocketAddress> addresses_;
   std::vector<std::unique_ptr<UdpWorker>> workers_;
   std::vector<ListenSocket> sockets_;

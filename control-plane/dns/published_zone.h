@@ -10,19 +10,20 @@
 
 namespace meridian::name_server {
 
-// The data that all threads answer from.
+// The data that all threads use to answer DNS queries.
 struct ZoneSnapshot {
-  std::shared_ptr<const Zone> zone;  // nullptr: there is none yet
+  std::shared_ptr<const Zone> zone;  // nullptr until the first zone is built
   std::shared_ptr<const dns::ServerCookies> cookies;
 };
 
-// Gives threads the newest Served. To see that there is no newer one costs them one read.
+// Publishes the current zone and cookie secret to the query threads. Checking for a newer version costs a
+// reader one atomic load.
 class PublishedZone {
  public:
-  // On one thread.
+  // Must always be called from the same thread.
   void publish(ZoneSnapshot served) EXCLUDES(mutex_);
 
-  // For one thread. The result of current() stays valid until the next call.
+  // One thread's cached view of the published data. The result of current() stays valid until the next call.
   class Reader {
    public:
     explicit Reader(const PublishedZone& from) : from_(from) {}
@@ -40,10 +41,10 @@ class PublishedZone {
 
  private:
   std::atomic<std::uint64_t> version_{0};
-  // Guards what is served. Held while pointers are copied.
+  // Guards `served_`. Held only while its pointers are copied.
   mutable Mutex mutex_;
   ZoneSnapshot served_ GUARDED_BY(mutex_);
-  ZoneSnapshot before_;  // kept, so that no thread that answers has to free it
+  ZoneSnapshot before_;  // the previous version, retained so that no query thread has to free it
 };
 
 }  // namespace meridian::name_server

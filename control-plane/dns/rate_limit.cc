@@ -16,7 +16,7 @@ bool ResponseRateLimiter::allow_response(const dns::IpBytes& client, std::uint32
   const std::uint64_t second = std::uint64_t{now_s} << 32U;
   std::uint64_t count = counter.load(std::memory_order_relaxed);
   if (count >> 32U != now_s) {
-    // Two threads may both begin the second: one answer more goes out then.
+    // Two threads may race to reset the counter, which at worst allows one extra response.
     counter.store(second | 1, std::memory_order_relaxed);
     return true;
   }

@@ -8,12 +8,12 @@
 
 namespace meridian::name_server {
 
-// Counts answers by the network that they go to, so that an attacker cannot have many of them sent to a
-// forged address. Networks that share a counter share its limit; which ones do is different in each process.
-// Any thread; no locks.
+// Response rate limiting per client network, against reflection attacks with spoofed source addresses.
+// Networks that hash to the same counter share its limit; the hash is seeded per process. Thread-safe and
+// lock-free.
 class ResponseRateLimiter {
  public:
-  // `per_second`: to one network, /24 or /56; 0: no limit.
+  // `per_second` is the limit on responses to one /24 or /56 network; 0 means no limit.
   explicit ResponseRateLimiter(unsigned per_second);
   bool allow_response(const dns::IpBytes& client, std::uint32_t now_s);
 
@@ -21,7 +21,8 @@ class ResponseRateLimiter {
   static constexpr std::size_t kCounters = 65536;
   const unsigned per_second_;
   const std::uint64_t seed_;
-  std::vector<std::atomic<std::uint64_t>> counters_;  // a second, and below it how many answers it had
+  // High 32 bits: the current second; low 32 bits: responses in that second.
+  std::vector<std::atomic<std::uint64_t>> counters_;
 };
 
 }  // namespace meridian::name_server

@@ -21,8 +21,8 @@ std::string folder_of(const config::DnsConfig& config) {
   return config.control ? config.control->data_folder : std::string();
 }
 
-// The node counts as a location of its own. As a member of a region it would have no vote on that region,
-// and so could not find it dead when its edges and the control plane die together.
+// By default the name server counts as a separate region. As a member of a real region it could not vote on
+// that region, and so could not declare it dead when its edges and the control plane fail together.
 config::DnsObserveConfig default_observe_config() {
   constexpr std::size_t kMaxHostBytes = 40;
   config::DnsObserveConfig config;
@@ -32,7 +32,8 @@ config::DnsObserveConfig default_observe_config() {
   return config;
 }
 
-// Without a control plane nobody knows the edges of a region.
+// Returns one probe target per region, made from the region's service addresses. Without a control plane the
+// individual edges are unknown.
 std::vector<probe::ObservedEdge> region_probe_targets(const config::FleetConfig& fleet,
                                                       const config::DnsObserveConfig& config) {
   std::vector<probe::ObservedEdge> doors;
@@ -130,7 +131,8 @@ void RegionHealthMonitor::wait_for_first_probes() {
 }
 
 void RegionHealthMonitor::set_leader_verdicts(std::vector<wire::Verdict> verdicts) {
-  // Each stream begins with all of them again. Only new ones overrule what was found here since.
+  // Every new event stream repeats all verdicts. Only changed verdicts override what this node has found
+  // since.
   std::vector<wire::Verdict> changed_verdicts;
   std::copy_if(verdicts.begin(), verdicts.end(), std::back_inserter(changed_verdicts),
                [this](const wire::Verdict& each) {
@@ -148,7 +150,7 @@ void RegionHealthMonitor::count_votes() {
   const std::int64_t now_ms = deps_.loop.clock().mono_ms();
   const bool is_leader_reachable = deps_.is_leader_reachable();
   if (has_control_) persist_reached_regions();
-  // The leader has the votes of the edges on regions that this node has not reached.
+  // While the leader is reachable, the edges' votes cover the regions that this node has not reached.
   observer_->set_expected_regions(is_leader_reachable ? std::set<std::string>() : expected_);
   const std::vector<control::ObserverReport> witnesses = control::collect_node_reports(*observer_);
   is_alone_ = witnesses.size() < 2;
@@ -182,7 +184,8 @@ void RegionHealthMonitor::persist_reached_regions() {
     deps_.say("cannot save the list of reachable regions for the next start: " + kept.error().context);
 }
 
-// By default a single name server does not overrule the votes of all edges. These vote only on other regions.
+// Returns true if the leader's verdicts take precedence. By default a lone name server does not overrule the
+// edges' votes, provided that at least two regions are alive, as edges vote only on other regions.
 bool RegionHealthMonitor::defers_to_leader() const {
   const auto dead = static_cast<std::size_t>(
       std::count_if(leader_verdicts_.begin(), leader_verdicts_.end(), [this](const wire::Verdict& each) {
@@ -212,7 +215,7 @@ std::vector<wire::Verdict> RegionHealthMonitor::verdicts() const {
   return verdicts;
 }
 
-// What this node goes by, and on standard error why.
+// Publishes the effective verdicts if they changed, and logs and saves changes of this node's own verdicts.
 void RegionHealthMonitor::publish_verdicts() {
   std::vector<wire::Verdict> verdicts = this->verdicts();
   if (verdicts != published_verdicts_) {

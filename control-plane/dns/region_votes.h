@@ -18,8 +18,9 @@
 
 namespace meridian::name_server {
 
-// Observes the regions together with the neighbours, and finds dead ones without the leader. On the main
-// loop. Without `observe` in the configuration, the neighbours come from the control plane.
+// Probes the regions together with neighbouring name servers, and detects dead regions without the control
+// plane's leader. Runs on the main loop. If the configuration has no `observe`, the neighbours are discovered
+// through the control plane.
 class RegionHealthMonitor {
  public:
   static constexpr std::int64_t kTickMs = 200;
@@ -27,7 +28,7 @@ class RegionHealthMonitor {
   struct Dependencies {
     EventLoop& loop;
     std::function<bool()> is_leader_reachable;
-    // Called with the verdicts in force whenever they change.
+    // Called with the effective health verdicts whenever they change.
     std::function<void(std::vector<wire::Verdict>)> changed;
     std::function<void(const std::string&)> say;
   };
@@ -39,9 +40,10 @@ class RegionHealthMonitor {
   void set_fleet_config(const config::FleetConfig& fleet);
   void set_edges(std::vector<probe::ObservedEdge> edges) { observer_->set_edges(std::move(edges)); }
   void set_leader_verdicts(std::vector<wire::Verdict> verdicts);
-  // The verdicts in force.
+  // Returns the effective health verdicts.
   std::vector<wire::Verdict> verdicts() const;
-  // Runs the loop until the first probes show which regions answer, at most for StartupCheck::kMostWaitMs.
+  // Runs the event loop until the first probes show which regions respond, for at most
+  // StartupCheck::kMostWaitMs.
   void wait_for_first_probes();
   void report_metrics(stats::MetricSink& scrape) const;
 
@@ -56,22 +58,25 @@ class RegionHealthMonitor {
 
   const config::DnsObserveConfig config_;
   const bool has_control_;
-  const std::string folder_;  // empty: nothing is kept
+  const std::string folder_;  // directory for saved state; empty means that nothing is saved
   const std::shared_ptr<const OutboundAddressRules> reach_;
   const Dependencies deps_;
   std::unique_ptr<probe::NodeObserver> observer_;
-  std::unique_ptr<NeighbourDiscovery> discovery_;  // nullptr: `observe` lists the neighbours
-  std::vector<std::string> regions_;               // of the fleet's document; none: it has no `health`
+  std::unique_ptr<NeighbourDiscovery> discovery_;  // nullptr if `observe` lists the neighbours statically
+  // Region names from the fleet configuration; empty if it has no `health`.
+  std::vector<std::string> regions_;
   control::RegionAddresses addresses_;
   std::vector<wire::Verdict> leader_verdicts_;
   control::LocalHealthVerdicts own_;
-  // The regions that should answer this node: with `control` those that ever have, else all with addresses.
+  // Regions expected to respond to this node's probes: with `control`, those that ever have; otherwise all
+  // that have addresses.
   std::set<std::string> expected_;
   health::StartupCheck startup_;
   bool has_started_ = false;
-  bool is_waiting_ = false;  // in await_first_count()
-  bool is_alone_ = true;     // no neighbour took part in the last count
-  // The regions on which this node's verdict has come into force. It stays in force when the leader returns.
+  bool is_waiting_ = false;  // true while await_first_count() runs the loop
+  bool is_alone_ = true;     // true if no neighbour took part in the last vote count
+  // Regions for which this node's own verdict has taken effect. That verdict stays in effect when the leader
+  // becomes reachable again.
   std::set<std::string> decided_;
   std::vector<wire::Verdict> published_verdicts_;
   std::vector<wire::Verdict> saved_verdicts_;

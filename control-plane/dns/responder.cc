@@ -97,7 +97,8 @@ Reply DnsResponder::reply_from_zone(const Zone& zone, Zone::Match match, const Q
   }
   const Zone::Entry& entry = *match.entry;
   Reply reply{.is_authoritative = true};
-  // These answers have no name but the question's, so they fit any question without a move.
+  // These answers contain no name other than the query name, so their compression pointers need no
+  // adjustment.
   if (query.type == static_cast<std::uint16_t>(Type::kAny) && !entry.alias)
     reply.answer = &zone.any_query_answer();
   else if (entry.steered != nullptr)

@@ -11,7 +11,7 @@
 
 namespace meridian::name_server {
 
-// Answers messages: packet in, packet out. Allocates nothing. One for each thread.
+// Turns a DNS query packet into a response packet, without allocating. Use one instance per thread.
 class DnsResponder {
  public:
   enum class Transport : std::uint8_t { kUdp, kTcp };
@@ -19,13 +19,13 @@ class DnsResponder {
                Transport transport)
       : published_(zone), limit_(limit), counters_(counters), is_tcp_(transport == Transport::kTcp) {}
 
-  // Before some messages that have arrived together: they see one zone and one time.
+  // Call before each batch of queries, so that the batch uses one zone version and one timestamp.
   void begin_batch(std::uint32_t now_s) {
     served_ = &published_.current();
     now_s_ = now_s;
   }
-  // Writes the answer to `to` and returns its size; 0: there is none. There is room for kMostUdpBytes, or by
-  // TCP for kMostMessageBytes.
+  // Writes the response to `to` and returns its size, or 0 if the query gets no response. The buffer must
+  // hold kMostUdpBytes, or kMostMessageBytes for TCP.
   std::size_t answer_query(std::string_view message, const dns::IpBytes& client, char* to);
 
  private:

@@ -11,7 +11,7 @@ std::uint32_t serial_at(std::int64_t time_ms) {
   return static_cast<std::uint32_t>(time_ms / SoaSerial::kTickMs);
 }
 
-// RFC 1982 section 3.2.
+// Compares serial numbers as in RFC 1982 section 3.2.
 bool is_later_serial(std::uint32_t a, std::uint32_t b) { return a != b && a - b < 0x8000'0000U; }
 
 }  // namespace
@@ -19,7 +19,7 @@ bool is_later_serial(std::uint32_t a, std::uint32_t b) { return a != b && a - b 
 SoaSerial::SoaSerial(const std::string& folder) {
   if (folder.empty()) return;
   file_ = folder + "/serial";
-  // A missing or damaged file is no reason not to serve: the clock gives a serial.
+  // A missing or corrupt file is not an error: the serial is then derived from the clock.
   const Result<std::optional<std::string>> text = read_private_file(file_);
   if (!text) return;
   std::istringstream words(text->value_or(""));

@@ -109,7 +109,8 @@ AddressFamilyAnswers SteeredAnswerBuilder::build_family_answers(const AnswerKey&
     excluded.push_back(usable.empty() && !all.empty());
     may_pin.push_back(is_allowed && !region->draining);
     std::vector<SocketAddress> further;
-    // One is enough: resolvers shuffle the addresses, and most clients should go to the first region.
+    // Add only one address of the next region: resolvers shuffle addresses, and most clients should use the
+    // primary region.
     if (const Region* const next =
             kind.adds_next && is_allowed ? nearest_other_region(*region, kind, family) : nullptr)
       further.push_back(usable_addresses(*next, family, kind.site).front());
@@ -117,7 +118,7 @@ AddressFamilyAnswers SteeredAnswerBuilder::build_family_answers(const AnswerKey&
     made.answers.push_back(build_answer(usable.empty() ? all : usable, further));
   }
   if (!has_family) made.answers.clear();
-  // If no region is left, moving clients gains nothing.
+  // If no region has a usable address, rerouting clients gains nothing.
   if (!has_alternative) excluded.assign(excluded.size(), false);
   const std::shared_ptr<const steering::SteeringMap> map = map_excluding_regions(excluded);
   std::shared_ptr<const ClientRouter>& router = routers_[{kind.class_id, excluded}];
@@ -129,7 +130,8 @@ AddressFamilyAnswers SteeredAnswerBuilder::build_family_answers(const AnswerKey&
   return made;
 }
 
-// The result has the regions and classes of map_, in the same order.
+// Returns the steering map with the excluded regions treated as dead. Regions and classes keep the order of
+// `map_`.
 std::shared_ptr<const steering::SteeringMap> SteeredAnswerBuilder::map_excluding_regions(
     const Excluded& excluded) {
   if (std::find(excluded.begin(), excluded.end(), true) == excluded.end()) return map_;
@@ -144,7 +146,7 @@ std::shared_ptr<const steering::SteeringMap> SteeredAnswerBuilder::map_excluding
   return map;
 }
 
-// Returns the nearest other region that takes clients, or nullptr.
+// Returns the nearest other region that accepts clients, or nullptr.
 const SteeredAnswerBuilder::Region* SteeredAnswerBuilder::nearest_other_region(const Region& region,
                                                                                const AnswerKey& kind,
                                                                                int family) const {
@@ -157,7 +159,7 @@ const SteeredAnswerBuilder::Region* SteeredAnswerBuilder::nearest_other_region(c
   return next;
 }
 
-// The region's own addresses come first, in round-robin order.
+// Builds an answer with the region's own addresses first, in round-robin order, followed by `further`.
 dns::Answer SteeredAnswerBuilder::build_answer(std::vector<SocketAddress> own,
                                                const std::vector<SocketAddress>& further) const {
   const auto rotating = static_cast<std::uint16_t>(own.size());

@@ -19,32 +19,32 @@
 
 namespace meridian::name_server {
 
-// Makes the A and AAAA answers of sites. Addresses with a fault are left out. If a region has no address left
-// for a family or a site, its clients get the region that they would get if it were dead. Sites with the same
-// `serve_from` and without faults of their own share their answers.
+// Builds the A and AAAA answers for sites, omitting addresses that have a fault. If a region has no address
+// left for a family or a site, its clients are routed as if the region were dead. Sites with the same
+// `serve_from` and no site-specific faults share their answers.
 class SteeredAnswerBuilder {
  public:
-  // `map` was made from `snapshot`, which outlives this object.
+  // `map` must be derived from `snapshot`, which must outlive this object.
   SteeredAnswerBuilder(const config::SteeringConfig& config, std::shared_ptr<const steering::SteeringMap> map,
                        const control::steering::SteeringSnapshot& snapshot,
                        std::shared_ptr<const ClientAreaIndex> areas);
 
   // Adds the site's answers if they are new, and returns their index in the result of take().
   std::size_t add_site(const config::SiteConfig& site);
-  // The same for the name of the site in one region: all clients get that region's addresses. While the
-  // region takes no clients, they get the answers of the site itself.
+  // Like add(), but for the site's region-specific name: all clients get that region's addresses. While the
+  // region accepts no clients, they get the site's normal answers.
   std::size_t add_regional_site(const config::SiteConfig& site, std::string_view region);
   std::vector<SteeredAddresses> release_answers() { return std::move(all_); }
 
  private:
   using Region = control::steering::Region;
-  using Excluded = std::vector<bool>;  // by the map's regions
-  // Everything about a site that its answers depend on.
+  using Excluded = std::vector<bool>;  // one flag per region of the steering map
+  // The properties of a site that determine its DNS answers.
   struct AnswerKey {
     steering::SteeringMap::ClassId class_id = 0;
     bool adds_anycast = false;
-    bool adds_next = false;  // one address of the nearest other region
-    std::string site;        // empty unless a fault names the site
+    bool adds_next = false;  // also return one address of the nearest other region
+    std::string site;        // site name if the site has its own address faults; otherwise empty
     auto operator<=>(const AnswerKey&) const = default;
   };
   AnswerKey make_answer_key(const config::SiteConfig& site) const;
@@ -60,12 +60,14 @@ class SteeredAnswerBuilder {
   const std::shared_ptr<const steering::SteeringMap> map_;
   const control::steering::SteeringSnapshot& snapshot_;
   const std::shared_ptr<const ClientAreaIndex> areas_;
-  std::vector<const Region*> regions_;  // in the order of the map
+  std::vector<const Region*> regions_;  // in the same order as the steering map's regions
   std::set<std::string, std::less<>> sites_with_faults_;
   std::map<Excluded, std::shared_ptr<const steering::SteeringMap>> maps_;
   std::map<std::pair<steering::SteeringMap::ClassId, Excluded>, std::shared_ptr<const ClientRouter>> routers_;
-  std::map<std::pair<AnswerKey, const Region*>, std::size_t> indices_;  // nullptr: the site's own name
-  std::shared_ptr<const ClientRouter> single_answer_router_;            // gives all clients the first answer
+  // Index into `all_`; a null region stands for the site's main name.
+  std::map<std::pair<AnswerKey, const Region*>, std::size_t> indices_;
+  // Router that gives every client the first answer.
+  std::shared_ptr<const ClientRouter> single_answer_router_;
   std::vector<SteeredAddresses> all_;
 };
 

@@ -5,9 +5,9 @@
 namespace meridian::name_server {
 namespace {
 
-constexpr std::size_t kLengthBytes = 2;     // before each message
-constexpr std::size_t kMaxQueryTcp = 4096;  // a question with options is much shorter
-// Answers that wait for a client; then no more of its queries are read or answered.
+constexpr std::size_t kLengthBytes = 2;     // size of the length prefix of each message
+constexpr std::size_t kMaxQueryTcp = 4096;  // far above the size of any real query with EDNS options
+// Limit on buffered responses per connection. Above it, no more queries are read or answered.
 constexpr std::size_t kMaxWaitingBytes = 64 * 1024;
 
 }  // namespace
@@ -30,14 +30,15 @@ class TcpServer::Connection final : public StreamHandler {
   void on_writable() override { serve(); }
   void end(stats::DnsClosed why) {
     server_.counters_.add(stats::kDnsConnectionsClosed, why);
-    server_.close(self_);  // `this` is gone
+    server_.close(self_);  // destroys `this`
   }
 
  private:
-  // Reads, answers and writes what it can now. The last call of its caller, as the connection may be gone.
+  // Reads queries, answers them and writes as much as possible. May destroy the connection, so the caller
+  // must return right afterwards.
   void serve() {
     if (!read() || !answer_all() || !write()) return end(stats::DnsClosed::kClient);
-    // Queries that were read already go on when the client has taken answers.
+    // Buffered queries are processed once the client has read the pending responses.
     stream_->set_interest(!is_full_, is_full_ || !out_.empty());
   }
 
@@ -49,7 +50,7 @@ class TcpServer::Connection final : public StreamHandler {
     return got.kind == IoResult::Kind::kOk || got.kind == IoResult::Kind::kWouldBlock;
   }
 
-  // False: the client sends what is no query.
+  // Answers the complete queries in the input buffer. Returns false if the client sent an invalid query.
   bool answer_all() {
     std::string_view rest = in_;
     while (out_.size() < kMaxWaitingBytes && rest.size() >= kLengthBytes) {
@@ -87,7 +88,7 @@ class TcpServer::Connection final : public StreamHandler {
   Connections::iterator self_;
   std::string in_;
   std::string out_;
-  bool is_full_ = false;  // so that `in_` may still have whole queries
+  bool is_full_ = false;  // the output buffer is full, so `in_` may still hold complete queries
   Timer idle_timer_;
 };
 

@@ -13,13 +13,13 @@
 
 namespace meridian::name_server {
 
-// Answers by TCP, on one loop. A client may send many queries without waiting; answers keep their order. When
-// there are too many connections, the one that has been idle the longest is closed.
+// Serves DNS over TCP on one event loop. Clients may pipeline queries, and responses keep their order. At the
+// connection limit, the connection that has been idle longest is closed.
 class TcpServer {
  public:
   struct Limits {
     std::size_t connections = 0;
-    std::int64_t idle_ms = 0;  // until a whole query has come, and until its answer has gone
+    std::int64_t idle_ms = 0;  // timeout for receiving a complete query, and for sending its response
   };
   TcpServer(EventLoop& loop, const std::vector<ListenSocket>& sockets, DnsResponder responder,
             stats::ThreadCounters& counters, const Limits& limits);
@@ -32,15 +32,15 @@ class TcpServer {
   using Connections = std::list<std::unique_ptr<Connection>>;
   void add_connection(std::unique_ptr<Stream> stream);
   void close(Connections::iterator connection);
-  // The size of the answer; 0: the query gets none.
+  // Writes the response to `answer_` and returns its size, or 0 if the query gets no response.
   std::size_t answer_query(std::string_view query, const dns::IpBytes& client);
 
   EventLoop& loop_;
   DnsResponder responder_;
   stats::ThreadCounters& counters_;
   const Limits limits_;
-  std::unique_ptr<char[]> answer_;  // the last one
-  Connections connections_;         // the quietest first
+  std::unique_ptr<char[]> answer_;  // buffer that holds the most recent response
+  Connections connections_;         // ordered by last activity, longest idle first
   std::vector<std::unique_ptr<Listener>> listeners_;
 };
 

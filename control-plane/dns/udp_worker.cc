@@ -15,18 +15,19 @@
 namespace meridian::name_server {
 namespace {
 
-// Messages that one system call moves.
+// Maximum number of datagrams per recvmmsg() or sendmmsg() call.
 constexpr unsigned kBatch = 32;
 constexpr std::size_t kMaxQueryBytes = 1500;
-constexpr int kReceiveBufferBytes = 4 * 1024 * 1024;  // as far as the system allows it
-constexpr timeval kLongestWait{1, 0};                 // for a query, until the thread shows that it works
+constexpr int kReceiveBufferBytes = 4 * 1024 * 1024;  // the kernel may cap this size
+// Receive timeout, so that an idle thread still passes the liveness check.
+constexpr timeval kLongestWait{1, 0};
 
 template <class Value>
 bool set_option(int fd, int level, int option, const Value& value) {
   return ::setsockopt(fd, level, option, &value, sizeof value) == 0;
 }
 
-// A socket of all addresses has to answer from the one that was asked.
+// Enables packet info on a wildcard socket, which must reply from the address that the query was sent to.
 bool enable_packet_info(int fd, const SocketAddress& address) {
   if (!address.is_any()) return true;
   return address.family() == AF_INET ? set_option(fd, IPPROTO_IP, IP_PKTINFO, 1)
@@ -36,7 +37,7 @@ bool enable_packet_info(int fd, const SocketAddress& address) {
 bool prepare_udp(int fd, const SocketAddress& address) {
   const bool is_v4 = address.family() == AF_INET;
   set_option(fd, SOL_SOCKET, SO_RCVBUF, kReceiveBufferBytes);
-  // Forged messages about short packets on the way change nothing: answers are short anyway.
+  // Ignore path MTU discovery, so that forged ICMP messages have no effect. Responses are small anyway.
   if (is_v4)
     set_option(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_OMIT);
   else
@@ -46,7 +47,8 @@ bool prepare_udp(int fd, const SocketAddress& address) {
          (is_v4 || set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1));
 }
 
-// The interface by which the question came need not be the one by which the answer goes.
+// Clears the interface index in the packet info, because the response may have to leave by another interface
+// than the query arrived on.
 void clear_interface_index(msghdr& header) {
   cmsghdr* const control = CMSG_FIRSTHDR(&header);
   if (control == nullptr) return;
@@ -59,8 +61,8 @@ void clear_interface_index(msghdr& header) {
 
 }  // namespace
 
-// The memory of one batch. An answer takes the place of its question among the headers, as it goes back to
-// where that came from.
+// Buffers for one batch of datagrams. Each response reuses the message header of its query, because it goes
+// back to the same address.
 struct UdpWorker::DatagramBatch {
   explicit DatagramBatch(bool has_control) {
     for (unsigned i = 0; i < kBatch; ++i) {
@@ -107,7 +109,7 @@ UdpWorker::UdpWorker(int fd, const SocketAddress& address, const Dependencies& d
 
 UdpWorker::~UdpWorker() {
   is_ending_.store(true, std::memory_order_relaxed);
-  // Wakes the thread, although the call says that there is no connection.
+  // shutdown() wakes the blocked thread, even though it fails with ENOTCONN.
   ::shutdown(fd_, SHUT_RDWR);
   if (thread_.joinable()) thread_.join();
   if (fd_ >= 0) ::close(fd_);
@@ -129,7 +131,8 @@ void UdpWorker::run() {
   while (!is_ending_.load(std::memory_order_relaxed)) {
     has_made_progress_.store(true, std::memory_order_relaxed);
     const int count = ::recvmmsg(fd_, messages->received.data(), kBatch, MSG_WAITFORONE, nullptr);
-    // Nobody has asked; or an error belongs to one message, or to an answer that could not be delivered.
+    // Either the receive timed out, or the error concerns a single datagram or an undeliverable earlier
+    // response.
     if (count <= 0) continue;
     responder_.begin_batch(static_cast<std::uint32_t>(std::time(nullptr)));
     send_responses(*messages, answer_batch(*messages, static_cast<unsigned>(count)));
@@ -160,7 +163,7 @@ void UdpWorker::send_responses(DatagramBatch& messages, unsigned count) {
   for (unsigned at = 0; at < count;) {
     const int sent = ::sendmmsg(fd_, &messages.sent[at], count - at, MSG_DONTWAIT);
     if (sent < 0) counters_.add(stats::kDnsUnsent);
-    // The error belongs to the first one. Its client will ask again.
+    // On error, skip the first unsent response, which caused it. Its client will retry.
     at += sent < 0 ? 1 : static_cast<unsigned>(sent);
   }
 }

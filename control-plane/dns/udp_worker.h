@@ -10,8 +10,8 @@
 
 namespace meridian::name_server {
 
-// A UDP socket of its own that answers on a thread of its own. Several share one address, and the kernel
-// divides the clients between them.
+// A thread that answers DNS queries on its own UDP socket. Several workers share one address with
+// SO_REUSEPORT, and the kernel distributes clients among them.
 class UdpWorker {
  public:
   struct Dependencies {
@@ -21,16 +21,16 @@ class UdpWorker {
   };
   [[nodiscard]] static Result<std::unique_ptr<UdpWorker>> open(const SocketAddress& address,
                                                                const Dependencies& deps);
-  ~UdpWorker();  // ends the thread
+  ~UdpWorker();  // stops and joins the thread
   UdpWorker(const UdpWorker&) = delete;
   UdpWorker& operator=(const UdpWorker&) = delete;
 
   void start();
-  const SocketAddress& address() const { return address_; }  // with the port that the kernel chose
-  // How many queries the kernel has dropped because they came faster than they were read. Any thread.
+  const SocketAddress& address() const { return address_; }  // the bound address
+  // Returns the number of queries that the kernel dropped because the receive buffer was full. Thread-safe.
   std::uint64_t dropped_queries() const;
-  // Whether the thread has worked, or looked for queries in vain, since this was last asked. The thread looks
-  // at least once a second. Any thread.
+  // Liveness check: returns true if the worker's loop has iterated since the last call. The loop iterates at
+  // least once a second, even when idle. Thread-safe.
   bool has_made_progress() { return has_made_progress_.exchange(false, std::memory_order_relaxed); }
 
  private:

@@ -38,7 +38,7 @@ Zone::Zone(Contents contents) : contents_(std::move(contents)) {
   }
   std::vector<dns::Name> zones = contents_.further_zones;
   zones.push_back(contents_.name);
-  // Entries point to the negative answers and referrals, so these come first.
+  // Build the negative answers and referrals first, because entries point to them.
   for (const dns::Name& zone : zones)
     negatives_[std::string(zone.wire())] = {AnswerBuilder(zone).add_authority(make_soa_record(zone)).finish(),
                                             zone.wire().size()};
@@ -47,7 +47,7 @@ Zone::Zone(Contents contents) : contents_(std::move(contents)) {
   add_records(addresses);
   for (const Site& site : contents_.sites)
     find_or_create_entry(site.name.wire()).steered = &contents_.steered[site.addresses];
-  // Its data are two texts: the name of the RFC that says what this answer means, and nothing.
+  // The HINFO record holds two strings: "RFC8482" and an empty string.
   const Record hint{contents_.name, Type::kHinfo, kServerTtl_s, std::string("\7RFC8482\0", 9)};
   any_query_answer_ = AnswerBuilder(contents_.name).add_answer(hint).finish();
 }
@@ -58,7 +58,8 @@ Record Zone::make_soa_record(const dns::Name& zone) const {
           dns::build_soa_data(first, contents_.contact, contents_.serial, contents_.ttl_s)};
 }
 
-// Also creates the empty non-terminals above the name, up to the apex of the outermost zone.
+// Returns the entry for a name, creating it and any empty non-terminals above it, up to the apex of the
+// outermost zone.
 Zone::Entry& Zone::find_or_create_entry(std::string_view name) {
   if (const auto known = entries_.find(name); known != entries_.end()) return known->second;
   Entry& made = entries_[std::string(name)];
@@ -115,7 +116,7 @@ void Zone::add_records(const RecordsByName& addresses) {
     if (own.referral != nullptr) continue;
     AnswerBuilder builder(records.front()->owner);
     for (const Record* record : records) builder.add_answer(*record);
-    // Steered addresses are left out: they would make the whole answer depend on the client.
+    // Add only static addresses: steered addresses would make the whole answer depend on the client.
     if (type == Type::kMx || type == Type::kSrv) {
       for (const Record* address : addresses_of_targets(records, addresses)) {
         if (find_or_create_entry(address->owner.wire()).referral == nullptr)

@@ -17,45 +17,48 @@
 
 namespace meridian::name_server {
 
-// The A or the AAAA answers of some sites.
+// The precomputed answers of one address family (A or AAAA) for a group of sites.
 struct AddressFamilyAnswers {
   std::shared_ptr<const ClientRouter> clients;
-  // The answer for a private address that asks for itself.
+  // Answer index used when the query comes from a private address and has no usable Client Subnet.
   std::uint16_t fallback_answer = 0;
-  // By the answers of the router. Empty: no client gets an address of this family, because resolvers cache a
-  // negative answer for all of their clients.
+  // Answers, indexed by the router's result. Empty means that no client gets an address of this family,
+  // because resolvers cache a negative answer for all their clients.
   std::vector<dns::Answer> answers;
 };
 
-// The addresses of sites that all clients get from the same regions. The two families share their router,
-// unless a region has lost one of them.
+// The A and AAAA answers for sites that are routed identically. Both families share one router, unless a
+// region has lost all addresses of one family.
 struct SteeredAddresses {
   AddressFamilyAnswers v4;
   AddressFamilyAnswers v6;
 };
 
-// All answers of the zones that the node serves, made when the map changes. Immutable.
+// The precomputed answers for all zones that this name server serves, rebuilt when the steering map changes.
+// Immutable.
 class Zone {
  public:
-  // The TTL of the zone's servers and their addresses, and of the answer to "any type".
+  // TTL of the NS records, of the name servers' addresses, and of the answer to ANY queries.
   static constexpr std::uint32_t kServerTtl_s = 3600;
 
   struct Server {
     dns::Name name;
-    std::vector<dns::Record> addresses;  // if the name is within a zone
+    std::vector<dns::Record> addresses;  // address records, present only if the name is inside a served zone
   };
   struct Site {
     dns::Name name;
-    std::size_t addresses = 0;  // an index of Contents::steered
+    std::size_t addresses = 0;  // index into Contents::steered
   };
   struct Contents {
     dns::Name name;
-    std::vector<dns::Name> further_zones;  // with the same contact, serial and servers; zones may be nested
+    // Additional zones with the same contact, serial and servers; they may be nested.
+    std::vector<dns::Name> further_zones;
     dns::Name contact;
     std::uint32_t serial = 0;
-    std::uint32_t ttl_s = 30;  // of the zone's own records, and of negative answers
+    std::uint32_t ttl_s = 30;  // TTL of the SOA record and of negative answers
     std::vector<Server> servers;
-    // Of all zones. Names and types do not clash, a CNAME is alone, and NS records are delegations.
+    // Static records of all zones, already validated: names and types do not conflict, a CNAME is the only
+    // record of its name, and NS records are delegations.
     std::vector<dns::Record> records;
     std::vector<SteeredAddresses> steered;
     std::vector<Site> sites;
@@ -65,18 +68,18 @@ class Zone {
     dns::Answer answer;
     std::size_t name_bytes = 0;
   };
-  // The records of one name; none for an empty non-terminal.
+  // The records of one DNS name; an empty non-terminal has none.
   struct Entry {
-    std::vector<std::pair<std::uint16_t, dns::Answer>> answers;  // by type
-    std::optional<dns::Answer> alias;                            // answers every type
+    std::vector<std::pair<std::uint16_t, dns::Answer>> answers;  // precomputed answer per record type
+    std::optional<dns::Answer> alias;  // CNAME answer, returned for every query type
     const SteeredAddresses* steered = nullptr;
     const SubtreeAnswer* negative = nullptr;  // the SOA record of the name's zone
     const SubtreeAnswer* referral = nullptr;  // set at and below a delegation
-    const Entry* wildcard = nullptr;          // the child "*"
+    const Entry* wildcard = nullptr;          // the entry of this name's wildcard child ("*"), if any
   };
-  // The longest existing name that a name ends with: the name itself, or its closest encloser (RFC 4592).
+  // The longest existing suffix of a query name: the name itself, or its closest encloser (RFC 4592).
   struct Match {
-    const Entry* entry = nullptr;  // nullptr: the name is outside of all zones
+    const Entry* entry = nullptr;  // nullptr if the name is outside all served zones
     std::size_t name_bytes = 0;
   };
 
@@ -89,7 +92,7 @@ class Zone {
   std::size_t name_count() const { return entries_.size(); }
   const std::vector<SteeredAddresses>& steered_addresses() const { return contents_.steered; }
 
-  // `name` as a Query has it; nullptr: unknown.
+  // Looks up a name in the wire format that Query provides. Returns nullptr if the name does not exist.
   const Entry* find(std::string_view name) const {
     const auto found = entries_.find(name);
     return found == entries_.end() ? nullptr : &found->second;
@@ -101,7 +104,7 @@ class Zone {
       if (entry != nullptr || name.size() == 1) return {entry, name.size()};
     }
   }
-  // The answer of every existing name to "any type" (RFC 8482).
+  // Returns the minimal answer to ANY queries, used for every existing name (RFC 8482).
   const dns::Answer& any_query_answer() const { return any_query_answer_; }
 
  private:
@@ -109,7 +112,7 @@ class Zone {
     using is_transparent = void;
     std::size_t operator()(std::string_view name) const { return hash_bytes(name); }
   };
-  // Records by the wire format of a name.
+  // Records, keyed by owner name in wire format.
   using RecordsByName = std::map<std::string_view, std::vector<const dns::Record*>>;
   using SubtreeAnswers = std::map<std::string, SubtreeAnswer, std::less<>>;
   dns::Record make_soa_record(const dns::Name& zone) const;
@@ -121,8 +124,8 @@ class Zone {
   Contents contents_;
   std::unordered_map<std::string, Entry, Hash, std::equal_to<>> entries_;
   std::size_t longest_name_bytes_ = 0;
-  SubtreeAnswers negatives_;  // by zone
-  SubtreeAnswers referrals_;  // by delegated name
+  SubtreeAnswers negatives_;  // negative answers, keyed by zone name
+  SubtreeAnswers referrals_;  // referral answers, keyed by delegated name
   dns::Answer any_query_answer_;
 };
 

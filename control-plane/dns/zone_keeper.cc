@@ -105,7 +105,8 @@ void ZoneUpdater::on_zone_built(BuildResult made) {
   run_geo_work();
 }
 
-// New geo data comes first, because it leads to a new zone anyway.
+// Starts pending work on the GeoIP thread. New GeoIP data has priority over widening scopes, because it leads
+// to a new zone anyway.
 void ZoneUpdater::run_geo_work() {
   if (is_geo_thread_busy_ || (!new_locator_ && !narrow_zone_)) return;
   is_geo_thread_busy_ = true;
@@ -136,7 +137,8 @@ ZoneUpdater::BuildResult ZoneUpdater::build_zone(BuildInputs sources, std::int64
   }
   control::steering::set_draining(sources.draining, snapshot);
   const SteeringMap before = sources.map ? *sources.map : SteeringMap();
-  // A verdict may be here before the leader's next map, or the last thing that came from there.
+  // Remove dead regions from the leader's map: a verdict may arrive before the next map, or the leader may
+  // fail before sending that map.
   sources.map = std::make_shared<const SteeringMap>(
       sources.leaders_map ? control::steering::remove_dead_regions(*sources.leaders_map, snapshot)
                           : control::steering::next_steering_map(before, snapshot));

@@ -17,15 +17,16 @@
 
 namespace meridian::name_server {
 
-// Makes the zone anew when the fleet's document, the health of regions or the geo data have changed. Work
-// whose duration depends on the size of the geo data runs on a second thread, so that no change of the map
-// waits for it. Lives on one loop.
+// Rebuilds the DNS zone when the fleet configuration, region health or GeoIP data changes. Work that scales
+// with the GeoIP data runs on a second thread, so that it never delays a steering map change. Used from one
+// event loop.
 class ZoneUpdater {
  public:
-  // While clients move, and while regions are ill or return, the map changes with time.
+  // Rebuild interval while the steering map changes over time: while traffic is being shifted, or regions are
+  // degraded or recovering.
   static constexpr std::int64_t kStepMs = 1000;
 
-  // Where zones are made, as that may take a while. kLoop: nothing else happens there meanwhile.
+  // Selects where zones are built, which can be slow. kLoop blocks the event loop during a build.
   enum class BuildMode : std::uint8_t { kThread, kLoop };
 
   using ZoneCallback = std::function<void(std::shared_ptr<const Zone>)>;
@@ -35,33 +36,34 @@ class ZoneUpdater {
 
   void update_input(std::shared_ptr<const config::FleetZoneConfig> document);
   void update_input(std::shared_ptr<const geo::Locator> locator);
-  // Regions without a verdict are well.
+  // Sets the regions' health verdicts. Regions without a verdict count as healthy.
   void update_input(std::vector<wire::Verdict> verdicts);
-  // The names of all regions that clients are to leave step by step.
+  // Sets the regions from which clients are gradually moved away.
   void set_draining_regions(std::vector<std::string> regions);
-  // The map that the control plane's leader has made; nullptr: there is none, and the keeper makes its own.
+  // Sets the steering map from the control plane's leader. With nullptr, the map is computed locally.
   void set_leader_map(std::shared_ptr<const steering::SteeringMap> leaders_map);
-  // At the start, when there is a locator: returns when the first zone has been taken, if there is a
-  // document.
+  // Call once at startup, after the GeoIP locator is set. If there is a fleet configuration, builds and
+  // publishes the first zone before returning.
   void build_first_zone();
   // Returns true if the last zone reflects all inputs so far.
   bool is_idle() const { return !new_locator_ && !is_geo_thread_busy_ && !is_building_; }
 
  private:
-  // The inputs of a zone. The previous map is one of them, so that few clients move.
+  // The inputs of a zone build. They include the previous steering map, so that as few clients as possible
+  // are moved.
   struct BuildInputs {
     std::shared_ptr<const config::FleetZoneConfig> document;
     std::shared_ptr<const ClientAreaIndex> areas;
     std::vector<wire::Verdict> verdicts;
     std::vector<std::string> draining;
     std::shared_ptr<const steering::SteeringMap> leaders_map;
-    std::shared_ptr<const steering::SteeringMap> map;  // the last one in use
-    bool has_changed = true;                           // more than the time and the verdicts
+    std::shared_ptr<const steering::SteeringMap> map;  // the steering map most recently in use
+    bool has_changed = true;  // an input other than the time and the region states has changed
   };
   struct BuildResult {
     BuildInputs sources;
-    std::shared_ptr<const Zone> zone;  // nullptr: it would be the same
-    bool is_settled = false;           // time changes nothing
+    std::shared_ptr<const Zone> zone;  // nullptr if the zone is unchanged
+    bool is_settled = false;           // true if the steering map no longer changes over time
   };
   static BuildResult build_zone(BuildInputs sources, std::int64_t now_ms);
   void schedule_rebuild();
@@ -73,12 +75,12 @@ class ZoneUpdater {
   BuildInputs sources_;
   bool has_begun_ = false;
   bool is_building_ = false;
-  bool rebuild_pending_ = false;  // a change, for the zone that is being made
+  bool rebuild_pending_ = false;  // an input changed during the current build, so another build must follow
   Timer step_;
-  std::unique_ptr<BlockingThread> thread_;  // nullptr: the loop does all work
-  // The waiting work of the second thread. Newer work replaces older work of the same kind.
+  std::unique_ptr<BlockingThread> thread_;  // nullptr if zones are built on the event loop
+  // Pending work for the GeoIP thread. Newer work replaces older work of the same kind.
   std::shared_ptr<const geo::Locator> new_locator_;
-  std::shared_ptr<const Zone> narrow_zone_;  // whose scopes are not widened yet
+  std::shared_ptr<const Zone> narrow_zone_;  // zone whose ECS scopes have not been widened yet
   bool is_geo_thread_busy_ = false;
   std::unique_ptr<BlockingThread> geo_thread_;
 };

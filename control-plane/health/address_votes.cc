@@ -14,7 +14,7 @@ namespace {
 
 using wire::AddressFault;
 
-// Verdicts list one reason for each fault, and must fit into a log entry.
+// Length limit for a fault's reason: a verdict lists one reason per fault and must fit in a log entry.
 constexpr std::size_t kMaxFaultReasonBytes = 200;
 
 bool has_opinion(const AttributedObservation& statement, const std::string& address) {
@@ -32,10 +32,10 @@ const AddressFault* find_fault(const AttributedObservation& statement, const std
   return found == faults.end() ? nullptr : &*found;
 }
 
-// Returns the fault with the mildest state that any of its voters has seen, or nullopt without a majority.
+// Returns the fault, with the least severe state that any voter reported, or nullopt if it has no majority.
 std::optional<AddressFault> vote_on(const std::string& site, const std::string& address,
                                     std::span<const AttributedObservation> statements) {
-  std::map<std::string_view, int> lead_by_region;  // observers that see the fault, less those that do not
+  std::map<std::string_view, int> lead_by_region;  // observers that see the fault minus those that do not
   std::optional<AddressFault> mildest;
   for (const AttributedObservation& each : statements) {
     if (!has_opinion(each, address)) continue;
@@ -55,7 +55,8 @@ std::optional<AddressFault> vote_on(const std::string& site, const std::string& 
 std::optional<AddressVoteResult> count_address_votes(std::span<const AttributedObservation> others,
                                                      std::span<const AttributedObservation> own) {
   bool is_reached = false;
-  std::set<std::pair<std::string, std::string>> reported_faults;  // site and address
+  // (site, address) pairs with a reported fault.
+  std::set<std::pair<std::string, std::string>> reported_faults;
   std::set<std::string> doubted;
   for (const std::span<const AttributedObservation> statements : {others, own}) {
     for (const AttributedObservation& each : statements) {

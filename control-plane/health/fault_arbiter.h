@@ -9,16 +9,17 @@
 
 namespace meridian::control {
 
-using RegionAddresses = std::map<std::string, std::vector<std::string>>;  // IP addresses, by region
+// IP addresses, keyed by region name.
+using RegionAddresses = std::map<std::string, std::vector<std::string>>;
 
-// Replaces the leader's address faults by those of the name servers, in the two cases in which the votes of
-// edges cannot be right:
+// Replaces the leader's address faults with those found by the name servers, in the two cases where the
+// edges' votes are unreliable:
 //
-// - Only one region lives. No edge observes it, so the leader's faults never change.
-// - No living region has an address of some family left. Two regions accuse each other when one of them loses
-//   that family in both directions.
+// - Only one region is alive. No edge probes it, so the leader's faults never change.
+// - No live region has an address of some family left. Two regions report each other as faulty when one of
+//   them loses that family in both directions.
 //
-// `in_force` is the result of OwnVerdicts::with(), and `own` that of OwnVerdicts::all(). Pure.
+// `in_force` is the result of OwnVerdicts::with(), and `own` that of OwnVerdicts::all().
 void prefer_local_address_faults(std::vector<wire::Verdict>& in_force, std::span<const wire::Verdict> own,
                                  const RegionAddresses& regions);
 

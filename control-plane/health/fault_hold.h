@@ -11,17 +11,18 @@
 
 namespace meridian::control {
 
-// The hysteresis for the address faults of one region. A fault applies at once. It ends when the votes have
-// been against it for a while, and that time doubles with each relapse, so that an edge in a crash loop stays
-// out of the answers. Pure; the caller gives the time, by a monotonic clock.
+// Hysteresis for the address faults of one region. A fault takes effect at once, and clears only after the
+// votes have contradicted it for a hold time. The hold time doubles with each recurrence, so that a
+// crash-looping edge stays out of DNS answers. The caller supplies monotonic time.
 class FaultHysteresis {
  public:
-  // A fault that returns within this time of its end is a relapse.
+  // A fault that recurs within this time after clearing counts as flapping.
   static constexpr std::int64_t kRelapseMs = 120'000;
   static constexpr std::int64_t kFirstHoldMs = 5000;
   static constexpr std::int64_t kMaxHoldMs = 80'000;
 
-  // Returns the faults that should be in force. `settle_ms` is the wait without a relapse.
+  // Returns the faults that should now be active. `settle_ms` is the hold time for a fault that is not
+  // flapping.
   std::vector<wire::AddressFault> update_faults(const std::vector<wire::AddressFault>& in_force,
                                                 const std::optional<AddressVoteResult>& count,
                                                 std::int64_t settle_ms, std::int64_t now_ms);
@@ -29,13 +30,13 @@ class FaultHysteresis {
  private:
   struct History {
     bool is_in_force = false;
-    std::int64_t in_force_ms = 0;  // the last time that the fault was in force
-    std::int64_t voted_ms = 0;     // the last time that the votes were not against it
+    std::int64_t in_force_ms = 0;  // the last time that the fault was active
+    std::int64_t voted_ms = 0;     // the last time that the votes did not contradict the fault
     std::int64_t hold_ms = 0;
   };
   void update_histories(const std::vector<wire::AddressFault>& in_force, std::int64_t now_ms);
 
-  std::map<std::pair<std::string, std::string>, History> histories_;  // by site and address
+  std::map<std::pair<std::string, std::string>, History> histories_;  // keyed by (site, address)
 };
 
 }  // namespace meridian::control

@@ -5,7 +5,8 @@
 namespace meridian::control {
 namespace {
 
-// The same text: the same change. While the state changes, the places may still come and go.
+// Returns a key that identifies the change that the votes call for, or "" if there is none. A state change
+// keeps its key while `unreachable_from` fluctuates.
 std::string pending_change_key(const wire::Verdict& in_force, const VoteTally& count) {
   std::string text(name_of(count.state));
   if (count.state != in_force.state) return text;
@@ -14,8 +15,8 @@ std::string pending_change_key(const wire::Verdict& in_force, const VoteTally& c
   return text;
 }
 
-// Whether anything is worse by `to` than by `from`. When the places change, some may be better and some
-// worse.
+// Returns true if `to` is worse than `from` in any respect. A change of `unreachable_from` can be both better
+// and worse.
 template <class From, class To>
 bool is_worse_anywhere(const From& from, const To& to) {
   if (from.state != to.state) return to.state > from.state;

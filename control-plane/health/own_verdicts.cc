@@ -10,14 +10,16 @@ namespace {
 
 using wire::RegionState;
 
-// An ill region may serve, and one that some cannot reach does.
+// Reduces a tally to dead or alive. A degraded or partly unreachable region can still serve, so it counts as
+// up.
 VoteTally reduce_to_dead_or_alive(VoteTally count) {
   if (count.state == RegionState::kIll) count.state = RegionState::kUp;
   count.unreachable_from.clear();
   return count;
 }
 
-// The own faults include those that were adopted from the leader, and replace them while it is not heard.
+// Merges local faults into `in_force`. They include the faults imported from the leader, and replace the
+// leader's while it is unreachable.
 void merge_faults(const wire::Verdict& own, bool is_leader_reachable,
                   std::map<std::string, wire::Verdict, std::less<>>& in_force) {
   if (own.faults.empty() && !in_force.contains(own.region)) return;
@@ -96,7 +98,7 @@ bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> witnesses,
     if (is_known && known->second.has_votes == count.is_inconclusive) {
       RegionRecord& own = known->second;
       own.has_votes = !count.is_inconclusive;
-      // Whoever votes from now on may agree with the leader.
+      // Accept the leader's view that the region is up, now that new votes agree with it.
       if (own.is_overruled && own.has_votes && count.state != RegionState::kDead)
         own = {{region, RegionState::kUp, {}, own.verdict.relapses, count.votes}, now_ms, true};
       own.is_overruled = false;

@@ -13,32 +13,34 @@
 
 namespace meridian::control {
 
-// The regions that the name servers themselves find dead, so that a region leaves the map also when the
-// leader died with it. The votes count as the leader counts them. Everything else that a verdict says is the
-// leader's. Pure; the caller gives the time, by a monotonic clock.
+// Region health verdicts that the name servers reach themselves, so that a dead region leaves the steering
+// map even if the leader failed with it. Votes are counted as on the leader. Only dead regions and address
+// faults are decided here; the rest comes from the leader. The caller supplies monotonic time.
 class LocalHealthVerdicts {
  public:
-  // How long a node that has just started only listens: by then each neighbour has told it twice.
+  // Warm-up period after startup, long enough to receive two reports from each neighbour.
   static constexpr std::int64_t kWarmupMs = 1500;
 
   LocalHealthVerdicts();
   void set_probe_interval(std::int64_t interval_ms) { hysteresis_.set_probe_interval(interval_ms); }
 
-  // Regions that the leader, or this node in an earlier run, has found dead stay dead until the votes say
-  // otherwise. The same holds for address faults.
+  // Imports dead regions and address faults from the leader, or from this node's previous run. They stay in
+  // effect until the votes contradict them.
   void import_verdicts(std::span<const wire::Verdict> verdicts, std::int64_t now_ms);
-  // Takes the verdicts of a reachable leader. For regions without votes they apply from now on, also when the
-  // leader is unreachable again.
+  // Applies the verdicts of a reachable leader to regions without local votes. They stay in effect if the
+  // leader becomes unreachable again.
   void apply_leader_verdicts(std::span<const wire::Verdict> leaders);
-  // True: something has changed. Regions that are not among these are forgotten.
+  // Counts the votes and updates the verdicts, erasing regions that are not in `regions`. Returns true if
+  // anything changed.
   bool count_votes(std::span<const ObserverReport> witnesses, std::span<const std::string> regions,
                    std::int64_t now_ms);
 
-  // The verdicts on regions that are dead or have faults, or did, without those that the leader has
+  // Returns the local verdicts on regions that are or were dead or faulty, except those that the leader has
   // overruled.
   std::vector<wire::Verdict> local_verdicts() const;
-  // The verdicts in force: the leader's, merged with these. While the leader can be heard, a region is dead
-  // if either says so; without it, the votes alone bring a region back.
+  // Returns the effective verdicts: the leader's merged with the local verdicts. While the leader is
+  // reachable, a region is dead if either source reports it dead; otherwise local votes alone can restore a
+  // region.
   std::vector<wire::Verdict> merged_with_leader(std::span<const wire::Verdict> leaders,
                                                 bool is_leader_reachable) const;
 
@@ -48,8 +50,8 @@ class LocalHealthVerdicts {
     wire::Verdict verdict;
     std::int64_t since_ms = kLongAgoMs;
     bool has_votes = false;
-    bool is_overruled = false;  // the leader has found the region alive since, and nobody has voted
-    // The addresses without votes; nullopt: all of them.
+    bool is_overruled = false;  // the leader has since found the region alive, and there are no local votes
+    // Addresses that have no votes; nullopt means all addresses.
     std::optional<std::vector<std::string>> undecided = {};
   };
   void import_faults(const wire::Verdict& verdict);

@@ -16,7 +16,8 @@ bool finds_dead(const ObserverReport& witness, std::string_view region) {
                      });
 }
 
-// What a majority says, or the least that a majority agrees on.
+// Counts votes and yields the worst state that a majority agrees on, where a vote for dead also counts as
+// ill.
 class Majority {
  public:
   void add(RegionState state) { ++counts_[static_cast<std::size_t>(state)]; }
@@ -55,7 +56,8 @@ bool HealthVoteCounter::has_voter_in_live_region(std::string_view region) const 
                      [&](const AttributedObservation& each) { return !dead_.contains(each.report->region); });
 }
 
-// Whether a region is at least in this state, by its own reports or by what others find of it.
+// Returns true if the region is known to be in state `as` or better, from its own reports or from observers
+// outside region `without`.
 bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionState as,
                                            std::string_view without) const {
   const auto own = witnesses_.find(region);
@@ -70,7 +72,8 @@ bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionState 
   return yes > 0 && yes >= no;
 }
 
-// `as`: the worst state that counts as reached.
+// Returns true if the observer reaches fewer than half of the other regions known to be reachable. `as` is
+// the worst state that counts as reached.
 bool HealthVoteCounter::is_observer_isolated(const ObserverReport& witness, std::string_view accused,
                                              RegionState as) const {
   std::size_t known = 0, reached = 0;
@@ -158,8 +161,9 @@ bool HealthVoteCounter::reports_other_dead(std::string_view region, std::string_
   });
 }
 
-// Two regions that find each other dead, and both report, have lost only the way between them. While the
-// accused one still reports, it may be about to say so; unless its own nodes do not reach its edges either.
+// Decides whether a single vote is conclusive. Two regions that both still report and find each other dead
+// have only lost the path between them. While the suspected region still reports, its vote may yet arrive,
+// unless its own nodes cannot reach its edges either.
 void HealthVoteCounter::evaluate_single_vote(std::string_view region, bool sees_outside,
                                              VoteTally& count) const {
   count.is_inconclusive = !sees_outside;

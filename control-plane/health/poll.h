@@ -14,32 +14,38 @@
 
 namespace meridian::control {
 
-// The votes about one region, and what follows from them.
+// The tally of the health votes on one region.
 struct VoteTally {
-  // No region votes, or only one that may not decide alone: the previous verdict stays.
+  // True if the vote is inconclusive, so the previous verdict stands: no region voted, or only one that may
+  // not decide alone.
   bool is_inconclusive = true;
-  // No further votes are needed: several regions vote, or the region in question no longer reports.
+  // True if no further votes are needed: several regions voted, or the region in question has stopped
+  // reporting.
   bool is_conclusive = false;
   wire::RegionState state = wire::RegionState::kUp;
-  std::vector<std::string> unreachable_from;   // regions; none while the region is dead
-  std::vector<wire::Vote> votes;               // by region
-  std::vector<std::string> abstain;            // observers that see too little themselves
+  std::vector<std::string> unreachable_from;  // regions that cannot reach this region; empty while it is dead
+  std::vector<wire::Vote> votes;              // one vote per voting region
+  std::vector<std::string> abstain;           // observers that abstain because their own connectivity is poor
   std::optional<AddressVoteResult> addresses;  // nullopt if no observer reaches the region
 };
 
-// Counts the findings of observers. Each region has one vote, by the majority of its observers. A region is
-// down when most votes say so, and these are at least two. A single vote, as in a fleet of two regions, does
-// not decide while its edges try in vain to reach something outside the two. The vote of a region whose edges
-// have not tried, such as an idle standby region, decides; a region without edges must have reached
-// something. An observer that reaches fewer than half of the other regions which are known to live is lost
-// itself, and abstains. An "ill" or "dead" from observers in a region that is dead for the fleet counts only
-// where no other region votes: when it was cut off and returns, they need some time to find the others alive.
-// Pure; lives no longer than the witnesses.
+// Tallies the observers' probe results. Each region has one vote, decided by the majority of its observers. A
+// region is down if a majority of at least two votes agrees.
+//
+// A single vote, as in a two-region fleet, does not decide while the voter's edges fail to reach anything
+// outside the two regions. It does decide if they have not tried, as in an idle standby region; a region
+// without edges must have reached something.
+//
+// An observer that reaches fewer than half of the other regions known to be alive is isolated, and abstains.
+// An "ill" or "dead" vote from a region that is itself dead counts only if no other region votes, because
+// after a partition its observers need time to find the others alive.
+//
+// Must not outlive the observer reports passed to it.
 class HealthVoteCounter {
  public:
   using Regions = std::set<std::string, std::less<>>;
 
-  // `dead`: the regions that are dead by the verdicts in force.
+  // `dead` lists the regions that are dead according to the current verdicts.
   explicit HealthVoteCounter(std::span<const ObserverReport> witnesses, Regions dead = {});
   VoteTally tally_region(std::string_view region) const;
 
@@ -57,7 +63,8 @@ class HealthVoteCounter {
 
   const Regions dead_;
   std::map<std::string, Observations, std::less<>> about_;
-  std::map<std::string, std::vector<const ObserverReport*>, std::less<>> witnesses_;  // by their own region
+  // Observer reports, keyed by the observer's region.
+  std::map<std::string, std::vector<const ObserverReport*>, std::less<>> witnesses_;
 };
 
 }  // namespace meridian::control

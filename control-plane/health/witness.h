@@ -9,21 +9,22 @@
 
 namespace meridian::control {
 
-// An observer that has reported lately, and what it has found.
+// The recent probe results of one health observer.
 struct ObserverReport {
   std::string observer;
   std::string region;
-  // Whether the observer reaches more than this region and the node that it reports to; nothing: unknown.
+  // Whether the observer can reach anything beyond its own region and the node that it reports to; nullopt if
+  // unknown.
   std::optional<bool> has_external_connectivity;
   bool is_late = false;  // the observer's next report is overdue
   std::vector<wire::Observation> observations;
-  // Whether its reports show that its region lives. A control node or a name server may outlive the edges
-  // there.
+  // True for an edge, whose reports prove that its region is alive. A control node or name server may outlive
+  // the edges of its region.
   bool is_edge = true;
 };
 
-// `age_ms`: since the report came. Returns nullopt if the observer has been silent for so long that it no
-// longer counts.
+// Builds an observer report from probe results received `age_ms` ago. Returns nullopt if they are too old to
+// count.
 std::optional<ObserverReport> make_observer_report(std::string observer, std::string region,
                                                    const wire::HealthView& sight, std::int64_t age_ms);
 

@@ -25,9 +25,9 @@ CaRotationController::CaRotationController(EventLoop& loop, ClusterLog& log, Lea
 
 CaRotationController::~CaRotationController() { log_.remove_observer(*this); }
 
-// An authority signs nothing after its successor was made. So all its certificates have expired when the
-// life of a certificate has passed since, and a quarter more for clocks that differ. Older certificates of
-// edges may live longer than those of today.
+// A CA signs nothing after its successor is created, so all its certificates have expired one certificate
+// lifetime later, plus a quarter for clock skew. `until_ms` covers older edge certificates that were issued
+// with a longer lifetime.
 std::vector<CaRecord> CaRotationController::unexpired_cas(const Membership& members) const {
   const std::vector<CaRecord>& all = members.cas();
   std::vector<CaRecord> kept;
@@ -78,7 +78,7 @@ void CaRotationController::append_entry(std::string kind, std::string payload) {
   log_.append(std::move(command), [this](const Result<AppendReceipt>& receipt) {
     running_ = false;
     if (receipt) return reconcile();
-    // Repeated later, from the state at that time.
+    // Retry later, based on the state at that time.
     timer_.arm(kMinPauseMs);
   });
 }

@@ -6,11 +6,11 @@
 
 namespace meridian::control {
 
-// The leader's duties for the cluster's certificate authorities: makes the first one, announces each new one,
-// and drops an old one when all certificates that it has signed have expired. On the log's loop.
+// Manages the cluster's CAs while this node is the leader: creates the first CA, announces each new CA, and
+// removes an old CA once all certificates that it signed have expired. Runs on the log's event loop.
 class CaRotationController final : private LogObserver {
  public:
-  // `life_ms`: how long certificates of edges are valid.
+  // `life_ms` is the validity period of edge certificates.
   CaRotationController(EventLoop& loop, ClusterLog& log, LeaderElection& leadership, ClusterCa& authority,
                        std::int64_t life_ms);
   ~CaRotationController();
@@ -24,7 +24,7 @@ class CaRotationController final : private LogObserver {
   void on_reset(const std::shared_ptr<const ClusterState>&) override { reconcile(); }
   void reconcile();
   void append_entry(std::string kind, std::string payload);
-  // The authorities that stay when the expired ones are dropped.
+  // Returns the CAs that may still have unexpired certificates.
   std::vector<CaRecord> unexpired_cas(const Membership& members) const;
 
   EventLoop& loop_;

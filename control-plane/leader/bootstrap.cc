@@ -34,14 +34,14 @@ void AdminTokenBootstrap::create_token_if_needed() {
   command.epoch = leadership_.epoch();
   log_.append(std::move(command), [this](const Result<AppendReceipt>& receipt) {
     running_ = false;
-    // The token may have been appended all the same: its file stays.
+    // Keep the token file, because the append may have succeeded despite the error.
     if (!receipt) return schedule_retry(receipt.error().context);
     std::fprintf(stderr, "meridian-control: the first administrator's token is in %s\n", token_file_.c_str());
   });
 }
 
 void AdminTokenBootstrap::schedule_retry(const std::string& why) {
-  // Without a token nobody can send a command, so no entry would trigger the next attempt.
+  // Retry by timer: without a token no client can send a command, so no log entry would trigger a retry.
   retry_.arm(kRetryMs);
   if (!std::exchange(has_logged_error_, true))
     std::fprintf(stderr,

@@ -7,12 +7,12 @@
 
 namespace meridian::control {
 
-// Makes the first administrator's token when the log has none. The leader writes the text to a file that only
-// its owner can read, and then appends the token to the log; it tries again until that has worked. The text
-// goes nowhere else. On the log's loop.
+// Creates the first admin token if the log has none. The leader writes the token to a file readable only by
+// its owner and then appends it to the log, retrying until that succeeds. The plaintext token is stored
+// nowhere else. Runs on the log's event loop.
 class AdminTokenBootstrap final : private LogObserver {
  public:
-  // Between two attempts.
+  // Delay between attempts.
   static constexpr std::int64_t kRetryMs = 1000;
 
   AdminTokenBootstrap(EventLoop& loop, ClusterLog& log, LeaderElection& leadership, std::string token_file);
@@ -31,7 +31,7 @@ class AdminTokenBootstrap final : private LogObserver {
   ClusterLog& log_;
   LeaderElection& leadership_;
   const std::string token_file_;
-  // Every attempt uses the same token, because an attempt whose answer was lost may have worked.
+  // Every attempt uses the same token, because an attempt whose response was lost may have succeeded.
   const NewToken new_token_;
   bool running_ = false;
   bool has_logged_error_ = false;

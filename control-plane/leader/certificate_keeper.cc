@@ -7,7 +7,7 @@
 namespace meridian::control {
 namespace {
 
-// No entry says that a lease has ended.
+// Polling interval for leadership, because no log entry announces the end of a lease.
 constexpr std::int64_t kLeaseCheckMs = 1000;
 
 }  // namespace
@@ -33,7 +33,7 @@ void FleetCertificateController::reconcile() {
   if (settings_ == nullptr) return;
   timer_.arm(kLeaseCheckMs);
   if (deps_.leadership.epoch() != epoch_) acme_controller_.reset();
-  // Only then the state has all that earlier leaders wrote.
+  // Only when this node may write does its state include everything that earlier leaders wrote.
   if (!deps_.leadership.may_write()) return;
   epoch_ = deps_.leadership.epoch();
   const Result<void> done = deps_.log.state()->certificates().thumbprint().empty() ? create_acme_account()
@@ -44,7 +44,8 @@ void FleetCertificateController::reconcile() {
 }
 
 Result<void> FleetCertificateController::create_acme_account() {
-  // Older nodes stop at this entry. An edge asks for the first host when it has seen that no node is older.
+  // Older nodes cannot apply the account entry, so wait for the first requested host: an edge requests one
+  // only after it has seen that no node is older.
   if (makes_account_ || deps_.log.state()->certificates().records_by_name().empty()) return {};
   const Result<std::string> pem = make_private_key();
   const Result<acme::AccountKey> key = pem ? acme::AccountKey::from_pem(*pem) : Failure(pem.error());
@@ -88,7 +89,7 @@ void FleetCertificateController::save(const acme::Record& record, Done done) {
 void FleetCertificateController::remove(const std::string& name) {
   append_entry(CertificateState::kRemovedKind, CertificateState::removed_payload(name),
                [this](const Result<void>& removed) {
-                 // The keeper gets the record again, if the log still has it.
+                 // On failure, rescan the log so that the record is added again if it still exists.
                  if (!removed) revision_ = 0;
                });
 }

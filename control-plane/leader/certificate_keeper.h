@@ -12,9 +12,9 @@
 
 namespace meridian::control {
 
-// The leader's duty for the certificates of the fleet's hosts: makes the ACME account, and runs an
-// acme::Keeper on the log for as long as it leads. Every step that the next leader needs is an entry of this
-// leader's epoch, so a former leader cannot begin an order. On the log's loop.
+// Manages the certificates of the fleet's hosts while this node is the leader: creates the ACME account and
+// runs an acme::Keeper backed by the log. Every step that a later leader needs is logged under this leader's
+// epoch, so a deposed leader cannot start an order. Runs on the log's event loop.
 class FleetCertificateController final : private LogObserver, private acme::RecordStore {
  public:
   struct Dependencies {
@@ -31,7 +31,7 @@ class FleetCertificateController final : private LogObserver, private acme::Reco
   FleetCertificateController(const FleetCertificateController&) = delete;
   FleetCertificateController& operator=(const FleetCertificateController&) = delete;
 
-  // `settings` is nullptr if the fleet's document has no `acme`.
+  // Sets the ACME settings; nullptr if the fleet configuration has no `acme`.
   void set_settings(std::shared_ptr<const acme::Settings> settings);
   const acme::OrderCounts& counts() const { return counts_; }
 
@@ -52,8 +52,8 @@ class FleetCertificateController final : private LogObserver, private acme::Reco
   std::shared_ptr<const acme::Settings> settings_;
   acme::OrderCounts counts_;
   std::unique_ptr<acme::RenewalController> acme_controller_;
-  std::uint64_t epoch_ = 0;     // in which the keeper works
-  std::uint64_t revision_ = 0;  // of the last record that it was given
+  std::uint64_t epoch_ = 0;     // leader epoch in which `keeper_` runs
+  std::uint64_t revision_ = 0;  // revision of the last record passed to `keeper_`
   bool makes_account_ = false;
   std::string last_logged_error_;
   DeferredCall soon_;

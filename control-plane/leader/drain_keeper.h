@@ -5,7 +5,7 @@
 
 namespace meridian::control {
 
-// Ends the drains of regions whose time is over, by the leader's clock. On the log's loop.
+// Ends time-limited region drains when they expire by the leader's clock. Runs on the log's event loop.
 class DrainExpiryController final : private LogObserver {
  public:
   DrainExpiryController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership);
@@ -14,7 +14,7 @@ class DrainExpiryController final : private LogObserver {
   DrainExpiryController& operator=(const DrainExpiryController&) = delete;
 
  private:
-  // While another node leads, or the clock may be set.
+  // Maximum interval between checks, because the leader may change or the wall clock may be adjusted.
   static constexpr std::int64_t kCheckIntervalMs = 1000;
 
   void on_entries(const std::shared_ptr<const ClusterState>& state, std::span<const LogEntry>) override {

@@ -10,11 +10,11 @@
 namespace meridian::control {
 namespace {
 
-// Without the store for longer, a node may have been cut off together with its region. By then the reports of
-// the other regions no longer count, and those of its own say that all others are dead.
+// A node that loses the store for longer than this may have been partitioned together with its region. By
+// then the other regions' reports have expired, and its own region's reports show all others as dead.
 constexpr std::int64_t kCutOffMs = 3000;
 
-// The regions that edges have joined, and whether any of these serves.
+// Maps each region with joined edges to whether any of them is serving (not draining).
 using JoinedRegions = std::map<std::string, bool, std::less<>>;
 
 JoinedRegions joined_regions(const Membership& members) {
@@ -27,7 +27,8 @@ JoinedRegions joined_regions(const Membership& members) {
   return regions;
 }
 
-// The same edges as lib/probe/observed_edges.h: those that drain only where none serves.
+// Returns true if the edge is a health observer, by the rule in lib/probe/observed_edges.h: a draining edge
+// counts only if its region has no serving edge.
 bool takes_part(const EdgeRecord& edge, const JoinedRegions& regions) {
   if (!edge.has_joined() || edge.region.empty()) return false;
   return !edge.draining || !regions.find(edge.region)->second;

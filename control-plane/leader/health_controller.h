@@ -18,44 +18,45 @@
 
 namespace meridian::control {
 
-// A region as its edges and the others report it to this node.
+// The health of a region, as reported to this node by its own edges and by other regions.
 struct RegionHealth {
   std::string name;
-  bool has_joined = false;             // any of its edges, also if it drains
-  std::size_t edges = 0;               // that have joined and do not drain
-  std::size_t reporting_edges = 0;     // of these: that have reported lately
-  std::optional<bool> reaches_origin;  // nothing: no edge has asked one lately
-  VoteTally count;                     // of the votes at this moment
+  bool has_joined = false;             // at least one edge has joined, even if it is draining
+  std::size_t edges = 0;               // edges that have joined and are not draining
+  std::size_t reporting_edges = 0;     // how many of `edges` have reported recently
+  std::optional<bool> reaches_origin;  // nullopt if no edge has contacted an origin recently
+  VoteTally count;                     // current tally of the health votes
 };
 
-// Counts the votes of the regions about each other, several times a second and on every node. While this node
-// leads, it writes each change of a verdict to the log. So the next leader knows the votes already, and the
-// verdicts from the log. On the log's loop; owns neither the log nor the reports.
+// Tallies the regions' health votes on each other, several times a second on every node. While this node is
+// the leader, it appends each changed verdict to the log. A new leader therefore already has the votes, and
+// reads the verdicts from the log. Runs on the log's event loop; owns neither the log nor the reports.
 class HealthController final : private ReportObserver {
  public:
   static constexpr std::int64_t kTickMs = 200;
-  // After a report that finds a region ill or dead.
+  // Delay before the votes are recounted after a report of an ill or dead region.
   static constexpr std::int64_t kSoonMs = 20;
 
-  // `listen_ms`: how long a node that has just started only listens.
+  // `listen_ms` is the warm-up period after startup, during which no verdict changes.
   HealthController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership, EdgeReports& reports,
                    std::int64_t listen_ms);
   ~HealthController();
   HealthController(const HealthController&) = delete;
   HealthController& operator=(const HealthController&) = delete;
 
-  // Further observers: control nodes and name servers.
+  // Sets the source of probe results from observers other than edges: control nodes and name servers.
   void set_node_report_source(std::function<std::vector<ObserverReport>()> nodes) {
     nodes_ = std::move(nodes);
   }
-  // One of them has found something.
+  // Schedules a recount. Call when a control node or name server has new probe results.
   void on_probe_update();
-  // The rules of the fleet's document. With nullopt, regions are not observed, and nothing is written.
+  // Sets the health rules from the fleet configuration. nullopt disables health checking and the writing of
+  // verdicts.
   void set_rules(const std::optional<health::HealthCheckRules>& rules);
   bool is_enabled() const { return rules_.has_value(); }
-  // The regions that edges belong to, by name.
+  // Returns the health of every region that has edges, sorted by name.
   std::vector<RegionHealth> regions() const;
-  // Verdicts that this node has written as the leader, by wire::RegionState.
+  // Returns how many verdicts this node has written as leader, indexed by wire::RegionState.
   const std::array<std::uint64_t, 3>& verdicts_written() const { return verdicts_written_; }
 
  private:
@@ -71,8 +72,8 @@ class HealthController final : private ReportObserver {
   std::function<std::vector<ObserverReport>()> nodes_;
   std::optional<health::HealthCheckRules> rules_;
   HealthHysteresis hysteresis_;
-  std::int64_t current_ms_ = 0;      // when the log was last current
-  std::set<std::string> appending_;  // regions whose next verdict is on its way to the log
+  std::int64_t current_ms_ = 0;      // last time that this node's log was up to date
+  std::set<std::string> appending_;  // regions with a verdict append in flight
   std::array<std::uint64_t, 3> verdicts_written_ = {};
   Timer timer_;
   Timer soon_;

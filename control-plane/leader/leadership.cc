@@ -8,8 +8,8 @@
 namespace meridian::control {
 namespace {
 
-// Each attempt may write a whole base to a store that is in trouble already. So the next one waits twice as
-// long.
+// Compaction retries back off exponentially, because each attempt may write a whole snapshot to a store that
+// is already failing.
 constexpr std::int64_t kFirstRetryMs = 30'000;
 constexpr std::int64_t kLastRetryMs = 16 * kFirstRetryMs;
 
@@ -34,8 +34,8 @@ void LeaderElection::start() { try_acquire_lease(); }
 
 void LeaderElection::on_timer() {
   if (resigned_) return;
-  // A leader that cannot follow the log cannot judge what it writes. Another node should lead; only a
-  // restart of this one helps.
+  // A leader that cannot read the log cannot validate its writes, so resign in favour of another node. Only a
+  // restart recovers this node.
   if (log_.has_fatal_error()) return resign([] {});
   if (!lease_) return try_acquire_lease();
   if (loop_.clock().mono_ms() - renewed_ms_ >= store_.lease_ttl_ms()) step_down();
@@ -54,7 +54,7 @@ void LeaderElection::on_lease(Result<Lease> lease) {
     return;
   }
   if (!lease) {
-    // Nodes that wait for the same lease to expire must not all come at once.
+    // Add jitter, so that nodes waiting for the same lease do not all retry at once.
     const std::int64_t pause_ms = std::max<std::int64_t>(store_.lease_ttl_ms() / 4, 10);
     timer_.arm(pause_ms / 2 +
                static_cast<std::int64_t>(loop_.random().u64() % static_cast<std::uint64_t>(pause_ms)));
@@ -79,7 +79,8 @@ void LeaderElection::announce_leadership() {
     announcing_ = false;
     if (epoch != this->epoch()) return;
     announced_ = receipt.has_value();
-    // Refused: another node already leads. After any other error the next keep() repeats the announcement.
+    // kRefused means that another node is already the leader. After any other error, the next lease renewal
+    // repeats the announcement.
     if (!receipt && receipt.error().code == ErrorCode::kRefused && log_.head().epoch > epoch) step_down();
   });
 }
@@ -89,7 +90,7 @@ void LeaderElection::renew_lease() {
   store_.renew_lease(*lease_, [this, sent_ms, epoch = lease_->epoch](Result<void> kept) {
     if (epoch != this->epoch()) return;
     if (kept) {
-      // Answers may come in another order than the requests.
+      // Responses may arrive out of order.
       renewed_ms_ = std::max(renewed_ms_, sent_ms);
     } else if (kept.error().code == ErrorCode::kRefused) {
       step_down();
@@ -99,7 +100,7 @@ void LeaderElection::renew_lease() {
 }
 
 void LeaderElection::step_down() {
-  // A store whose leases do not expire grants the next one only when this one has been given back.
+  // Release the lease explicitly, because a store whose leases never expire cannot grant another until then.
   store_.release_lease(*std::exchange(lease_, std::nullopt), [](Result<void>) {});
   timer_.arm(std::max<std::int64_t>(store_.lease_ttl_ms() / 4, 10));
 }
@@ -112,9 +113,9 @@ void LeaderElection::resign(std::function<void()> done) {
   store_.release_lease(lease, [done = std::move(done)](Result<void>) { done(); });
 }
 
-// --- compacting
+// --- Log compaction
 
-// On every node: the next leader has to know the size of the log, and the leader before may have failed to
+// Runs on every node: a future leader must know the log's size, and the previous leader may have failed to
 // compact it.
 void LeaderElection::on_entries(const std::shared_ptr<const ClusterState>& state,
                                 std::span<const LogEntry> entries) {
@@ -127,7 +128,7 @@ void LeaderElection::on_entries(const std::shared_ptr<const ClusterState>& state
 }
 
 void LeaderElection::on_reset(const std::shared_ptr<const ClusterState>& state) {
-  // Another node has compacted the log further than this base.
+  // Another node has compacted the log past the pending snapshot.
   pending_snapshot_ = nullptr;
   checkpoint_ = state;
   bytes_ = 0;
@@ -136,7 +137,8 @@ void LeaderElection::on_reset(const std::shared_ptr<const ClusterState>& state) 
 void LeaderElection::compact_log() {
   if (!lease_ || compacting_ || pending_snapshot_ == nullptr) return;
   compacting_ = true;
-  // Writing a large state takes some 100 ms, in which no stream would get its events.
+  // Serializing a large state takes hundreds of milliseconds and would stall the event streams, so use the
+  // thread if there is one.
   const auto write = [base = pending_snapshot_] { return base->to_text(); };
   const auto replace = [this, seq = pending_snapshot_->seq()](std::string text) {
     store_.compact({seq, std::move(text)}, [this](const Result<void>& done) { on_compacted(done); });

@@ -11,25 +11,25 @@
 
 namespace meridian::control {
 
-// Tries to hold the store's lease, and writes each change of the leader to the log. The leader's own entries
-// carry its epoch, and the store refuses them once there is a later epoch. That keeps two leaders apart, and
-// no clock does. A leader that cannot renew its lease in time steps down by itself.
+// Runs leader election on the store's lease, and records each change of leader in the log. The leader's
+// entries carry its epoch, and the store rejects them once a later epoch exists; this fencing, not a clock,
+// prevents two active leaders. A leader that cannot renew its lease in time steps down.
 //
-// The leader also compacts the log: a window of entries stays, and a base replaces the older ones. The
-// leader's other duties ask this class whether the node leads: RolloutController, AuthorityKeeper and
-// Bootstrap. On the log's loop; owns neither log nor store.
+// The leader also compacts the log: a window of recent entries is retained, and a snapshot replaces the older
+// entries. RolloutController, AuthorityKeeper and Bootstrap query this class for leadership. Runs on the
+// log's event loop; owns neither the log nor the store.
 class LeaderElection final : private LogObserver {
  public:
   struct Options {
-    BlockingThread* thread = nullptr;  // for long computations; nullptr: on the loop
+    BlockingThread* thread = nullptr;  // runs long computations; nullptr runs them on the event loop
     std::function<void(const std::string&)> on_compaction_error =
         nullptr;  // called with the reason when compaction fails
   };
-  // How much of the log stays when it is compacted, whichever is less. While the leader does not change, the
-  // log has between this and twice as much.
+  // How much of the log is retained by compaction; the smaller limit applies. Under a stable leader, the log
+  // holds between one and two such windows.
   struct RetentionWindow {
     std::uint64_t entries = 100'000;
-    std::uint64_t bytes = std::uint64_t{128} * 1024 * 1024;  // of their payloads
+    std::uint64_t bytes = std::uint64_t{128} * 1024 * 1024;  // total payload size
   };
   LeaderElection(EventLoop& loop, LogStore& store, ClusterLog& log, const RetentionWindow& window,
                  Options options);
@@ -40,17 +40,17 @@ class LeaderElection final : private LogObserver {
   LeaderElection& operator=(const LeaderElection&) = delete;
 
   void start();
-  // Gives the lease back, so that another node need not wait until it expires. Calls `done` once.
+  // Releases the lease, so that another node need not wait for it to expire. Calls `done` once.
   void resign(std::function<void()> done);
 
   bool is_leader() const { return lease_.has_value(); }
   // Whether the log accepts leader-only entries from this node, as far as this node knows.
   bool may_write() const { return is_leader() && log_.is_current() && log_.state()->epoch() == epoch(); }
-  // 0 while another node leads.
+  // Returns the epoch of this node's lease, or 0 if it is not the leader.
   std::uint64_t epoch() const { return lease_ ? lease_->epoch : 0; }
   std::uint64_t compactions() const { return compactions_; }
   std::uint64_t failed_compactions() const { return failed_compactions_; }
-  std::uint64_t term_count() const { return term_count_; }  // how often this node became the leader
+  std::uint64_t term_count() const { return term_count_; }  // number of times this node became the leader
 
  private:
   void try_acquire_lease();
@@ -72,20 +72,21 @@ class LeaderElection final : private LogObserver {
   const RetentionWindow window_;
   const Options options_;
   std::optional<Lease> lease_;
-  std::int64_t renewed_ms_ = 0;  // when the last successful keep() was sent
+  std::int64_t renewed_ms_ = 0;  // send time of the last successful lease renewal
   bool resigned_ = false;
-  bool announced_ = false;  // the log says that this node leads
+  bool announced_ = false;  // the log records this node as the leader
   bool announcing_ = false;
   std::uint64_t term_count_ = 0;
   std::uint64_t compactions_ = 0;
   std::uint64_t failed_compactions_ = 0;
-  std::int64_t retry_ms_ = 0;  // 0: the last compaction worked
+  std::int64_t retry_ms_ = 0;  // current compaction backoff; 0 if the last compaction succeeded
   bool compacting_ = false;
-  std::shared_ptr<const ClusterState> pending_snapshot_;  // the next base of the log; nullptr: it is stored
-  std::shared_ptr<const ClusterState> checkpoint_;        // the base after that
-  std::uint64_t bytes_ = 0;                               // of the payloads behind the checkpoint
+  // State to store as the next snapshot; nullptr once it is stored.
+  std::shared_ptr<const ClusterState> pending_snapshot_;
+  std::shared_ptr<const ClusterState> checkpoint_;  // state that becomes the snapshot after `base_`
+  std::uint64_t bytes_ = 0;                         // payload bytes appended since `checkpoint_`
   Timer timer_;
-  Timer retry_;  // a compaction has failed
+  Timer retry_;  // retries a failed compaction
 };
 
 }  // namespace meridian::control

@@ -22,7 +22,7 @@ ClientLoadAggregator::~ClientLoadAggregator() { reports_.remove_observer(*this);
 
 void ClientLoadAggregator::on_report(const std::string& edge) {
   const wire::EdgeStatusReport& report = reports_.find(edge)->report;
-  // An edge need not know its region: the log does.
+  // Take the region from the log, because an edge may not know its own region.
   const EdgeRecord* const record = log_.state()->members().edge(edge);
   if (report.areas.empty() || record == nullptr) return;
   const auto [known, is_new] = counted_.try_emplace(edge);
@@ -32,7 +32,7 @@ void ClientLoadAggregator::on_report(const std::string& edge) {
   std::vector<wire::AreaTraffic> fresh;
   for (const wire::AreaTraffic& now : report.areas) {
     wire::AreaTraffic& before = last.areas[now.area];
-    // Reports may overtake each other.
+    // Skip reports that arrive out of order.
     if (now.requests < before.requests || now.round_trips < before.round_trips ||
         now.round_trips_us < before.round_trips_us)
       continue;
@@ -40,19 +40,20 @@ void ClientLoadAggregator::on_report(const std::string& edge) {
                      now.round_trips_us - before.round_trips_us});
     before = now;
   }
-  // What an edge had counted before this node heard of it was in no known time.
+  // Use an edge's first report only as a baseline, because its counts cover an unknown period.
   if (!is_new) load_.add_traffic(record->region, fresh);
 }
 
 void ClientLoadAggregator::update_load() {
   timer_.arm(kUpdateIntervalMs);
-  // An edge that comes back tells at once what it has counted in hours.
+  // Drop the baselines of removed and unreachable edges, or a returning edge would add hours of traffic at
+  // once.
   std::erase_if(counted_, [this, now_ms = loop_.now_ms()](const auto& each) {
     return log_.state()->members().edge(each.first) == nullptr ||
            reports_.has_stopped_reporting(each.first, now_ms);
   });
   if (const auto& kept = log_.state()->steering().client_load_json(); load_.empty() && kept != nullptr) {
-    // This node has just started: what the leader knew counts on.
+    // After a restart, continue from the load that the leader wrote to the log.
     if (Result<steering::ClientLoad> load = steering::ClientLoad::parse(*kept)) load_ = *std::move(load);
   }
   load_.update_averages(loop_.wall_ms());
@@ -68,7 +69,7 @@ void ClientLoadAggregator::write_to_log() {
   command.author = log_.node();
   command.epoch = leadership_.epoch();
   written_ms_ = loop_.now_ms();
-  // A failed one is made up for by the next.
+  // Ignore failures; the next periodic write replaces this one.
   log_.append(std::move(command), [](const Result<AppendReceipt>&) {});
 }
 

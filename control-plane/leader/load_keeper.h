@@ -11,13 +11,13 @@
 
 namespace meridian::control {
 
-// Sums what the edges report of their clients, by area. Every node does, as edges report to all of them.
-// While this node leads, it writes the result to the log from time to time, for nodes that start later. On
-// the log's loop; owns neither the log nor the reports.
+// Aggregates the client traffic that edges report, by geographic area. Runs on every node, as edges report to
+// all of them. The leader periodically writes the result to the log, for nodes that start later. Runs on the
+// log's event loop; owns neither the log nor the reports.
 class ClientLoadAggregator final : private ReportObserver {
  public:
   static constexpr std::int64_t kUpdateIntervalMs = 60'000;
-  // Between two entries.
+  // Interval between writes of the client load to the log.
   static constexpr std::int64_t kWriteMs = 3'600'000;
 
   ClientLoadAggregator(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership,
@@ -27,12 +27,12 @@ class ClientLoadAggregator final : private ReportObserver {
   ClientLoadAggregator& operator=(const ClientLoadAggregator&) = delete;
 
   const steering::ClientLoad& load() const { return load_; }
-  // How often it has changed.
+  // Returns a counter that increases whenever load() is updated.
   std::uint64_t update_count() const { return update_count_; }
 
  private:
   struct EdgeCounters {
-    std::int64_t started_ms = 0;  // of the edge: its counts begin there
+    std::int64_t started_ms = 0;  // start time of the edge process, from which its counters run
     std::map<std::string, wire::AreaTraffic> areas;
   };
   void on_report(const std::string& edge) override;
@@ -43,7 +43,7 @@ class ClientLoadAggregator final : private ReportObserver {
   ClusterLog& log_;
   const LeaderElection& leadership_;
   EdgeReports& reports_;
-  std::map<std::string, EdgeCounters> counted_;  // by edge that reports, as it was last reported
+  std::map<std::string, EdgeCounters> counted_;  // last reported counters, keyed by edge name
   steering::ClientLoad load_;
   std::uint64_t update_count_ = 0;
   std::int64_t written_ms_ = 0;

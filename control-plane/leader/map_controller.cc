@@ -14,13 +14,14 @@ namespace {
 using steering::SteeringMap;
 using steering::SteeringSnapshot;
 
-// Whether entries of this kind may change whom a region serves. The document comes by use().
+// Returns true if an entry of this kind may change the steering map. Configuration changes arrive through
+// use() instead.
 bool affects_steering(const LogEntry& entry) {
   constexpr std::array<std::string_view, 4> kKinds = {"verdict", wire::kRegionDrainKind, "edge", "leader"};
   return std::find(kKinds.begin(), kKinds.end(), entry.kind) != kKinds.end();
 }
 
-// Those that an operator drains, and those whose edges all drain.
+// Returns the regions that an operator is draining, or whose edges are all draining.
 std::vector<std::string> draining_regions(const ClusterState& state) {
   std::map<std::string, bool> regions;
   for (const auto& [name, edge] : state.members().edges()) {
@@ -41,7 +42,7 @@ std::vector<std::string> draining_regions(const ClusterState& state) {
 SteeringMap current_steering_map(const std::shared_ptr<const std::string>& logged,
                                  const SteeringSnapshot& now) {
   if (logged != nullptr) {
-    // The document may be a newer one than that of the map.
+    // The fleet configuration may be newer than the logged map.
     if (const Result<SteeringMap> read = meridian::steering::parse_map(*logged))
       return steering::remove_dead_regions(*read, now);
   }
@@ -93,7 +94,7 @@ void SteeringMapController::schedule_recompute() {
 void SteeringMapController::recompute_if_needed() {
   timer_.arm(kStepMs);
   if (!leadership_.may_write()) {
-    // Whoever leads now goes on from the map in the log, and so will this node.
+    // Discard the local map: every new leader, including this node later, starts from the map in the log.
     map_ = nullptr;
     has_changed_ = true;
     return;
@@ -114,7 +115,7 @@ SteeringMapController::ComputeResult SteeringMapController::compute_map(CachedLo
                                                                         const SharedMap& before,
                                                                         const SteeringSnapshot& now) {
   if (logged.map == nullptr && logged.text != nullptr) {
-    // One that a later release wrote in another form counts as none.
+    // Treat a map in a later release's format as absent.
     if (Result<SteeringMap> read = meridian::steering::parse_map(*logged.text))
       logged.map = std::make_shared<const SteeringMap>(*std::move(read));
   }
@@ -148,7 +149,7 @@ void SteeringMapController::append_map_entries(std::vector<std::string> entries)
     command.author = log_.node();
     command.epoch = leadership_.epoch();
     log_.append(std::move(command), [this](const Result<AppendReceipt>& receipt) {
-      // The next look finds that the log lacks the map, and writes it again.
+      // The next check finds the map missing from the log and writes it again.
       if (!receipt) has_changed_ = true;
       if (--entries_in_flight_ > 0) return;
       is_busy_ = false;

@@ -15,44 +15,46 @@
 
 namespace meridian::control {
 
-// The map of the log, which stays in use while the leader makes the next one; or the first one, if there is
-// none that this release can read. Pure.
+// Returns the steering map in the log, without dead regions; it stays in use while the leader computes the
+// next map. Computes an initial map if the log has none that this release can parse.
 steering::SteeringMap current_steering_map(const std::shared_ptr<const std::string>& logged,
                                            const steering::SteeringSnapshot& now);
 
-// Makes the map that says which region serves whom. While this node leads, it writes to the log each map that
-// sends clients elsewhere than the one before, so that all followers of the log answer alike, and the next
-// leader continues from there. On the log's loop; owns neither the log nor the thread.
+// Computes the steering map, which assigns clients to regions. While this node is the leader, it appends
+// every map that changes the routing to the log, so that all log readers give the same answers and the next
+// leader can continue from it. Runs on the log's event loop; owns neither the log nor the thread.
 class SteeringMapController final : private LogObserver {
  public:
-  // The time between two maps, and between two checks while clients are moving.
+  // Minimum interval between maps, and the recompute interval while traffic is being shifted.
   static constexpr std::int64_t kStepMs = 1000;
 
-  // `thread` makes the maps; nullptr: the loop does.
+  // Maps are computed on `thread`, or on the event loop if it is nullptr.
   SteeringMapController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership,
                         const ClientLoadAggregator& load, BlockingThread* thread);
   ~SteeringMapController();
   SteeringMapController(const SteeringMapController&) = delete;
   SteeringMapController& operator=(const SteeringMapController&) = delete;
 
-  // A version of the fleet's document.
+  // The steering inputs from one version of the fleet configuration.
   struct FleetInputs {
     std::uint64_t version = 0;
-    std::shared_ptr<const steering::SteeringSnapshot> regions;  // and sites; nullptr: no maps are made
-    bool has_health = false;                                    // verdicts count
+    // Regions and sites; nullptr disables map computation.
+    std::shared_ptr<const steering::SteeringSnapshot> regions;
+    bool has_health = false;  // true if region health verdicts apply
   };
   void set_fleet_inputs(FleetInputs fleet);
   bool is_enabled() const { return fleet_.regions != nullptr; }
   std::uint64_t version() const { return fleet_.version; }
-  // The fleet as it is now, with verdicts, drains and its load. Only while is_on().
+  // Returns the fleet's current steering inputs, including health verdicts, drains and client load. Requires
+  // is_on().
   steering::SteeringSnapshot snapshot() const;
   const steering::ClientLoad& load() const { return load_.load(); }
-  // How many maps this node has written as the leader.
+  // Returns how many maps this node has written as leader.
   std::uint64_t maps_written() const { return maps_written_; }
 
  private:
   using SharedMap = std::shared_ptr<const steering::SteeringMap>;
-  // The map of the log, which is read once.
+  // The steering map in the log, with its cached parsed form.
   struct CachedLogMap {
     std::shared_ptr<const std::string> text;
     SharedMap map;
@@ -60,8 +62,8 @@ class SteeringMapController final : private LogObserver {
   struct ComputeResult {
     CachedLogMap logged;
     SharedMap map;
-    std::vector<std::string> entries;  // empty: the log has a map that answers alike
-    bool is_settled = false;           // time changes nothing
+    std::vector<std::string> entries;  // log payloads to append; empty if the logged map routes identically
+    bool is_settled = false;           // true if the map no longer changes over time
   };
   static ComputeResult compute_map(CachedLogMap logged, const SharedMap& before,
                                    const steering::SteeringSnapshot& now);
@@ -81,12 +83,12 @@ class SteeringMapController final : private LogObserver {
   BlockingThread* const thread_;
   FleetInputs fleet_;
   CachedLogMap logged_;
-  SharedMap map_;                // that was made last; nullptr: this node did not lead
-  std::uint64_t seen_load_ = 0;  // of load_.changes()
-  bool has_changed_ = false;     // something that the last map was made from
+  SharedMap map_;                // the last computed map; nullptr if this node was not the leader
+  std::uint64_t seen_load_ = 0;  // last seen value of the client load's update counter
+  bool has_changed_ = false;     // an input has changed since the last map was computed
   bool is_settled_ = false;
-  bool is_busy_ = false;               // a map is being made or written
-  std::size_t entries_in_flight_ = 0;  // entries of a map
+  bool is_busy_ = false;               // a map is being computed or written
+  std::size_t entries_in_flight_ = 0;  // log entries of the current map that are still in flight
   std::int64_t computed_ms_ = 0;
   std::uint64_t maps_written_ = 0;
   Timer timer_;

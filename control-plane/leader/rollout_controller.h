@@ -11,9 +11,9 @@
 
 namespace meridian::control {
 
-// Passes the edges' reports to RolloutCore, several times a second. While this node leads, appends to the log
-// what RolloutCore decides. The progress of a roll-out is in the log, so that the next leader continues it.
-// On the log's loop; owns neither the log nor the reports.
+// Drives configuration rollouts: passes the edges' reports to RolloutCore several times a second and, while
+// this node is the leader, appends its decisions to the log. Rollout progress is in the log, so the next
+// leader can continue it. Runs on the log's event loop; owns neither the log nor the reports.
 class RolloutController {
  public:
   using Edges = std::function<std::vector<ObservedEdge>()>;
@@ -28,13 +28,14 @@ class RolloutController {
   RolloutController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership,
                     std::int64_t silent_ms, Edges edges);
 
-  // The edges of the fleet with their latest reports.
+  // Returns the fleet's edges with their latest reports.
   std::vector<ObservedEdge> edges() const { return edges_(); }
-  // The share of errors with which a version that begins now is compared.
+  // Returns the baseline error rate, in parts per million, against which a rollout that starts now is
+  // compared.
   std::optional<std::uint64_t> baseline_ppm(std::uint64_t min_requests) const {
     return core_.baseline_error_ppm(edges_(), min_requests);
   }
-  // The progress of the newest version, as JSON.
+  // Returns the rollout status of the newest configuration version as JSON.
   std::string status_json() const;
   const Counts& counts() const { return counts_; }
 

@@ -13,18 +13,20 @@
 
 namespace meridian::control {
 
-// The fleet's ACME account and the certificates of its hosts, with all keys sealed. Part of State: a pure
-// fold of entries that nodes write only while the fleet's document has `acme`. None of them is on the stream
-// of purges. A value whose copies share the large part.
+// The fleet's ACME account and host certificates, with all private keys encrypted. Part of State, derived
+// from log entries that nodes write only while the fleet configuration has `acme`. These entries are not sent
+// on the purge stream. Copies are cheap, as they share the records.
 class CertificateState {
  public:
-  static constexpr std::string_view kAccountKind = "acme-account";       // by the leader, once
-  static constexpr std::string_view kWantedKind = "certificate-wanted";  // by any node, for an edge
-  static constexpr std::string_view kRecordKind = "certificate";         // by the leader
+  static constexpr std::string_view kAccountKind = "acme-account";  // written once, by the leader
+  // Written by any node on behalf of an edge.
+  static constexpr std::string_view kWantedKind = "certificate-wanted";
+  static constexpr std::string_view kRecordKind = "certificate";  // written by the leader
   static constexpr std::string_view kRemovedKind = "certificate-removed";
-  static constexpr std::size_t kMaxRequestedHosts = 500;  // hosts of one entry
+  static constexpr std::size_t kMaxRequestedHosts = 500;  // maximum number of hosts in one entry
 
-  // The hosts for which an edge wants certificates: the body of its request, and the payload of the entry.
+  // The hosts for which an edge requests certificates. Both the body of its request and the payload of the
+  // log entry.
   struct CertificateRequest {
     std::vector<std::string> hosts;
     bool is_on_demand = false;
@@ -35,23 +37,24 @@ class CertificateState {
   static std::string account_payload(std::string_view thumbprint, std::string_view sealed_key);
   static std::string removed_payload(std::string_view name);
 
-  // Empty: there is no account yet.
+  // Returns the ACME account key's thumbprint, or an empty string if there is no account yet.
   const std::string& thumbprint() const { return thumbprint_; }
   const std::string& account_key() const { return account_key_; }
 
-  // Each change of a record gets the next revision, so that a reader can ask for the changes.
+  // A certificate record with its revision. Every change gets the next revision number, so that readers can
+  // fetch changes incrementally.
   struct VersionedRecord {
     std::uint64_t revision = 0;
     wire::ManagedCertificate record;
   };
   using ByName = CowMap<std::string, std::shared_ptr<const VersionedRecord>>;
   const ByName& records_by_name() const { return by_name_; }
-  // The record with the least revision above this one; nullptr: there is none.
+  // Returns the record with the lowest revision greater than `revision`, or nullptr if there is none.
   const VersionedRecord* next_after_revision(std::uint64_t revision) const;
 
-  // False: the payload is malformed, or changes nothing.
+  // Applies a log entry. Returns false if its payload is malformed or changes nothing.
   [[nodiscard]] bool apply(const LogEntry& entry);
-  // As the member "certificates", unless nothing was ever applied.
+  // Writes the JSON member "certificates", unless no entry was ever applied.
   void write(wire::JsonWriter& to) const;
   // Reads the output of write().
   void read(wire::JsonObjectReader& state);

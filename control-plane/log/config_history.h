@@ -10,45 +10,46 @@
 
 namespace meridian::control {
 
-// The outcome of a version.
+// The rollout status of a configuration version.
 enum class ConfigOutcome : std::uint8_t { kRollingOut, kFinished, kRolledBack };
 std::string_view name_of(ConfigOutcome outcome);
 
-// Tells plans apart, so that a retry of the same request is recognised.
+// Returns a hash of a rollout plan, used to recognize a retry of the same request.
 std::uint64_t rollout_plan_digest(const wire::RolloutPlan& plan);
 
-// A version as the log has it.
+// One version of the fleet configuration, as recorded in the log.
 struct ConfigVersion {
   std::uint64_t number = 0;
   std::string digest;
-  std::shared_ptr<const std::string>
-      text;               // nullptr: forgotten, as it is old and there were large ones since
-  std::uint64_t seq = 0;  // of the entry that made it
+  std::shared_ptr<const std::string> text;  // nullptr if the text was evicted to stay within kMostTextBytes
+  std::uint64_t seq = 0;                    // sequence number of the log entry that created this version
   std::int64_t time_ms = 0;
   std::string author;
   std::string message;
-  std::uint64_t restores = 0;  // not 0: this version is a rollback to that one
-  std::uint64_t plan = 0;      // digest_of() its plan
+  std::uint64_t restores = 0;  // if nonzero, this version is a rollback to that version number
+  std::uint64_t plan = 0;      // digest_of() this version's rollout plan
   ConfigOutcome outcome = ConfigOutcome::kRollingOut;
-  // A rollback has replaced its document, perhaps in another version. Restored only by its number.
+  // True if a rollback replaced this configuration text, possibly under another version number. Such a
+  // version is restored only if requested by number.
   bool was_rolled_back = false;
 };
 
-// The versions of the fleet's configuration, and which of them edges should run. Part of State: a pure fold
-// of the log, with constants for limits. Copies share the texts.
+// The versions of the fleet configuration, and which of them the edges should run. Part of State: derived
+// deterministically from the log, so its limits are constants. Copies share the texts.
 class ConfigHistory {
  public:
   static constexpr std::size_t kMaxVersions = 200;
   static constexpr std::size_t kMaxTextBytes = 8 * 1024 * 1024;
 
   const wire::FleetConfig& fleet() const { return fleet_; }
-  // Oldest first.
+  // Returns the retained versions, oldest first.
   const std::vector<std::shared_ptr<const ConfigVersion>>& versions() const { return versions_; }
-  // Returns nullptr if there was no such version, or it is no longer kept.
+  // Returns nullptr if the version never existed or has been evicted.
   const ConfigVersion* version(std::uint64_t number) const;
   const ConfigVersion* newest() const { return versions_.empty() ? nullptr : versions_.back().get(); }
 
-  // Applies an entry of one of FleetConfig's kinds. False: the entry does not fit the current state.
+  // Applies a log entry of one of FleetConfig's kinds. Returns false if the entry conflicts with the current
+  // state.
   [[nodiscard]] bool apply(const LogEntry& entry);
 
   void write(wire::JsonWriter& to) const;
@@ -56,7 +57,7 @@ class ConfigHistory {
 
  private:
   void set_outcome(std::uint64_t number, ConfigOutcome outcome);
-  // Marks all versions with this document as replaced by a rollback.
+  // Marks all versions with this configuration text as replaced by a rollback.
   void mark_rolled_back(const wire::FleetConfigVersion& document);
   void evict_old_versions();
 

@@ -15,7 +15,7 @@ bool is_visible(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return c > 0x20 && c < 0x7F; });
 }
 
-// "http://host:port" or "https://host:port", and nothing behind.
+// Returns true for "http://host:port" or "https://host:port" without a path.
 bool is_client_address(std::string_view text) {
   const std::size_t scheme = text.starts_with("http://") ? 7 : text.starts_with("https://") ? 8 : 0;
   const std::string_view rest = text.substr(scheme);
@@ -23,7 +23,7 @@ bool is_client_address(std::string_view text) {
          rest.find_first_of("/?#@\\%") == std::string_view::npos;
 }
 
-// "host:port".
+// Returns true if the text has the form "host:port".
 bool is_peer_address(std::string_view text) {
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos || colon == 0 || text.size() > kMaxAddressBytes) return false;

@@ -12,11 +12,11 @@
 
 namespace meridian::control {
 
-// A join token: its holder gets a certificate for one edge, once. `used_key` is the digest of the public key
-// that the token was used with. The same key may use the token again, because a lost answer must not keep an
-// edge out; no other key may.
+// A single-use token that is exchanged for one edge's certificate. `used_key` is the digest of the public key
+// that redeemed it. Only that key may use the token again, so that a lost response does not lock the edge
+// out.
 struct JoinToken {
-  std::string digest;  // SHA-256 of its text, in hex
+  std::string digest;  // hex SHA-256 of the token text
   std::int64_t expires_ms = 0;
   std::string used_key;
   bool operator==(const JoinToken&) const = default;
@@ -26,17 +26,17 @@ struct JoinToken {
 struct EdgeRecord {
   std::string name;
   std::string region;
-  std::vector<std::string> addresses;  // where clients reach it: "http://192.0.2.7:80", "https://..."
-  std::string peer;                    // where other edges reach it: "host:port"; may be empty
+  std::vector<std::string> addresses;  // client-facing addresses: "http://192.0.2.7:80", "https://..."
+  std::string peer;                    // "host:port" for requests from other edges; may be empty
   std::map<std::string, std::string, std::less<>> labels;
   std::uint64_t weight = 1;
   bool draining = false;
-  // Serials of its valid certificates, the newest first; none: the edge has not joined, or was revoked.
+  // Serials of the edge's valid certificates, newest first. Empty if the edge has not joined or was revoked.
   std::vector<std::string> serials;
-  std::string key;                 // digest of their public key
-  std::int64_t until_ms = 0;       // when the newest certificate expires
-  std::optional<JoinToken> token;  // known to the control plane alone
-  std::uint64_t seq = 0;           // of the last entry that changed the record: its version
+  std::string key;                 // digest of the certificates' public key
+  std::int64_t until_ms = 0;       // expiry time of the newest certificate
+  std::optional<JoinToken> token;  // never sent outside the control plane
+  std::uint64_t seq = 0;           // record version: sequence number of the last log entry that changed it
   bool operator==(const EdgeRecord&) const = default;
 
   bool has_joined() const { return !serials.empty(); }
@@ -50,18 +50,19 @@ inline constexpr std::size_t kMaxEdgeLabels = 32;
 inline constexpr std::size_t kMaxLabelBytes = 63;
 inline constexpr std::size_t kMaxAddressBytes = 255;
 inline constexpr std::uint64_t kMaxEdgeWeight = 1000;
-// The certificate in use, and the one before, with which it was requested.
+// An edge has at most two valid certificates: the current one, and the previous one that it was requested
+// with.
 inline constexpr std::size_t kMaxSerials = 2;
 
-// Stands in paths for the edge that the certificate names, and so cannot be the name of an edge.
+// In API paths, refers to the edge named in the client certificate. No edge may therefore have this name.
 inline constexpr std::string_view kSelf = "self";
 
-// The problem with an edge as an operator has declared it; "" if there is none.
+// Validates an operator's edge declaration. Returns an error message, or "" if it is valid.
 std::string validate_edge_record(const EdgeRecord& edge);
 
-// Writes the members of a record, without its token and version, to an open object.
+// Writes the record's fields, except its token and version, into an open JSON object.
 void write_members(const EdgeRecord& edge, wire::JsonWriter& to);
-// Reads the output of write_members(). Unknown members are an error, except for those in `besides`.
+// Parses the output of write_members(). Unknown JSON members are an error, except those listed in `besides`.
 [[nodiscard]] Result<EdgeRecord> parse_edge_record(const wire::Json& json,
                                                    const std::vector<std::string_view>& besides = {});
 

@@ -14,19 +14,20 @@ namespace meridian::control {
 // The command that an idempotency key was used for.
 struct IdempotencyRecord {
   std::uint64_t seq = 0;
-  std::uint64_t digest = 0;  // of the command's kind and payload, so that another command is told apart
+  // Hash of the command's kind and payload, to detect reuse of the key for another command.
+  std::uint64_t digest = 0;
   bool operator==(const IdempotencyRecord&) const = default;
 };
 
-// The most recent idempotency keys. They lie in maps that copies share: a young map, which a copy clones
-// before it adds to it; a middle map, which takes each full young one; and old maps, of which the oldest is
-// dropped whole. So two memories that were given the same keys in the same order remember the same keys. Copy
-// only an object that no longer changes; see SharedList.
+// The most recent idempotency keys, in generations of maps that copies share: a young map, cloned on first
+// write; a middle map, which absorbs each full young map; and old maps, of which the oldest is dropped whole.
+// Eviction is thus deterministic: two instances given the same keys in the same order retain the same keys.
+// Copy only an instance that no longer changes; see SharedList.
 class IdempotencyKeyCache {
  public:
   static constexpr std::size_t kYoung = 512;
   static constexpr std::size_t kOld = 32 * kYoung;
-  // At least the newest 98,000 are remembered.
+  // With this many old maps, at least the newest 98,000 keys are retained.
   static constexpr std::size_t kMaxOld = 6;
 
   IdempotencyKeyCache() = default;
@@ -40,9 +41,9 @@ class IdempotencyKeyCache {
 
   std::size_t size() const;
   std::optional<IdempotencyRecord> find(std::string_view key) const;
-  // Adds a key, unless it is remembered already.
+  // Adds a key unless it is already present.
   void add(const std::string& key, IdempotencyRecord use);
-  // All, oldest first.
+  // Returns all keys, oldest first.
   std::vector<std::pair<std::string, IdempotencyRecord>> all() const;
 
  private:
@@ -51,7 +52,7 @@ class IdempotencyKeyCache {
 
   std::shared_ptr<Map> young_;
   std::shared_ptr<const Map> middle_;
-  std::vector<std::shared_ptr<const Map>> old_;  // each has kOld
+  std::vector<std::shared_ptr<const Map>> old_;  // each map holds kOld keys
   bool owns_young_ = false;
 };
 

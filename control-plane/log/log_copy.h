@@ -9,21 +9,22 @@
 
 namespace meridian::control {
 
-// A copy of a whole log as one file, which goes with its last owner. For any thread.
+// A backup of the whole log in a single file, which is deleted when the last reference is released.
+// Thread-safe.
 class LogCopy {
  public:
   virtual ~LogCopy() = default;
   virtual std::uint64_t bytes() const = 0;
-  // Returns at most `most` bytes from `at` on. Blocks.
+  // Reads at most `most` bytes starting at offset `at`. Blocks.
   [[nodiscard]] virtual Result<std::string> read(std::uint64_t offset, std::size_t max_bytes) const = 0;
 };
 
-// Makes copies of a log that is in use. On the store's loop.
+// Creates backups of a log that is in use. Runs on the store's event loop.
 class LogCopier {
  public:
   using Copied = std::function<void(Result<std::shared_ptr<const LogCopy>>)>;
-  // Copies the log while appends go on. `done` is called once, never inside the call. kRefused: another copy
-  // is being made.
+  // Copies the log without blocking appends. Calls `done` once, never synchronously, with kRefused if another
+  // copy is in progress.
   virtual void copy(Copied done) = 0;
 
  protected:

@@ -148,8 +148,7 @@ bool Membership::apply_ca_announcement(const wire::Json& payload, std::uint64_t 
   const std::uint64_t signs = fields.number("signs");
   const wire::Json* const trusted = fields.array("trusted", kMaxAuthorities);
   if (!fields.finish() || was != ca_list_version_) return false;
-  // Only known authorities can be announced. Those that are missing from the list are dropped with their
-  // keys.
+  // Only known CAs can be announced. CAs missing from the list are dropped together with their keys.
   auto kept = std::make_shared<std::vector<CaRecord>>();
   for (const wire::Json& item : trusted->items()) {
     wire::JsonObjectReader each(item, "");
@@ -161,13 +160,13 @@ bool Membership::apply_ca_announcement(const wire::Json& payload, std::uint64_t 
     if (!each.finish() || known == cas_->end() || known->number > signs) return false;
     if (!kept->empty() && kept->back().number >= known->number) return false;
     kept->push_back(*known);
-    // This authority stops signing. The expiry of its last certificate is fixed here, however long
-    // certificates live later.
+    // This CA stops signing now. Record the expiry of its last certificate, so that later changes to the
+    // certificate lifetime do not affect it.
     if (known->number == signing_ca_number_ && signs > signing_ca_number_)
       kept->back().until_ms = last_until_ms(*edges_);
   }
   if (kept->empty() || kept->back().number != signs) return false;
-  // A newer authority still waits to be announced.
+  // Keep a newer CA that has not been announced yet.
   if (!cas_->empty() && cas_->back().number > signs) kept->push_back(cas_->back());
   cas_ = std::move(kept);
   signing_ca_number_ = signs;

@@ -16,43 +16,44 @@
 
 namespace meridian::control {
 
-// One certificate authority of the cluster. The authority's key is encrypted with the cluster key, which is
-// not in the log.
+// One of the cluster's CAs. Its private key is encrypted with the cluster key, which is not stored in the
+// log.
 struct CaRecord {
   std::uint64_t number = 0;
-  std::string certificate;               // PEM, signed by itself
-  std::string cross_signed_certificate;  // PEM, the same signed by the one before; "" for the first
-  std::string encrypted_key;             // base64
-  // When the last certificate that this authority may have signed for an edge expires; 0 while it signs.
+  std::string certificate;  // self-signed CA certificate in PEM
+  // The same certificate cross-signed by the previous CA, in PEM; empty for the first CA.
+  std::string cross_signed_certificate;
+  std::string encrypted_key;  // encrypted private key in base64
+  // Expiry time of the last edge certificate that this CA may have signed; 0 while it is still the signing
+  // CA.
   std::int64_t until_ms = 0;
   bool operator==(const CaRecord&) const = default;
 };
 
-// A purge that an edge could not read, and that it therefore applied to more than the purge names.
+// A purge that an edge could not parse, and therefore applied to a wider scope than requested.
 struct DeadLetterPurge {
-  std::uint64_t entry = 0;   // of the log, that says so
-  std::int64_t time_ms = 0;  // of that entry
-  std::uint64_t purge = 0;   // seq of the purge
+  std::uint64_t entry = 0;   // sequence number of the log entry that reports this
+  std::int64_t time_ms = 0;  // timestamp of the reporting log entry
+  std::uint64_t purge = 0;   // sequence number of the purge
   std::string edge, to, why;
   bool operator==(const DeadLetterPurge&) const = default;
 };
 
-// The members of the cluster: its edges, the authorities that sign for them, and the purges that edges had to
-// widen. Part of State, and like it a pure fold; a value whose copies share the large parts. Kinds of
-// entries:
+// Cluster membership: the edges, the CAs that sign their certificates, and the purges that edges had to
+// widen. Part of State, derived deterministically from the log; copies share the large parts. Entry kinds:
 //
-//   edge-added      {"edge": {...}, "token": {"digest", "expires_ms"}}            not for edges
-//   edge-token      {"name", "was", "digest", "expires_ms"}                       not for edges
+//   edge-added      {"edge": {...}, "token": {"digest", "expires_ms"}}            not sent to edges
+//   edge-token      {"name", "was", "digest", "expires_ms"}                       not sent to edges
 //   edge            {"was", ...the whole record} or {"name", "was", "removed": true}
-//                   with "join": true    the edge has joined, which uses up its token
+//                   with "join": true    the edge has joined, which consumes its token
 //                   with "revoked": true its token is revoked too
-//   authority-key   {"number", "certificate", "cross", "sealed"}                  not for edges
+//   authority-key   {"number", "certificate", "cross", "sealed"}                  not sent to edges
 //   authority       {"was", "signs", "trusted": [{"number", "certificate", "cross"}]}
-//   dead-letter     {"edge", "purge", "to", "why"}                                not for edges
+//   dead-letter     {"edge", "purge", "to", "why"}                                not sent to edges
 //
-// `was` is the version that a change was made from. An entry that was made from an older version is refused:
-// when two nodes change the same record at once, one of them has to try again. So a join token admits one
-// edge, however many nodes are asked at once.
+// "was" is the record version that a change is based on (compare-and-swap). An entry based on an older
+// version is rejected, so if two nodes change a record concurrently, one must retry. A join token therefore
+// admits only one edge, even if it is sent to several nodes at once.
 class Membership {
  public:
   static constexpr std::size_t kMaxDeadLetters = 1000;
@@ -65,28 +66,29 @@ class Membership {
   const Edges& edges() const { return *edges_; }
   const EdgeRecord* edge(std::string_view name) const;
 
-  // Oldest first. signs() is the number of the one that signs; 0: there is none yet. A last authority with a
-  // larger number has been made, but not announced yet.
+  // Returns the CAs, oldest first. signs() is the number of the signing CA, or 0 if there is none yet. A
+  // final CA with a higher number has been created but not yet announced.
   const std::vector<CaRecord>& cas() const { return *cas_; }
   std::uint64_t signing_ca_number() const { return signing_ca_number_; }
   const CaRecord* signing_ca() const;
   const CaRecord* unannounced_ca() const;
-  // The certificates of all announced authorities, one after the other.
+  // Returns the concatenated PEM certificates of all announced CAs.
   std::string trusted_ca_pem() const;
-  // The version of the announced authorities, for `was`.
+  // Returns the version of the list of announced CAs, for the "was" member of the next change.
   std::uint64_t ca_list_version() const { return ca_list_version_; }
 
   const CowList<std::shared_ptr<const DeadLetterPurge>>& dead_letters() const { return dead_letters_; }
 
-  // False: the payload is malformed, or does not fit the current state.
+  // Applies a log entry. Returns false if the payload is malformed or conflicts with the current state.
   bool apply(std::string_view kind, const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
 
-  // Write to an open object: for the store's base, and for edges.
+  // Writes the membership into an open JSON object: write() for the store's snapshot, write_for_edges() for
+  // edges.
   void write(wire::JsonWriter& to) const;
   void write_for_edges(wire::JsonWriter& to) const;
-  // For people: only the counts.
+  // Writes only the counts, for display to operators.
   void write_summary(wire::JsonWriter& to) const;
-  // Reads the output of write(). Members that a base of an earlier version lacks are empty.
+  // Reads the output of write(). Members missing from an earlier version's snapshot are left empty.
   void read(wire::JsonObjectReader& fields);
 
  private:
@@ -100,8 +102,8 @@ class Membership {
   void store_dead_letter(DeadLetterPurge letter);
 
   CowValue<Edges> edges_;
-  // When an edge began to take keys of its region, or gave them up, as far as this node has read the entries:
-  // only the last half hour matters. Not in the base, which older nodes read too.
+  // When each edge started or stopped owning cache keys in its region, according to the entries that this
+  // node has read. Only the last half hour matters. Not stored in the snapshot, which older nodes also read.
   CowValue<std::map<std::string, std::int64_t, std::less<>>> since_ms_;
   std::shared_ptr<const std::vector<CaRecord>> cas_;
   std::uint64_t signing_ca_number_ = 0;
@@ -109,7 +111,7 @@ class Membership {
   CowList<std::shared_ptr<const DeadLetterPurge>> dead_letters_;
 };
 
-// The payloads of entries, as apply() reads them.
+// These functions build log entry payloads in the format that apply() reads.
 std::string edge_added_payload(const EdgeRecord& edge);
 std::string edge_token_payload(const EdgeRecord& edge, const JoinToken& token);
 enum class EdgeChangeKind : std::uint8_t { kChange, kJoin, kRevoke };

@@ -1,7 +1,8 @@
 #include "control-plane/log/membership.h"
 #include "lib/wire/report.h"
 
-// Membership as JSON: payloads of entries, the store's base, and what others may see of it.
+// JSON serialization of Membership: log entry payloads, the store's snapshot, and the views for edges and
+// operators.
 namespace meridian::control {
 namespace {
 
@@ -16,7 +17,7 @@ void write_certificates(const CaRecord& authority, wire::JsonWriter& to) {
   to.key("cross").string(authority.cross_signed_certificate);
 }
 
-// The objects of an array that may be absent.
+// Returns the items of an optional JSON array; empty if the array is absent.
 const std::vector<wire::Json>& objects(wire::JsonObjectReader& fields, std::string_view name,
                                        std::size_t most) {
   static const std::vector<wire::Json> kNone;
@@ -129,7 +130,7 @@ void Membership::write(wire::JsonWriter& to) const {
 void Membership::write_for_edges(wire::JsonWriter& to) const {
   to.key("edges").begin_array();
   for (const auto& [name, edge] : *edges_) {
-    // Edges do not learn of edges that have not joined.
+    // Omit edges that have not joined.
     if (!edge.has_joined()) continue;
     to.begin_object();
     write_members(edge, to);

@@ -5,9 +5,9 @@
 
 namespace meridian::control {
 
-// A list that grows at its end and shrinks at its front, with cheap copies: copies share the older elements,
-// in chunks. Copy only a list that no longer changes (a published state). The copy may then be changed, on
-// one thread.
+// A copy-on-write queue that grows at the back and shrinks at the front. Copies are cheap because they share
+// the elements in chunks. Copy only a list that no longer changes (a published state); the copy may then be
+// modified on one thread.
 template <class T>
 class CowList {
  public:
@@ -34,7 +34,7 @@ class CowList {
       chunks_.back()->reserve(kChunk);
       owns_last_ = true;
     } else if (!owns_last_) {
-      // Another copy may hold this chunk, and another thread may be reading it.
+      // Clone the last chunk first: another copy may share it, and another thread may be reading it.
       auto mine = std::make_shared<std::vector<T>>();
       mine->reserve(kChunk);
       mine->assign(chunks_.back()->begin(), chunks_.back()->begin() + static_cast<std::ptrdiff_t>(at));
@@ -53,9 +53,9 @@ class CowList {
 
  private:
   std::vector<std::shared_ptr<std::vector<T>>> chunks_;
-  std::size_t begin_ = 0;  // in the first chunk
+  std::size_t begin_ = 0;  // offset of the first element in the first chunk
   std::size_t size_ = 0;
-  bool owns_last_ = false;  // the last chunk was made by this copy alone
+  bool owns_last_ = false;  // true if the last chunk was allocated by this copy and is not shared
 };
 
 }  // namespace meridian::control

@@ -10,8 +10,8 @@
 
 namespace meridian::control {
 
-// A sorted map whose copies share its items in chunks, so that a change copies one chunk and not all items.
-// Copy only a map that no longer changes; see SharedList. A change ends the life of pointers to items.
+// A copy-on-write sorted map. Copies share the items in chunks, so a modification copies only one chunk. Copy
+// only a map that no longer changes; see SharedList. Any modification invalidates pointers to items.
 template <class Key, class Value>
 class CowMap {
  public:
@@ -21,7 +21,8 @@ class CowMap {
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
   bool contains(const Key& key) const { return find(key) != nullptr; }
-  // These two return nullptr if there is no such item.
+  // find() returns the item with this key, after() the first item with a greater key. Both return nullptr if
+  // there is none.
   const Item* find(const Key& key) const {
     const Item* const item = first_not_before([&key](const Key& each) { return each < key; });
     return item != nullptr && item->first == key ? item : nullptr;
@@ -46,7 +47,7 @@ class CowMap {
 
  private:
   using Chunk = std::vector<Item>;
-  using Chunks = std::vector<std::shared_ptr<const Chunk>>;  // none is empty
+  using Chunks = std::vector<std::shared_ptr<const Chunk>>;  // chunks are never empty
 
   template <class IsBefore>
   const Item* first_not_before(IsBefore is_before) const {
@@ -57,7 +58,7 @@ class CowMap {
                                   [&](const Item& each) { return is_before(each.first); });
   }
 
-  // Removes the key's item from a copy of its chunk, and lets `fill` put another one there.
+  // Copies the key's chunk, removes any item with that key, and lets `fill` insert a replacement.
   template <class Fill>
   void rewrite_chunk(const Key& key, Fill fill) {
     Chunks& chunks = chunks_.mutable_value();

@@ -5,8 +5,8 @@
 
 namespace meridian::control {
 
-// A large value that copies share until one of them changes it. The first change copies the value, and later
-// ones do not. Copy only a value that no longer changes; see SharedList.
+// A copy-on-write value: copies share it until their first modification. Copy only a value that no longer
+// changes; see SharedList.
 template <class T>
 class CowValue {
  public:
@@ -22,7 +22,7 @@ class CowValue {
 
   const T& operator*() const { return *value_; }
   const T* operator->() const { return value_.get(); }
-  // The value, to change it.
+  // Returns a mutable reference, cloning the value first if it is shared.
   T& mutable_value() {
     if (!std::exchange(owns_, true)) value_ = std::make_shared<T>(*value_);
     return *value_;
@@ -30,7 +30,7 @@ class CowValue {
 
  private:
   std::shared_ptr<T> value_;
-  bool owns_ = false;  // no other copy has it
+  bool owns_ = false;  // true if no other copy shares the value
 };
 
 }  // namespace meridian::control

@@ -12,12 +12,13 @@ namespace meridian::control {
 
 namespace {
 
-// In microseconds, so that numbers of one era end before the next one's begin.
+// Returns the entry's time in microseconds, a unit fine enough that one era's sequence numbers end before the
+// next era's begin.
 std::uint64_t began_at(const LogEntry& entry) { return static_cast<std::uint64_t>(entry.time_ms) * 1000; }
 
 }  // namespace
 
-// All kinds of entries.
+// One row of the table of log entry kinds.
 struct ClusterState::EntryKind {
   std::string_view name;
   bool is_for_edges;
@@ -140,7 +141,7 @@ bool ClusterState::apply_token(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   Result<ApiToken> token = json ? parse_token(*json) : Failure(json.error());
   if (!token || this->token(token->id) != nullptr) return false;
-  // Checked here and not only in the API, which does not see the commands that wait for the store.
+  // Check here as well as in the API, which cannot see commands that are still queued for the store.
   if (has_token_named(token->name) || !can_add_token(*token)) return false;
   token->seq = entry.seq;
   token_bytes_ += serialize(*token).size();
@@ -186,7 +187,8 @@ std::string ClusterState::new_era_payload(std::uint64_t was, std::uint64_t seen,
 }
 
 bool ClusterState::apply_era(const LogEntry& entry) {
-  // More than what has been lost can have counted, should the clock say less than when the last one began.
+  // Minimum increase of the era, in case the clock has gone back. Larger than any plausible number of lost
+  // entries.
   constexpr std::uint64_t kMinStep = 1'000'000'000;
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   if (!json) return false;

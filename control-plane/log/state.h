@@ -21,94 +21,97 @@
 
 namespace meridian::control {
 
-// Why an entry does not fit the state.
+// The reason why a log entry could not be applied to the state.
 enum class ApplyError : std::uint8_t {
-  kDuplicate,       // the entry is in the state already; nothing changes, and nothing is wrong
-  kGap,             // entries before it are missing
+  kDuplicate,       // the entry was already applied; this is not an error
+  kGap,             // earlier entries are missing
   kOldEpoch,        // the entry's writer was no longer the leader
-  kUnknownKind,     // a later version of the program wrote it
+  kUnknownKind,     // the entry was written by a later version of the program
   kInvalidPayload,  // the payload is malformed, or contradicts the state
 };
 std::string_view name_of(ApplyError reason);
 
-// The state of the cluster after all entries up to `seq`. A pure fold: every node that has read the same
-// entries has the same state. A value whose copies share the large parts. One copy is made for each batch of
-// entries, and then published as shared_ptr<const State> for any thread to read.
+// The cluster state after applying all log entries up to `seq`. Deterministic: all nodes that have read the
+// same entries have the same state. Copies share the large parts. One copy is made per batch of entries and
+// then published as shared_ptr<const State> for any thread to read.
 //
-// The state's limits are constants and not parameters: two nodes that forget differently would disagree.
+// The limits are constants rather than parameters, because nodes that evicted differently would diverge.
 class ClusterState {
  public:
-  // How many purges are kept for edges that have not applied them, and their size. wire::PurgeRetention
-  // decides which are discarded. An edge that has missed a purge up to purge_floor() has to revalidate
-  // everything that it stored before.
+  // Limits on the count and size of purges retained for edges that have not applied them.
+  // wire::PurgeRetention decides which to discard. An edge that missed a purge at or below purge_floor() must
+  // revalidate everything that it cached earlier.
   static constexpr std::size_t kMaxPurges = 50'000;
   static constexpr std::size_t kMaxPurgeBytes = 16 * 1024 * 1024;
 
   std::uint64_t seq() const { return seq_; }
   std::uint64_t epoch() const { return epoch_; }
-  // The node that took the lease of this epoch. The lease may have ended since.
+  // Returns the node that acquired the lease for this epoch. The lease may have expired since.
   const std::string& leader() const { return leader_; }
 
   const std::map<std::string, ApiToken, std::less<>>& tokens() const { return *tokens_; }
   // Returns nullptr if there is no such token, or it was revoked.
   const ApiToken* token(std::string_view id) const;
   bool has_admin() const { return admin_token_count() > 0; }
-  // Whether this is the only admin token, which cannot be revoked.
+  // Returns true if this is the only admin token, which cannot be revoked.
   bool is_last_admin(std::string_view id) const;
-  // Names are unique among tokens, because the log identifies the author of a change by name.
+  // Returns true if a token has this name. Names must be unique, because the log identifies authors by name.
   bool has_token_named(std::string_view name) const;
-  // Whether there is room for one more token, within kMostTokens and kMostTokenBytes.
+  // Returns true if the token can be added without exceeding kMostTokens or kMostTokenBytes.
   bool can_add_token(const ApiToken& token) const;
 
-  // The last entry that is for edges, and the checksum over all such entries (wire::next_chain).
+  // edge_seq() is the sequence number of the last entry sent to edges; chain() is the running checksum of all
+  // such entries (wire::next_chain).
   std::uint64_t edge_seq() const { return edge_seq_; }
   std::uint64_t chain_checksum() const { return chain_checksum_; }
   const CowList<wire::PurgeRetention::Item>& purges() const { return purges_; }
-  // When this log began, or went on after it had lost entries, in microseconds since the Unix epoch by the
-  // writer's clock. Edges add the era to seqs, so that everything that they stored before it is older than
-  // any later purge.
+  // Returns the log's generation number: the Unix time in microseconds, by the writer's clock, at which the
+  // log started or resumed after losing entries. Edges add it to sequence numbers, so that everything cached
+  // earlier is older than any later purge.
   std::uint64_t era() const { return era_; }
-  // Every purge with a larger seq is in purges(), or is covered by a summary there.
+  // Returns the sequence number above which every purge is in purges(), either itself or covered by a
+  // summary.
   std::uint64_t purge_floor() const { return retention_.discarded_through_seq(); }
-  // Returns nullptr if the entry is not a purge, or is no longer kept.
+  // Returns nullptr if the entry is not a purge, or is no longer retained.
   const wire::RetainedPurge* find_purge(std::uint64_t seq) const;
 
-  // The configuration of the fleet, its versions and its roll-out.
+  // Returns the fleet configuration, with its version history and rollout state.
   const ConfigHistory& config() const { return *config_; }
-  // The edges, the authorities that sign for them, and the purges that edges had to widen.
+  // Returns the edges, the CAs that sign their certificates, and the purges that edges had to widen.
   const Membership& members() const { return members_; }
 
-  // The verdicts in force: which regions are ill, dead, or lost to some places.
+  // Returns the current health verdicts: which regions are degraded, dead or partly unreachable.
   const RegionVerdicts& verdicts() const { return verdicts_; }
-  // The leader's map of whom each region serves, and the regions that drain.
+  // Returns the leader's steering map and the draining regions.
   const SteeringState& steering() const { return steering_; }
-  // The ACME account, and the certificates of the hosts.
+  // Returns the ACME account and the host certificates.
   const CertificateState& certificates() const { return certificates_; }
 
   const IdempotencyKeyCache& idempotency_keys() const { return idempotency_keys_; }
 
-  // Applies the next entry. When a reason is returned, the state is unchanged. kDuplicate is no failure.
+  // Applies the next log entry. Returns nullopt on success; otherwise returns the reason and leaves the state
+  // unchanged. kDuplicate is not an error.
   [[nodiscard]] std::optional<ApplyError> apply(const LogEntry& entry);
-  // The payload of an entry of kind "era", which begins the era after `was`. The reason for it: an edge has
-  // followed the era `seen`, perhaps a later one, up to entry `seq`, which this log does not have. Only the
-  // first such entry after the same era counts.
+  // Builds the payload of an "era" entry, which starts a new log generation after era `was`. Needed when an
+  // edge has read era `seen`, possibly a later one, up to an entry `seq` that this log lacks. Only the first
+  // such entry for a given `was` is applied.
   static std::string new_era_payload(std::uint64_t was, std::uint64_t seen, std::uint64_t seq);
-  // The digest by which a command of this kind and payload is recognised.
+  // Returns the hash of a command's kind and payload that is stored with its idempotency key.
   static std::uint64_t command_digest(std::string_view kind, std::string_view payload);
-  // Whether edges receive entries of this kind.
+  // Returns true if entries of this kind are sent to edges.
   static bool is_sent_to_edges(std::string_view kind);
 
-  // The whole state, for the store's base.
+  // Serializes the whole state as the store's snapshot.
   std::string to_text() const;
   [[nodiscard]] static Result<ClusterState> parse(std::string_view text);
-  // For an answer of the API: without the digests of tokens, and with only the lengths of long lists. A
-  // `caller` that is limited to sites sees no token but its own.
+  // Returns a JSON summary for the API, without token digests and with only the lengths of long lists. A
+  // site-scoped `caller` sees only its own token.
   std::string summary_json(const ApiToken& caller = {}) const;
-  // For an edge:
+  // Returns the JSON snapshot for edges:
   // {"purges":{"era":E,"floor":F,"kept":[{"seq":N,"time_ms":T,"purge":{...}},...]},"config":{...},
-  // "edges":[...],"authority":{...},"verdicts":[...],"map":{...},"drains":[...]}; config as wire::FleetConfig
-  // writes it, once there is one, verdicts once a region was lost, and the last two as SteeringLog writes
-  // them. If some purges are summarized, "purges" also has "older", with a floor and a list of its own.
+  // "edges":[...],"authority":{...},"verdicts":[...],"map":{...},"drains":[...]}. "config" (written by
+  // wire::FleetConfig) and "verdicts" appear only once they exist; SteeringLog writes the last two. If some
+  // purges are summarized, "purges" also has "older", with its own floor and list.
   std::string snapshot_for_edges() const;
 
   ClusterState();
@@ -116,7 +119,8 @@ class ClusterState {
  private:
   using Tokens = std::map<std::string, ApiToken, std::less<>>;
   std::size_t admin_token_count() const;
-  // One function for each kind of entry. False: the payload is malformed or contradicts the state.
+  // Each entry kind has one apply function, which returns false if the payload is malformed or contradicts
+  // the state.
   struct EntryKind;
   static const EntryKind* find_entry_kind(std::string_view name);
   bool apply_purge(const LogEntry& entry);

@@ -3,7 +3,8 @@
 #include "lib/wire/json_fields.h"
 #include "lib/wire/purge.h"
 
-// A state as JSON: whole for the store, and the parts of it that others may see.
+// JSON serialization of State: the full snapshot for the store, and the partial views for the API and for
+// edges.
 namespace meridian::control {
 namespace {
 
@@ -17,7 +18,8 @@ wire::JsonLimits state_limits() {
   return limits;
 }
 
-// An array of rows, each an array of so many values; bases of earlier versions have some less.
+// Returns a JSON array whose rows each have `columns` values, or nullptr if it is malformed. Rows in
+// snapshots of earlier versions may have up to `less` values fewer.
 const wire::Json* rows(wire::JsonObjectReader& fields, std::string_view name, std::size_t most,
                        std::size_t columns, std::size_t less = 0) {
   const wire::Json* const array = fields.array(name, most);

@@ -20,7 +20,7 @@ bool SteeringState::apply_drain(const LogEntry& entry) {
   if (!drain) return false;
   const auto known = drains_->find(drain->region);
   const bool is_known = known != drains_->end();
-  // Two may restore a region at once, and only the first one does anything.
+  // If two callers end the same drain concurrently, only the first entry is applied.
   if (!drain->draining ? !is_known : !is_known && drains_->size() >= kMaxDrains) return false;
   if (!drain->draining) {
     if (drain->until_ms && known->second.drain.until_ms != drain->until_ms) return false;

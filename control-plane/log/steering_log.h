@@ -15,7 +15,7 @@
 
 namespace meridian::control {
 
-// A drain with the entry that says so.
+// A region drain, with the position, time and author of its log entry.
 struct DrainRecord {
   wire::RegionDrain drain;
   std::uint64_t seq = 0;
@@ -23,27 +23,28 @@ struct DrainRecord {
   std::string author;
 };
 
-// Where clients are sent, as far as the log says it: the last map of a leader, the load that it was computed
-// from, and the regions that drain. Part of State: a pure fold of the entries of kind "map", "client-load"
-// and "region-drain", which are written only while the fleet's document has `steering`. Older ones are
-// forgotten. A value whose copies share the large parts.
+// The traffic steering state: the leader's latest steering map, the client load that it was computed from,
+// and the draining regions. Part of State, derived from the "map", "client-load" and "region-drain" log
+// entries, which are written only while the fleet configuration has `steering`. Only the latest values are
+// kept. Copies share the large parts.
 class SteeringState {
  public:
-  // As many regions as the document may have.
+  // Equals the maximum number of regions in a fleet configuration.
   static constexpr std::size_t kMaxDrains = 1000;
   static constexpr std::string_view kLoadKind = "client-load";
   using Drains = std::map<std::string, DrainRecord, std::less<>>;
 
   const wire::SteeringMapAssembler& map() const { return map_; }
-  // The last entry of the map in force; 0: there is none.
+  // Returns the sequence number of the current map's last log entry, or 0 if there is no map.
   std::uint64_t map_seq() const { return map_seq_; }
   std::int64_t map_since_ms() const { return map_since_ms_; }
-  // JSON, as the leader has written it (control-plane/steering/client_load.h); nullptr: none yet.
+  // Returns the client load JSON written by the leader (control-plane/steering/client_load.h), or nullptr if
+  // there is none yet.
   const std::shared_ptr<const std::string>& client_load_json() const { return client_load_json_; }
-  // By region.
+  // Returns the active drains, keyed by region name.
   const Drains& drains() const { return *drains_; }
 
-  // False: the payload is malformed, or does not follow the entries before.
+  // These return false if the payload is malformed or inconsistent with earlier entries.
   [[nodiscard]] bool apply_map(const LogEntry& entry);
   [[nodiscard]] bool apply_drain(const LogEntry& entry);
   [[nodiscard]] bool apply_load(const LogEntry& entry) {
@@ -51,8 +52,8 @@ class SteeringState {
     return true;
   }
 
-  // The members "map", "drains" and, if not for edges, "client_load" of an open object; what is empty is left
-  // out, as older versions refuse it.
+  // Writes "map", "drains" and, unless `is_for_edges`, "client_load" into an open JSON object. Empty members
+  // are omitted, because older versions reject them.
   void write(wire::JsonWriter& to, bool is_for_edges) const;
   // Reads the output of write().
   void read(wire::JsonObjectReader& fields);

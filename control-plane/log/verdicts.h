@@ -13,29 +13,30 @@
 
 namespace meridian::control {
 
-// A verdict with the entry that says so.
+// A region's health verdict and its position in the log.
 struct VerdictRecord {
   wire::Verdict verdict;
   std::uint64_t seq = 0;
-  std::int64_t since_ms = 0;  // of the region's state; 0 if only single addresses have ever had faults
+  // When the region entered its current state; 0 if only individual addresses have ever had faults.
+  std::int64_t since_ms = 0;
 };
 
-// The last verdict on each region that was ever lost. Part of State: a pure fold of the entries of kind
-// "verdict" (lib/wire/verdict.h), which only a leader writes, and only while the fleet's document has
-// `health`. A value whose copies share the large part.
+// The latest health verdict for each region that has ever been unhealthy. Part of State, derived from the
+// "verdict" log entries (lib/wire/verdict.h), which only the leader writes, and only while the fleet
+// configuration has `health`. Copies share the map.
 class RegionVerdicts {
  public:
-  // As many as the document may have. The oldest is dropped first.
+  // Equals the maximum number of regions in a fleet configuration. The oldest verdict is evicted first.
   static constexpr std::size_t kMaxRegions = 1000;
 
   bool empty() const { return regions_->empty(); }
   const std::map<std::string, VerdictRecord, std::less<>>& regions() const { return *regions_; }
-  // Returns nullptr if the region was never lost.
+  // Returns nullptr if the region has never been unhealthy.
   const VerdictRecord* find(std::string_view region) const;
 
-  // False: the payload is malformed.
+  // Applies a log entry. Returns false if its payload is malformed.
   [[nodiscard]] bool apply(const LogEntry& entry);
-  // As a list: each verdict with `seq` and `since_ms`.
+  // Writes the verdicts as a JSON array, each with "seq" and "since_ms".
   void write(wire::JsonWriter& to) const;
   // Reads the output of write().
   void read(std::string_view name, wire::JsonObjectReader& fields);

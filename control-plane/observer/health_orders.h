@@ -12,18 +12,20 @@
 
 namespace meridian::control {
 
-// The settings in a fleet's document by which control nodes and name servers observe regions.
+// The settings from the fleet configuration that control nodes and name servers use to probe regions.
 struct HealthProbeSettings {
   health::HealthCheckRules rules;
-  std::map<std::string, std::vector<SocketAddress>> region_addresses;  // see config::observed_addresses()
-  std::vector<std::string> origins;                                    // urls of some
+  // Addresses to probe per region; see config::observed_addresses().
+  std::map<std::string, std::vector<SocketAddress>> region_addresses;
+  std::vector<std::string> origins;  // URLs of a sample of the origins
   std::map<std::string, std::vector<std::string>> region_host_names = {};
   std::shared_ptr<const std::vector<health::ProbedSite>> sites = {};
 };
-// Returns nullopt if the document has no `health`.
+// Extracts the probe settings. Returns nullopt if the fleet configuration has no `health`.
 std::optional<HealthProbeSettings> health_probe_settings(const config::FleetConfig& fleet);
 
-// `reach`: which addresses edges and origins may have.
+// Applies the probe settings to `observer`; nullopt disables probing. `reach` restricts the edge and origin
+// addresses that may be contacted.
 void configure_observer(const std::optional<HealthProbeSettings>& settings,
                         const std::shared_ptr<const OutboundAddressRules>& address_rules,
                         probe::NodeObserver& observer);

@@ -8,16 +8,16 @@
 #include "control-plane/health/witness.h"
 #include "lib/probe/node_observer.h"
 
-// Code that meridian-control and meridian-dns share as observers of regions.
+// Region probing code shared by meridian-control and meridian-dns.
 namespace meridian::control {
 
-// `program`: its name. `secret_file`: of the neighbours, if the configuration has some.
-// `trusts_regions`: see NodeObserver::Options.
+// Creates the health observer of a node. `program` is the program's name. `secret_file` holds the secret
+// shared with the neighbours, if any are configured. For `trusts_regions`, see NodeObserver::Options.
 [[nodiscard]] Result<std::unique_ptr<probe::NodeObserver>> create_node_observer(
     std::string program, const config::ObserveConfig& config, const std::string& secret_file,
     bool trusts_regions, probe::NodeObserver::Dependencies parts);
 
-// This node, which comes first, and the neighbours that have been heard lately.
+// Returns the probe results of this node, first, and of the neighbours that have reported recently.
 std::vector<ObserverReport> collect_node_reports(probe::NodeObserver& observer);
 
 }  // namespace meridian::control

@@ -10,13 +10,13 @@
 
 namespace meridian::control {
 
-// The name servers that have registered at this control node as observers. Only a caller at an address of
-// `steering.name_servers` may register and gets the secret: a viewer's token alone gives no vote. Kept in
-// memory, as name servers register again every few seconds. Pure; the caller gives a monotonic time.
+// The name servers that have registered with this control node as health observers. Only callers from an
+// address in `steering.name_servers` may register and receive the secret, so a viewer token alone grants no
+// vote. Kept in memory, as name servers re-register every few seconds. The caller supplies monotonic time.
 class ObserverRegistry {
  public:
   static constexpr std::int64_t kExpiryMs = 30'000;
-  // By this time after the start, each running name server has registered.
+  // Time after startup by which every running name server has registered.
   static constexpr std::int64_t kCompleteMs = 10'000;
   static constexpr std::size_t kMaxPerAddress = 4;
 
@@ -25,7 +25,8 @@ class ObserverRegistry {
       : secret_(std::move(secret)), complete_ms_(now_ms + kCompleteMs) {}
 
   void set_allowed_addresses(std::vector<SocketAddress> name_servers) { allowed_ = std::move(name_servers); }
-  // Registers the IP address of `peer` with `port`, unless that is 0. Returns the answer to the caller.
+  // Registers the IP address of `peer` with `port`, unless the port is 0. Returns the response for the
+  // caller.
   probe::ObserverGroup register_observer(const SocketAddress& peer, std::uint16_t port, std::int64_t now_ms);
 
  private:
@@ -39,7 +40,7 @@ class ObserverRegistry {
   const std::string secret_;
   const std::int64_t complete_ms_;
   std::vector<SocketAddress> allowed_;
-  std::vector<Registration> registrations_;  // the most recently renewed last
+  std::vector<Registration> registrations_;  // ordered by renewal time, most recent last
 };
 
 }  // namespace meridian::control

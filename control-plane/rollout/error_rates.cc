@@ -16,7 +16,7 @@ void ErrorRates::record_reports(std::int64_t now_ms, std::span<const ObservedEdg
     const ErrorCounts counts{report.requests, report.errors};
     EdgeHistory known;
     if (old == edges_.end()) {
-      // Counts from before the first report say nothing about now.
+      // The first report is only a baseline: earlier counts do not reflect the current error rate.
       known.version = report.config_version;
     } else {
       known = std::move(old->second);
@@ -38,7 +38,7 @@ void ErrorRates::record_reports(std::int64_t now_ms, std::span<const ObservedEdg
     while (known.marks.size() > 1 && now_ms - known.marks.front().at_ms > kWindowMs) known.marks.pop_front();
     next.emplace(edge.name, std::move(known));
   }
-  // Forgets edges that are no longer in the log.
+  // This drops the edges that are no longer registered in the log.
   edges_ = std::move(next);
 }
 

@@ -11,7 +11,7 @@
 
 namespace meridian::control {
 
-// Requests and errors of edges, as differences of what their reports count.
+// Request and error counts, computed as differences between the edges' reported counters.
 struct ErrorCounts {
   std::uint64_t requests = 0;
   std::uint64_t errors = 0;
@@ -20,16 +20,16 @@ struct ErrorCounts {
     requests += other.requests, errors += other.errors;
     return *this;
   }
-  // At most a million, as the log refuses more. An edge may report more errors than requests: when earlier
-  // requests have failed since, or when its report is wrong.
+  // Returns the error rate in parts per million, capped at 1,000,000 because the log rejects more. An edge
+  // may report more errors than requests, if earlier requests failed later or its report is wrong.
   std::uint64_t error_rate_ppm() const {
     return requests == 0 ? 0 : std::min(errors, requests) * 1'000'000 / requests;
   }
 };
 
-// Keeps the requests and errors of each edge over the last minute and since it runs its current version, and
-// how often it has crashed with that version. The caller gives the time, by a monotonic clock. A plain value;
-// not thread-safe.
+// Tracks each edge's requests and errors, over the last minute and since it started running its current
+// configuration version, and its crashes with that version. The caller supplies monotonic time. Not
+// thread-safe.
 class ErrorRates {
  public:
   static constexpr std::int64_t kWindowMs = 60'000;
@@ -37,9 +37,9 @@ class ErrorRates {
 
   void record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges);
 
-  // Over the last minute, or since the first report.
+  // Returns an edge's counts for the last minute, or since its first report if that is more recent.
   ErrorCounts recent_counts(const std::string& edge) const;
-  // Since the edge first reported its current version.
+  // Returns an edge's counts since it first reported its current configuration version.
   ErrorCounts current_version_counts(const std::string& edge) const;
   std::uint64_t current_version_crashes(const std::string& edge) const;
 
@@ -49,11 +49,11 @@ class ErrorRates {
     ErrorCounts total;
   };
   struct EdgeHistory {
-    std::int64_t started_ms = 0;  // of the process whose counts these are
-    ErrorCounts seen;             // that process's last report
-    ErrorCounts total;            // over all processes of the edge that have reported
+    std::int64_t started_ms = 0;  // start time of the edge process that reported `seen`
+    ErrorCounts seen;             // counters in the last report of the current edge process
+    ErrorCounts total;            // sum over all of the edge's processes that have reported
     std::uint64_t version = 0;
-    ErrorCounts at_version;  // the total when the edge first reported that version
+    ErrorCounts at_version;  // value of `total` when the edge first reported `version`
     std::uint64_t crashes = 0;
     std::deque<Checkpoint> marks;
   };

@@ -28,7 +28,7 @@ struct ObservedEdge {
   std::vector<wire::Label> labels;
   // Unset if the edge has not reported since this node started.
   std::optional<ObservedReport> report;
-  std::int64_t last_report_ms = 0;  // by this node's monotonic clock
+  std::int64_t last_report_ms = 0;  // arrival time of the report, by this node's monotonic clock
 };
 
 }  // namespace meridian::control

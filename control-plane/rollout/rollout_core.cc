@@ -75,9 +75,9 @@ StageProgress RolloutEvaluator::progress(std::int64_t now_ms, const wire::Rollou
   return progress;
 }
 
-// Whether the stage waits for an edge. An edge that was silent when the stage began takes the version when it
-// comes back, so the stage does not wait for it. An edge that went silent later may have failed because of
-// the version, so the stage waits for it, unless it was draining.
+// Returns true if the stage must wait for the edge. An edge that was already silent when the stage began is
+// skipped; it gets the version when it returns. An edge that went silent later may have failed because of the
+// version, so the stage waits for it, unless it was draining.
 bool RolloutEvaluator::must_wait_for_edge(std::int64_t now_ms, const ObservedEdge& edge,
                                           std::uint64_t version) const {
   if (!edge.report) return false;
@@ -150,7 +150,7 @@ RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms, const wi
             names.empty() ? "no edge of the stage has reported" : "not applied in time by " + names,
             {}};
   }
-  // After a crash the waiting time of the stage begins again.
+  // A crash restarts the stage's waiting period.
   if (!good_since_ms_ || progress.crashes != crashes_) good_since_ms_ = now_ms;
   crashes_ = progress.crashes;
   const bool is_empty = progress.edges == 0;

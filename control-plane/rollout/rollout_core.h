@@ -12,65 +12,66 @@
 
 namespace meridian::control {
 
-// The next step of the leader for a version that is being rolled out.
+// The leader's next step in the rollout of a configuration version.
 struct RolloutDecision {
   enum class Kind : std::uint8_t {
     kNone,
-    kStage,     // begins the next stage
-    kFinish,    // every edge has it
-    kHalt,      // halts until somebody resumes it
-    kRollBack,  // restores the version before
+    kStage,     // start the next stage
+    kFinish,    // all edges run the version, so finish the rollout
+    kHalt,      // pause until an operator resumes the rollout
+    kRollBack,  // restore the previous version
   };
   Kind kind = Kind::kNone;
-  std::string why;                            // of kHalt and kRollBack
-  std::optional<std::uint64_t> baseline_ppm;  // of kStage: errors of the edges that join
+  std::string why;  // reason for kHalt and kRollBack
+  // For kStage: current error rate of the edges that the stage adds.
+  std::optional<std::uint64_t> baseline_ppm;
 };
 
-// How far a stage is.
+// The progress of the current rollout stage.
 struct StageProgress {
-  std::size_t edges = 0;                 // in this stage or an earlier one
-  std::size_t silent = 0;                // of these: without a recent report
-  std::size_t running = 0;               // of these: run the version
-  std::vector<std::string> waiting_for;  // names, at most kMostNamed
+  std::size_t edges = 0;                 // edges in this stage or an earlier stage
+  std::size_t silent = 0;                // how many of `edges` have no recent report
+  std::size_t running = 0;               // how many of `edges` run the new version
+  std::vector<std::string> waiting_for;  // names of the edges that the stage waits for, at most kMostNamed
   static constexpr std::size_t kMaxNamed = 20;
-  std::string refused_by;  // an edge that has refused the version, and why; or ""
+  std::string refused_by;  // an edge that rejected the version, or ""; `refusal` holds its reason
   std::string refusal;
-  std::uint64_t crashes = 0;     // of all edges with the version
-  std::string max_crashes_edge;  // the edge with the most
+  std::uint64_t crashes = 0;     // total crashes of the edges that run the new version
+  std::string max_crashes_edge;  // name of the edge with the most crashes
   std::uint64_t max_crashes = 0;
-  ErrorCounts errors;                         // of all edges with the version
-  std::optional<std::uint64_t> compared_ppm;  // the share of errors to compare with; nothing: unknown
+  ErrorCounts errors;                         // totals over the edges that run the new version
+  std::optional<std::uint64_t> compared_ppm;  // baseline error rate to compare with; nullopt if unknown
 };
 
-// Decides the next step of a roll-out, from the log, the edges' reports and the time alone. The caller gives
-// the time, by a monotonic clock, so that a wall clock that jumps changes nothing. The counts and the begin
-// of a stage are kept by each node and are no part of the log: every node observes all the time, and a new
-// leader starts the waiting time of the stage again.
+// Decides the next step of a configuration rollout from only the log, the edges' reports and the time. The
+// caller supplies monotonic time, so wall clock jumps have no effect. Counters and stage start times are
+// local to each node, not in the log: every node tracks them continuously, and a new leader restarts the
+// stage's waiting period.
 class RolloutEvaluator {
  public:
-  // After so many crashes of one edge with a version, the version is at fault.
+  // A version is considered faulty once a single edge has crashed this many times with it.
   static constexpr std::uint64_t kMaxCrashes = 3;
 
-  // An edge without a report for `silent_ms` is silent. A node that has just started cannot know which edges
-  // to wait for, until every edge has reported or `silent_ms` have passed.
+  // An edge counts as silent after `silent_ms` without a report. A node that has just started does not know
+  // which edges to wait for until all have reported or `silent_ms` has passed.
   explicit RolloutEvaluator(std::int64_t silent_ms) : silent_ms_(silent_ms) {}
   bool has_stopped_reporting(std::int64_t now_ms, const ObservedEdge& edge) const {
     return !edge.report || now_ms - edge.last_report_ms > silent_ms_;
   }
 
-  // Call often, on every node, whether there is a roll-out or not.
+  // Records the edges' latest reports. Call regularly on every node, even when no rollout is active.
   void record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges);
-  // The next step of the leader. Call after observe(), with the same edges.
+  // Returns the leader's next step. Call after observe(), with the same edges.
   RolloutDecision decide_next_step(std::int64_t now_ms, const wire::FleetConfig& fleet,
                                    std::span<const ObservedEdge> edges);
-  // For people.
+  // Returns the progress of the current stage, which is also shown to operators.
   StageProgress progress(std::int64_t now_ms, const wire::Rollout& rollout,
                          std::span<const ObservedEdge> edges) const;
-  // The fleet's recent share of errors, with which a version that begins now is compared. Returns nullopt if
+  // Returns the fleet's recent error rate, as the baseline for a rollout that starts now. Returns nullopt if
   // there were too few requests.
   std::optional<std::uint64_t> baseline_error_ppm(std::span<const ObservedEdge> edges,
                                                   std::uint64_t min_requests) const;
-  // For how long the whole stage has run the version without trouble; 0 when there is trouble.
+  // Returns how long all edges of the stage have run the version without problems, or 0 if they have not.
   std::int64_t healthy_duration_ms(std::int64_t now_ms) const {
     return good_since_ms_ ? now_ms - *good_since_ms_ : 0;
   }
@@ -84,16 +85,16 @@ class RolloutEvaluator {
   const std::int64_t silent_ms_;
   ErrorRates rates_;
   std::optional<std::int64_t> warmup_start_ms_;
-  // The state of the stage that was checked last.
+  // State of the most recently evaluated stage.
   std::uint64_t version_ = 0;
   std::uint64_t stage_ = 0;
   bool was_halted_ = false;
   std::int64_t began_ms_ = 0;
-  std::optional<std::int64_t> good_since_ms_;  // since when all edges of the stage run the version
+  std::optional<std::int64_t> good_since_ms_;  // time since which all edges of the stage have run the version
   std::uint64_t crashes_ = 0;
 };
 
-// Whether an edge belongs to this stage or an earlier one.
+// Returns true if the edge belongs to `stage` or an earlier stage.
 bool is_included_by_stage(const wire::RolloutPlan& plan, std::uint64_t stage, const ObservedEdge& edge);
 
 }  // namespace meridian::control

@@ -15,9 +15,9 @@ constexpr double kMinuteMs = 60'000;
 constexpr double kDayMs = 24 * 60 * kMinuteMs;
 constexpr double kSmoothMs = 5 * kMinuteMs;
 constexpr double kForgetMs = 7 * kDayMs;
-// Fewer say little: some clients are far from where a database has them.
+// Minimum number of RTT samples. Fewer are unreliable, because GeoIP data misplaces some clients.
 constexpr double kMinRttSamples = 30;
-// What a measured way is rounded to, so that small changes do not count.
+// RTTs are rounded to this step, so that small fluctuations have no effect.
 constexpr double kStepMs = 5;
 
 constexpr std::size_t kMaxTextBytes = 96 * 1024;
@@ -27,7 +27,7 @@ constexpr std::size_t kMaxTextBytes = 96 * 1024;
 void ClientLoad::add_traffic(std::string_view region, std::span<const wire::AreaTraffic> counted) {
   for (const wire::AreaTraffic& each : counted) {
     const auto area = geo::find_area(each.area);
-    if (!area) continue;  // of another release
+    if (!area) continue;  // unknown area name from another release
     loads_[*area].counted += static_cast<double>(each.requests);
     if (each.round_trips == 0) continue;
     auto rtts = rtts_.find(region);
@@ -42,7 +42,7 @@ void ClientLoad::update_averages(std::int64_t now_ms) {
   const bool has_counts =
       std::any_of(loads_.begin(), loads_.end(), [](const AreaLoad& each) { return each.counted > 0; });
   if (since_ms_ == 0 && has_counts) since_ms_ = now_ms;
-  // The first call, or a clock that was set: nobody knows how long the counts took.
+  // On the first call, or after a clock jump, the period covered by the counts is unknown.
   const bool is_known = passed_ms > 0 && passed_ms < kDayMs;
   const double fresh = is_known ? 1 - std::exp(-passed_ms / kSmoothMs) : 0;
   const double kept = is_known ? std::exp(-passed_ms / kForgetMs) : 1;
@@ -63,7 +63,8 @@ void ClientLoad::apply_to_snapshot(SteeringSnapshot& to) const {
     double sum = 0;
     for (const SiteClass& each : to.classes) sum += each.demand[area];
     const double load = std::max(loads_[area].held, sum * estimated);
-    // Which sites they ask for is not counted.
+    // Load is measured per area, not per site, so split it among the site classes in their existing
+    // proportions.
     for (SiteClass& each : to.classes)
       each.demand[area] =
           sum > 0 ? each.demand[area] / sum * load : load / static_cast<double>(to.classes.size());
@@ -71,9 +72,9 @@ void ClientLoad::apply_to_snapshot(SteeringSnapshot& to) const {
   to.latencies = compute_latencies(to);
 }
 
-// Part of each way is that from the client to its own network, which no estimate has. So a way that is
-// estimated gets the same addition as one that was measured from the same area; else a region would look
-// worse as soon as it serves somebody.
+// Returns the RTT from each measured area to each region. Measured RTTs include the client's access network,
+// which estimates lack, so the same offset is added to the area's estimated RTTs. Otherwise a region would
+// look slower as soon as it served clients.
 std::vector<MeasuredLatency> ClientLoad::compute_latencies(const SteeringSnapshot& to) const {
   const SteeringModel world(to);
   std::vector<MeasuredLatency> all;
@@ -86,7 +87,7 @@ std::vector<MeasuredLatency> ClientLoad::compute_latencies(const SteeringSnapsho
       const bool is_known = known != rtts_.end() && known->second[i].count >= kMinRttSamples;
       measured.push_back(is_known ? std::optional(known->second[i].sum_ms / known->second[i].count)
                                   : std::nullopt);
-      // Of the nearest region that was measured.
+      // Take the offset from the nearest region that has measurements.
       if (is_known && !addition)
         addition = std::max(0.0, *measured.back() - std::max(0.0, world.cost_ms(region, area)));
     }
@@ -103,7 +104,7 @@ std::vector<MeasuredLatency> ClientLoad::compute_latencies(const SteeringSnapsho
 std::string ClientLoad::to_text() const {
   std::string text;
   wire::JsonWriter to(text);
-  // In thousandths, because numbers are whole here.
+  // Store thousandths, because this JSON format has only integers.
   const auto whole = [](double number) { return static_cast<std::uint64_t>(std::llround(number * 1000)); };
   std::vector<wire::AreaTraffic> loads;
   for (std::size_t i = 0; i < loads_.size(); ++i) {

@@ -13,32 +13,32 @@
 
 namespace meridian::control::steering {
 
-// How many requests come from each area, and the latency from there to each region, as edges have measured
-// them. These counts replace the estimate from an area's population.
+// The request rate from each geographic area, and the RTT from there to each region, as measured by edges.
+// These measurements replace the estimate based on an area's population.
 //
-// A load that grows counts after some minutes, and one that falls is remembered for days: a map that fits the
-// busiest hour needs no change in a quiet night. In the first day of counting, the estimate counts too, less
-// by the hour. A value; the caller gives the time.
+// Rising load takes effect within minutes, while falling load decays over days, so that a map sized for the
+// peak hour need not change at night. During the first day the estimate still applies, with decreasing
+// weight. The caller supplies the time.
 class ClientLoad {
  public:
-  // Adds what the edges of a region have counted since they were last asked.
+  // Adds the traffic that a region's edges have counted since their previous reports.
   void add_traffic(std::string_view region, std::span<const wire::AreaTraffic> counted);
-  // Takes the counts of the time since the last call into account.
+  // Folds the counts added since the last call into the moving averages.
   void update_averages(std::int64_t now_ms);
 
   bool empty() const { return since_ms_ == 0; }
-  // Sets the demand of each area, and the measured latencies.
+  // Writes each area's demand and the measured latencies into the snapshot.
   void apply_to_snapshot(SteeringSnapshot& to) const;
 
-  // As JSON, for a node that continues from this state.
+  // Serializes the state as JSON, so that another node can continue from it.
   std::string to_text() const;
   [[nodiscard]] static Result<ClientLoad> parse(std::string_view text);
 
  private:
   struct AreaLoad {
-    double counted = 0;   // requests since the last pass
-    double smoothed = 0;  // requests/s
-    double held = 0;      // the same, as steering takes it
+    double counted = 0;   // requests since the last call of pass()
+    double smoothed = 0;  // moving average in requests/s
+    double held = 0;      // slowly decaying peak of `smoothed`, which steering uses
   };
   struct RttSamples {
     double count = 0;
@@ -47,8 +47,9 @@ class ClientLoad {
   std::vector<MeasuredLatency> compute_latencies(const SteeringSnapshot& to) const;
 
   std::vector<AreaLoad> loads_ = std::vector<AreaLoad>(geo::areas().size());
-  std::map<std::string, std::vector<RttSamples>, std::less<>> rtts_;  // by region, and by area
-  std::int64_t since_ms_ = 0;  // when the first request was counted; 0: none was
+  // RTT samples per region, indexed by area.
+  std::map<std::string, std::vector<RttSamples>, std::less<>> rtts_;
+  std::int64_t since_ms_ = 0;  // time of the first counted request; 0 if there was none
   std::int64_t updated_ms_ = 0;
 };
 

@@ -9,15 +9,15 @@
 namespace meridian::control::steering {
 namespace {
 
-// A region that was away gets its first clients after one TTL; after each relapse, in twice the time.
+// Returns how long a recovered region waits for its first clients: one TTL, doubled for each relapse.
 std::int64_t wait_ms(const Region& region, std::int64_t ttl_ms) {
   constexpr std::uint64_t kMaxDoublings = 4;
   return ttl_ms << std::min(region.relapses, kMaxDoublings);
 }
-// Percent of its clients that it gets back with each TTL.
+// Percentage of its clients that a recovered region regains per TTL.
 constexpr std::int64_t kRampStep = 10;
 
-// What there is to remember of each region.
+// Returns the per-region state to carry into the next map.
 std::vector<SteeringMap::Region> carry_over_regions(const SteeringMap& before, const SteeringModel& world,
                                                     const SteeringSnapshot& now) {
   std::vector<SteeringMap::Region> regions;
@@ -26,7 +26,7 @@ std::vector<SteeringMap::Region> carry_over_regions(const SteeringMap& before, c
     SteeringMap::Region next = known ? before.regions()[*known] : SteeringMap::Region{region->name};
     const bool is_out = region->health != RegionState::kUp;
     const std::int64_t back_ms = now.now_ms + wait_ms(*region, now.ttl_ms);
-    // A clock that was set back is not to keep it out for ever.
+    // Cap `back_ms`, so that a clock set backwards cannot keep the region out forever.
     next.back_ms = next.is_out && !is_out ? back_ms : std::min(next.back_ms, back_ms);
     next.is_out = is_out;
     regions.push_back(std::move(next));
@@ -46,14 +46,14 @@ std::vector<unsigned> ramps(const std::vector<SteeringMap::Region>& regions, con
   return percents;
 }
 
-// Whether a region that was away does not get all of its clients yet.
+// Returns true if a recovered region is still ramping up to its full share of clients.
 bool has_ramp(const SteeringMap& map, const SteeringSnapshot& now) {
   return std::any_of(map.regions().begin(), map.regions().end(), [&](const SteeringMap::Region& region) {
     return region.back_ms + 100 / kRampStep * now.ttl_ms > now.now_ms;
   });
 }
 
-// Whether clients that could stay may move again. Also when the clock was set back.
+// Returns true if the next gradual traffic shift is due: one TTL has passed, or the clock was set backwards.
 bool is_time_to_step(const SteeringMap& before, const SteeringSnapshot& now) {
   return now.now_ms < before.last_rebalance_ms() || now.now_ms - before.last_rebalance_ms() >= now.ttl_ms;
 }

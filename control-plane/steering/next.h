@@ -6,44 +6,46 @@
 #include "lib/base/result.h"
 #include "lib/steering/map.h"
 
-// Where clients go. Pure functions: the same input gives the same map on every node, in whatever order the
-// lists of the snapshot stand.
+// Computes the steering map, which assigns clients to regions. These functions are pure: the same input gives
+// the same map on every node, regardless of the order of the snapshot's lists.
 namespace meridian::control::steering {
 
-// The map that follows `before`; an empty one, if there is none yet. Clients go to the nearest region that
-// has room, and stay there as long as they can:
+// Returns the steering map that succeeds `before`, which is empty if there is no map yet. Clients go to the
+// nearest region with free capacity, and stay there as long as possible:
 //
-// - Those of a dead region leave at once, as do those of a region that may not serve them any more or that
-//   they cannot reach.
-// - Those of an ill, draining or overloaded region, or of one whose weight fell, leave as far as others have
-//   room; and clients return to a much nearer region that has got room again. At most kStep parts of an area
-//   move so within one TTL, because only then the effect is seen.
-// - If no region is well, all are used.
+// - Clients leave at once if their region is dead, may no longer serve them, or is unreachable for them.
+// - Clients leave a degraded, draining or overloaded region, or one whose weight was lowered, as far as other
+//   regions have capacity. They return to a much nearer region that has capacity again. At most kStep parts
+//   of an area move per TTL, because the effect shows only after that time.
+// - If no region is healthy, all are used.
 //
-// Does nothing new when it is called again with its own result.
+// Idempotent: calling it again with its own result changes nothing.
 SteeringMap next_steering_map(const SteeringMap& before, const SteeringSnapshot& now);
 inline constexpr unsigned kMaxPartsPerStep = 25;
 
-// The final map after all clients have moved, if nothing else changes. Advances the snapshot's time.
+// Returns the final map after all clients have moved, assuming that nothing else changes. Advances the
+// snapshot's time.
 SteeringMap converged_map(SteeringMap map, SteeringSnapshot& now);
 
-// Whether time alone changes nothing any more, if next() has just made `after` of `before`: all clients have
-// moved, and no region is out or still on its way back.
+// Returns true if the map no longer changes over time, given that next() just computed `after` from `before`:
+// all clients have moved, and no region is out of service or still ramping up.
 bool has_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now);
 
-// Whether both send every client to the same region, also those whose region was named by hand and is out.
+// Returns true if both maps send every client to the same region, including clients pinned to a region that
+// is out of service.
 bool have_same_routing(const SteeringMap& a, const SteeringMap& b);
 
-// Only removes dead regions: for a node that uses the leader's map, which may lack the last verdicts, or
-// regions and classes of a new document.
+// Returns `before` with clients moved only off dead regions. For nodes that use the leader's map, which may
+// lack the latest health verdicts or the regions and site classes of a new configuration.
 SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapshot& now);
 
-// The region that somebody has named by hand for some clients (geo::Place::region). Returns nullptr if there
-// is none, it may not serve the sites of this fence, or it is out or drains; then the map decides.
+// Returns the region to which an operator has pinned some clients (geo::Place::region). Returns nullptr,
+// leaving the choice to the map, if that region does not exist, is excluded by the region constraint, is
+// unhealthy or is draining.
 const Region* find_pinned_region(const SteeringSnapshot& now, const RegionConstraint& constraint,
                                  std::string_view name);
 
-// An error with figures if the other regions lack the room for the clients of this one.
+// Returns an error, with the figures, if the other regions lack the capacity for this region's clients.
 [[nodiscard]] Result<void> check_drain_capacity(const SteeringMap& map, const SteeringSnapshot& now,
                                                 std::string_view region);
 

@@ -9,15 +9,14 @@
 namespace meridian::control::steering {
 namespace {
 
-// Regions pass clients on only when they are fuller than this, and get others back only while they are
-// emptier than that. Between the two nobody moves, so that a changing demand does not send clients to and
-// fro.
+// Hysteresis: a region sheds clients only above kOverloaded times its capacity, and regains clients only
+// below kHasRoomAgain times its capacity, so that fluctuating demand does not move clients back and forth.
 constexpr double kOverloaded = 1.05;
 constexpr double kRefillUtilization = 0.9;
-// What makes a region much nearer.
+// Minimum RTT improvement, relative and absolute, for which clients move to a nearer region.
 constexpr double kMinGain = 0.2;
 constexpr double kMinGainMs = 5;
-// Parts of an area that return within one TTL.
+// Parts of an area that return to a nearer region per TTL.
 constexpr unsigned kReturnStep = 10;
 constexpr double kAllOfThem = -std::numeric_limits<double>::infinity();
 
@@ -67,7 +66,7 @@ void TrafficAssignment::import_previous_map(const SteeringMap& before) {
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     Cell& cell = cells_[i];
     if (!ids.empty()) {
-      // Sites with a new fence go on from where all others are.
+      // Sites with a new region constraint start from the assignment of the unconstrained sites.
       const SteeringMap::ClassId of =
           before.find_site_class(world_.classes()[i / world_.area_count()].fence).value_or(0);
       for (const SteeringShare& share : before.shares(of, area_of(i)))
@@ -96,7 +95,7 @@ bool TrafficAssignment::may_serve(std::size_t cell, RegionId region) const {
   const std::vector<bool>& is_open = rules_of(cell).is_open;
   if (!is_open[region]) return false;
   if (world_.is_reachable_from(region, area_of(cell))) return true;
-  // Where none can be reached, as it seems, nothing is gained by leaving.
+  // If no allowed region appears reachable from the area, moving its clients gains nothing.
   for (std::size_t i = 0; i < is_open.size(); ++i) {
     if (is_open[i] && world_.is_reachable_from(static_cast<RegionId>(i), area_of(cell))) return false;
   }
@@ -162,7 +161,8 @@ unsigned TrafficAssignment::move_parts(std::size_t cell, RegionId from, unsigned
   return sent;
 }
 
-// Those first who would lose most if they did not get their nearest region.
+// Returns the cells with unassigned clients, starting with those that would lose most by not getting their
+// nearest region.
 std::vector<std::size_t> TrafficAssignment::unassigned_cells(const SearchCriteria& search) const {
   std::vector<std::pair<double, std::size_t>> found;
   for (std::size_t i = 0; i < cells_.size(); ++i) {
@@ -171,7 +171,7 @@ std::vector<std::size_t> TrafficAssignment::unassigned_cells(const SearchCriteri
     const auto first = nearest_available_region(i, kNowhere, search);
     if (!first) continue;
     const auto second = nearest_available_region(i, *first, search);
-    // Whoever has only one comes before all others.
+    // Cells with only one candidate region come first.
     const double other = second ? world_.cost_ms(*second, area) : std::numeric_limits<double>::infinity();
     found.emplace_back(world_.cost_ms(*first, area) - other, i);
   }
@@ -191,7 +191,8 @@ void TrafficAssignment::assign_unassigned_clients() {
   for (std::size_t i = 0; i < cells_.size(); ++i) spread_overload(i);
 }
 
-// No region has room: each gets more in proportion to its capacity, so that none fails before the others.
+// Assigns clients for which no region has capacity. Overloads the regions in proportion to their capacity, so
+// that none fails before the others.
 void TrafficAssignment::spread_overload(std::size_t cell) {
   constexpr unsigned kAtOnce = 10;
   const std::vector<unsigned>& takes = rules_of(cell).accept_limit;
@@ -248,7 +249,7 @@ bool TrafficAssignment::apply_moves(std::vector<CandidateMove> candidates, doubl
   return moved;
 }
 
-// Clients of regions that should have fewer of them.
+// Moves clients off regions that hold more than their allowed share.
 bool TrafficAssignment::enforce_share_limits() {
   std::vector<CandidateMove> candidates;
   for (std::size_t i = 0; i < cells_.size(); ++i) {
@@ -274,7 +275,7 @@ bool TrafficAssignment::shed_overload(RegionId region) {
   return apply_moves(std::move(candidates), capacity);
 }
 
-// Clients whose nearest region had no room, or was away.
+// Moves clients back to a nearer region that was previously full or unavailable.
 bool TrafficAssignment::return_to_nearer_regions() {
   std::vector<CandidateMove> candidates;
   for (std::size_t i = 0; i < cells_.size(); ++i) {

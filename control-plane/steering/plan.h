@@ -10,52 +10,55 @@
 
 namespace meridian::control::steering {
 
-// The clients of every area on their way from one map to the next. Refers to the world.
+// The working assignment of each area's clients to regions, while the next steering map is computed. The
+// World must outlive this object.
 class TrafficAssignment {
  public:
   using RegionId = SteeringModel::RegionId;
 
-  // Leaves clients where they are, unless that region may not serve them any more: these wait for settle().
-  // `ramps`: by region, percent of the clients that it would get if it had never been away.
+  // Keeps clients in their previous region if it may still serve them; the others stay unassigned until
+  // settle(). `ramps` gives each region's slow-start percentage, where 100 means its full share of clients.
   TrafficAssignment(const SteeringModel& world, const SteeringMap& before,
                     const std::vector<unsigned>& ramps);
 
-  // Finds a region for all clients that have none.
+  // Assigns a region to all clients that have none.
   void assign_unassigned_clients();
-  // Moves clients that could stay, at most kStep parts of an area. False: none has to move, or can.
+  // Performs one gradual traffic shift of at most kStep parts per area. Returns false if no clients moved.
   bool shift_traffic_once();
-  // Moves the clients of a region away as far as others have room. Returns the requests/s that stay.
+  // Moves a region's clients away, as far as other regions have capacity. Returns the requests/s that remain.
   double drain_region(RegionId region);
 
   double region_load(RegionId region) const { return loads_[region]; }
-  // As a map has them: with as many clients as possible in their old places.
+  // Returns the assignment in the steering map's format, keeping as many clients as possible in their
+  // previous positions.
   std::vector<std::vector<SteeringShare>> shares() const;
 
  private:
-  // The rules by which regions serve a class of sites.
+  // Per-region limits for serving one class of sites.
   struct RegionLimits {
     std::vector<bool> is_open;
-    std::vector<unsigned> accept_limit;  // so many parts of an area at most
-    std::vector<unsigned> retain_limit;  // so many may stay, once they are there
-    bool all_dead = false;               // all are dead
+    std::vector<unsigned> accept_limit;  // per region: maximum parts of an area that it accepts
+    std::vector<unsigned> retain_limit;  // per region: maximum parts of an area that may stay once assigned
+    bool all_dead = false;               // true if all allowed regions are dead
   };
-  // The clients of one area, for one class.
+  // The assignment of one area's clients for one class of sites.
   struct Cell {
-    std::vector<SteeringShare> previous;  // in their old order; kNowhere: the region is gone
-    std::vector<SteeringShare> current;   // by region, in no order
+    // Previous shares in their old order; kNowhere marks a removed region.
+    std::vector<SteeringShare> previous;
+    std::vector<SteeringShare> current;  // current shares, one per region, unordered
     unsigned unassigned = 0;
-    unsigned moved = 0;  // in this step
+    unsigned moved = 0;  // parts moved in the current step
   };
-  // Which regions may take clients.
+  // Selects which regions are candidates for receiving clients.
   enum class Candidates : std::uint8_t { kWithinWeight, kHealthy, kAll };
   struct SearchCriteria {
     Candidates among = Candidates::kWithinWeight;
-    double max_utilization = 1;  // the share of its capacity up to which a region takes clients
+    double max_utilization = 1;  // fraction of its capacity up to which a region accepts clients
     double nearer_than = std::numeric_limits<double>::infinity();
   };
   // Clients that should move to another region.
   struct CandidateMove {
-    double loss = 0;  // how much farther the other region is; those that lose least go first
+    double loss = 0;  // added RTT at the other region; moves with the smallest increase go first
     std::size_t cell = 0;
     SteeringShare from;
     SearchCriteria search;
@@ -73,13 +76,13 @@ class TrafficAssignment {
     return world_.classes()[cell / world_.area_count()].demand[area_of(cell)];
   }
   bool may_serve(std::size_t cell, RegionId region) const;
-  // How many parts more the region takes.
+  // Returns how many more parts of the cell the region can accept.
   unsigned acceptable_parts(std::size_t cell, RegionId region, const SearchCriteria& search) const;
   std::optional<RegionId> nearest_available_region(std::size_t cell, RegionId except,
                                                    const SearchCriteria& search) const;
 
   void assign_parts(std::size_t cell, RegionId region, unsigned parts);
-  // Sends clients to the nearest regions that take them, and returns how many went.
+  // Moves up to `parts` parts to the nearest regions that accept them. Returns the number of parts moved.
   unsigned move_parts(std::size_t cell, RegionId from, unsigned parts, const SearchCriteria& search);
   void spread_overload(std::size_t cell);
 
@@ -87,15 +90,16 @@ class TrafficAssignment {
   bool enforce_share_limits();
   bool shed_overload(RegionId region);
   bool return_to_nearer_regions();
-  // Adds the wish, if any region takes such clients.
+  // Adds a candidate move, if any region would accept these clients.
   void add_candidate_move(std::vector<CandidateMove>& candidates, std::size_t cell, const SteeringShare& from,
                           const SearchCriteria& search) const;
-  // Ends when the region that they leave has this load.
+  // Performs the moves, stopping when the source region's load has fallen to `down_to`. Returns true if any
+  // clients moved.
   bool apply_moves(std::vector<CandidateMove> candidates, double down_to);
 
   const SteeringModel& world_;
   std::vector<RegionLimits> rules_;
-  std::vector<Cell> cells_;  // by class, and within it by area
+  std::vector<Cell> cells_;  // indexed by site class, then by area
   std::vector<double> loads_;
 };
 

@@ -7,26 +7,26 @@
 #include "control-plane/steering/snapshot.h"
 #include "lib/steering/map.h"
 
-// Explains maps to people.
+// A nearer region that the steering map skipped, with the reason to show to operators.
 namespace meridian::control::steering {
 
 struct SkippedRegion {
   std::string region;
-  std::string why;  // "is dead"
+  std::string why;  // reason text, such as "is dead"
 };
-// The regions that are nearer to an area than one that serves it, and why its clients are not sent there.
-// `map` was made from the snapshot.
+// Returns the regions that are nearer to `area` than its serving `region`, each with the reason why it is not
+// used. `map` must have been computed from the snapshot.
 std::vector<SkippedRegion> explain_skipped_regions(const SteeringMap& map, const SteeringSnapshot& now,
                                                    SteeringMap::ClassId of, geo::AreaId area,
                                                    std::string_view region);
 
-// Clients of one area that another map sends elsewhere.
+// Clients of one area that a new map sends to a different region.
 struct ClientMove {
   geo::AreaId area = 0;
   std::string from, to;
-  unsigned parts = 0;  // of Map::kParts
+  unsigned parts = 0;  // share of the area's clients, out of Map::kParts
 };
-// For sites of one class, which the maps may number differently.
+// Returns the differences between two maps for one class of sites, whose ID may differ between the maps.
 std::vector<ClientMove> list_client_moves(const SteeringMap& before, SteeringMap::ClassId of_before,
                                           const SteeringMap& after, SteeringMap::ClassId of_after);
 

@@ -5,16 +5,15 @@
 
 #include "control-plane/steering/snapshot.h"
 
-// Events that change regions after the document that names them. Pure functions.
+// Applies runtime events (health verdicts and drains) to the regions of a steering snapshot.
 namespace meridian::control::steering {
 
-// A region that the snapshot does not have is skipped.
+// Applies a health verdict to its region. Does nothing if the snapshot has no such region.
 void apply_health_verdict(const wire::Verdict& verdict, SteeringSnapshot& to);
-// `regions`: the names of all that drain.
+// Marks exactly the named regions as draining.
 void set_draining(std::span<const std::string> regions, SteeringSnapshot& to);
 
-// The regions and sites of another document, at the same time and with the regions' current verdicts and
-// drains.
+// Returns `other`, a snapshot of another configuration, with the time, health verdicts and drains of `now`.
 SteeringSnapshot with_runtime_state_of(const SteeringSnapshot& now, SteeringSnapshot other);
 
 }  // namespace meridian::control::steering

@@ -11,7 +11,7 @@
 #include "lib/steering/map.h"
 #include "lib/wire/verdict.h"
 
-// The inputs of the map of next.h. Plain values.
+// Plain value types for the inputs of the steering map computation (next.h).
 namespace meridian::control::steering {
 
 using meridian::steering::RegionConstraint;
@@ -22,24 +22,24 @@ using wire::RegionState;
 struct Region {
   std::string name;
   geo::Country country;
-  std::optional<geo::Coordinates> location;  // nothing: somewhere in its country
-  double capacity = 0;                       // requests/s; 0: no limit
-  unsigned weight = 100;                     // percent of the clients for which it is the nearest
-  std::vector<geo::AreaId> first_for;        // areas that it serves before any nearer region
+  std::optional<geo::Coordinates> location;  // nullopt if only the country is known
+  double capacity = 0;                       // in requests/s; 0 means no limit
+  unsigned weight = 100;                     // percentage of the nearest clients that this region accepts
+  std::vector<geo::AreaId> first_for;  // areas that this region serves in preference to any nearer region
   std::vector<SocketAddress> addresses;
 
   RegionState health = RegionState::kUp;
-  std::uint64_t relapses = 0;  // how often it was lost again soon after it had recovered
-  // Names of regions from which it cannot be reached, while it can be from others.
+  std::uint64_t relapses = 0;  // number of times the region failed again soon after recovering
+  // Names of the regions that cannot reach this region, although others can.
   std::vector<std::string> unreachable_from;
   bool draining = false;
-  std::vector<wire::AddressFault> faults = {};  // `capacity` is already reduced by them
+  std::vector<wire::AddressFault> faults = {};  // address faults; `capacity` already accounts for them
 };
 
-// The sites of one fence.
+// The sites that share one region constraint.
 struct SiteClass {
   RegionConstraint fence;
-  std::vector<double> demand;  // requests/s by area; 0 where it ends
+  std::vector<double> demand;  // requests/s per area; missing entries count as 0
 };
 
 // A measured latency, which replaces the estimate from the distance.
@@ -50,10 +50,10 @@ struct MeasuredLatency {
 };
 
 struct SteeringSnapshot {
-  std::int64_t now_ms = 0;       // since the Unix epoch
-  std::int64_t ttl_ms = 30'000;  // how long clients keep an answer
-  std::vector<Region> regions;   // their names differ
-  // At least one region must be allowed by each.
+  std::int64_t now_ms = 0;       // Unix time
+  std::int64_t ttl_ms = 30'000;  // DNS TTL: how long clients cache an answer
+  std::vector<Region> regions;   // region names must be unique
+  // Each class must allow at least one region.
   std::vector<SiteClass> classes;
   std::vector<MeasuredLatency> latencies;
 };

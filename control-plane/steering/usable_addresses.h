@@ -8,12 +8,12 @@
 // The effect of address faults on a region. Pure functions.
 namespace meridian::control::steering {
 
-// Returns the addresses of one family (AF_INET or AF_INET6) that clients of a site may get. Draining
-// addresses are used only if no other is left. With an empty `site`, only the faults of all sites count.
+// Returns the addresses of one family (AF_INET or AF_INET6) that may be given to a site's clients. Draining
+// addresses are used only if no other is left. With an empty `site`, only faults that affect all sites apply.
 std::vector<SocketAddress> usable_addresses(const Region& region, int family, std::string_view site);
 
-// Returns the part of the region's capacity that its faults leave, from 0 (excluded) to 1. Each address
-// stands for an equal part. IPv4 addresses count, unless none of them is usable.
+// Returns the fraction of the region's capacity that remains given its address faults, in (0, 1]. Each
+// address represents an equal share. Counts IPv4 addresses, or IPv6 addresses if no IPv4 address is usable.
 double usable_capacity_fraction(const Region& region);
 
 }  // namespace meridian::control::steering

@@ -11,9 +11,10 @@
 namespace meridian::control::steering {
 namespace {
 
-// Light in a fibre takes 1 ms for 100 km there and back, and cables go twice as far as birds.
+// Light in fibre needs 1 ms per 100 km for a round trip, and cable routes are about twice the great-circle
+// distance.
 constexpr double kKilometresPerMs = 50;
-// Of a region that is nowhere: farther than any other.
+// RTT assumed for a region without a location: worse than any real RTT.
 constexpr double kNowhereMs = 1000;
 constexpr double kFirstMs = -1000;
 
@@ -21,7 +22,7 @@ double estimated_ms(const std::optional<geo::Coordinates>& region, const geo::Co
   return region ? geo::distance_km(*region, area) / kKilometresPerMs : kNowhereMs;
 }
 
-// Clients that are nowhere go to the largest region.
+// Returns a cost that falls with capacity, so that clients without a known location go to the largest region.
 double smallness_ms(const Region& region) {
   return region.capacity <= 0 ? 0 : kNowhereMs / (1 + std::log1p(region.capacity));
 }
@@ -58,7 +59,7 @@ void SteeringModel::init_classes(const SteeringSnapshot& snapshot) {
     each.fence.normalize();
     each.demand.resize(area_count_);
   }
-  // By demand too, as sums depend on the order.
+  // Sort by demand too, because floating-point sums depend on the order.
   std::sort(classes.begin(), classes.end(), [](const SiteClass& a, const SiteClass& b) {
     return a.fence != b.fence ? a.fence < b.fence : a.demand < b.demand;
   });
@@ -72,7 +73,7 @@ void SteeringModel::init_classes(const SteeringSnapshot& snapshot) {
     for (std::size_t area = 0; area < area_count_; ++area)
       classes_.back().demand[area] += each.demand[area] / SteeringMap::kParts;
   }
-  // Nobody could serve these.
+  // Drop the classes that no region may serve.
   std::erase_if(classes_, [](const SiteClassInfo& each) {
     return each.fence != RegionConstraint() &&
            std::find(each.allows.begin(), each.allows.end(), true) == each.allows.end();
@@ -100,7 +101,7 @@ void SteeringModel::init_costs(const SteeringSnapshot& snapshot) {
       if (area < area_count_) costs_[area * count + i] = kFirstMs;
     }
   }
-  // Machines may differ in the last digits of a cosine.
+  // Round, because trigonometric results may differ between machines in the last digits.
   for (double& cost : costs_) cost = std::round(cost * 100) / 100;
 
   regions_by_cost_.resize(area_count_ * count);
@@ -108,7 +109,7 @@ void SteeringModel::init_costs(const SteeringSnapshot& snapshot) {
     const auto begin = regions_by_cost_.begin() + static_cast<std::ptrdiff_t>(area * count);
     const auto end = begin + static_cast<std::ptrdiff_t>(count);
     std::iota(begin, end, RegionId{0});
-    // Regions of one place divide the areas among themselves.
+    // Break ties with a per-area hash, so that regions at the same location share the areas.
     const std::uint64_t seed = hash_bytes(geo::areas()[area].name);
     std::vector<std::uint64_t> ties;
     for (const Region* region : regions_) ties.push_back(hash_bytes(region->name, seed));

@@ -10,38 +10,40 @@
 
 namespace meridian::control::steering {
 
-// Where a region lies: as the document says, or in the middle of its country.
+// Returns the region's configured coordinates, or else the centre of its country.
 std::optional<geo::Coordinates> region_coordinates(const Region& region);
 
-// A snapshot in a canonical order, with values derived from it. Refers to the snapshot.
+// A canonically ordered view of a steering snapshot, with the derived RTT and reachability matrices. The
+// snapshot must outlive this object.
 class SteeringModel {
  public:
   using RegionId = std::uint16_t;
 
   struct SiteClassInfo {
     RegionConstraint fence;
-    std::vector<double> demand;  // by area: requests/s of one part
-    std::vector<bool> allows;    // by region
+    std::vector<double> demand;  // requests/s of one part, per area
+    std::vector<bool> allows;    // whether each region may serve this class
   };
 
   explicit SteeringModel(const SteeringSnapshot& snapshot);
 
-  // By name.
+  // Returns the regions, sorted by name.
   const std::vector<const Region*>& regions() const { return regions_; }
   std::optional<RegionId> find_region(std::string_view name) const;
-  // By fence, each once. The first one allows all regions, even if every site has a fence.
+  // Returns one site class per distinct region constraint, sorted. The first allows all regions, even if
+  // every site has a constraint.
   const std::vector<SiteClassInfo>& classes() const { return classes_; }
   std::size_t area_count() const { return area_count_; }
 
-  // How far a region is from an area, as a round-trip time in milliseconds: measured or estimated. Below 0
-  // where the region is configured to come first.
+  // Returns the measured or estimated RTT between a region and an area, in milliseconds. Negative if the
+  // region is configured as preferred for the area.
   double cost_ms(RegionId region, geo::AreaId area) const { return costs_[area * regions_.size() + region]; }
-  // All regions, the nearest first.
+  // Returns all regions, sorted by RTT from `area`, nearest first.
   std::span<const RegionId> regions_by_cost(geo::AreaId area) const {
     return std::span(regions_by_cost_).subspan(area * regions_.size(), regions_.size());
   }
-  // False: the region closest to the area cannot reach this region, so the area's clients presumably cannot
-  // either.
+  // Returns false if the region closest to the area cannot reach `region`, in which case the area's clients
+  // presumably cannot either.
   bool is_reachable_from(RegionId region, geo::AreaId area) const {
     return unreachable_.empty() || !unreachable_[area * regions_.size() + region];
   }
@@ -56,7 +58,7 @@ class SteeringModel {
   std::vector<SiteClassInfo> classes_;
   std::vector<double> costs_;
   std::vector<RegionId> regions_by_cost_;
-  std::vector<bool> unreachable_;  // empty: every region can be reached from everywhere
+  std::vector<bool> unreachable_;  // empty if every region is reachable from everywhere
 };
 
 }  // namespace meridian::control::steering

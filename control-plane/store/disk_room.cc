@@ -13,7 +13,7 @@ std::string check_free_space(const std::string& path, std::uint64_t bytes, bool 
   const std::string sentence = path + ": the disk has no room for more: ";
   const std::string trial = path + "-room";
   struct statvfs disk {};
-  // Only root may use what is reserved for root. Some file systems do not say how large they are.
+  // Blocks reserved for root count only when running as root. Some file systems do not report their size.
   if (::statvfs(path.c_str(), &disk) == 0 && disk.f_blocks > 0) {
     const std::uint64_t free = ::geteuid() == 0 ? disk.f_bfree : disk.f_bavail;
     if (free * disk.f_frsize < bytes) return sentence + std::strerror(ENOSPC);
@@ -21,7 +21,7 @@ std::string check_free_space(const std::string& path, std::uint64_t bytes, bool 
   if (!try_allocate) return {};
   const int fd = ::open(trial.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   int error = errno;
-  // Without a name it goes with the process, should that be killed.
+  // Unlink at once, so that no file is left behind if the process is killed.
   ::unlink(trial.c_str());
   if (fd >= 0) {
     error = ::posix_fallocate(fd, 0, static_cast<off_t>(bytes));

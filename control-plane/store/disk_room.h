@@ -5,8 +5,8 @@
 
 namespace meridian::control {
 
-// Returns an error message if the disk that holds `path` has no room for `bytes`, or "" if no shortage is
-// found. With `tries`, also allocates the space for a moment, because only that reveals a quota. Blocks.
+// Returns an error message if the disk that holds `path` has less than `bytes` free, or "" if no shortage is
+// found. If `tries` is true, also briefly allocates the space, because only that reveals a quota. Blocks.
 std::string check_free_space(const std::string& path, std::uint64_t bytes, bool try_allocate);
 
 }  // namespace meridian::control

@@ -6,16 +6,16 @@
 #include "lib/base/digest.h"
 #include "lib/wire/parameters.h"
 
-// The base in etcd: in pieces, named by a manifest that takes effect in one transaction.
+// Stores the log's snapshot in etcd as chunks, referenced by a manifest that is committed in one transaction.
 namespace meridian::control {
 namespace {
 
-// In base64 well below etcd's bound of 1.5 MiB for a request.
+// Chunk size. Even in base64, it stays well below etcd's request limit of 1.5 MiB.
 constexpr std::size_t kPieceBytes = 768 * 1024;
-// Each piece is one comparison of the transaction, of which etcd takes 128 by default. Together 90 MiB: more
-// than the bounds of the state (docs/control-plane.md, "Compaction") come to.
+// Each chunk needs one comparison in the transaction, and etcd allows 128 by default. The total of 90 MiB
+// exceeds the state's size limits (docs/control-plane.md, "Compaction").
 constexpr std::size_t kMaxPieces = 120;
-// Such a request moves a megabyte, or removes a hundred thousand keys.
+// Timeout for requests that transfer a megabyte or delete a hundred thousand keys.
 constexpr std::int64_t kLongAttemptMs = 5000;
 
 struct Manifest {
@@ -41,16 +41,16 @@ std::optional<Manifest> parse_manifest(const std::string& text) {
 
 }  // namespace
 
-// Writes the pieces of a base one by one, and then, in one transaction, the manifest that names them and
-// whatever goes with it.
+// Writes a snapshot's chunks one by one, then commits the manifest and the related keys in one transaction.
 class EtcdStore::SnapshotWriter {
  public:
-  // What the base takes the place of: an older one of the same log, or nothing in an empty one.
+  // The preconditions and extra changes for the commit, which replaces an older snapshot or initializes an
+  // empty log.
   struct CommitSpec {
     std::vector<std::string> compare;
     std::vector<std::string> changes;
   };
-  // `done` is told whether the place was still as `place` says.
+  // `done` receives true if the preconditions in `place` held and the snapshot was committed.
   SnapshotWriter(EtcdStore& store, LogSnapshot base, CommitSpec place, Done<bool> done)
       : store_(store), base_(std::move(base)), place_(std::move(place)), done_(std::move(done)) {
     manifest_ = {base_.seq, etcd::zero_padded(base_.seq) + "-" + std::to_string(random_u64()),
@@ -63,17 +63,17 @@ class EtcdStore::SnapshotWriter {
           fail(ErrorCode::kTooLarge, ErrorSource::kOperator, "the state is too large for etcd"));
     put_piece(self, 0);
   }
-  // The transaction that removes what was written of it, unless it is the base after all: the answer may have
-  // been lost.
+  // Returns the transaction that deletes the written chunks, unless this snapshot was committed after all and
+  // only the response was lost.
   std::string rollback_transaction() const {
     const std::string own = store_.prefixed_key("base/") + manifest_.id + "/";
     return etcd::transaction_body(
         {etcd::compare_value_equals(store_.prefixed_key("base"), serialize(manifest_))}, {},
         {etcd::delete_range_op(own, etcd::prefix_range_end(own))});
   }
-  // The transaction that removes what this base stands for: everything else that lies where bases lie, and
-  // entries up to its own. Only while it is the base: whoever was stopped before it asks for this may find a
-  // newer one, whose pieces these others are.
+  // Returns the transaction that deletes all other snapshots' chunks and the entries that this snapshot
+  // covers. It applies only while this snapshot is current: after a stall, the other chunks may belong to a
+  // newer snapshot.
   std::string cleanup_transaction() const {
     const std::string own = store_.prefixed_key("base/") + manifest_.id + "/";
     return etcd::transaction_body(
@@ -97,7 +97,8 @@ class EtcdStore::SnapshotWriter {
                                    put_piece(self, i + 1);
                                  });
   }
-  // Only while every piece is there: somebody else may have taken them for remains.
+  // Commits the manifest only if every chunk still exists, because another node may have deleted them as
+  // leftovers.
   static void put_manifest(const std::shared_ptr<SnapshotWriter>& self) {
     EtcdStore& store = self->store_;
     std::vector<std::string> compare = self->place_.compare;
@@ -106,7 +107,7 @@ class EtcdStore::SnapshotWriter {
     std::vector<std::string> changes = self->place_.changes;
     changes.push_back(etcd::put_op(store.prefixed_key("base"), serialize(self->manifest_)));
     changes.push_back(etcd::put_op(store.prefixed_key("first"), std::to_string(self->base_.seq + 1)));
-    // When the answer to an attempt that has won was lost, the next one finds our manifest.
+    // If an attempt succeeded but its response was lost, the retry finds our own manifest.
     store.run_transaction(
         etcd::transaction_body(compare, changes, {etcd::get_op(store.prefixed_key("base"))}),
         [self](Result<etcd::TransactionResponse> answer) {
@@ -133,18 +134,19 @@ void EtcdStore::compact(LogSnapshot base, Done<void> done) {
          place.compare.push_back(head->first == 1 ? etcd::compare_key_absent(prefixed_key("first"))
                                                   : etcd::compare_value_equals(prefixed_key("first"),
                                                                                std::to_string(head->first)));
-         // Told through a pointer of its own: the writing cannot hold itself.
+         // Pass the cleanup transactions through a separate pointer, because the writer's callback must not
+         // own the writer.
          struct Remains {
            std::string when_done, when_not;
          };
          auto remains = std::make_shared<Remains>();
          const auto writing = std::make_shared<SnapshotWriter>(
              *this, std::move(base), std::move(place), [this, remains, done](const Result<bool>& written) {
-               // Somebody else's base is as good: it is not older.
+               // Losing to another node's snapshot counts as success, because that snapshot is not older.
                const bool is_base = written && *written;
                Result<void> result;
                if (!written) result = Failure(written.error());
-               // What stays because of a failure is never read, and goes with the next base.
+               // Ignore cleanup failures: leftovers are never read, and the next compaction deletes them.
                run_transaction(is_base ? remains->when_done : remains->when_not, kLongAttemptMs,
                                [done, result](const Result<etcd::TransactionResponse>&) { done(result); });
              });
@@ -164,7 +166,7 @@ void EtcdStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Do
   SnapshotWriter::CommitSpec place;
   place.compare = {etcd::compare_key_absent(prefixed_key("head")),
                    etcd::compare_key_absent(prefixed_key("first"))};
-  // Where nothing has happened there is no head: see head_is().
+  // A log that was never written has no head key; see head_is().
   if (to != LogHead())
     place.changes = {etcd::put_op(prefixed_key("head"), format_head_value(to.seq, to.epoch))};
   if (base)
@@ -172,7 +174,7 @@ void EtcdStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Do
   run_transaction(etcd::transaction_body(place.compare, place.changes, {etcd::get_op(prefixed_key("head"))}),
                   [finish, to](Result<etcd::TransactionResponse> answer) {
                     if (!answer) return finish(Failure(answer.error()));
-                    // When the answer to an attempt that has won was lost, the next one finds our head.
+                    // If an attempt succeeded but its response was lost, the retry finds our own head.
                     const bool is_ours = !answer->succeeded && !answer->found.empty() &&
                                          !answer->found[0].empty() &&
                                          answer->found[0][0].value == format_head_value(to.seq, to.epoch);
@@ -180,7 +182,8 @@ void EtcdStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Do
                   });
 }
 
-// Reads the manifest, and then its pieces. When a piece has gone meanwhile, there is a newer manifest.
+// Reads the snapshot's manifest and then its chunks. A missing chunk means that there is a newer manifest, so
+// the read restarts.
 class EtcdStore::SnapshotReader {
  public:
   SnapshotReader(EtcdStore& store, bool is_local, Done<std::optional<LogSnapshot>> done)

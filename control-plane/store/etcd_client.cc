@@ -11,8 +11,8 @@
 namespace meridian::control {
 namespace {
 
-constexpr std::int64_t kPauseMs = 50;  // between two rounds of all servers
-// A watch that hears nothing for so long is made anew: the server that it has may be cut off.
+constexpr std::int64_t kPauseMs = 50;  // delay after every server has been tried once
+// A watch that is silent for this long is recreated, because its server may be partitioned.
 constexpr std::int64_t kMaxSilenceMs = 10'000;
 constexpr std::size_t kMaxAnswerBytes = 64 * 1024 * 1024;
 
@@ -29,7 +29,7 @@ std::int64_t with_jitter(std::int64_t ms) {
   return ms / 2 + static_cast<std::int64_t>(random_u64() % static_cast<std::uint64_t>(ms));
 }
 
-// What went wrong, and whether another server may do better.
+// An etcd error, and whether another server might succeed.
 struct EtcdError {
   std::string why;
   bool is_of_server = false;
@@ -39,22 +39,22 @@ EtcdError refusal_of(const http::ClientResponse& response) {
   const Result<wire::Json> json = wire::Json::parse(response.body);
   const wire::Json* const message = json ? json->find("message") : nullptr;
   const bool has_words = message != nullptr && message->is(wire::Json::Kind::kString);
-  // The gateway answers in JSON, also when it does not find something.
+  // The gateway responds with JSON even for 404, so a 404 without JSON means that there is no gateway.
   if (response.status == 404 && !has_words)
     return {"the server has no JSON gateway; start etcd without --enable-grpc-gateway=false", true};
   const std::string why = has_words ? message->text() : "status " + std::to_string(response.status);
-  // In etcd 3.6 with 400.
+  // etcd 3.6 reports this server-specific error with status 400.
   if (why.find("not supported for learner") != std::string::npos)
     return {"the server is a learner, which answers no requests before `etcdctl member promote`", true};
-  // The quota of one server stops the writes of all.
+  // An exhausted quota on one server blocks writes on all servers.
   if (why.find("database space exceeded") != std::string::npos) return {why, false, ErrorCode::kTooLarge};
-  // What the request itself is to blame for is the same at every server.
+  // A 4xx error is caused by the request, so other servers would return it too.
   return {why, response.status < 400 || response.status >= 500};
 }
 
 }  // namespace
 
-// One question and its attempts. Owned by the client.
+// One request and its retries. Owned by the EtcdClient.
 class EtcdClient::PendingRequest {
  public:
   PendingRequest(EtcdClient& owner, std::string path, std::string body, std::int64_t attempt_ms, Done done)
@@ -89,19 +89,19 @@ class EtcdClient::PendingRequest {
     const EtcdError refused = response ? refusal_of(*response) : EtcdError{response.error().context, true};
     if (!refused.is_of_server)
       return owner_.finish_request(*this, fail(refused.code, ErrorSource::kOperator, "etcd: " + refused.why));
-    // An error of the client names the server already.
+    // Errors from the HTTP client already name the server.
     errors_[server] = (response ? owner_.clients_[server]->server().authority() + ": " : "") + refused.why;
     owner_.on_server_failed(server);
     if (owner_.loop_.clock().mono_ms() - asked_ms_ >= budget_ms_)
       return owner_.finish_request(
           *this, fail(ErrorCode::kUnavailable, ErrorSource::kOperator, combined_errors(), true));
-    // A server that fails at once is not asked again at once.
+    // Back off after each full round, so that servers that fail fast are not retried in a tight loop.
     ++attempts_;
     const bool is_round = attempts_ % owner_.clients_.size() == 0;
     pause_.arm(is_round ? with_jitter(kPauseMs) : 1);
   }
 
-  // Why each server that was asked has not helped.
+  // Returns the errors of all servers that were tried, as one message.
   std::string combined_errors() const {
     std::string text = "etcd: ";
     for (const auto& [server, why] : errors_) text.append(text.size() > 6 ? "; " : "").append(why);
@@ -114,12 +114,12 @@ class EtcdClient::PendingRequest {
   const std::int64_t asked_ms_;
   Done done_;
   std::size_t attempts_ = 0;
-  std::map<std::size_t, std::string> errors_;  // by server
+  std::map<std::size_t, std::string> errors_;  // last error per server index
   std::unique_ptr<Operation> operation_;
   Timer pause_;
 };
 
-// A long answer, of which every piece says that something has changed.
+// A streaming watch request. Every chunk of its response signals a change.
 class EtcdClient::Watch {
  public:
   Watch(EtcdClient& owner, std::string key, std::function<void()> changed)
@@ -137,17 +137,17 @@ class EtcdClient::Watch {
     writer.begin_object().key("create_request").begin_object().key("key").string(base64(key_));
     writer.end_object().end_object();
     http::ClientRequest request = request_for("/v3/watch", std::move(body));
-    // A server that has lost its leader ends the watch instead of being silent.
+    // With this header, a server that has lost its leader ends the watch instead of going silent.
     http::append_field(request.fields, "Grpc-Metadata-Hasleader", "true");
     request.timeout_ms = owner_.options_.attempt_ms * 3;
     request.idle_timeout_ms = kMaxSilenceMs;
     http::Client& client = owner_.preferred_server(server_);
     http::Client::StreamHandlers handlers;
-    // The first piece says that the watch is there: what happened before it is to be looked for.
+    // The first chunk confirms the watch. It also triggers the callback, to pick up earlier changes.
     is_confirmed_ = false;
     handlers.on_head = [this](const http::ResponseHead& head) { watches_ = head.status == 200; };
     handlers.on_bytes = [this](std::string_view piece) {
-      // A server that cannot watch, or no longer, may say so behind any status.
+      // A server may report a watch error in the body, whatever the status code.
       if (piece.starts_with(R"({"error")")) watches_ = false;
       is_confirmed_ = watches_;
       if (is_confirmed_) changed_();
@@ -156,7 +156,7 @@ class EtcdClient::Watch {
     operation_ = client.send_streaming(std::move(request), std::move(handlers));
   }
   void on_end() {
-    // One that was silent after it had watched may be well, and is asked again first.
+    // A server that went silent after confirming the watch may be healthy, so it is retried first.
     if (!is_confirmed_) owner_.on_server_failed(server_);
     again_.arm(with_jitter(4 * kPauseMs));
   }
@@ -165,7 +165,7 @@ class EtcdClient::Watch {
   const std::string key_;
   const std::function<void()> changed_;
   std::size_t server_ = 0;
-  bool watches_ = false;  // as far as the server's answer says
+  bool watches_ = false;  // true if the server's response indicates an active watch
   bool is_confirmed_ = false;
   std::unique_ptr<Operation> operation_;
   Timer again_;
@@ -185,7 +185,7 @@ http::Client& EtcdClient::preferred_server(std::size_t& index) {
 }
 
 void EtcdClient::on_server_failed(std::size_t index) {
-  // Of many questions that fail at one server only the first moves on.
+  // If several requests fail on the same server, only the first advances to the next server.
   if (index == preferred_) preferred_ = (preferred_ + 1) % clients_.size();
 }
 
@@ -202,7 +202,8 @@ void EtcdClient::send_request(std::string path, std::string body, std::int64_t a
 
 void EtcdClient::finish_request(PendingRequest& pending, Result<wire::Json> answer) {
   const auto found = pending_requests_.find(&pending);
-  // Its operation is what calls: it goes at the end of the turn.
+  // Defer destruction to the end of the event loop iteration, because the request's own operation is the
+  // caller.
   std::shared_ptr<PendingRequest> last = std::move(found->second);
   pending_requests_.erase(found);
   loop_.at_end_of_iteration([last] {});

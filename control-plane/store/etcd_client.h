@@ -14,42 +14,42 @@
 namespace meridian::control {
 
 struct EtcdOptions {
-  std::vector<http::ServerEndpoint> endpoints;  // at least one
-  std::string prefix = "/meridian/";            // of all keys; EtcdStore adds a missing `/` at its end
-  // How long one server has to answer before the next one is asked. Short, because a server whose leader has
-  // died cannot answer.
+  std::vector<http::ServerEndpoint> endpoints;  // must not be empty
+  std::string prefix = "/meridian/";  // prefix of all keys; EtcdStore appends a trailing `/` if missing
+  // Timeout per server before the next one is tried. Short, because a server whose leader has died cannot
+  // respond.
   std::int64_t attempt_ms = 300;
-  // For all attempts together. Longer than an election of etcd (its default election timeout is 1 s).
+  // Total timeout for all attempts. Longer than an etcd leader election (default election timeout: 1 s).
   std::int64_t budget_ms = 4000;
   std::int64_t lease_ms = 5000;
 };
 
-// A client of a cluster of etcd servers, by their JSON gateway. Each request goes to the server that answered
-// last. When that server fails or does not answer in time, the next one is asked, until the budget is used
-// up. So a request may be carried out twice; the caller makes sure that this does no harm.
+// A client for an etcd cluster, using its JSON gateway. Each request goes to the server that last responded.
+// If that server fails or times out, the next one is tried until the total timeout expires. A request may
+// therefore execute twice, so callers must make it idempotent.
 //
-// On one loop. Destroying the client drops all requests.
+// Runs on one event loop. Destroying the client cancels all requests.
 class EtcdClient {
  public:
   EtcdClient(EventLoop& loop, Resolver& resolver, const EtcdOptions& options);
   ~EtcdClient();
 
   using Done = std::function<void(Result<wire::Json>)>;
-  // POSTs to `path`, and calls `done` later. kTimeout or kUnavailable: no server has answered. kTooLarge:
-  // etcd's quota is used up.
+  // POSTs to `path` and calls `done` asynchronously. Fails with kTimeout or kUnavailable if no server
+  // responded, or kTooLarge if etcd's quota is exhausted.
   void send_request(std::string path, std::string body, Done done);
-  // The same with another limit for each attempt, for requests that take a server longer.
+  // Overload with a custom per-attempt timeout, for slow requests.
   void send_request(std::string path, std::string body, std::int64_t attempt_ms, Done done);
 
-  // Calls `changed` whenever a key below `key` may have changed, and after each interruption. Reconnects by
-  // itself. Call it once.
+  // Calls `changed` whenever `key` may have changed, and after each interruption. Reconnects automatically.
+  // Call only once.
   void watch(std::string key, std::function<void()> changed);
 
  private:
   class PendingRequest;
   class Watch;
 
-  // The server to ask now; and the note that a server has not answered.
+  // current() returns the server to try next; failed() records that a server did not respond.
   http::Client& preferred_server(std::size_t& index);
   void on_server_failed(std::size_t index);
   void finish_request(PendingRequest& pending, Result<wire::Json> answer);

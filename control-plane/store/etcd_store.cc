@@ -8,10 +8,10 @@
 namespace meridian::control {
 namespace {
 
-// An answer has to stay below what gRPC hands on by default, 4 MiB: so many of the largest entries do.
+// This many entries of maximum size stay below gRPC's default message limit of 4 MiB.
 constexpr std::size_t kSurelyReadAtOnce = 30;
 constexpr std::size_t kWantedAnswerBytes = 1 << 20;
-// A server may take longer to hand out many entries than to answer a question.
+// Timeout multiplier for reads, because returning many entries takes longer than other requests.
 constexpr std::int64_t kReadAttempts = 4;
 constexpr std::int64_t kAlarmsMs = 2000;
 constexpr std::string_view kNoSpace = "etcd has raised the alarm NOSPACE";
@@ -20,7 +20,7 @@ Failure damaged(const std::string& what) {
   return fail(ErrorCode::kIo, ErrorSource::kOperator, "the log in etcd is damaged: " + what);
 }
 
-// "/a" and "/a/" are the same place, whoever names it: a log that was moved to one of them is found in both.
+// Appends a missing trailing slash, so that the prefixes "/a" and "/a/" refer to the same log.
 EtcdOptions with_whole_prefix(EtcdOptions options) {
   if (!options.prefix.ends_with('/')) options.prefix += '/';
   return options;
@@ -28,7 +28,7 @@ EtcdOptions with_whole_prefix(EtcdOptions options) {
 
 using Found = std::vector<etcd::KeyValue>;
 
-// head and first as two ranges found them.
+// Parses the results of the range requests for the "head" and "first" keys.
 Result<LogHead> parse_head(const Found& head, const Found& first) {
   LogHead at;
   if (!head.empty()) {
@@ -72,7 +72,7 @@ EtcdStore::EtcdStore(EventLoop& loop, Resolver& resolver, const EtcdOptions& opt
   quota_timer_.arm(kAlarmsMs);
 }
 
-// Each server knows the alarms of all.
+// Querying any one server is enough, because each knows the alarms of the whole cluster.
 void EtcdStore::poll_quota_alarm() {
   client_.send_request("/v3/maintenance/status", "{}", [this](const Result<wire::Json>& status) {
     quota_timer_.arm(kAlarmsMs);
@@ -133,13 +133,13 @@ void EtcdStore::append(const LogHead& after, std::vector<LogEntry> entries,
     }
     const Result<LogHead> head = parse_head(answer.found[0], answer.found[1]);
     if (!head) return {AppendStatus::kUnavailable, {}, head.error().context};
-    // An earlier attempt of this very append has won, and its answer was lost.
+    // An earlier attempt of this same append succeeded, but its response was lost.
     const Found& there = answer.found[2];
     if (!there.empty() && there[0].value == first_line)
       return {AppendStatus::kAppended, {last, after.epoch, head->first}, ""};
     return {head->epoch == after.epoch ? AppendStatus::kConflict : AppendStatus::kFenced, *head, ""};
   };
-  // The quota may have ended with this very append, which is in the log then, whatever the answer was.
+  // The append that exhausts the quota may be committed despite the error response, so check the log.
   const auto settle_full = [after, settle](etcd::TransactionResponse there,
                                            const std::string& why) -> AppendResult {
     there.succeeded = false;
@@ -169,7 +169,7 @@ void EtcdStore::read(std::uint64_t after, std::size_t most, ReadConsistency fres
   read_batch(after, count, freshness,
              [this, after, freshness, done = std::move(done)](Result<std::vector<LogEntry>> entries) mutable {
                if (entries || entries.error().code == ErrorCode::kNotFound) return done(std::move(entries));
-               // Perhaps it was too much.
+               // The response may have been too large, so retry with fewer entries.
                read_batch_size_ = kSurelyReadAtOnce;
                read_batch(after, kSurelyReadAtOnce, freshness, std::move(done));
              });
@@ -178,7 +178,8 @@ void EtcdStore::read(std::uint64_t after, std::size_t most, ReadConsistency fres
 void EtcdStore::read_batch(std::uint64_t after, std::size_t most, ReadConsistency freshness,
                            Done<std::vector<LogEntry>> done) {
   const bool is_local = freshness == ReadConsistency::kLocal;
-  // To a key and not to the end of the log: etcd counts all of a range, whatever is asked of it.
+  // Bound the range by a key rather than by the end of the log, because etcd counts the whole range
+  // regardless of the limit.
   const std::string begin = after == UINT64_MAX ? log_key(after) : log_key(after + 1);
   const bool is_near_end = after >= UINT64_MAX - most;
   const std::string end =
@@ -219,13 +220,14 @@ void EtcdStore::watch(std::function<void()> changed) {
   client_.watch(prefixed_key("head"), std::move(changed));
 }
 
-// Takes a lease from etcd first, and then puts it on the key that only one can have.
+// Acquires leadership: obtains an etcd lease, then attaches it to the "lease" key, which only one node can
+// hold.
 class EtcdStore::LeaseAcquisition {
  public:
   LeaseAcquisition(EtcdStore& store, std::string node, Done<Lease> done)
       : store_(store), node_(std::move(node)), done_(std::move(done)) {}
 
-  // Looks first, which costs the cluster nothing: whoever waits for the lease asks again and again.
+  // Checks the current holder first with a cheap local read, because waiting nodes poll repeatedly.
   static void begin(const std::shared_ptr<LeaseAcquisition>& self) {
     EtcdStore& store = self->store_;
     store.run_transaction(etcd::transaction_body({}, {etcd::get_op(store.prefixed_key("lease"), true)}),
@@ -276,7 +278,7 @@ class EtcdStore::LeaseAcquisition {
                                                  answer->found[0][0].value == self->value());
       if (is_ours) return self->done_(self->lease_);
       if (answer->found.empty() || answer->found[0].empty()) {
-        // Only the head has moved: somebody has appended meanwhile.
+        // The lease is still free, but another node appended meanwhile, so retry with the new head.
         if (++self->tries_ < kMaxTries) return read_head(self);
         return self->give_up({ErrorCode::kUnavailable, ErrorSource::kOperator, true,
                               "the log changes too quickly to take the lease"});
@@ -284,7 +286,7 @@ class EtcdStore::LeaseAcquisition {
       self->give_up(held_by(answer->found[0][0].value).error());
     });
   }
-  // With the lease's number, so that an attempt whose answer was lost is known again.
+  // Includes the lease ID, so that a retry recognizes its own earlier attempt if the response was lost.
   std::string value() const { return node_ + " " + std::to_string(lease_.id); }
   void give_up(const Error& why) {
     store_.release_lease(lease_, [](Result<void>) {});
@@ -321,7 +323,7 @@ void EtcdStore::release_lease(const Lease& lease, Done<void> done) {
   wire::JsonWriter(body).begin_object().key("ID").string(std::to_string(lease.id)).end_object();
   client_.send_request("/v3/lease/revoke", std::move(body),
                        [done = std::move(done)](Result<wire::Json> json) {
-                         // One that has ended already is as good.
+                         // Treat an already expired lease as released.
                          if (json || json.error().code == ErrorCode::kIo) return done({});
                          done(Failure(json.error()));
                        });

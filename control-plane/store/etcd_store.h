@@ -9,17 +9,17 @@
 
 namespace meridian::control {
 
-// The log in etcd, for a control plane of several nodes. Below the prefix:
+// Stores the log in etcd, for a control plane with several nodes. Keys under the prefix:
 //
-//   head            "SEQ EPOCH": every append and every change of the leader compares it and writes it
-//   log/SEQ         one entry as a line
-//   first           the first seq that log/ still has, when it is not 1
-//   base            describes the base: "SEQ ID COUNT SHA-256"
-//   base/ID/N       the pieces of the base, because values in etcd have a limited size
-//   lease           the leader's node, bound to an etcd lease; etcd removes it when the lease expires
+//   head            "SEQ EPOCH"; compared and written by every append and every leader change
+//   log/SEQ         one entry as a JSON line
+//   first           the first sequence number still in log/, if it is not 1
+//   base            the snapshot's manifest: "SEQ ID COUNT SHA-256"
+//   base/ID/N       the snapshot's chunks, because etcd limits the size of values
+//   lease           the leader's node name, bound to an etcd lease and deleted when that expires
 //
-// An append is one transaction. When its answer is lost, the retry sees by the entries in the log that the
-// first attempt has succeeded.
+// An append is one transaction. If its response is lost, the retry detects from the log entries that the
+// first attempt succeeded.
 class EtcdStore final : public LogStore {
  public:
   EtcdStore(EventLoop& loop, Resolver& resolver, const EtcdOptions& options);
@@ -45,7 +45,7 @@ class EtcdStore final : public LogStore {
   }
 
  private:
-  // Gets the answer to a transaction, or the error.
+  // Receives the response to a transaction, or an error.
   using TransactionCallback = std::function<void(Result<etcd::TransactionResponse>)>;
   void run_transaction(std::string body, TransactionCallback done) {
     run_transaction(std::move(body), options_.attempt_ms, std::move(done));
@@ -57,7 +57,7 @@ class EtcdStore final : public LogStore {
   std::string head_equals_condition(const LogHead& head) const;
   static std::string format_head_value(std::uint64_t seq, std::uint64_t epoch);
 
-  // Asks etcd whether its quota is used up.
+  // Polls etcd for the NOSPACE alarm, which means that its quota is exhausted.
   void poll_quota_alarm();
 
   // Reads at most `most` entries in one request.
@@ -70,7 +70,7 @@ class EtcdStore final : public LogStore {
 
   const EtcdOptions options_;
   EtcdClient client_;
-  std::size_t read_batch_size_;  // how many entries fit into one answer, judging by the last ones
+  std::size_t read_batch_size_;  // how many entries fit in one response, estimated from recent entry sizes
   std::string full_;
   Timer quota_timer_;
 };

@@ -50,7 +50,7 @@ Result<ClusterState> read_state(SqliteLogFile& file) {
   }
 }
 
-// Names the file that the operator knows, and not its copy.
+// Builds an error that names the operator's backup file instead of the temporary copy.
 Failure cannot_restore(const std::string& backup, const std::string& copy, Error why) {
   for (std::size_t at = 0; (at = why.context.find(copy + ": ")) != std::string::npos;)
     why.context.erase(at, copy.size() + 2);
@@ -58,7 +58,7 @@ Failure cannot_restore(const std::string& backup, const std::string& copy, Error
                 "; the node's log is unchanged");
 }
 
-// Closes a descriptor.
+// Owns a file descriptor and closes it on destruction.
 class Descriptor {
  public:
   explicit Descriptor(int fd) : fd_(fd) {}
@@ -94,7 +94,7 @@ Result<void> copy_file(const std::string& from, const std::string& to, const std
   const Descriptor target(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (target.get() < 0) return io_error("cannot write " + to);
   if (!copy_bytes(source.get(), target.get())) return io_error("cannot copy " + from + " to " + to);
-  // Root may restore what another user's node is to read.
+  // When running as root, give the file to the directory's owner, so that the node's user can read it.
   struct stat owner {};
   if (::geteuid() == 0 && ::stat(folder.c_str(), &owner) == 0 &&
       ::fchown(target.get(), owner.st_uid, owner.st_gid) != 0)
@@ -102,7 +102,7 @@ Result<void> copy_file(const std::string& from, const std::string& to, const std
   return {};
 }
 
-// Gives the log another name beside its own, together with its write-ahead log. Returns that name.
+// Preserves the log and its write-ahead log under a new name by hard-linking them. Returns that name.
 Result<std::string> keep_old(const std::string& path) {
   std::string kept;
   for (int number = 1; kept.empty() || is_there(kept) || is_there(kept + "-wal"); ++number)
@@ -160,7 +160,7 @@ Result<RestoredLog> restore_backup(const std::string& backup, const std::string&
     ::unlink(copy.c_str());
     return Failure(prepared.error());
   }
-  // Should a crash prevent this, the next start finds that they belong to another log.
+  // If a crash prevents this removal, the next start detects that these files belong to another log.
   ::unlink((path + "-wal").c_str());
   ::unlink((path + "-shm").c_str());
   if (!sync_directory(folder.empty() ? "." : folder)) return io_error("cannot sync the folder of " + path);

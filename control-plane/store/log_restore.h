@@ -5,24 +5,24 @@
 
 #include "control-plane/store/sqlite_file.h"
 
-// Backups of a log in a file. Blocking.
+// Verifies and restores backups of a file-based log. All functions block.
 namespace meridian::control {
 
-// Reads a copy of a log whole: every entry is there, has its checksum, and follows from the one before.
-// Changes nothing. Returns the number of the last entry.
+// Verifies a backup without modifying it: every entry must be present, match its checksum and apply after the
+// previous entry. Returns the sequence number of the last entry.
 [[nodiscard]] Result<std::uint64_t> check_backup(const std::string& path);
 
 struct RestoredLog {
-  std::uint64_t seq = 0;     // of the last entry
-  std::string old_log_path;  // where the log that was there is now; empty: there was none
+  std::uint64_t seq = 0;     // sequence number of the last entry
+  std::string old_log_path;  // path where the replaced log was preserved; empty if there was none
 };
-// Puts a backup in the place of the log at `path`, which no process may be using. The backup is copied and
-// checked first. A crash leaves one of the two logs in place, whole.
+// Replaces the log at `path`, which must not be in use, with a backup. The backup is copied and verified
+// first. After a crash, either the old or the new log is in place, intact.
 [[nodiscard]] Result<RestoredLog> restore_backup(const std::string& backup, const std::string& path);
 
-// Begins a new era in a log that has been replaced: the log reuses the numbers of lost entries, and edges
-// must not treat their stored responses as newer than its purges. Returns the number of the entry that says
-// so; 0: the log is empty, and needs none.
+// Starts a new era (log generation) in a restored log. The log reuses the sequence numbers of lost entries,
+// and edges must not treat their cached responses as newer than its purges. Returns the sequence number of
+// the era entry, or 0 if the log is empty and needs none.
 [[nodiscard]] Result<std::uint64_t> start_era_after_restore(SqliteLogFile& file, const std::string& node,
                                                             std::int64_t wall_ms);
 

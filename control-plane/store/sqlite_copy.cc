@@ -12,7 +12,7 @@
 namespace meridian::control {
 namespace {
 
-// The versions of the file format, for writing and for reading. 1: without a write-ahead log, 2: with one
+// Header offset of the file format's write and read versions: 1 without a write-ahead log, 2 with one
 // (sqlite.org/fileformat2.html, 1.3.3).
 constexpr off_t kVersionsAt = 18;
 constexpr std::string_view kWithoutWal = "\x01\x01";
@@ -64,7 +64,7 @@ Failure SqliteCopy::make_error(int code) const { return copy_failure(path_, sqli
 
 Result<std::unique_ptr<SqliteCopy>> SqliteCopy::begin(sqlite3* source, const std::string& path) {
   ::unlink(path.c_str());
-  // SQLite would create it for everybody to read.
+  // Create the file first, because SQLite would make it world-readable.
   const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (fd < 0) return copy_failure(path, std::strerror(errno));
   ::close(fd);
@@ -73,7 +73,7 @@ Result<std::unique_ptr<SqliteCopy>> SqliteCopy::begin(sqlite3* source, const std
   const int opened =
       sqlite3_open_v2(path.c_str(), &handles.to, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
   if (opened != SQLITE_OK) return copy->make_error(opened);
-  // A copy that a crash interrupts is of no use.
+  // Disable journaling and fsync, because a copy interrupted by a crash is discarded anyway.
   const int set =
       sqlite3_exec(handles.to, "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF", nullptr, nullptr, nullptr);
   if (set != SQLITE_OK) return copy->make_error(set);

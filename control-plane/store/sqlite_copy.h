@@ -9,18 +9,18 @@ struct sqlite3;
 
 namespace meridian::control {
 
-// Copies a database to a new file, some pages at a time, by SQLite's online backup. Writes of the same
-// connection in between get into the copy, too. Blocking; on the thread of that connection.
+// Copies a database to a new file incrementally, with SQLite's online backup API. Writes made through the
+// same connection meanwhile are included. Blocks; use it on that connection's thread.
 class SqliteCopy {
  public:
-  // `source` has to outlive the copying. Replaces what a killed process has left at `path`.
+  // Starts a copy. `source` must outlive it. Replaces any file that a killed process left at `path`.
   [[nodiscard]] static Result<std::unique_ptr<SqliteCopy>> begin(sqlite3* source, const std::string& path);
   ~SqliteCopy();
   SqliteCopy(const SqliteCopy&) = delete;
   SqliteCopy& operator=(const SqliteCopy&) = delete;
 
-  // Copies at most so many pages. Returns nullptr while there are more, and then the copy, whose file no
-  // longer has a name.
+  // Copies up to `pages` pages. Returns nullptr while more remain, and finally the finished copy, whose file
+  // is already unlinked.
   [[nodiscard]] Result<std::shared_ptr<const LogCopy>> copy_pages(int pages);
 
  private:
@@ -32,10 +32,10 @@ class SqliteCopy {
   std::unique_ptr<Handles> handles_;
 };
 
-// Where a copy of the log at `path` lies while it is being made: a backup, or what is to replace the log.
+// Returns the temporary path for a copy of the log at `path`, used while making a backup or restoring one.
 inline std::string temporary_copy_path(const std::string& path) { return path + "-copy"; }
 
-// Says in the header of a complete database that nobody uses: no write-ahead log belongs to it.
+// Marks the header of a complete, unused database as having no write-ahead log.
 [[nodiscard]] Result<void> clear_wal_flag(const std::string& path);
 
 }  // namespace meridian::control

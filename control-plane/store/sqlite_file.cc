@@ -13,7 +13,7 @@
 namespace meridian::control {
 namespace {
 
-// "MERL" in the file's header, so that no other database is taken for a log.
+// "MERL" in the file header, so that no other database is mistaken for a log.
 constexpr std::int64_t kApplicationId = 0x4D45524C;
 constexpr std::int64_t kFileFormat = 1;
 
@@ -25,8 +25,8 @@ constexpr std::string_view kTables =
     " first INTEGER NOT NULL);"
     "INSERT INTO head VALUES (1, 0, 0, 1);";
 
-// SQLite takes a full disk for what it is, and a used-up quota for a broken disk. Its files remember why
-// their last write failed: the database and the write-ahead log.
+// Returns true if the last failed write to the database or its write-ahead log had errno EDQUOT. SQLite
+// recognizes a full disk, but reports an exhausted quota as an I/O error.
 bool quota_is_used_up(sqlite3* database) {
   bool is_one = false;
   for (const int which : {SQLITE_FCNTL_FILE_POINTER, SQLITE_FCNTL_JOURNAL_POINTER}) {
@@ -46,7 +46,7 @@ std::int64_t sum_of(std::string_view bytes) { return static_cast<std::int64_t>(h
 
 }  // namespace
 
-// One prepared statement; values are counted from 1 when bound, columns from 0.
+// A prepared statement. Bind parameters are numbered from 1, result columns from 0.
 class SqliteLogFile::Statement {
  public:
   Statement(sqlite3* database, std::string_view sql) {
@@ -81,7 +81,7 @@ class SqliteLogFile::Statement {
   sqlite3_stmt* statement_ = nullptr;
 };
 
-// Rolls back what was not committed.
+// A transaction guard that rolls back on destruction unless it was committed.
 class SqliteLogFile::Transaction {
  public:
   explicit Transaction(SqliteLogFile& file) : file_(file) {}
@@ -120,7 +120,7 @@ Result<std::unique_ptr<SqliteLogFile>> SqliteLogFile::open(const std::string& pa
 
 Result<void> SqliteLogFile::open_database() {
   const int access = options_.is_copy ? O_RDONLY : O_RDWR | (options_.may_create ? O_CREAT : 0);
-  // SQLite would create it for everybody to read.
+  // Create the file first, because SQLite would make it world-readable.
   const int fd = ::open(path_.c_str(), access | O_CLOEXEC, 0600);
   if (fd < 0)
     return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot open " + path_ + ": " + std::strerror(errno));
@@ -154,7 +154,7 @@ Result<void> SqliteLogFile::configure_pragmas() {
   if (*mode != "wal")
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
                 path_ + ": this file system does not support SQLite's write-ahead log; use a local one");
-  // In place of SQLite's own checkpoints, whose errors nobody is told of.
+  // Replace SQLite's automatic checkpoints, whose errors are not reported.
   sqlite3_wal_hook(
       database_.get(),
       [](void* self, sqlite3*, const char*, int pages) {
@@ -170,8 +170,8 @@ bool SqliteLogFile::checkpoint() {
   int moved = 0;
   const int done =
       sqlite3_wal_checkpoint_v2(database_.get(), nullptr, SQLITE_CHECKPOINT_PASSIVE, &pages, &moved);
-  // What was committed stays so, in the write-ahead log. A full disk is tried again at the next commit, and
-  // any other failure is the file's last.
+  // Committed data stays safe in the write-ahead log. After a full disk the next commit retries the
+  // checkpoint; an I/O error makes the file unusable.
   if (done != SQLITE_OK) (void)record_sqlite_error("a checkpoint");
   return done == SQLITE_OK && pages == moved;
 }
@@ -240,7 +240,8 @@ Failure SqliteLogFile::record_sqlite_error(std::string_view doing) {
   }
   if (const int error = sqlite3_system_errno(database_.get()); error != 0 && code != SQLITE_BUSY)
     sentence.append(" (").append(std::strerror(error)).append(")");
-  // Without an fsync that has returned, no later one tells what became of the pages before it.
+  // These errors are fatal: after a failed fsync, a later successful fsync does not prove that the earlier
+  // pages reached the disk.
   if ((code == SQLITE_IOERR && !is_over_quota) || code == SQLITE_CORRUPT || code == SQLITE_NOTADB)
     fatal_error_ = sentence;
   return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, std::move(sentence));

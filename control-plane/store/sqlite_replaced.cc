@@ -28,7 +28,7 @@ std::uint64_t bytes_of(const std::string& path) {
   return error ? 0 : bytes;
 }
 
-// Whether the header says that the database has no write-ahead log (see mark_as_copy).
+// Returns true if the header declares that the database has no write-ahead log (see mark_as_copy()).
 bool header_has_no_wal(const std::string& path) {
   std::array<char, 20> header{};
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
@@ -52,8 +52,8 @@ std::optional<std::uint64_t> epoch_of(const std::string& path) {
   return epoch;
 }
 
-// A checkpoint that a crash has interrupted leaves a file that is no log without its write-ahead log. Only a
-// whole one can be another's.
+// Returns true if the file is an intact log with an older epoch. A file left inconsistent by an interrupted
+// checkpoint is not a replacement: it still needs its write-ahead log.
 bool is_older(const std::string& path, std::uint64_t noted) {
   const auto epoch = epoch_of(path);
   if (!epoch || *epoch >= noted) return false;
@@ -71,7 +71,7 @@ bool remove_if_there(const std::string& path) { return ::unlink(path.c_str()) ==
 }  // namespace
 
 std::string immutable_sqlite_uri(const std::string& path) {
-  // Behind two slashes comes a host, which may be empty.
+  // In a URI, two slashes introduce a host name, which is empty here.
   std::string name = path.starts_with('/') ? "file://" : "file:";
   for (const char c : path) {
     if (c == '%' || c == '?' || c == '#') {
@@ -85,7 +85,7 @@ std::string immutable_sqlite_uri(const std::string& path) {
 
 Result<bool> detect_replaced_log(const std::string& path) {
   const std::string note = epoch_marker_path(path);
-  // What was noted of an earlier log says nothing of a new one.
+  // The file is new, so remove any epoch marker left by an earlier log.
   if (bytes_of(path) == 0) {
     if (remove_if_there(note)) return false;
     return cannot("cannot remove " + note);
@@ -99,7 +99,7 @@ Result<bool> detect_replaced_log(const std::string& path) {
   if (!is_another) return noted == kReplaced;
   if (bytes_of(wal) > 0 && ::rename(wal.c_str(), (wal + ".unused").c_str()) != 0)
     return cannot(wal + " belongs to another log, and cannot be renamed");
-  // Before anything new is written: that must not be taken for the lost log's.
+  // Update the marker before any new write, so that new data is not attributed to the replaced log.
   if (!write_private_file(note, kReplaced) && !remove_if_there(note)) return cannot("cannot remove " + note);
   return true;
 }
@@ -107,12 +107,12 @@ Result<bool> detect_replaced_log(const std::string& path) {
 void clear_replacement_marker(const std::string& path) { (void)remove_if_there(epoch_marker_path(path)); }
 
 void write_epoch_marker(const std::string& path, std::uint64_t epoch) {
-  // Without it a replacement is noticed only by the edges.
+  // Ignore failures: without the marker, only the edges detect a replacement.
   (void)write_private_file(epoch_marker_path(path), std::to_string(epoch));
 }
 
 bool is_database_in_use(const std::string& path) {
-  // The bytes that SQLite locks in each database (sqlite.org/fileformat2.html, 1.5).
+  // Probe the byte range that SQLite locks in every database (sqlite.org/fileformat2.html, 1.5).
   struct flock lock {};
   lock.l_type = F_WRLCK;
   lock.l_whence = SEEK_SET;

@@ -10,13 +10,13 @@
 namespace meridian::control {
 namespace {
 
-// For what has no answer.
+// No-op task for operations that only need an asynchronous callback.
 Result<void> nothing() { return {}; }
 
-// A MiB: so long an append may have to wait for a copy.
+// Pages per copy step (1 MiB), which bounds how long a backup can delay an append.
 constexpr int kPagesAtOnce = 256;
 
-// More than the largest append needs.
+// Free disk space required, which is more than the largest append needs.
 constexpr std::uint64_t kMinFreeBytes = 2 * LogStore::kMaxAppendBytes;
 constexpr std::int64_t kFreeSpacePollMs = 1000;
 
@@ -27,13 +27,13 @@ SqliteStore::SqliteStore(EventLoop& loop, std::unique_ptr<SqliteLogFile> file, s
       file_(std::move(file)),
       free_space_timer_(loop, [this] { poll_free_space(); }),
       thread_(loop) {
-  // What a process that was killed has left of a copy.
+  // Remove any partial copy left by a killed process.
   ::unlink(temporary_copy_path(path_).c_str());
   poll_free_space();
 }
 
 void SqliteStore::poll_free_space() {
-  // A refused append has shown what only another trial may take back.
+  // Once the disk was found full, only a successful test allocation clears that state.
   const auto look = [path = path_, tries = !full_.empty()] {
     return std::pair(tries, check_free_space(path, kMinFreeBytes, tries));
   };

@@ -10,8 +10,7 @@
 
 namespace meridian::control {
 
-// The log of a control plane with one node, in a file (SqliteFile) that only this store's thread reads and
-// writes.
+// Stores the log of a single-node control plane in a SqliteFile, which only this store's thread accesses.
 class SqliteStore final : public LogStore, public LogCopier {
  public:
   SqliteStore(EventLoop& loop, std::unique_ptr<SqliteLogFile> file, std::string path);
@@ -21,7 +20,7 @@ class SqliteStore final : public LogStore, public LogCopier {
   void read(std::uint64_t after, std::size_t most, ReadConsistency freshness,
             Done<std::vector<LogEntry>> done) override;
   void head(ReadConsistency freshness, Done<LogHead> done) override;
-  // Calls `changed` after this store's own appends: no other process can change the log.
+  // Calls `changed` after this store's own appends, since no other process can change the log.
   void watch(std::function<void()> changed) override { changed_ = std::move(changed); }
   void compact(LogSnapshot base, Done<void> done) override;
   void load_snapshot(ReadConsistency freshness, Done<std::optional<LogSnapshot>> done) override;
@@ -45,11 +44,11 @@ class SqliteStore final : public LogStore, public LogCopier {
   const std::unique_ptr<SqliteLogFile> file_;
   std::function<void()> changed_;
   std::string full_;
-  bool held_ = false;             // the lease is taken, or about to be
-  std::uint64_t held_epoch_ = 0;  // of that lease; 0: none
+  bool held_ = false;             // the lease is held or being acquired
+  std::uint64_t held_epoch_ = 0;  // epoch of the held lease; 0 if none is held
   Timer free_space_timer_;
-  std::unique_ptr<SqliteCopy> copy_;  // while one is being made; the thread's
-  BlockingThread thread_;             // ends before the files that it uses
+  std::unique_ptr<SqliteCopy> copy_;  // set while a copy is in progress; accessed only on `thread_`
+  BlockingThread thread_;  // declared last, so that it stops before the files that it uses are destroyed
 };
 
 }  // namespace meridian::control

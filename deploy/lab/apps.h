@@ -6,20 +6,20 @@
 
 #include "deploy/lab/layout.h"
 
-// The values of --origin.
+// One value of the --origin option.
 namespace meridian::lab {
 
 struct OriginOption {
-  std::string region;  // "": the lab chooses
+  std::string region;  // empty lets the lab choose the region
   UserApp app;
 };
 
-// Parses "[REGION=]http[s]://HOST[:PORT][/PATH]". Pure.
+// Parses "[REGION=]http[s]://HOST[:PORT][/PATH]".
 [[nodiscard]] Result<OriginOption> parse_origin_option(std::string_view text);
-// Fails if there are too many, or one names a region that the world lacks.
+// Validates the --origin options. Fails if there are too many, or if one names an unknown region.
 [[nodiscard]] Result<void> check_origin_options(const std::vector<OriginOption>& apps,
                                                 const config::WorldConfig& world);
-// Sets `addresses`, by the host's own resolver. Blocks.
+// Fills in `app.addresses` with the host's system resolver. Blocks.
 [[nodiscard]] Result<void> resolve_app_addresses(UserApp& app);
 
 }  // namespace meridian::lab

@@ -11,7 +11,7 @@
 namespace meridian::lab {
 namespace {
 
-// A connection; -1 if there is none. Its calls end after a second.
+// Returns a connected socket with one-second send and receive timeouts, or -1 on failure.
 int connect_to(const LabNetwork& network, const std::string& ip, unsigned port) {
   const LabNetwork::NamespaceGuard stay(network);
   const auto address = SocketAddress::from_ip(ip, static_cast<std::uint16_t>(port));
@@ -37,7 +37,7 @@ int send_http_get(const LabNetwork& network, const std::string& ip, unsigned por
                   const std::string& path) {
   const int fd = connect_to(network, ip, port);
   const std::string request = "GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n";
-  // If it cannot be sent, there will be no answer.
+  // Ignore send errors; they show up as a missing response.
   if (fd >= 0) send(fd, request.data(), request.size(), MSG_NOSIGNAL);
   return fd;
 }

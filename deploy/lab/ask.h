@@ -4,13 +4,15 @@
 
 #include "deploy/lab/network.h"
 
-// Short questions to servers within the lab, by a client in a network. They wait for a second at most.
+// Simple blocking checks of lab servers, made from inside a network namespace. Each socket call times out
+// after one second.
 namespace meridian::lab {
 
-// Whether a server accepts connections there.
+// Returns true if a server accepts TCP connections at this address.
 bool accepts_connections(const LabNetwork& network, const std::string& ip, unsigned port);
 
-// Sends a GET. status_in() waits for the answer's status, and closes the connection; 0 if there is no answer.
+// Sends a GET request and returns the socket. status_in() then waits for the response status and closes the
+// socket; it returns 0 if there is no response.
 int send_http_get(const LabNetwork& network, const std::string& ip, unsigned port, const std::string& host,
                   const std::string& path);
 int read_response_status(int connection);

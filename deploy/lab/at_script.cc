@@ -7,7 +7,7 @@
 namespace meridian::lab {
 namespace {
 
-// A word as the shell takes it literally.
+// Quotes text as a single literal shell word.
 std::string shell_word(std::string_view text) {
   std::string word = "'";
   for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);

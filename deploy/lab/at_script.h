@@ -7,8 +7,8 @@
 
 namespace meridian::lab {
 
-// Writes DIR/at, a command that runs another one in a network: with the network's first resolver, and with
-// the login of the fleet.
+// Writes DIR/at, a script that runs a command inside a lab network namespace, with that network's first
+// resolver and the fleet's credentials.
 [[nodiscard]] Result<void> write_at_script(const LabLayout& layout, const LabPaths& folders,
                                            const std::vector<LabNetwork>& networks);
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kDigits = "0123456789abcdef";
 
-// The steps, in their order. Each one fails with a sentence for the operator.
+// Runs the lab's startup steps in order. Each step fails with a message for the operator.
 class LabStartup {
  public:
   LabStartup(const LabLayout& layout, const LabPaths& folders, PacketRouter& router,
@@ -56,7 +56,7 @@ class LabStartup {
     return {};
   }
 
-  // An edge fails its first requests if it starts before its origin.
+  // Waits for the origins, because an edge that starts before its origin fails its first requests.
   Result<void> await_origins() {
     for (const Service* origin : layout_.find_services(ServiceRole::kOrigin)) {
       const auto listens = [&] {
@@ -68,7 +68,7 @@ class LabStartup {
     return {};
   }
 
-  // They need nobody else.
+  // Starts the services that have no dependencies.
   Result<void> start_independent_services() {
     for (const ServiceRole job :
          {ServiceRole::kEtcd, ServiceRole::kOrigin, ServiceRole::kRouter, ServiceRole::kResolver}) {
@@ -87,7 +87,7 @@ class LabStartup {
       };
       if (auto ready = services_.wait_until_ready(first, has_leader); !ready) return ready;
     }
-    // The first node leads first, and makes the token of the administrator.
+    // The first node becomes the first leader and creates the admin token.
     if (auto started = services_.start(control_); !started) return started;
     return services_.wait_until_ready(control_, [&] {
       return std::filesystem::exists(folders_.admin_token_file(layout_)) &&
@@ -112,7 +112,8 @@ class LabStartup {
         services_.run_cli_commands(control_, {{"config", "apply", folders_.fleet_config_file(), "--yes"}}));
   }
 
-  // An edge that finds a node without the cluster's authority pauses before it tries again.
+  // Waits until every control node has the cluster CA, because an edge backs off if it contacts a node that
+  // lacks it.
   Result<void> await_control_plane() {
     for (const Service* node : layout_.find_services(ServiceRole::kControl)) {
       const auto is_ready = [&] {
@@ -142,8 +143,8 @@ class LabStartup {
     return {};
   }
 
-  // So far all were neighbours, with whom etcd finds its leader sooner. Edges learn from the start how far
-  // away the others are.
+  // Applies the link delays. Until now there were none, so that etcd elects its leader faster. Edges start
+  // afterwards, so they measure realistic RTTs from the beginning.
   Result<void> apply_link_delays() {
     for (std::size_t a = 0; a < layout_.names.size(); ++a) {
       for (std::size_t b = 0; b < a; ++b)
@@ -154,7 +155,7 @@ class LabStartup {
 
   Result<void> start_edges() { return services_.start_all(ServiceRole::kEdge); }
 
-  // With the configuration that operators of such a machine get.
+  // Starts BIRD with the configuration that `meridian bird` generates for operators.
   Result<void> start_birds() {
     for (const Service* bird : layout_.find_services(ServiceRole::kBird)) {
       std::vector<std::string> words = {"bird"};
@@ -183,7 +184,7 @@ class LabStartup {
       };
       if (auto ready = services_.wait_until_ready(*edge, is_ready); !ready) return ready;
     }
-    // They fetch the page at the same time, from an origin that may be far away.
+    // Warm all edges' caches in parallel, because the origin may be far away.
     std::vector<int> connections;
     for (const Service* edge : layout_.find_services(ServiceRole::kEdge))
       connections.push_back(request_from_edge(*edge, kEdgePort, "/"));
@@ -193,7 +194,8 @@ class LabStartup {
   int request_from_edge(const Service& edge, unsigned port, const char* path) const {
     return send_http_get(services_.network_of(edge), edge.ipv4(), port, layout_.sites.front().host, path);
   }
-  // The user's site may redirect or refuse the request, and the user's app may be slow or down.
+  // Checks that an edge serves. With a user's site or app only the connection is checked, because the site
+  // may redirect or reject the request and the app may be slow or down.
   bool edge_serves(const LabNetwork& from, const std::string& ip) const {
     if (layout_.fleet.empty() && !layout_.origins.front().app)
       return read_response_status(send_http_get(from, ip, kEdgePort, std::string(kSiteHost), "/")) == 200;
@@ -222,7 +224,7 @@ class LabStartup {
           case ServiceRole::kRouter:
             return reaches_all_anycasts(network);
           case ServiceRole::kBird:
-            return true;  // the routers know it
+            return true;  // covered by the routers' check
           case ServiceRole::kResolver:
           case ServiceRole::kErrors:
             break;
@@ -234,7 +236,7 @@ class LabStartup {
     return {};
   }
 
-  // Whether clients of the place reach all addresses that regions announce.
+  // Returns true if clients in this network reach every anycast address that the regions announce.
   bool reaches_all_anycasts(const LabNetwork& place) const {
     const std::vector<AnycastAddresses> all = all_anycast_addresses(layout_);
     return std::all_of(all.begin(), all.end(),

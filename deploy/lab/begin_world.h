@@ -5,9 +5,8 @@
 
 namespace meridian::lab {
 
-// Starts all programs of a world as an operator would: the control plane, the fleet's document, edges that
-// join, name servers, resolvers. Returns when every region answers.
-// Shapes the links before the first edge starts.
+// Starts all programs of a lab as an operator would: control plane, fleet configuration, edges, name servers
+// and resolvers. Applies the link delays before the first edge starts. Returns once every region responds.
 [[nodiscard]] Result<void> start_lab_services(const LabLayout& layout, const LabPaths& folders,
                                               PacketRouter& router, ServiceSupervisor& services);
 

@@ -7,15 +7,16 @@
 namespace meridian::lab {
 namespace {
 
-// Numbers of autonomous systems for private use (RFC 6996) begin here.
+// First private-use AS number (RFC 6996).
 constexpr std::size_t kFirstSystem = 64'512;
 
 std::string system_of(const Service& service) { return std::to_string(kFirstSystem + service.network_index); }
 
-// The longest delay that a link may have is a minute.
+// Local preference is this value minus the link delay in microseconds, which is at most one minute.
 constexpr std::int64_t kMaxPreference = 60'000'000;
 
-// A route that its region calls a last resort (RFC 8326) comes behind all others.
+// Returns the import filter for a region's routes. Routes with the GRACEFUL_SHUTDOWN community (RFC 8326) get
+// the lowest preference.
 std::string import_from(const LabLayout& layout, const Service& region, const Service& router) {
   const std::int64_t delay_us =
       link_shape_between(layout.world, region.network_index, router.network_index).delay_ns / 1000;

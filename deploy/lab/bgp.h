@@ -5,22 +5,23 @@
 
 #include "deploy/lab/layout.h"
 
-// How BIRD leads clients to edges, in worlds where regions announce addresses by BGP: the configurations, as
-// pure functions.
+// Generates the BIRD configurations that route clients to edges, in labs whose regions announce anycast
+// addresses by BGP.
 namespace meridian::lab {
 
-// Addresses that belong to no network. The first edge of each region that announces has the first one, and so
-// on.
+// A pair of anycast addresses, outside all lab networks. The n-th edge of every announcing region uses the
+// n-th pair.
 struct AnycastAddresses {
   std::string v4, v6;
 };
 AnycastAddresses edge_anycast_addresses(const Service& edge);
-// All that there are in the world.
+// Returns all anycast addresses in the lab.
 std::vector<AnycastAddresses> all_anycast_addresses(const LabLayout& layout);
 
-// The part of an edge's configuration; "" if its region announces nothing.
+// Returns the `announce` section of an edge's configuration, or "" if its region announces nothing.
 std::string edge_announce_config(const LabLayout& layout, const Service& edge);
-// The configuration of BIRD in a place: it takes each address from the nearest region that announces it.
+// Returns the BIRD configuration for a client location's router, which prefers the nearest region that
+// announces each address.
 std::string client_router_bird_config(const LabLayout& layout, const Service& router);
 
 }  // namespace meridian::lab

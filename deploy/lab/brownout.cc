@@ -17,7 +17,7 @@ void BrownoutInjector::process_inbound(std::span<char> packet) {
   std::optional<TcpSegment> segment = TcpSegment::from_packet(packet);
   if (!segment || segment->destination_port() != port_) return;
   const std::uint64_t client = segment->source_hash();
-  // By the client's port, so that a repeated packet goes the same way.
+  // Decide by the client's port, so that a retransmitted SYN gets the same treatment.
   const bool is_unlucky = (client & 1U) != 0;
   if (segment->is_initial_syn()) {
     recent_.erase(client);
@@ -33,7 +33,7 @@ bool BrownoutInjector::process_outbound(std::span<char> packet, std::int64_t now
   if (!segment) return true;
   if (segment->source_port() == kErrorServerPort && is_diverted(segment->destination_hash()))
     segment->set_source_port(port_);
-  // Acknowledgements go at once: the way is as good as ever, the answers are slow.
+  // Do not delay pure ACKs, so that the network RTT looks normal and only responses are slow.
   if (!is_on_ || segment->source_port() != port_ || !segment->has_data_or_closes()) return true;
   delayed_.push_back({now_ns + kResponseDelayNs, std::string(packet.data(), packet.size())});
   return false;

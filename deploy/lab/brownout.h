@@ -9,31 +9,30 @@
 
 namespace meridian::lab {
 
-// Makes a region answer badly without its edges knowing: of the connections that begin meanwhile, half lead
-// to another server in the region, which answers with errors, and all answers leave later. Works on the
-// packets from and to the region. One thread.
+// Degrades a region without its edges noticing: half of the new connections are diverted to a server that
+// returns errors, and all responses are delayed. Works by rewriting the region's packets. Not thread-safe.
 class BrownoutInjector {
  public:
-  static constexpr std::uint16_t kHttpPort = 80;           // where edges listen
-  static constexpr std::uint16_t kErrorServerPort = 8099;  // where the server with the errors does
+  static constexpr std::uint16_t kHttpPort = 80;           // the edges' HTTP port
+  static constexpr std::uint16_t kErrorServerPort = 8099;  // port of the server that returns errors
   static constexpr std::int64_t kResponseDelayNs = 500'000'000;
 
-  // `port` is where clients reach the edges.
+  // `port` is the port on which clients reach the edges.
   explicit BrownoutInjector(std::uint16_t port = kHttpPort) : port_(port) {}
 
-  // While off, connections that already lead to the other server stay there.
+  // Turns the brownout on or off. Connections that are already diverted stay diverted.
   void set_enabled(bool on) { is_on_ = on; }
 
-  // A packet on its way to the region; changes its port if need be.
+  // Processes a packet entering the region, rewriting its destination port if the connection is diverted.
   void process_inbound(std::span<char> packet);
-  // A packet that leaves the region. False: the packet is kept, and next() gives it later.
+  // Processes a packet leaving the region. Returns false if the packet is delayed; next() returns it later.
   bool process_outbound(std::span<char> packet, std::int64_t now_ns);
-  // When the next packet that was kept may leave; INT64_MAX if there is none.
+  // Returns when the next delayed packet is due, or INT64_MAX if there is none.
   std::int64_t next_due_ns() const;
   std::string pop_delayed_packet();
 
  private:
-  // The limit of remembered clients that were diverted. The older half is forgotten when there are too many.
+  // Size of one generation of diverted connections. When it is full, the older generation is discarded.
   static constexpr std::size_t kMaxClients = 50'000;
   bool is_in_use() const { return is_on_ || !recent_.empty(); }
   bool is_diverted(std::uint64_t client) const { return recent_.contains(client) || older_.contains(client); }

@@ -5,14 +5,14 @@
 
 #include "deploy/lab/layout.h"
 
-// The configurations of a world's programs, and how they are started. Pure functions: text out, nothing
-// written.
+// Generates the configuration files and command lines of a lab's programs. These functions only return text
+// and write no files.
 namespace meridian::lab {
 
-// Where the files of a world are.
+// The paths of a lab's files.
 struct LabPaths {
-  std::string state;     // absolute
-  std::string programs;  // with meridian-edge and the others
+  std::string state;     // absolute path of the lab's state directory
+  std::string programs;  // directory that contains meridian-edge and the other programs
 
   std::string service_dir(const Service& service) const { return state + "/" + service.name; }
   std::string log_file(const Service& service) const { return service_dir(service) + "/log"; }
@@ -22,35 +22,37 @@ struct LabPaths {
   std::string root_zone_file() const { return state + "/root.zone"; }
   std::string site_content_dir() const { return state + "/site"; }
   std::string cluster_key_file() const { return state + "/cluster.key"; }
-  // The CA of an HTTPS lab, and the certificate that a region's edges serve.
+  // Paths of an HTTPS lab's CA certificate, and of the key and certificate that a region's edges serve.
   std::string site_ca_file() const { return state + "/ca.pem"; }
   std::string site_key_file() const { return state + "/site.key"; }
   std::string site_certificate_file(const std::string& region) const { return state + "/" + region + ".crt"; }
   std::string viewer_token_file() const { return state + "/viewer.token"; }
   std::string join_token_file(const Service& edge) const { return service_dir(edge) + ".token"; }
-  // The authority's file at the first node, which creates it.
+  // Returns the path of the cluster CA certificate on the first control node, which creates it.
   std::string cluster_ca_file(const LabLayout& layout) const;
   std::string admin_token_file(const LabLayout& layout) const;
 };
 
-// Ports, the same in every region.
+// Service ports, identical in every region.
 inline constexpr unsigned kControlPort = 7400, kEtcdPort = 2379, kEtcdPeerPort = 2380, kOriginPort = 8000,
                           kOriginAdminPort = 8001, kEdgePort = 80, kEdgeAdminPort = 9180,
                           kEdgePeerPort = 7443, kNameServerAdminPort = 9153, kDnsPort = 53;
-// The OriginRelay has kOriginPort, and meridian-origin listens behind it.
+// meridian-origin listens on this port, behind the OriginRelay on kOriginPort.
 inline constexpr unsigned kOriginBackendPort = 8002;
 
-// The content of config_of(service); "" for programs that are started with options alone.
+// Returns the content of the service's configuration file, or "" for programs configured only by command-line
+// options.
 std::string service_config_text(const LabLayout& layout, const Service& service, const LabPaths& folders);
-// The program with its arguments.
+// Returns the command line that starts the service.
 std::vector<std::string> service_command_line(const LabLayout& layout, const Service& service,
                                               const LabPaths& folders);
 
-// The URL of an origin in the fleet configuration.
+// Returns the origin's URL for the fleet configuration.
 std::string origin_url(const LabLayout& layout, const Service& origin);
-// The fleet's document.
+// Returns the lab's fleet configuration as YAML.
 std::string fleet_config_text(const LabLayout& layout);
-// The zone that resolvers use instead of the root of the DNS: the site's own name, and its zone's servers.
+// Returns the zone file that the lab's resolvers use as the DNS root: the sites' host names, and the
+// delegation of the fleet's zone.
 std::string root_zone_text(const LabLayout& layout);
 
 }  // namespace meridian::lab

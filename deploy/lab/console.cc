@@ -29,7 +29,7 @@ void answer(int fd, std::string_view text) {
   const int to = fd == STDIN_FILENO ? STDOUT_FILENO : fd;
   while (!text.empty()) {
     const ssize_t size = write(to, text.data(), text.size());
-    // A client that does not read its answers loses them.
+    // Drop the output if the client does not read it.
     if (size <= 0) return;
     text.remove_prefix(static_cast<std::size_t>(size));
   }
@@ -110,7 +110,7 @@ void CommandConsole::run() {
     if (watched[1].revents != 0) accept_client();
     for (std::size_t i = 2; i < watched.size(); ++i) {
       const int fd = watched[i].fd;
-      // Standard input is descriptor 0, and connections have higher ones.
+      // The descriptor doubles as the client ID: 0 for standard input, higher for connections.
       if (watched[i].revents == 0 || handle_input(fd, fd)) continue;
       if (fd == STDIN_FILENO) return;
       inputs_.erase(fd);

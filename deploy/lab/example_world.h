@@ -4,7 +4,7 @@
 
 namespace meridian::lab {
 
-// config/examples/world.yaml, which the build puts into the program.
+// The contents of config/examples/world.yaml, embedded at build time.
 extern const std::string_view kExampleWorld;
 
 }  // namespace meridian::lab

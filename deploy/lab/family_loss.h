@@ -6,8 +6,8 @@
 
 namespace meridian::lab {
 
-// The address families in which a region's edges cannot be reached on ports 80 and 443. Traffic between
-// edges, to origins and to the control plane uses other ports, and is not affected.
+// A simulated outage of IPv4, IPv6 or both on ports 80 and 443 of a region's edges. Traffic between edges, to
+// origins and to the control plane uses other ports and is not affected.
 struct AddressFamilyOutage {
   bool v4 = false, v6 = false;
 

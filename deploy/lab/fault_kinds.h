@@ -8,7 +8,7 @@
 
 #include "deploy/lab/layout.h"
 
-// The faults that the lab can inject, and the regions in which each is possible. Pure functions.
+// The faults that the lab can inject.
 namespace meridian::lab {
 
 enum class FaultKind : std::uint8_t {
@@ -29,14 +29,14 @@ enum class FaultKind : std::uint8_t {
   kControlKill
 };
 
-// In the order of FaultKind.
+// Fault names, indexed by FaultKind.
 inline constexpr std::string_view kFaultNames[] = {
     "kill",       "partition",           "brownout",   "edge-kill",          "edge-hang",
     "edge-drain", "ipv4-loss",           "ipv6-loss",  "observer-ipv6-loss", "origin-cut",
     "errors",     "expired-certificate", "origin-503", "dns-restart",        "control-kill"};
 
 std::optional<FaultKind> parse_fault_kind(std::string_view name);
-// Returns what the region lacks for this fault, such as "has no origin"; "" if the fault is possible.
+// Returns why the fault cannot be injected in this region, such as "has no origin", or "" if it can.
 std::string_view fault_unavailable_reason(const LabLayout& layout, FaultKind kind, std::size_t region);
 std::vector<std::string_view> possible_faults(const LabLayout& layout, std::size_t region);
 

@@ -23,7 +23,7 @@ bool is_label_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
 }
 
-// Whether the text can stand in a zone file as it is, also in front of the lab's zone.
+// Returns true if the name can be written to a zone file unescaped, also with the lab's zone appended.
 bool is_plain_name(std::string_view name) {
   if (name.size() > 160 || SocketAddress::from_ip(name, 0)) return false;
   std::size_t label = 0;
@@ -34,7 +34,7 @@ bool is_plain_name(std::string_view name) {
   return label > 0;
 }
 
-// Gives `to` the keys of `defaults` that it lacks, also within nested maps.
+// Recursively copies the keys of `defaults` that `to` lacks.
 void merge_defaults(const YamlTree& defaults, YamlTree& to) {
   for (std::size_t i = 0; i < defaults.keys.size(); ++i) {
     if (YamlTree* const own = to.find(defaults.keys[i])) {
@@ -45,9 +45,11 @@ void merge_defaults(const YamlTree& defaults, YamlTree& to) {
   }
 }
 
-// Moves the keys that the lab may change from `site_defaults` into each site, where changes can differ.
+// Moves the keys that the lab may rewrite from `site_defaults` into each site, so that they can be changed
+// per site.
 void expand_defaults(YamlTree& defaults, std::vector<YamlTree>& sites) {
-  // The first four are merged key by key. A site's own value replaces the others whole.
+  // The first four keys are merged recursively. For the others, a site's own value replaces the default
+  // entirely.
   constexpr std::string_view kKeys[] = {"upstream", "error_pages", "https", "client_certificate",
                                         "origins",  "require",     "grpc",  "health_check",
                                         "rules",    "serve_from"};
@@ -72,7 +74,7 @@ bool uses_https(const config::SiteConfig& site) {
                                          [&](const auto& rule) { return sets_https(rule.settings->values); });
 }
 
-// Builds the layout step by step. `tree_` is the user's file, and becomes the lab's.
+// Builds the lab layout step by step, rewriting the user's configuration in `tree_` into the lab's.
 class FleetAdapter {
  public:
   FleetAdapter(const FleetLabInput& input, config::FleetConfig fleet, YamlTree tree)
@@ -133,7 +135,8 @@ class FleetAdapter {
     return refuse("--site: there is no site '" + input_.site + "'; the sites are" + names);
   }
 
-  // A host name counts as an address of both families, and so does a missing list.
+  // Counts a region's IPv4 and IPv6 addresses. A host name, or a missing list, counts as one address of each
+  // family.
   static AddressFamilyCounts count_families(const YamlTree& region) {
     AddressFamilyCounts families;
     const YamlTree* const list = region.find("addresses");
@@ -229,7 +232,8 @@ class FleetAdapter {
     return "";
   }
 
-  // Servers that share no network with a region fill the regions without one, and then the places.
+  // Places the name servers. Those that share no network with a region go to regions without a name server,
+  // and then to client locations.
   void place_name_servers(config::WorldConfig& world) {
     std::vector<std::string>& servers = world.name_servers;
     if (fleet_.steering) {
@@ -265,7 +269,7 @@ class FleetAdapter {
     }
   }
 
-  // Keeps the settings that decide where clients go. Everything that describes the zone is the lab's.
+  // Keeps the settings that affect client routing, and replaces all DNS zone settings with the lab's.
   void adapt_steering() {
     if (!fleet_.steering || fleet_.steering->zone.empty())
       layout_.notes.emplace_back("the fleet has no steering.zone; the lab steers clients with meridian-dns");
@@ -279,7 +283,8 @@ class FleetAdapter {
     steering.set("zone", YamlTree::scalar(std::string(kZone)));
     YamlTree servers = YamlTree::list();
     for (const Service* server : layout_.find_services(ServiceRole::kNameServer)) {
-      // The control plane identifies name servers by these addresses, so their absence must carry over.
+      // The control plane identifies name servers by these addresses, so omit them if the user's
+      // configuration does.
       const std::size_t i = servers.items.size();
       const bool lacks_addresses = fleet_.steering && i < fleet_.steering->name_servers.size() &&
                                    fleet_.steering->name_servers[i].addresses.empty();
@@ -298,7 +303,7 @@ class FleetAdapter {
     tree_.set("steering", std::move(steering));
   }
 
-  // Gives the site a name in the lab's zone, and its hosts aliases to that name.
+  // Gives the site a name in the lab's zone, and makes its hosts CNAME aliases of that name.
   void name_site(const config::SiteConfig& from, YamlTree& keys) {
     Site site{from.name, "", from.shield};
     const auto is_name_server = [&](const Service& each) {
@@ -346,7 +351,7 @@ class FleetAdapter {
     }
   }
 
-  // No GeoIP database knows the lab's networks.
+  // Adds the client locations' networks to `places`, because no GeoIP database knows the lab's networks.
   void add_places() {
     std::vector<YamlTree>& places = items_of("places");
     for (std::size_t i = 0; i < layout_.world.places.size(); ++i) {
@@ -365,7 +370,7 @@ class FleetAdapter {
   config::FleetConfig fleet_;
   YamlTree tree_;
   std::vector<AddressFamilyCounts> families_;
-  std::vector<std::string> notes_;  // until there is a layout
+  std::vector<std::string> notes_;  // notes collected before `layout_` is built
   LabLayout layout_;
 };
 

@@ -9,18 +9,19 @@
 namespace meridian::lab {
 
 struct FleetLabInput {
-  std::string fleet, fleet_name;  // the text of the user's fleet configuration, and its name in errors
+  // The text of the user's fleet configuration, and its name for error messages.
+  std::string fleet, fleet_name;
   std::string world = "{}", world_name = "the default world";
   std::vector<OriginOption> apps;
-  std::string site;  // name or host of the only site to run; "": all
+  std::string site;  // name or host of the only site to run; empty means all sites
   bool https = false;
   bool has_bird = false;
-  std::function<bool(const std::string& path)> exists;  // for the files that sites name
+  std::function<bool(const std::string& path)> exists;  // checks whether a file referenced by a site exists
 };
 
-// Returns the layout of a lab that runs the user's fleet. The adapted configuration names no address outside
-// of the lab. Settings that the user's configuration lacks are added only if no lab can run without them.
-// Pure, except for `exists`.
+// Returns the layout of a lab that runs the user's fleet configuration. The adapted configuration contains no
+// address outside the lab. Missing settings are added only if a lab cannot run without them. Does no I/O
+// except through `exists`.
 [[nodiscard]] Result<LabLayout> build_layout_for_fleet(const FleetLabInput& input);
 
 }  // namespace meridian::lab

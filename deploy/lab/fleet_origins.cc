@@ -7,7 +7,8 @@
 namespace meridian::lab {
 namespace {
 
-// The first origin of a list goes to the shield's region or the first one, and the others to the next ones.
+// Places the list's first origin in the shield region, or else the first region, and the other origins in the
+// following regions.
 void collect_origins(const std::vector<config::OriginConfig>& list, const std::string& shield,
                      const config::WorldConfig& world, std::vector<OriginPlacement>& to) {
   std::vector<std::string> regions;

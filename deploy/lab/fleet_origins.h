@@ -6,20 +6,22 @@
 #include "config/fleet_config.h"
 #include "deploy/lab/apps.h"
 
-// Decides which server of the lab replaces each origin of the user's fleet, and in which region. Pure.
+// Decides which lab server replaces each origin of the user's fleet, and in which region it runs.
 namespace meridian::lab {
 
-// Their host numbers end where those of edges begin.
+// Limited because the origins' host numbers must stay below those of the edges.
 inline constexpr std::size_t kMaxFleetOrigins = 20;
 
 struct OriginPlacement {
-  std::string url;  // in the user's file; "": an app beyond the origins of the file
+  // URL in the user's configuration; empty for an extra --origin app that replaces no configured origin.
+  std::string url;
   std::string region;
   OriginRole role;
 };
 
-// Returns one entry for each distinct URL, in the order of the sites and their rules. `apps` and
-// world.origins apply in that order. The first site never mixes apps with meridian-origins.
+// Returns one entry per distinct origin URL, in the order of the sites and their rules. `apps` and
+// `world.origins` are assigned in that order. The first site never mixes user apps with meridian-origin
+// instances.
 [[nodiscard]] Result<std::vector<OriginPlacement>> place_origins(const std::vector<config::SiteConfig>& sites,
                                                                  const config::WorldConfig& world,
                                                                  const std::vector<OriginOption>& apps,

@@ -8,13 +8,15 @@
 namespace meridian::lab {
 namespace {
 
-// Host numbers of the first one of each kind, so that an address tells what answers there.
+// First host number of each service type, so that an address identifies the type.
 constexpr unsigned kBirdHost = 1, kFirstControl = 2, kFirstNameServer = 53, kFirstResolver = 53,
                    kFirstOrigin = 80;
-// In a place, resolvers have the host numbers from 53 on, and clients have 10.
+// At client locations, name servers start here, because resolvers use host numbers from 53 and clients use
+// 10.
 constexpr unsigned kFirstNameServerOfPlace = 40;
 
-// Cables are longer than the way over the map, and both ends have some way to the next cable.
+// Kilometres per millisecond of one-way delay, allowing for cable detours. The minimum delay below covers the
+// access networks.
 constexpr double kKilometresOfMs = 125;
 constexpr std::int64_t kMinDelay_ns = 1'000'000;
 

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kAnyPlace = std::numeric_limits<std::size_t>::max();
 
-// `bytes` as packets and the kernel have them: 4 or 16.
+// Converts a raw IPv4 or IPv6 address (4 or 16 bytes, network byte order).
 SocketAddress address_of(std::string_view bytes) {
   if (bytes.size() == sizeof(in_addr)) {
     sockaddr_in v4{};
@@ -62,7 +62,7 @@ void LearnedRoutes::read_changes() {
   alignas(nlmsghdr) char messages[32768];
   for (;;) {
     const ssize_t size = recv(fd_, messages, sizeof messages, 0);
-    // The kernel had more to tell than there was room for.
+    // The netlink buffer overflowed and updates were lost, so reload all routes.
     if (size < 0 && errno == ENOBUFS) {
       request_route_dump();
       continue;

@@ -10,8 +10,8 @@ struct nlmsghdr;
 
 namespace meridian::lab {
 
-// The routes that BIRD has put into the kernel of a network, as the kernel tells them by rtnetlink(7). Owns a
-// descriptor. One thread.
+// Tracks the routes that BIRD has installed in a network namespace, using rtnetlink(7). Owns the netlink
+// socket. Not thread-safe.
 class LearnedRoutes {
  public:
   explicit LearnedRoutes(const LabNetwork& network);
@@ -19,10 +19,10 @@ class LearnedRoutes {
   LearnedRoutes(const LearnedRoutes&) = delete;
   LearnedRoutes& operator=(const LearnedRoutes&) = delete;
 
-  // Readable when routes have changed; then call read_changes().
+  // Returns a descriptor that becomes readable when routes change; then call read_changes().
   int fd() const { return fd_; }
   void read_changes();
-  // The place of the network that the packet goes to by these routes; `most` if none leads anywhere.
+  // Returns the index of the network that these routes send the packet to, or `most` if no route matches.
   std::size_t next_hop_network(std::string_view packet, std::size_t network_count) const;
 
  private:

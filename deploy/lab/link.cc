@@ -14,7 +14,7 @@ Failure wrong(std::string context) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(context));
 }
 
-// Takes what is before the next `mark` off the front.
+// Removes and returns the text before the next `mark`, consuming the mark too.
 std::string_view take_until(char mark, std::string_view& rest) {
   const std::size_t end = std::min(rest.find(mark), rest.size());
   const std::string_view part = rest.substr(0, end);

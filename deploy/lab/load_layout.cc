@@ -36,7 +36,7 @@ std::vector<std::string> databases_in(const std::string& folder) {
     if (!files.empty()) break;
   }
   std::sort(files.begin(), files.end());
-  // Packages have the same data in one file and in a file for each family.
+  // Packages ship the same data both combined and split by address family; prefer the combined file.
   const auto is_of_one_family = [](const std::string& file) {
     return file.ends_with("-ipv4.mmdb") || file.ends_with("-ipv6.mmdb");
   };
@@ -62,7 +62,7 @@ Result<void> choose_databases(const LabOptions& plan, LabLayout& layout) {
   return {};
 }
 
-// Without a fleet, the apps replace all origins of the world.
+// Loads a lab without a fleet configuration. Any --origin apps replace all origins of the world file.
 Result<LabLayout> load_plain_world(const LabOptions& plan, const std::vector<OriginOption>& apps) {
   const std::string file = plan.world.value_or("");
   Result<config::WorldConfig> world =

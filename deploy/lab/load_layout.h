@@ -5,8 +5,8 @@
 
 namespace meridian::lab {
 
-// Reads and checks the files that the command line names, finds the GeoIP databases, and resolves the hosts
-// of --origin. Errors name the file or the option.
+// Builds the lab layout from the command line: reads and validates the named files, finds the GeoIP
+// databases, and resolves the --origin hosts. Errors name the file or option.
 [[nodiscard]] Result<LabLayout> load_layout(const LabOptions& plan);
 
 }  // namespace meridian::lab

@@ -12,7 +12,7 @@ namespace {
 
 using namespace meridian;
 
-// 198.18.1.0/24 to 198.18.254.0/24.
+// One /24 per region, from 198.18.1.0/24 to 198.18.254.0/24.
 constexpr std::size_t kMaxRegions = 254;
 
 int refuse(const std::string& why) {
@@ -20,7 +20,7 @@ int refuse(const std::string& why) {
   return 2;
 }
 
-// Regions without anything in them.
+// Runs only the region networks and their links, without any services.
 int run_networks(const lab::LabOptions& plan) {
   if (plan.regions.size() > kMaxRegions) return refuse("a lab can have at most 254 regions");
   std::set<std::string> names;
@@ -55,7 +55,7 @@ int run_networks(const lab::LabOptions& plan) {
 
 int main(int argc, char** argv) {
   meridian::install_crash_report("meridian-lab");
-  // Whoever reads what the lab writes may be gone.
+  // Ignore SIGPIPE, because the reader of the lab's output may have exited.
   std::signal(SIGPIPE, SIG_IGN);
   const auto line = lab::parse_command_line(argc, argv);
   if (line.config)

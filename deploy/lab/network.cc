@@ -25,7 +25,7 @@ Failure failed(const std::string& what) {
   return fail(ErrorCode::kIo, ErrorSource::kOperator, what + ": " + std::strerror(errno));
 }
 
-// A device whose packets are read and written by this process.
+// Opens a TUN device whose packets this process reads and writes.
 int open_tun() {
   const int fd = open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK);
   if (fd < 0) return -1;
@@ -37,7 +37,8 @@ int open_tun() {
   return -1;
 }
 
-// Gives `ip` its commands, one a line. It works on while the lab does something else.
+// Starts `ip -batch` in the network with these commands, one per line. It runs in the background until
+// end_setup().
 FILE* begin_setup(const LabNetwork& network, const std::string& commands) {
   const LabNetwork::NamespaceGuard guard(network);
   FILE* const ip = guard.is_entered() ? popen("ip -batch -", "we") : nullptr;
@@ -47,8 +48,8 @@ FILE* begin_setup(const LabNetwork& network, const std::string& commands) {
 
 bool end_setup(FILE* ip) { return ip != nullptr && pclose(ip) == 0; }
 
-// Every address of the /24 network is local by one route. The others are neighbours, so that BIRD can speak
-// to theirs.
+// One route makes the whole /24 local. The other lab networks are on-link, so that BIRD can peer with their
+// routers.
 std::string v4_commands(std::size_t network_index) {
   const std::string own = v4_address(network_index, 1);
   return "link set lo up\n"
@@ -63,10 +64,11 @@ std::string v4_commands(std::size_t network_index) {
          own + "\n";
 }
 
-// BIRD names neighbours by addresses of their own kind, which the lab would not know: the device gets none.
+// Give the device no link-local address: BIRD would use it as the next hop, which the lab cannot map to a
+// network.
 constexpr const char* kNoLinkAddress = "link set wan addrgenmode none\n";
 
-// With IPv6 a program can only listen at an address that a device has.
+// Assigns every host address explicitly, because IPv6 sockets can only bind addresses configured on a device.
 std::string v6_commands(std::size_t network_index) {
   std::string commands = "address replace " + v6_address(network_index, 1) + "/32 dev wan nodad\n";
   for (unsigned host = 2; host <= kMaxHosts; ++host)
@@ -97,7 +99,7 @@ LabNetwork::NamespaceGuard::NamespaceGuard(const LabNetwork& network)
       is_entered_(original_namespace_fd_ >= 0 && setns(network.namespace_fd_, CLONE_NEWNET) == 0) {}
 
 LabNetwork::NamespaceGuard::~NamespaceGuard() {
-  // Whoever cannot return must not go on with the wrong network.
+  // Abort rather than continue in the wrong network namespace.
   CHECK(!is_entered_ || setns(original_namespace_fd_, CLONE_NEWNET) == 0);
   if (original_namespace_fd_ >= 0) close(original_namespace_fd_);
 }
@@ -134,7 +136,7 @@ Result<std::vector<LabNetwork>> LabNetwork::create_all(const std::vector<std::st
   }
   for (LabNetwork& network : networks) {
     network.has_v6_ = end_setup(setups[network.index_]) && knows_v6;
-    // IPv6 can be off although the kernel knows it.
+    // IPv6 may be disabled although the kernel supports it, so retry with IPv4 only.
     if (network.has_v6_ || end_setup(begin_setup(network, v4_commands(network.index_)))) continue;
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
                 "`ip` (package iproute2) could not set up " + network.name_);

@@ -7,20 +7,20 @@
 
 namespace meridian::lab {
 
-// Addresses are made of two numbers: that of the network, which counts from 1, and that of the host, 1 to
-// 254. Host 10 of network 3 has 198.18.3.10 and 2001:db8:3::10. Both ranges are for tests and documentation
-// (RFC 2544, RFC 3849), so that nothing outside can be meant.
+// Lab addresses consist of a network number, starting at 1, and a host number from 1 to 254. Host 10 in
+// network 3 is 198.18.3.10 and 2001:db8:3::10. Both ranges are reserved for tests and documentation (RFC
+// 2544, RFC 3849), so they cannot refer to real hosts.
 std::string v4_address(std::size_t network_index, unsigned host);
 std::string v6_address(std::size_t network_index, unsigned host);
-std::string v4_network(std::size_t network_index);  // 198.18.3.0/24
-std::string v6_network(std::size_t network_index);  // 2001:db8:3::/48
+std::string v4_network(std::size_t network_index);  // for example 198.18.3.0/24
+std::string v6_network(std::size_t network_index);  // for example 2001:db8:3::/48
 
-// An unnamed network namespace: a region, or a place with clients. The namespace exists as long as the lab or
-// a program in it runs, and leaves nothing behind. All of its addresses are local, so that any number of
-// programs can listen there. Packets to other networks leave through a TUN device, which the lab reads.
+// An anonymous network namespace for a region or a client location. It exists while the lab or a program in
+// it runs, and leaves nothing behind. All its addresses are local, so any number of programs can listen
+// there. Packets to other networks leave through a TUN device that the lab reads.
 class LabNetwork {
  public:
-  // One for each name, with places that count from 0. Requires root.
+  // Creates one network per name, indexed from 0. Requires root.
   [[nodiscard]] static Result<std::vector<LabNetwork>> create_all(const std::vector<std::string>& names);
   LabNetwork(LabNetwork&& other) noexcept;
   LabNetwork& operator=(LabNetwork&&) = delete;
@@ -29,12 +29,13 @@ class LabNetwork {
   const std::string& name() const { return name_; }
   std::size_t index() const { return index_; }
   int tun_fd() const { return tun_fd_; }
-  // Whether the network has IPv6 addresses: false where the kernel has no IPv6.
+  // Returns true if the network has IPv6 addresses, which requires kernel support.
   bool has_v6() const { return has_v6_; }
-  // The file for `nsenter --net=FILE COMMAND`, which runs a command in the network.
+  // Returns the namespace file path, for use with `nsenter --net=FILE COMMAND`.
   std::string namespace_path() const;
 
-  // While it exists, sockets and programs that this thread creates belong to the network.
+  // Switches the calling thread into the network namespace for this object's lifetime, so that new sockets
+  // and processes belong to it.
   class NamespaceGuard {
    public:
     explicit NamespaceGuard(const LabNetwork& network);
@@ -50,7 +51,7 @@ class LabNetwork {
 
  private:
   LabNetwork(std::string name, std::size_t network_index) : name_(std::move(name)), index_(network_index) {}
-  // Without addresses.
+  // Creates the namespace and its TUN device, without addresses.
   [[nodiscard]] static Result<LabNetwork> create(std::string name, std::size_t network_index);
 
   std::string name_;

@@ -37,7 +37,7 @@ struct Flags {
   LabOptions plan;
   std::string world;
   CLI::Option* has_world = nullptr;
-  std::vector<CLI::Option*> of_worlds;  // these need --world or --fleet
+  std::vector<CLI::Option*> of_worlds;  // options that require --world or --fleet
 };
 
 void add_options(CLI::App& app, Flags& flags) {

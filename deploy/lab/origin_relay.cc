@@ -25,7 +25,7 @@ constexpr std::size_t kNoRegion = 255;
 // Makes the kernel drop the packets of these regions before TCP sees them. Accepted sockets inherit the
 // filter of their listener.
 void drop_packets_from(int fd, const std::set<std::size_t>& regions) {
-  // The third byte of the IPv4 source address is the number of the network.
+  // The third byte of the IPv4 source address is the network number.
   constexpr auto kNetworkByte = static_cast<std::uint32_t>(SKF_NET_OFF + 14);
   std::vector<sock_filter> code = {{BPF_LD | BPF_B | BPF_ABS, 0, 0, kNetworkByte}};
   for (const std::size_t region : regions) {
@@ -87,7 +87,8 @@ OriginRelay::OriginRelay(const LabNetwork& network, Target target, int listener)
 }
 
 void OriginRelay::start() {
-  // The thread inherits the mask. Signals are for the main thread.
+  // Block all signals while creating the thread, which inherits the mask, so that only the main thread
+  // receives them.
   sigset_t all, before;
   sigfillset(&all);
   pthread_sigmask(SIG_BLOCK, &all, &before);
@@ -175,7 +176,8 @@ bool OriginRelay::forward_data(Endpoint& from, Endpoint& to) {
   return true;
 }
 
-// Reads until the client closes: unread bytes would turn the close into a reset that overtakes the response.
+// Sends the injected error, then reads until the client closes: closing with unread data would send a reset
+// that could discard the response.
 bool OriginRelay::send_error_response(Connection& connection) {
   char buffer[kRelayBufferBytes];
   const ssize_t size = recv(connection.client.fd, buffer, sizeof buffer, 0);
@@ -204,7 +206,7 @@ bool OriginRelay::process_connection(Connection& connection) const {
 std::vector<pollfd> OriginRelay::build_poll_set() {
   std::vector<pollfd> watched = {{wake_fd_, POLLIN, 0}, {listener_, POLLIN, 0}};
   const auto watch = [&](int fd, int events) {
-    // poll() reports a hang-up even without interest, unless the descriptor is negative.
+    // Use a negative descriptor when no events are wanted, because poll() would still report a hang-up.
     watched.push_back({events == 0 ? -1 : fd, static_cast<short>(events), 0});
   };
   const auto events_of = [](const Endpoint& side, const Endpoint& other) {

@@ -15,23 +15,24 @@
 
 namespace meridian::lab {
 
-// The faults of one origin. Regions are identified by their place.
+// The faults injected at one origin. Regions are identified by their network index.
 struct OriginFaults {
-  std::set<std::size_t> cut;     // their packets are dropped
-  std::set<std::size_t> errors;  // their requests get 500
-  bool is_unavailable = false;   // all other requests get 503
+  std::set<std::size_t> cut;     // regions whose packets are dropped
+  std::set<std::size_t> errors;  // regions whose requests get status 500
+  bool is_unavailable = false;   // if true, requests from all other regions get status 503
 
   bool operator==(const OriginFaults&) const = default;
 };
 
-// A TCP proxy at the address of an origin. The proxy connects the user's app on the host to a region, and
-// injects faults that depend on the requesting region. Packets within a region bypass the Router, so the
-// Router cannot do that. Runs a thread of its own; destruction closes all connections.
+// A TCP proxy listening at an origin's address. It connects the user's app on the host to a region, and
+// injects faults that depend on the requesting region. The Router cannot do that, because packets within a
+// region bypass it. Runs its own thread; destruction closes all connections.
 class OriginRelay {
  public:
   struct Target {
-    std::vector<SocketAddress> addresses;  // tried in order
-    bool is_on_host = false;               // otherwise in the relay's network
+    std::vector<SocketAddress> addresses;  // upstream addresses, tried in order
+    // True if the upstream is in the host's network namespace rather than the relay's.
+    bool is_on_host = false;
   };
   // The network must outlive the relay.
   [[nodiscard]] static Result<std::unique_ptr<OriginRelay>> open(const LabNetwork& network,
@@ -41,11 +42,11 @@ class OriginRelay {
   OriginRelay(const OriginRelay&) = delete;
   OriginRelay& operator=(const OriginRelay&) = delete;
 
-  // The faults are in force on return. Connections whose status changes are closed.
+  // Sets the faults, which are active on return. Closes connections whose injected status changes.
   void set_faults(const OriginFaults& faults) EXCLUDES(mutex_);
 
  private:
-  // One socket of a connection, with the bytes that wait to be written to it.
+  // One socket of a proxied connection, with its pending output.
   struct Endpoint {
     int fd = -1;
     std::string output;
@@ -60,7 +61,7 @@ class OriginRelay {
 
     Endpoint client, origin;
     std::size_t region = 0;
-    unsigned status = 0;  // the relay answers with this status itself; 0: the origin answers
+    unsigned status = 0;  // HTTP status that the relay returns itself; 0 means forward to the origin
     bool is_answered = false;
     bool is_connecting = false;
     std::size_t next_address = 0;
@@ -82,8 +83,8 @@ class OriginRelay {
   const Target target_;
   const int listener_;
   const int wake_fd_;
-  // Guards everything that set_faults() changes. Held for one turn of the loop; no call in it blocks for
-  // long.
+  // Guards everything that set_faults() changes. Held for one event loop iteration, in which no call blocks
+  // for long.
   Mutex mutex_;
   OriginFaults faults_ GUARDED_BY(mutex_);
   std::list<Connection> connections_ GUARDED_BY(mutex_);

@@ -16,7 +16,7 @@ unsigned byte_at(std::string_view packet, std::size_t at) { return static_cast<u
 
 unsigned version_of(std::string_view packet) { return packet.empty() ? 0 : byte_at(packet, 0) >> 4; }
 
-// Addresses show the network's number in decimal digits: 2001:db8:12::1 is in the twelfth one.
+// Decodes a network number written as decimal digits in an IPv6 group: 2001:db8:12::1 is in network twelve.
 unsigned decimal(unsigned high, unsigned low) { return (high & 15U) * 100 + (low >> 4) * 10 + (low & 15U); }
 
 }  // namespace
@@ -60,7 +60,7 @@ void TcpSegment::write_u16(std::size_t at, std::uint16_t number) {
   packet_[at + 1] = static_cast<char>(number & 255U);
 }
 
-// The checksum follows from the difference (RFC 1624, equation 3).
+// Replaces a 16-bit field and updates the checksum incrementally (RFC 1624, equation 3).
 void TcpSegment::replace_u16_with_checksum(std::size_t at, std::uint16_t number) {
   constexpr std::size_t kChecksum = 16;
   const auto inverse = [](unsigned value) { return ~value & 0xFFFFU; };

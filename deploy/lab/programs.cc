@@ -20,9 +20,10 @@ Failure cannot(const std::string& what, int error) {
   return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot " + what + ": " + std::strerror(error));
 }
 
-// What the first process of the namespace does. What else it has inherited ends with it.
+// Main function of the PID namespace's init process: waits until the lab exits. Other inherited descriptors
+// close when it exits.
 [[noreturn]] void run_namespace_init(int lifeline) {
-  // Orphans become its children, and nobody else reaps them.
+  // Ignore SIGCHLD, so that orphans reparented to this process are reaped automatically.
   std::signal(SIGCHLD, SIG_IGN);
   setsid();
   char nothing = 0;
@@ -63,7 +64,7 @@ Result<std::unique_ptr<ChildProcesses>> ChildProcesses::create() {
   if (programs->init_pid_ < 0) return cannot("start a process", error);
   programs->child_pid_namespace_fd_ = open("/proc/self/ns/pid_for_children", O_RDONLY | O_CLOEXEC);
   if (programs->child_pid_namespace_fd_ < 0) return cannot("open the PID namespace of the programs", errno);
-  // A process whose children belong elsewhere may not have threads.
+  // Switch back, because a process whose children go to another PID namespace cannot create threads.
   if (setns(programs->own_pid_namespace_fd_, CLONE_NEWPID) != 0)
     return cannot("return to the lab's own PID namespace", errno);
   return programs;
@@ -73,7 +74,8 @@ ChildProcesses::~ChildProcesses() {
   for (const int fd : {lifeline_, own_pid_namespace_fd_, child_pid_namespace_fd_}) {
     if (fd >= 0) close(fd);
   }
-  // The first process ends after all others, and these only when their parent, the lab, knows of it.
+  // Reap all children: the init process exits only after all others, and they stay zombies until the lab
+  // reaps them.
   while (waitpid(-1, nullptr, 0) > 0 || errno == EINTR) {
   }
 }
@@ -89,7 +91,7 @@ Result<pid_t> ChildProcesses::spawn(const LabNetwork& network, const std::vector
   posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
   posix_spawn_file_actions_addopen(&files, STDERR_FILENO, log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
   posix_spawn_file_actions_adddup2(&files, output_fd < 0 ? STDERR_FILENO : output_fd, STDOUT_FILENO);
-  // A session of its own: Ctrl-C is for the lab.
+  // Start the child in a new session, so that Ctrl-C reaches only the lab.
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSID);
@@ -162,7 +164,7 @@ void ChildProcesses::kill(const std::vector<pid_t>& pids) {
 
 std::string find_program(const std::string& name) {
   const char* const path = std::getenv("PATH");
-  // Debian has servers where the path of a user does not lead.
+  // Also search /usr/sbin, where Debian installs servers but which a user's PATH lacks.
   std::string folders = (path == nullptr ? std::string() : std::string(path) + ":") + "/usr/sbin:/usr/bin";
   while (!folders.empty()) {
     const std::size_t end = std::min(folders.find(':'), folders.size());

@@ -15,7 +15,7 @@ namespace meridian::lab {
 namespace {
 
 constexpr std::int64_t kNsOfS = 1'000'000'000;
-// Packets of one network in one turn, so that none starves the others.
+// Packets read from one network per event loop iteration, so that no network starves the others.
 constexpr int kPacketsPerIteration = 256;
 
 }  // namespace
@@ -143,7 +143,7 @@ std::int64_t PacketRouter::deliver_due_packets(std::int64_t now_ns) {
     const int tun_fd = networks_[at % networks_.size()].tun_fd();
     while (link.next_arrival_ns() <= now_ns) {
       const std::string packet = link.receive();
-      // A device that is full loses the packet, as any network does.
+      // If the TUN device is full, drop the packet as a real network would.
       [[maybe_unused]] const ssize_t written = write(tun_fd, packet.data(), packet.size());
     }
     next_ns = std::min(next_ns, link.next_arrival_ns());

@@ -15,13 +15,13 @@
 
 namespace meridian::lab {
 
-// Carries packets between networks, on a thread of its own, with the delay, the loss and the bandwidth of
-// their links. Packets for addresses of no network go by the routes that BIRD has learned in the sender's
-// network. Other functions than the constructor may be called from any thread.
+// Forwards packets between the lab's networks on its own thread, applying each link's delay, loss and
+// bandwidth. Packets for addresses outside all networks follow the routes that BIRD learned in the sender's
+// network. All functions except the constructor are thread-safe.
 class PacketRouter {
  public:
-  // The networks must outlive the router. The caller has blocked the signals that it handles itself.
-  // A brownout affects `client_port`.
+  // The networks must outlive the router. The caller must already have blocked the signals that it handles
+  // itself. Brownouts affect `client_port`.
   explicit PacketRouter(const std::vector<LabNetwork>& networks,
                         std::uint16_t client_port = BrownoutInjector::kHttpPort);
   ~PacketRouter();
@@ -39,25 +39,26 @@ class PacketRouter {
  private:
   void run();
   void read_packets(std::size_t from, std::int64_t now_ns) REQUIRES(mutex_);
-  // The place that a packet goes to; the number of networks if it is none.
+  // Returns the index of the packet's destination network, or the number of networks if there is no route.
   std::size_t route_packet(std::size_t from, std::string_view packet) const;
   void enqueue_packet(std::size_t from, std::string_view packet, std::int64_t now_ns) REQUIRES(mutex_);
-  // Delivers the packets that are due. Returns the time when the next one is.
+  // Delivers the packets that are due. Returns the time at which the next packet is due.
   std::int64_t deliver_due_packets(std::int64_t now_ns) REQUIRES(mutex_);
   std::int64_t release_delayed_packets(std::int64_t now_ns) REQUIRES(mutex_);
   std::string format_link_stats() const REQUIRES(mutex_);
 
   const std::vector<LabNetwork>& networks_;
   std::vector<std::string> names_;
-  std::deque<LearnedRoutes> learned_;  // one for each network; used by the thread alone
-  // Guards the links that packets pass through. Held for one turn of the loop: some hundred packets of each
-  // network.
+  std::deque<LearnedRoutes> learned_;  // one per network; accessed only by the router thread
+  // Guards the links that packets pass through. Held for one event loop iteration: up to a few hundred
+  // packets per network.
   Mutex mutex_;
   std::vector<EmulatedLink> links_
-      GUARDED_BY(mutex_);  // from each network to each other one; those to itself stay unused
-  std::vector<std::size_t> busy_ GUARDED_BY(mutex_);            // places in ways_ of those that have packets
-  std::vector<BrownoutInjector> brownouts_ GUARDED_BY(mutex_);  // one for each network
-  std::vector<AddressFamilyOutage> losses_ GUARDED_BY(mutex_);  // one for each network
+      GUARDED_BY(mutex_);  // one directed link per (from, to) pair; links from a network to itself are unused
+  // Indexes into `ways_` of the links with packets in flight.
+  std::vector<std::size_t> busy_ GUARDED_BY(mutex_);
+  std::vector<BrownoutInjector> brownouts_ GUARDED_BY(mutex_);  // one entry per network
+  std::vector<AddressFamilyOutage> losses_ GUARDED_BY(mutex_);  // one entry per network
   int end_fd_;
   std::thread thread_;
 };

@@ -28,7 +28,7 @@ int refuse_world(const std::string& why) {
   return 1;
 }
 
-// While it exists, the signals that end the lab do so at once, and take all programs with it.
+// Unblocks SIGTERM and SIGINT for its lifetime, so that they terminate the lab and all its programs at once.
 class ScopedSignalUnblock {
  public:
   ScopedSignalUnblock() {
@@ -98,7 +98,7 @@ int run_lab(const LabOptions& plan) {
   const fs::path own = fs::read_symlink("/proc/self/exe", error).parent_path();
   const LabPaths folders{fs::absolute(plan.state, error).lexically_normal().string(),
                          plan.programs.empty() ? own.string() : fs::absolute(plan.programs, error).string()};
-  // Tokens and keys are among the files of a world.
+  // Keep the lab's files private, because they include tokens and keys.
   umask(077);
   setenv("MERIDIAN_LOGIN", folders.login_file().c_str(), 1);
   const Result<void> done = run(*layout, folders);

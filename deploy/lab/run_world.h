@@ -4,7 +4,7 @@
 
 namespace meridian::lab {
 
-// Runs a world until it is asked to end. Returns the exit status.
+// Runs a full lab until standard input closes or a termination signal arrives. Returns the exit status.
 int run_lab(const LabOptions& plan);
 
 }  // namespace meridian::lab

@@ -16,7 +16,7 @@ namespace meridian::lab {
 namespace {
 
 constexpr std::int64_t kReadyTimeoutMs = 30'000;
-// A name server reads its whole GeoIP database before it is ready.
+// Longer timeout for a name server, which reads its whole GeoIP database before it is ready.
 constexpr std::int64_t kGeoIpReadyTimeoutMs = 300'000;
 constexpr int kPause_ms = 10;
 constexpr std::size_t kShownLogBytes = 2000;
@@ -25,7 +25,7 @@ Failure not_done(std::string why) {
   return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, std::move(why));
 }
 
-// Those that come from elsewhere, with the packages of Debian that have them.
+// Returns the Debian package that provides a third-party program.
 std::string package_of(const std::string& program) {
   return program == "etcd" ? "etcd-server" : program == "bird" ? "bird2" : program;
 }

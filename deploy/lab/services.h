@@ -12,38 +12,39 @@
 
 namespace meridian::lab {
 
-// The running programs of a world: starts and kills them, and notices when one ends by itself. One thread.
+// Supervises the lab's services: starts and kills them, and detects unexpected exits. Not thread-safe.
 class ServiceSupervisor {
  public:
-  // All of them must outlive the object.
+  // All arguments must outlive this object.
   ServiceSupervisor(const LabLayout& layout, const LabPaths& folders, const std::vector<LabNetwork>& networks,
                     ChildProcesses& programs)
       : layout_(layout), folders_(folders), networks_(networks), programs_(programs) {}
 
-  // Writes the configuration and starts the program.
+  // Writes the service's configuration file and starts its program.
   [[nodiscard]] Result<void> start(const Service& service);
   [[nodiscard]] Result<void> start_all(ServiceRole job);
   bool is_running(const Service& service) const {
     return pids_.contains(service.name) || relays_.contains(service.name);
   }
-  // Kills those that run, all at the same moment.
+  // Kills those of the services that are running, all at once.
   void kill(const std::vector<const Service*>& services);
   // Does nothing if the service has no process.
   void send_signal(const Service& service, int signal) const;
-  // The faults also apply after a restart of the origin.
+  // Sets an origin's injected faults, which persist across restarts of the origin.
   void set_faults(const Service& origin, const OriginFaults& faults);
   // Runs `ip` with these arguments in a network.
   [[nodiscard]] Result<void> run_ip_command(std::size_t place, std::vector<std::string> words);
 
-  // Asks again and again until `is_there` is true. Fails when a program has ended meanwhile, or after half a
-  // minute; a name server with a GeoIP database gets five minutes.
+  // Polls until `is_there` returns true. Fails if a program exits meanwhile, or after 30 seconds (five
+  // minutes for a name server with a GeoIP database).
   [[nodiscard]] Result<void> wait_until_ready(const Service& service, const std::function<bool()>& is_ready);
-  // Runs commands of `meridian` beside a service, all at once. Returns what each prints.
+  // Runs `meridian` CLI commands concurrently in the network of service `beside`. Returns each command's
+  // output.
   [[nodiscard]] Result<std::vector<std::string>> run_cli_commands(
       const Service& beside, std::vector<std::vector<std::string>> commands);
 
-  // A message about programs that have ended by themselves since the last call, with the end of their
-  // logs; "" if there are none.
+  // Returns a message about the programs that exited unexpectedly since the last call, with the tail of their
+  // logs, or "" if there are none.
   std::string collect_exit_reports();
   // Writes DIR/world.json.
   [[nodiscard]] Result<void> write_world_json() const;
@@ -59,8 +60,9 @@ class ServiceSupervisor {
   const LabPaths& folders_;
   const std::vector<LabNetwork>& networks_;
   ChildProcesses& programs_;
-  std::map<std::string, pid_t> pids_;                           // of those that run, by name
-  std::map<std::string, std::unique_ptr<OriginRelay>> relays_;  // of running origins, by name
+  std::map<std::string, pid_t> pids_;  // running processes, keyed by service name
+  // Relays of the running origins, keyed by service name.
+  std::map<std::string, std::unique_ptr<OriginRelay>> relays_;
   std::map<std::string, OriginFaults> origin_faults_;
 };
 

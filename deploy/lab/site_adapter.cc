@@ -13,7 +13,7 @@ using config::YamlTree;
 constexpr std::string_view kFileIsAbsent = "its file is not on this machine";
 constexpr std::string_view kOriginIsPlain = "meridian-origin does not support it";
 
-// Returns origins.size() if the entry has none of their URLs.
+// Returns the index of the origin with this entry's URL, or `origins.size()` if there is none.
 std::size_t origin_index(const std::vector<OriginPlacement>& origins, const YamlTree& entry) {
   const YamlTree* const url = entry.find("url");
   const auto parsed = config::parse(config::Url{}, url == nullptr ? entry.text : url->text);
@@ -65,7 +65,8 @@ void SiteConfigAdapter::replace_origins(YamlTree& keys, const std::string& where
     const std::optional<UserApp>& app = layout_.origin_role(server).app;
     if (app && app->is_tls && tls_host.empty()) tls_host = app->host;
   }
-  // The URL has the relay's address, for which the app has no certificate.
+  // Set the TLS server name, because the URL has the relay's address, which the app's certificate does not
+  // cover.
   if (!tls_host.empty()) {
     block_at(block_at(keys, "upstream"), "tls").set("server_name", YamlTree::scalar(tls_host));
   } else {
@@ -128,7 +129,7 @@ void SiteConfigAdapter::adapt_site(YamlTree& site, const std::string& name, bool
     if (lacks_client_ca) drop_setting(&rule, "client_certificate", path, kFileIsAbsent);
     adapt_keys(rule, path, rule.find("origins") != nullptr ? first_app(rule) != nullptr : has_app);
   }
-  // A rule that has lost all of its settings would be refused.
+  // Remove rules that have no settings left, because validation would reject them.
   std::erase_if(rules->items, [](const YamlTree& rule) {
     for (std::size_t i = 0; i < rule.keys.size(); ++i) {
       const std::string& key = rule.keys[i];

@@ -9,24 +9,24 @@
 
 namespace meridian::lab {
 
-// Rewrites the keys of a site that name something outside of the lab: origins, files and key servers. Adds a
-// note to the layout for each key that it drops.
+// Rewrites the settings of a site that refer to resources outside the lab: origins, files and key servers.
+// Adds a note to the layout for each dropped setting.
 class SiteConfigAdapter {
  public:
-  // The arguments must outlive the object. `origins` are in the order of the layout's origins.
+  // The arguments must outlive this object. `origins` must be in the same order as the layout's origins.
   SiteConfigAdapter(LabLayout& layout, const std::vector<OriginPlacement>& origins,
                     const std::function<bool(const std::string&)>& exists)
       : layout_(layout), origins_(origins), exists_(exists) {}
 
-  // `site` must have these keys of `site_defaults` merged in.
+  // Rewrites one site in place. The relevant keys of `site_defaults` must already be merged into `site`.
   void adapt_site(config::YamlTree& site, const std::string& name, bool is_first);
 
  private:
-  // These take a site or one of its rules.
+  // In these functions, `keys` is the YAML mapping of a site or of one of its rules.
   void adapt_keys(config::YamlTree& keys, const std::string& where, bool has_app);
   void replace_origins(config::YamlTree& keys, const std::string& where);
   void adapt_access_rules(config::YamlTree& keys, const std::string& where);
-  // Whether `block`, in its short form or at one of `keys`, names a file that does not exist.
+  // Returns true if `block` names a missing file, either as a scalar or under one of `keys`.
   bool names_missing_file(const config::YamlTree* block, std::initializer_list<std::string_view> keys) const;
   const UserApp* first_app(const config::YamlTree& keys) const;
   void drop_setting(config::YamlTree* block, std::string_view key, const std::string& where,

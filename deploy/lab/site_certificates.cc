@@ -13,7 +13,7 @@ constexpr std::int64_t kCertificateDay_ms = 86'400'000;
 // Keeps the certificate below kMostPemBytes, also with long names.
 constexpr std::size_t kMaxCertificateNameBytes = 40'000;
 
-// The main host of each site comes first, in case not all names fit.
+// Returns the names for the certificate. Each site's main host comes first, in case not all names fit.
 std::vector<std::string> certificate_names(const LabLayout& layout) {
   std::vector<std::string> names = {std::string(kAnycastHost), "*." + std::string(kZone)};
   std::size_t bytes = 0;

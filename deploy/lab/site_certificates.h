@@ -6,15 +6,16 @@
 
 namespace meridian::lab {
 
-// The certificates that the edges of an HTTPS lab serve: a valid and an expired one for all hosts, with one
-// key, signed by a CA that exists only for this run.
+// The certificates served by the edges of an HTTPS lab: one valid and one expired, both covering all hosts
+// with the same key, and signed by a CA that exists only for this run.
 class SiteCertificates {
  public:
   // Writes the CA, the key and each region's certificate. Writes nothing for a lab without HTTPS. The
   // arguments must outlive the object.
   [[nodiscard]] static Result<SiteCertificates> create(const LabLayout& layout, const LabPaths& folders);
 
-  // Replaces the file of a region. Its edges read the file at their next reload.
+  // Replaces a region's certificate file with the valid or the expired certificate. Its edges read the file
+  // at their next reload.
   [[nodiscard]] Result<void> install(std::size_t region, bool is_expired) const;
 
  private:
@@ -23,7 +24,7 @@ class SiteCertificates {
 
   const LabLayout& layout_;
   const LabPaths& folders_;
-  std::string valid_, expired_;  // PEM
+  std::string valid_, expired_;  // certificates in PEM
 };
 
 }  // namespace meridian::lab

@@ -5,17 +5,17 @@
 
 #include "lib/base/result.h"
 
-// The folder with everything that a world writes.
+// The lab's state directory, which holds every file that the lab writes.
 namespace meridian::lab {
 
-// The file of the socket that takes commands.
+// Returns the path of the Unix socket that accepts lab commands.
 std::string control_socket_path(const std::string& folder);
 
-// Makes the folder, or empties it if an earlier lab has left it behind. Refuses a folder with other files,
-// and one that a running lab uses.
+// Creates the state directory, or empties it if an earlier lab left it behind. Fails if it contains unrelated
+// files or is in use by a running lab.
 [[nodiscard]] Result<void> prepare_state_folder(const std::string& folder);
 
-// A concurrent reader of the file gets the old text or the new one, whole.
+// Replaces a file atomically, so that a concurrent reader sees either the old or the new text.
 [[nodiscard]] Result<void> replace_file_atomically(const std::string& path, std::string_view text);
 
 }  // namespace meridian::lab

@@ -17,7 +17,7 @@ std::optional<std::int64_t> EmulatedLink::reserve_transmit_time(std::size_t byte
 
 void EmulatedLink::send(std::string_view packet, std::int64_t now_ns) {
   ++packets_sent_;
-  // 53 bits are what a double holds exactly.
+  // Use 53 random bits, the most that a double represents exactly.
   const double chance = static_cast<double>(random_.u64() >> 11) / 9007199254740992.0;
   const bool is_lost = cut_ || chance < shape_.loss || bytes_ + packet.size() > kMaxBytes;
   const std::optional<std::int64_t> sent_ns =

@@ -6,10 +6,10 @@
 
 #include "lib/base/result.h"
 
-// Reading the commands of the lab.
+// Tokenizing of the lab's console commands.
 namespace meridian::lab {
 
-// Takes the next word off the front of a line; "" at its end.
+// Removes and returns the next space-separated word of `line`, or "" at the end of the line.
 inline std::string_view consume_word(std::string_view& line) {
   line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
   const std::string_view word = line.substr(0, line.find(' '));

@@ -17,7 +17,7 @@ std::string fault_choices() {
   return text + "and a region";
 }
 
-// The servers with errors of a region in a brownout, one for each family of addresses.
+// Returns the error-only servers for a region's brownout, one per address family.
 std::vector<Service> error_servers(const LabLayout& layout, std::size_t region) {
   const std::string name = layout.names[region] + "-errors";
   return {{ServiceRole::kErrors, name + "-v4", region, 1, "v4"},
@@ -78,13 +78,13 @@ Result<std::string> FaultInjector::inject_fault(std::string_view line, int clien
     return fail(ErrorCode::kRefused, ErrorSource::kOperator,
                 name + " has a fault already of the kind " + word + "; `heal " + name + "` ends it");
   }
-  // A restart is over at once, and can be repeated.
+  // A DNS restart completes at once and can be repeated, so it is not recorded as an active fault.
   if (kind != FaultKind::kDnsRestart) faults_.push_back({kind, region, client});
   Result<void> done = set_fault_effect(kind, region, true);
   if (done) done = services_.write_world_json();
   if (done) return "";
   if (kind != FaultKind::kDnsRestart) faults_.pop_back();
-  // A refused drain has changed nothing.
+  // Undo the failed fault, except for a rejected drain, which changed nothing.
   if (kind != FaultKind::kEdgeDrain) {
     [[maybe_unused]] const Result<void> undone = set_fault_effect(kind, region, false);
   }
@@ -147,7 +147,7 @@ Result<void> FaultInjector::update_programs(std::size_t region) {
 }
 
 void FaultInjector::update_partitions(std::size_t healed) {
-  // Two partitioned regions share a link, which must stay cut while either of them is.
+  // The link between two partitioned regions must stay cut while either of them is partitioned.
   DirectedLinks open = region_links(healed);
   std::erase_if(open, [&](const auto& link) {
     return has_fault(FaultKind::kPartition, link.first) || has_fault(FaultKind::kPartition, link.second);
@@ -198,7 +198,7 @@ Result<void> FaultInjector::set_drain(std::size_t region, bool on) {
   }
   const std::vector<std::string> words = {"edge", on ? "drain" : "undrain", first_edge(region).name};
   if (!on) {
-    // The same `heal` may have just restarted the node.
+    // Retry, because the same `heal` may have just restarted the control node.
     return services_.wait_until_ready(
         beside, [&] { return services_.run_cli_commands(beside, {words}).has_value(); });
   }
@@ -206,8 +206,9 @@ Result<void> FaultInjector::set_drain(std::size_t region, bool on) {
   return done ? Result<void>() : Result<void>(Failure(done.error()));
 }
 
-// connect() fails with ENETUNREACH, as on a machine without an IPv6 route. Replies to clients go to ephemeral
-// ports, and BGP (179) stays up. The rule for local addresses comes first, so these remain reachable.
+// Makes IPv6 connect() fail with ENETUNREACH, as on a machine without an IPv6 route. Replies to clients'
+// ephemeral ports and BGP (port 179) still work. Local addresses stay reachable, because their routing rule
+// comes first.
 Result<void> FaultInjector::set_ipv6_unreachable(std::size_t region, bool on) {
   for (const char* const ports : {"1-178", "180-32767"}) {
     auto done = services_.run_ip_command(
@@ -220,7 +221,7 @@ Result<void> FaultInjector::set_ipv6_unreachable(std::size_t region, bool on) {
 Result<void> FaultInjector::set_certificate_expired(std::size_t region, bool on) {
   if (auto installed = certificates_.install(region, on); !installed) return installed;
   for (const Service* edge : layout_.find_services(ServiceRole::kEdge, region)) {
-    // SIGHUP would kill an edge that has just been started and has no handler for it yet.
+    // Wait until the edge is up: SIGHUP would kill an edge that has not installed its signal handler yet.
     const auto listens = [&] {
       return !services_.is_running(*edge) ||
              accepts_connections(services_.network_of(*edge), edge->ipv4(), kEdgeAdminPort) ||
@@ -260,7 +261,7 @@ Result<void> FaultInjector::end_faults(const std::function<bool(const Fault&)>& 
 }
 
 Result<void> FaultInjector::heal_region(std::size_t region) {
-  // Also undoes `cut`, and restarts programs that have exited by themselves.
+  // Healing also undoes `cut` and restarts programs that exited on their own.
   Result<void> ended = end_faults([&](const Fault& each) { return each.region == region; });
   update_partitions(region);
   if (auto updated = update_programs(region); !updated) return updated;

@@ -11,17 +11,17 @@
 
 namespace meridian::lab {
 
-// A running world and its active faults. A region can have several faults of different kinds. Used by one
-// thread.
+// Injects and heals faults in a running lab. A region can have several faults of different kinds. Not
+// thread-safe.
 class FaultInjector {
  public:
-  // Everything must outlive the object.
+  // All arguments must outlive this object.
   FaultInjector(const LabLayout& layout, PacketRouter& router, ServiceSupervisor& services,
                 const SiteCertificates& certificates)
       : layout_(layout), router_(router), services_(services), certificates_(certificates) {}
 
-  // Runs `fault KIND REGION`, `heal REGION`, or a command of the router. `client` identifies the caller; its
-  // faults end when end_client() names the same one.
+  // Runs `fault KIND REGION`, `heal REGION` or a router command. `client` identifies the caller; its faults
+  // end when end_client() is called with the same ID.
   [[nodiscard]] Result<std::string> run_command(std::string_view line, int client);
   void on_client_disconnected(int client);
 
@@ -33,13 +33,13 @@ class FaultInjector {
   };
   [[nodiscard]] Result<std::string> inject_fault(std::string_view line, int client);
   [[nodiscard]] Result<void> heal_region(std::size_t region);
-  // Ends the faults that match, and returns the first error.
+  // Ends the matching faults. Returns the first error.
   [[nodiscard]] Result<void> end_faults(const std::function<bool(const Fault&)>& matches);
   bool has_fault(FaultKind kind, std::size_t region) const;
 
-  // Starts or ends the effect of a fault that has just been added to or removed from faults_.
+  // Turns the effect of a fault on or off, right after it was added to or removed from `faults_`.
   [[nodiscard]] Result<void> set_fault_effect(FaultKind kind, std::size_t region, bool on);
-  // Kills the programs of a region that a fault keeps down, and starts all others.
+  // Kills the region's programs that an active fault keeps down, and starts all others.
   [[nodiscard]] Result<void> update_programs(std::size_t region);
   void update_origins();
   void update_partitions(std::size_t healed);
@@ -53,7 +53,7 @@ class FaultInjector {
     return *layout_.find_services(ServiceRole::kEdge, region).front();
   }
   DirectedLinks region_links(std::size_t region) const;
-  // As an index; the number of regions if there is none of that name.
+  // Returns the index of the named region, or the number of regions if there is none.
   std::size_t find_region_index(std::string_view name) const;
 
   const LabLayout& layout_;

@@ -18,7 +18,8 @@ class WorldWriter {
   JsonWriter& json() { return json_; }
   JsonWriter& text(std::string_view key, std::string_view value) { return json_.key(key).string(value); }
 
-  // Programs with the same keys; `port` of 0: a url of the control plane.
+  // Writes a JSON array that describes all services with this role. Control nodes get a URL instead of
+  // addresses.
   void services(std::string_view key, ServiceRole job, unsigned port, unsigned admin_port) {
     json_.key(key).begin_array();
     for (const Service* service : layout_.find_services(job)) {
@@ -107,7 +108,7 @@ class WorldWriter {
   JsonWriter json_;
 };
 
-// "edges eu-west-1 198.18.1.100 and eu-west-2 198.18.1.101"
+// Formats services for the summary, such as "; edges eu-west-1 198.18.1.100, eu-west-2 198.18.1.101".
 std::string listed(std::string_view what, const std::vector<const Service*>& services) {
   if (services.empty()) return "";
   std::string text = "; " + std::string(what);

@@ -9,15 +9,15 @@
 
 namespace meridian::lab {
 
-// DIR/world.json: what runs where, for programs that work with the world. `entrance_of` gives the file of a
-// network for setns(2), `pid_of` the process of a service. Pure.
+// Returns the contents of DIR/world.json, which describes for other tools what runs where. `entrance_of`
+// returns a network's namespace file for setns(2), and `pid_of` a service's process ID.
 std::string format_world_json(const LabLayout& layout, const LabPaths& folders,
                               const std::function<std::string(std::size_t place)>& entrance_of,
                               const std::function<pid_t(const Service&)>& pid_of);
 
-// The same for people, one line for each region and place.
+// Returns a human-readable summary of the lab, one line per region and client location.
 std::string format_lab_summary(const LabLayout& layout);
-// One line for each note.
+// Formats the layout's notes, one per line.
 std::string format_layout_notes(const LabLayout& layout);
 
 }  // namespace meridian::lab

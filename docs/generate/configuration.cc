@@ -16,7 +16,7 @@ namespace {
 
 using namespace meridian::config;
 
-// Inside a table cell a bar would end it.
+// Escapes "|", which would end a Markdown table cell.
 std::string cell(std::string_view text) {
   std::string out;
   for (char c : text) {

@@ -9,7 +9,7 @@
 
 namespace meridian::docs {
 
-// The text of a default value in the reference pages.
+// Formats a parameter's default value for the reference pages.
 template <class Kind>
 std::string format_default_value(Kind kind, const typename Kind::Value& value) {
   if constexpr (requires { show(kind, value); }) {

@@ -11,7 +11,7 @@ namespace {
 
 using namespace meridian::config;
 
-// The values in the example for keys without a default.
+// Sample values for the keys that have no default.
 const std::map<std::string_view, std::string_view> kSamples = {
     {"listen.address", "127.0.0.1:8080"},
     {"listen.trusted_proxies", "[10.0.0.0/8, \"2001:db8::/32\"]"},
@@ -140,8 +140,8 @@ const std::map<std::string_view, std::string_view> kSamples = {
     {"sites.rules.unless.asn", "[64500]"},
 };
 
-// Shown though they could be left out: a mapping needs one key that is there, and a member of a list a first
-// one.
+// Optional keys that are not commented out, because a mapping needs at least one key and a list item needs a
+// first key.
 const std::set<std::string, std::less<>> kShown = {
     "admin.address", "sites.name",    "sites.purge.networks", "sites.cache.cookies.ignore",
     "sites",         "peers.members", "places.country",       "sites.require.network"};
@@ -150,7 +150,7 @@ template <class Kind>
 std::string yaml_of(Kind kind, const typename Kind::Value& value) {
   if constexpr (requires { show(kind, value); }) {
     const std::string text = show(kind, value);
-    // Bare, these two would be numbers of another version to a reader of YAML.
+    // Quote TLS versions, because a YAML parser would otherwise read them as numbers.
     return std::is_same_v<Kind, Choice<TlsVersion>> ? "\"" + text + "\"" : text;
   } else if constexpr (std::is_same_v<typename Kind::Value, std::string>) {
     return value;
@@ -159,8 +159,8 @@ std::string yaml_of(Kind kind, const typename Kind::Value& value) {
   }
 }
 
-// Writes every key with its documentation as a comment. A key without default is commented out unless it is
-// required.
+// Writes every configuration key with its documentation as a comment. A key without a default is commented
+// out unless it is required.
 class ExampleVisitor {
  public:
   ExampleVisitor(std::string path, std::string indent, std::string& text)
@@ -182,7 +182,7 @@ class ExampleVisitor {
     std::string members;
     ExampleVisitor inner(below(key), indent_ + "  ", members);
     visit(inner, to);
-    // A mapping without any key that is set would be nothing.
+    // A mapping whose keys are all commented out would parse as null, so comment out the whole block.
     if (!inner.has_set_) {
       std::optional<Struct> none;
       return optional_block(key, none, doc);
@@ -192,7 +192,7 @@ class ExampleVisitor {
     line(std::string(key) + ":");
     text_ += members;
   }
-  // The whole block is commented out.
+  // Writes an optional block, entirely commented out.
   template <class Struct>
   void optional_block(std::string_view key, std::optional<Struct>&, std::string_view doc) {
     Struct defaults;
@@ -212,7 +212,7 @@ class ExampleVisitor {
     std::string members;
     ExampleVisitor inner(below(key), before + "    ", members);
     visit(inner, defaults);
-    // The dash goes before the first key, which stands behind its comment.
+    // Put the list dash before the first key, skipping that key's comment lines.
     std::size_t at = 0;
     while (members.compare(at + before.size() + 4, 1, "#") == 0) at = members.find('\n', at) + 1;
     members[at + before.size() + 2] = '-';

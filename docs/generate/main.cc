@@ -4,7 +4,8 @@
 
 #include "docs/generate/pages.h"
 
-// meridian-docs --write ROOT | --check ROOT: writes the generated pages below ROOT, or says which differ.
+// meridian-docs --write ROOT | --check ROOT: writes the generated pages under ROOT, or reports which are out
+// of date.
 namespace {
 
 std::string content_of(const std::string& path) {

@@ -15,14 +15,14 @@
 #include "edge/options.h"
 #include "origin/server/options.h"
 
-// Manual pages in the man(7) macros, which mandoc and groff read alike.
+// Generates manual pages with the man(7) macros, which both mandoc and groff support.
 namespace meridian::docs {
 namespace {
 
 using config::CommandDescription;
 using config::OptionDescription;
 
-// Text as roff reads it: what it would take for its own is escaped. Backquotes of our tables become bold.
+// Escapes text for roff, and renders backquoted spans in bold.
 std::string roff(std::string_view text) {
   std::string out;
   bool is_bold = false;
@@ -42,7 +42,7 @@ std::string roff(std::string_view text) {
   return out;
 }
 
-// "everything" as "Everything."
+// Capitalizes the text and adds a final period: "everything" becomes "Everything."
 std::string sentence(std::string_view text) {
   std::string out(text);
   const bool is_word = text.substr(0, text.find(' ')).find_first_of(":=/") == std::string_view::npos;
@@ -67,7 +67,7 @@ std::string head(std::string_view name, char section, std::string_view about) {
   return page.append(roff(name)).append(" \\- ").append(roff(about)).append("\n");
 }
 
-// Paragraphs, and lines that begin with blanks as they are.
+// Appends text as roff paragraphs. Indented lines become literal blocks.
 void append_body(std::string_view body, std::string& page) {
   bool is_literal = false;
   bool is_first = true;
@@ -89,7 +89,7 @@ void append_body(std::string_view body, std::string& page) {
 
 void append_options(const CommandDescription& command, bool is_below, std::string& page) {
   for (const OptionDescription& option : command.options) {
-    // Every command has it.
+    // Omit --help for subcommands, since every command has it.
     if (is_below && option.names == "-h,--help") continue;
     page.append(".TP\n\\fB").append(roff(option.names)).append("\\fR");
     if (!option.value.empty() && !option.is_argument)
@@ -104,7 +104,7 @@ void append_options(const CommandDescription& command, bool is_below, std::strin
 void append_commands(const CommandDescription& command, const std::string& path, std::string& page) {
   for (const CommandDescription& below : command.commands) {
     const std::string name = path.empty() ? below.name : path + " " + below.name;
-    // With options of its own, a command does something without one of those below it too.
+    // A command with its own options can also run without a subcommand, so it gets its own section.
     const bool is_alone = below.commands.empty() || below.options.size() > 1;
     if (is_alone) {
       page.append(".SS ").append(roff(name)).append("\n").append(roff(sentence(below.about))).append("\n");
@@ -115,7 +115,7 @@ void append_commands(const CommandDescription& command, const std::string& path,
 }
 
 std::string command_page(const CommandDescription& program, std::string_view see_also) {
-  // "meridian: looks after ..." begins with the name already.
+  // Strip the program name, with which the description already begins.
   std::string_view about = program.about;
   if (about.starts_with(program.name + ": ")) about.remove_prefix(program.name.size() + 2);
   if (about.ends_with('.')) about.remove_suffix(1);
@@ -133,7 +133,7 @@ std::string command_page(const CommandDescription& program, std::string_view see
   return page.append(".SH SEE ALSO\n").append(see_also).append("\n");
 }
 
-// One section for each mapping of a configuration, the outer ones first.
+// Writes one man page section per configuration mapping, outer mappings first.
 class ManualVisitor {
  public:
   ManualVisitor(std::string path, std::string& page) : path_(std::move(path)), page_(page) {}
@@ -188,7 +188,7 @@ class ManualVisitor {
 
   const std::string path_;
   std::string& page_;
-  std::string sections_;  // of nested mappings, written behind this one's
+  std::string sections_;  // sections of nested mappings, written after this mapping's section
 };
 
 template <class Config>

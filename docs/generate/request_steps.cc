@@ -16,7 +16,7 @@ std::string request_steps_section() {
     std::string targets;
     for (std::size_t j = 0; j < kCount; ++j) {
       const auto to = static_cast<Step>(j);
-      // Arrows to the error page and to the step itself would hide the main paths.
+      // Omit arrows to the error page and self-loops, which would obscure the main paths.
       if (edge::may_follow(from, to) && to != from && to != Step::kRefuse)
         targets.append(targets.empty() ? "" : " & ").append(edge::step_info(to).name);
     }

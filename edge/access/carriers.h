@@ -7,10 +7,11 @@
 
 #include "lib/http/message.h"
 
-// Query parameters and cookies, in which credentials travel. Names count exactly as they are written.
+// Iteration over query parameters and cookies, which may carry credentials. Names are compared exactly,
+// without decoding.
 namespace meridian::edge {
 
-// Calls take(name, value, whole) for each piece between separators.
+// Splits `text` at `separator` and calls `take` with the name, value and whole text of each pair.
 template <class Take>
 void for_each_pair(std::string_view text, char separator, const Take& callback) {
   for (std::size_t at = 0; at <= text.size();) {
@@ -35,7 +36,7 @@ void for_each_cookie(const http::FieldList& fields, const Take& callback) {
     if (field.id != http::FieldId::kCookie) continue;
     for_each_pair(field.value, ';',
                   [&](std::string_view name, std::string_view value, std::string_view whole) {
-                    // Some frameworks put a value with "=" or "/" in quotes.
+                    // Strip quotes, which some frameworks add to values that contain "=" or "/".
                     value = http::trim(value);
                     if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
                       value = value.substr(1, value.size() - 2);
@@ -44,7 +45,7 @@ void for_each_cookie(const http::FieldList& fields, const Take& callback) {
   }
 }
 
-// Sets `to` to the target, or URL, without the parameters of these names.
+// Copies the request target or URL to `to`, omitting the named query parameters.
 void write_without_parameters(std::string_view target, std::span<const std::string_view> names,
                               std::string& to);
 

@@ -17,7 +17,7 @@ namespace {
 using Verification = Expected<VerifiedCredential, AccessRefusal>;
 using Denial = Unexpected<AccessRefusal>;
 
-// A signature in either format, as the query or the cookies have it.
+// A CloudFront or Akamai signature, as received in the query or cookies.
 struct SentSignature {
   signing::CloudFrontParamValues parts = {};
   std::string_view token = {};
@@ -25,7 +25,7 @@ struct SentSignature {
 
   bool is_cloudfront() const { return !parts[signing::kSignature].empty(); }
   bool is_present() const { return is_cloudfront() || !token.empty(); }
-  // Of two values the first counts: browsers send the cookie with the longest path first.
+  // Keeps the first of duplicate values, because browsers send the cookie with the longest path first.
   void add_parameter(std::string_view name, std::string_view value, std::string_view prefix,
                      std::string_view token_name) {
     std::string_view* to = name == token_name ? &token : nullptr;
@@ -36,11 +36,11 @@ struct SentSignature {
     has_repetition = has_repetition || !to->empty();
     if (to->empty()) *to = value;
   }
-  // A signature that names its URLs is verified once for all of them.
+  // Returns false for a signature with URL patterns, which is verified once for all matching URLs.
   bool is_for_one_url() const {
     return is_cloudfront() ? parts[signing::kPolicy].empty() : !signing::has_acl(token);
   }
-  // No part of a request can have a line feed.
+  // Appends the cache key. A line feed is a safe separator, because no part of a request can contain it.
   void append_cache_key(const signing::Url& url, std::string& to) const {
     for (const std::string_view part : parts) to.append(part) += '\n';
     to.append(token);
@@ -89,7 +89,7 @@ CredentialChecker::Refusal validate_claims(const config::RequireJwtConfig& jwt,
   return std::nullopt;
 }
 
-// An app that is given the token must not find another one, which it would take for checked.
+// Detects a second, different token, which the origin application could mistake for the verified token.
 bool has_other_token(const config::RequireJwtConfig& jwt, const http::RequestHead& head,
                      std::string_view token) {
   bool has_other = false;
@@ -125,7 +125,8 @@ const VerifiedCredential& CredentialChecker::cache_verified(VerifiedCredential v
   return kept;
 }
 
-// If the keys change between begin_name() and here, the result is kept under a version that nobody asks for.
+// If the keys change between begin_name() and this call, the result is cached under an obsolete version and
+// never used.
 template <class Verify>
 Expected<const VerifiedCredential*, AccessRefusal> CredentialChecker::find_or_verify(
     const KeySource& source, stats::Credential credential, const AccessCheckInput& input,
@@ -186,7 +187,7 @@ CredentialChecker::Refusal CredentialChecker::check_signature(const AccessRequir
   return std::nullopt;
 }
 
-// A token in a place that is not looked at is consumed all the same.
+// Extracts the JWT. All configured token locations are marked as consumed, even those that were not used.
 std::string_view CredentialChecker::extract_token(const config::RequireJwtConfig& jwt,
                                                   const http::RequestHead& head) {
   std::string_view token = http::bearer_token(head.fields.value(http::FieldId::kAuthorization));
@@ -206,7 +207,8 @@ std::string_view CredentialChecker::extract_token(const config::RequireJwtConfig
 CredentialChecker::Refusal CredentialChecker::check_token(const AccessRequirement& requirement,
                                                           const AccessCheckInput& input) {
   const config::RequireJwtConfig& jwt = *requirement.config.jwt;
-  // The origin might read another one than the edge has checked.
+  // Reject duplicate Authorization headers, because the origin might use a different header than the edge
+  // verified.
   if (input.head.fields.count(http::FieldId::kAuthorization) > 1) return AccessRefusal::kTokenMalformed;
   const std::string_view token = extract_token(jwt, input.head);
   if (token.empty()) return AccessRefusal::kTokenMissing;
@@ -235,7 +237,7 @@ CredentialChecker::Refusal CredentialChecker::check_login(
   const std::string_view field = input.head.fields.value(http::FieldId::kAuthorization);
   if (!http::equals_ignoring_case(field.substr(0, kScheme.size()), kScheme))
     return AccessRefusal::kLoginMissing;
-  // No password stays in memory as it is.
+  // Hash the credentials, so that the cache holds no plaintext password.
   begin_cache_key(*requirement.users, 'l');
   cache_key_.append(sha256(field));
   if (version_ == 0) return AccessRefusal::kKeysUnavailable;

@@ -18,7 +18,7 @@
 
 namespace meridian::edge {
 
-// A client's request, as requirements see it.
+// The request data that credential checks need.
 struct AccessCheckInput {
   const http::RequestHead& head;
   std::string_view scheme;
@@ -27,35 +27,37 @@ struct AccessCheckInput {
   std::uint64_t max_cache_bytes = 0;
 };
 
-// The result of checking a request's credentials, for its later steps. Names are views of the configuration.
+// The result of checking a request's credentials, used by later request stages. The names point into the
+// configuration.
 struct AdmittedRequest {
-  // Consumed: neither the key nor the origin's request has them.
+  // Consumed credentials, which are removed from the cache key and from the origin request.
   std::vector<std::string_view> parameters;
   std::vector<std::string_view> cookies;
   bool has_cloudfront_cookies = false;
   bool has_authorization = false;
 
-  std::shared_ptr<const wire::Json> claims;  // of the first token; of a login {"sub": name}
-  std::vector<std::pair<std::string_view, std::string>> headers;  // for the origin
-  bool is_personal = false;                                       // the origin learns who the client is
+  std::shared_ptr<const wire::Json> claims;  // claims of the first token, or {"sub": name} for a login
+  std::vector<std::pair<std::string_view, std::string>> headers;  // headers to add to the origin request
+  bool is_personal = false;                                       // the origin request identifies the user
 
-  // The memory stays.
+  // Resets all fields but keeps the allocated capacity.
   void clear();
 };
 
-// Checks the signature, the token and the password of one request after another, on one loop. Each function
-// returns nothing if the request has what the requirement asks for.
+// Verifies the URL signature, JWT and password of successive requests on one event loop. Each check returns
+// nullopt if the request satisfies the requirement.
 class CredentialChecker {
  public:
   using Refusal = std::optional<AccessRefusal>;
   CredentialChecker(CredentialCache& memory, stats::ThreadCounters& counters)
       : cache_(memory), counters_(counters) {}
 
-  // `network` is set if the signature is only for clients in it.
+  // Verifies a signed URL or cookie. Sets `network` if the signature is restricted to a client network.
   Refusal check_signature(const AccessRequirement& requirement, const AccessCheckInput& input,
                           std::optional<Cidr>& network);
   Refusal check_token(const AccessRequirement& requirement, const AccessCheckInput& input);
-  // `question` is set if the password is not remembered: call accept_login() when it has proved right.
+  // Checks Basic credentials. Sets `question` if the password is not cached; call accept_login() once it has
+  // been verified.
   Refusal check_login(const AccessRequirement& requirement, const AccessCheckInput& input,
                       std::optional<PasswordChecker::CheckRequest>& pending_check);
   void accept_login(const AccessRequirement& requirement, const AccessCheckInput& input);
@@ -63,9 +65,10 @@ class CredentialChecker {
   AdmittedRequest& admitted_request() { return admitted_request_; }
 
  private:
-  // Begins the name of a credential in the memory.
+  // Starts the cache key of a credential with the key source's version and the credential format.
   void begin_cache_key(const KeySource& source, char format);
-  // The result that is cached under that name, else the result of `verify` on the source's content.
+  // Returns the cached result for the current cache key, or calls `verify` with the source's keys and caches
+  // the result.
   template <class Verify>
   Expected<const VerifiedCredential*, AccessRefusal> find_or_verify(const KeySource& source,
                                                                     stats::Credential credential,
@@ -80,8 +83,8 @@ class CredentialChecker {
   stats::ThreadCounters& counters_;
   AdmittedRequest admitted_request_;
   std::string cache_key_;
-  std::uint64_t version_ = 0;  // of the source, in that name
-  std::string target_;         // without its signature
+  std::uint64_t version_ = 0;  // key source version in the current cache key
+  std::string target_;         // request target without the signature parameters
   std::string user_;           // the user whose password is being checked
 };
 

@@ -9,7 +9,7 @@
 
 namespace meridian::edge {
 
-// On the keeper's loop.
+// The watchers of all key sources. Used on the reloader's event loop.
 class KeyReloader::WatcherSet {
  public:
   WatcherSet(EventLoop& loop, const config::ResolverConfig& config, KeySourceRegistry& registry,

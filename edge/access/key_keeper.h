@@ -13,23 +13,24 @@
 
 namespace meridian::edge {
 
-// Keeps the keys and users of all sites up to date, on a thread of its own, so that no request waits for a
-// disk or an issuer. The thread begins with the first source. Created, used and destroyed on the main thread.
+// Reloads the key sets and user files of all sites on a background thread, so that no request waits for a
+// disk or a token issuer. The thread starts with the first source. Created, used and destroyed on the main
+// thread.
 class KeyReloader {
  public:
-  using Say = std::function<void(const std::string&)>;  // any thread
+  using Say = std::function<void(const std::string&)>;  // called from any thread
   explicit KeyReloader(Say say);
   ~KeyReloader();
   KeyReloader(const KeyReloader&) = delete;
   KeyReloader& operator=(const KeyReloader&) = delete;
 
   KeySourceRegistry& key_registry() { return key_registry_; }
-  // The sites of this configuration have opened their sources.
+  // Starts watching the sources of a new configuration. Call after its sites have opened them.
   void apply_config(const config::EdgeConfig& config);
-  // Blocks until each key set has been asked for once, or for a few seconds. So a process that takes over
-  // from another one refuses no token for lack of keys.
+  // Blocks until each key set has been fetched once, or for a few seconds, so that a new process does not
+  // reject tokens for lack of keys after an upgrade.
   void await_first_fetches();
-  // How many sources could not be read at the last attempt.
+  // Returns the number of sources whose last read failed.
   std::size_t failing_source_count();
 
  private:

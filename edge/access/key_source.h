@@ -19,21 +19,22 @@
 
 namespace meridian::edge {
 
-// A file of keys or users, or a key set by URL, with what it holds now. Any thread.
+// A key file, user file or key set URL, with its current content. Thread-safe.
 class KeySource {
  public:
   enum class Kind : std::uint8_t { kKeyFile, kUserFile, kUrl };
   struct Location {
     Kind kind = Kind::kKeyFile;
-    std::string name;  // path or URL
-    // Settings for a URL.
+    std::string name;  // file path or URL
+    // The remaining fields apply only to URLs.
     std::string ca_file = {};
     std::int64_t refresh_ms = 0;
-    std::shared_ptr<const OutboundAddressRules> allowed_addresses = {};  // nullptr: any address
+    // Allowed addresses; nullptr allows all.
+    std::shared_ptr<const OutboundAddressRules> allowed_addresses = {};
   };
   struct Content {
-    std::uint64_t version = 0;  // no other content of any source has it
-    std::string digest = {};    // of the text
+    std::uint64_t version = 0;  // unique across all contents of all sources
+    std::string digest = {};    // SHA-256 of the source text
     signing::Keys keys = {};
     HtpasswdUsers users = {};
   };
@@ -42,25 +43,25 @@ class KeySource {
   explicit KeySource(Location place) : location_(std::move(place)) {}
 
   const Location& location() const { return location_; }
-  // The version of the content, without a lock; 0: there is none.
+  // Returns the content's version without locking, or 0 if there is no content.
   std::uint64_t version() const { return version_.load(std::memory_order_relaxed); }
-  // nullptr: there is none, and nobody has access.
+  // Returns nullptr if there is no valid content, in which case all access is denied.
   std::shared_ptr<const Content> content() const EXCLUDES(mutex_);
-  // Why the last attempt to read has failed; "": it has not.
+  // Returns the error of the last read or fetch, or "" if it succeeded.
   std::string last_error() const EXCLUDES(mutex_);
 
-  // A file that is missing or broken leaves no content. Blocks.
+  // Reads the file; a missing or invalid file clears the content. Blocks.
   void read_file() EXCLUDES(mutex_);
-  // The stamp of the file when it was read.
+  // Returns the file's stamp at the time it was last read.
   FileStamp stamp() const EXCLUDES(mutex_);
-  // A fetch that has failed leaves the content as it is, if `may_keep`.
+  // Applies the result of a fetch. A failed fetch keeps the old content if `may_keep` is true.
   void apply_fetch_result(const Result<std::string>& text, bool may_keep) EXCLUDES(mutex_);
-  // Takes a key set that an earlier process has fetched. Returns false if the text is not a key set.
+  // Loads a key set that an earlier process fetched. Returns false if the text is not a valid key set.
   bool restore(const std::string& text) EXCLUDES(mutex_);
-  // Blocks until the source has been read or fetched once, with whatever result, or until `end`.
+  // Blocks until the first read or fetch has finished, successfully or not, or until `end`.
   void await_first_attempt(std::chrono::steady_clock::time_point end) const EXCLUDES(mutex_);
 
-  // A token has named a key that the set lacks.
+  // Requests a refresh because a token named an unknown key.
   void request_refresh() { refresh_requested_.store(true, std::memory_order_relaxed); }
   bool consume_refresh_request() { return refresh_requested_.exchange(false, std::memory_order_relaxed); }
 
@@ -72,7 +73,8 @@ class KeySource {
   const Location location_;
   std::atomic<std::uint64_t> version_{0};
   std::atomic<bool> refresh_requested_{false};
-  // Guards the latest content. Held to copy or replace it; a request asks only for what it has to verify.
+  // Guards the latest content. Held to copy or replace it; requests lock it only when they must verify a
+  // credential.
   mutable Mutex mutex_;
   std::shared_ptr<const Content> content_ GUARDED_BY(mutex_);
   std::string last_error_ GUARDED_BY(mutex_);
@@ -81,22 +83,22 @@ class KeySource {
   mutable CondVar attempted_;
 };
 
-// The sources that sites use, each once. A new configuration gets those of the one before, so that a reload
-// forgets neither fetched keys nor what was verified. Any thread.
+// Deduplicates the key sources of all sites. A new configuration reuses existing sources, so that fetched
+// keys and cached verifications survive a reload. Thread-safe.
 class KeySourceRegistry {
  public:
-  // A file must be valid when it is first named. A file that is in use and has become invalid does not block
-  // other changes of the configuration.
+  // Returns the source for `place`, creating it if needed. A new file must be valid. A file already in use
+  // that has become invalid does not block a reload.
   [[nodiscard]] Result<std::shared_ptr<KeySource>> open(const KeySource::Location& place) EXCLUDES(mutex_);
-  // While this is on, open() takes a missing or broken file too. Requests that need the file get 503.
+  // While enabled, open() also accepts a missing or invalid file. Requests that need the file get 503.
   void accept_bad_files(bool on) { accepts_bad_files_.store(on, std::memory_order_relaxed); }
   std::vector<std::shared_ptr<KeySource>> sources_in_use() EXCLUDES(mutex_);
 
  private:
   std::atomic<bool> accepts_bad_files_{false};
-  // Guards the list of sources. Held to search and to add; files are read outside.
+  // Guards `sources_`. Held to search and insert, but not while reading files.
   Mutex mutex_;
-  std::multimap<std::string, std::weak_ptr<KeySource>> sources_ GUARDED_BY(mutex_);  // by Place::name
+  std::multimap<std::string, std::weak_ptr<KeySource>> sources_ GUARDED_BY(mutex_);  // keyed by path or URL
 };
 
 }  // namespace meridian::edge

@@ -8,7 +8,7 @@
 namespace meridian::edge {
 namespace {
 
-// An unchanged key set is stored so often, for its date.
+// Interval at which an unchanged key set is rewritten to refresh its timestamp.
 constexpr std::int64_t kStoreKeySetAgainMs = 3'600'000;
 
 Result<std::string> key_set_in(Result<http::ClientResponse> response) {
@@ -50,8 +50,8 @@ std::string KeySourceWatcher::refresh_if_due() {
   return problem.empty() ? source->location().name + " is in use again" : "cannot use " + problem;
 }
 
-// htpasswd empties the file before it writes: a file is read only when it has stood still since the last
-// look.
+// Reads a changed file only once it has been stable since the last poll, because htpasswd truncates the file
+// before writing.
 void KeySourceWatcher::reload_file_if_changed(KeySource& source) {
   const FileStamp stamp = FileStamp::from_path(source.location().name);
   if (std::exchange(seen_, stamp) == stamp && (stamp != source.stamp() || source.version() == 0))

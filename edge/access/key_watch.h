@@ -14,20 +14,22 @@
 
 namespace meridian::edge {
 
-// When a key set is fetched. Times are those of a loop.
+// Decides when to fetch a key set. Times are on the event loop's clock.
 class KeyFetchSchedule {
  public:
-  // Tokens with unknown keys cost the issuer one request in this time, however many come.
+  // Minimum interval between fetches triggered by tokens with unknown keys.
   static constexpr std::int64_t kMinRefetchIntervalMs = 60'000;
-  // Keys outlast an outage of their issuer for so long. A key that was withdrawn must not count for ever.
+  // How long keys stay valid while their issuer is unreachable. Bounded so that a revoked key eventually
+  // expires.
   static constexpr std::int64_t kMaxKeyAgeMs = 86'400'000;
 
   explicit KeyFetchSchedule(std::int64_t refresh_ms) : refresh_ms_(refresh_ms) {}
 
-  // Whether to begin a fetch now. `is_wanted`: a token has named an unknown key since the last call.
+  // Returns true if a fetch should start now. `is_wanted` is true if a token has named an unknown key since
+  // the last call.
   bool should_fetch(std::int64_t now_ms, bool is_wanted);
   void record_result(std::int64_t now_ms, bool has_succeeded);
-  // For keys that an earlier process has fetched.
+  // Sets the expiry of keys restored from an earlier process.
   void set_key_expiry(std::int64_t end_ms) { keep_until_ms_ = end_ms; }
   bool may_keep_old_keys(std::int64_t now_ms) const { return now_ms < keep_until_ms_; }
 
@@ -38,11 +40,11 @@ class KeyFetchSchedule {
   std::int64_t next_ms_ = INT64_MIN;
   std::int64_t next_wanted_ms_ = INT64_MIN;
   std::int64_t keep_until_ms_ = INT64_MIN;
-  std::int64_t backoff_ms_ = kInitialBackoffMs;  // after the next failure
+  std::int64_t backoff_ms_ = kInitialBackoffMs;  // backoff after the next failure
   bool is_wanted_ = false;
 };
 
-// Keeps one source up to date. On a loop that may block for a file.
+// Keeps one key source up to date. Runs on an event loop that may block on file I/O.
 class KeySourceWatcher {
  public:
   KeySourceWatcher(EventLoop& loop, Resolver& resolver, const StoredKeySets& stored,
@@ -56,9 +58,9 @@ class KeySourceWatcher {
     if (source->location().kind == KeySource::Kind::kUrl) restore(*source);
   }
 
-  // False: no site uses the source any more.
+  // Returns false if no site uses the source any more.
   bool is_in_use() const { return !source_.expired(); }
-  // Reads or begins to fetch if that is due. Returns a message for operators; "": there is no news.
+  // Rereads the file or starts a fetch, if due. Returns a message to log, or "" if nothing has changed.
   std::string refresh_if_due();
 
  private:
@@ -78,9 +80,9 @@ class KeySourceWatcher {
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<Operation> fetch_;
   std::string logged_error_;
-  std::uint64_t stored_version_ = 0;  // of the content that was stored last
+  std::uint64_t stored_version_ = 0;  // version of the content last written to disk
   std::int64_t store_again_ms_ = 0;
-  std::string store_error_;  // why storing has failed, until that is reported
+  std::string store_error_;  // error of the last write to disk, until it is logged
 };
 
 }  // namespace meridian::edge

@@ -42,7 +42,7 @@ PasswordChecker::SubmitResult PasswordChecker::submit_check(CheckRequest request
   return SubmitResult::kPending;
 }
 
-// Jobs begin in their order, so those that run stand first.
+// Jobs start in FIFO order, so the running jobs are at the front of the list.
 PasswordChecker::Job* PasswordChecker::await_job() {
   const MutexLock lock(mutex_);
   while (!is_ending_) {

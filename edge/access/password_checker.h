@@ -14,8 +14,8 @@
 
 namespace meridian::edge {
 
-// Hashes passwords for all workers, on threads that begin with the first one. Requests with the same
-// credentials share one check. Any thread; destroy it before the loops that it answers.
+// Verifies passwords for all workers on lazily started threads. Concurrent requests with the same credentials
+// share one check. Thread-safe; destroy it before the event loops that it posts results to.
 class PasswordChecker {
  public:
   PasswordChecker() = default;
@@ -24,16 +24,16 @@ class PasswordChecker {
   PasswordChecker& operator=(const PasswordChecker&) = delete;
 
   struct CheckRequest {
-    std::string name;  // as for VerifiedMemory
+    std::string name;  // cache key, as in VerifiedMemory
     std::string hash;
     std::string password;
-    bool is_user = false;      // false: the password is hashed, and wrong in any case
-    std::uint64_t client = 0;  // the same for all of its addresses
+    bool is_user = false;      // if false, the password is still hashed but always rejected
+    std::uint64_t client = 0;  // client identifier, the same for all addresses of a client
   };
   using Done = std::function<void(bool is_right)>;
   enum class SubmitResult : std::uint8_t {
-    kAlreadyVerified,  // as another worker was told before
-    kPending,          // `done` is called on the loop
+    kAlreadyVerified,  // already verified for an earlier request
+    kPending,          // `done` will be called on the caller's event loop
     kFull,
   };
   SubmitResult submit_check(CheckRequest request, const config::AccessConfig& limits, EventLoop& loop,
@@ -49,14 +49,14 @@ class PasswordChecker {
     std::vector<Waiter> waiters = {};
     bool is_begun = false;
   };
-  static constexpr std::size_t kMaxWaiters = 4096;  // of one job
+  static constexpr std::size_t kMaxWaiters = 4096;  // maximum waiters per job
   static constexpr std::uint64_t kCacheBytes = 4 * config::kMiB;
 
   void run() EXCLUDES(mutex_);
-  // nullptr: the checker ends.
+  // Blocks until a job can start. Returns nullptr on shutdown.
   Job* await_job() EXCLUDES(mutex_);
 
-  // Guards the jobs and their results. Held to add, take and end a job; hashing runs outside.
+  // Guards the jobs and their results. Held to add, start and finish a job, but not while hashing.
   Mutex mutex_;
   CondVar changed_;
   std::list<Job> jobs_ GUARDED_BY(mutex_);

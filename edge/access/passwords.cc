@@ -27,7 +27,7 @@ bool is_password_hash(const std::string& hash) {
          (!hash.starts_with("$2") || hash.size() == 60);
 }
 
-// The MD5 crypt of FreeBSD with Apache's own prefix, which libcrypt does not know.
+// Computes FreeBSD's MD5 crypt with Apache's "$apr1$" prefix, which libcrypt does not support.
 std::string apache_md5(const std::string& password, const std::string& salt) {
   const std::string mixed = md5(password + salt + password);
   std::string text = password + std::string(kApacheMd5) + salt;
@@ -41,7 +41,7 @@ std::string apache_md5(const std::string& password, const std::string& salt) {
     if (round % 7 != 0) text += password;
     digest = md5(text.append(round % 2 != 0 ? digest : password));
   }
-  // The bytes in the order in which their bits are written, the lowest first.
+  // The order in which the digest bytes are encoded, least significant bits first.
   constexpr std::array<std::size_t, 16> kOrder = {12, 6, 0, 13, 7, 1, 14, 8, 2, 15, 9, 3, 5, 10, 4, 11};
   std::string hash = std::string(kApacheMd5) + salt + "$";
   unsigned pending = 0;
@@ -65,7 +65,7 @@ Result<HtpasswdUsers> HtpasswdUsers::read(std::string_view text) {
     if (line.empty() || line.starts_with('#')) continue;
     const std::string_view name = line.substr(0, line.find(':'));
     line.remove_prefix(std::min(name.size() + 1, line.size()));
-    // nginx allows a comment behind another colon.
+    // nginx allows a comment after a second colon.
     std::string hash(line.substr(0, line.find(':')));
     if (name.empty() || !wire::is_utf8(name) || !is_password_hash(hash)) {
       return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
@@ -74,7 +74,7 @@ Result<HtpasswdUsers> HtpasswdUsers::read(std::string_view text) {
     }
     read.users_.emplace_back(name, std::move(hash));
   }
-  // Of two lines for one name the first counts.
+  // Sort stably, so that the first of duplicate names wins.
   std::stable_sort(read.users_.begin(), read.users_.end(),
                    [](const auto& a, const auto& b) { return a.first < b.first; });
   return read;

@@ -10,26 +10,28 @@
 
 namespace meridian::edge {
 
-// The users of a file that htpasswd writes. Immutable; any thread.
+// The users of an htpasswd file. Immutable and thread-safe.
 class HtpasswdUsers {
  public:
-  // Lines of "name:hash", with comments behind "#". An error names the line, and shows nothing of it.
+  // Parses "name:hash" lines; lines that start with "#" are comments. An error gives the line number but not
+  // the line's content.
   [[nodiscard]] static Result<HtpasswdUsers> read(std::string_view text);
 
   struct Entry {
-    std::string_view hash;  // empty: there are no users
+    std::string_view hash;  // empty if the file has no users
     bool is_user = false;
   };
-  // For an unknown name, the hash of some user, always the same one. A check against that takes as long as a
-  // user's does, so its time does not tell which names exist.
+  // Looks up a user. For an unknown name, returns a deterministic decoy hash of another user, so that timing
+  // does not reveal which names exist.
   Entry find(std::string_view name) const;
 
  private:
-  std::vector<std::pair<std::string, std::string>> users_;  // by name
-  std::uint64_t seed_ = 0;                                  // secret, and the same on all edges
+  std::vector<std::pair<std::string, std::string>> users_;  // (name, hash) pairs, sorted by name
+  std::uint64_t seed_ = 0;  // secret seed for choosing decoys; the same on all edges
 };
 
-// bcrypt, SHA-256 and SHA-512 crypt, yescrypt, Apache's MD5, SHA-1 and DES. Takes up to seconds of CPU.
+// Returns true if `password` matches `hash`. Supports bcrypt, SHA-256 and SHA-512 crypt, yescrypt, Apache
+// MD5, SHA-1 and DES. May take seconds of CPU time.
 bool verify_password(const std::string& hash, const std::string& password);
 
 }  // namespace meridian::edge

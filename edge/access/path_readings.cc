@@ -8,7 +8,7 @@
 namespace meridian::edge {
 namespace {
 
-// Whether every server reads the path as it is written.
+// Returns true if every server interprets the path literally.
 bool is_unambiguous_path(std::string_view path) {
   char before = '\0';
   for (const char c : path) {
@@ -19,7 +19,7 @@ bool is_unambiguous_path(std::string_view path) {
   return before != '.' && (before != '/' || path.size() == 1);
 }
 
-// Decoded once, in lower case, and with "/" for "\".
+// Percent-decodes once, converts to lower case, and replaces "\" with "/".
 void fold_path(std::string_view text, std::string& to) {
   to.clear();
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -33,7 +33,7 @@ void fold_path(std::string_view text, std::string& to) {
   }
 }
 
-// Without what follows a ";" in each segment.
+// Removes ";parameters" from each path segment.
 const std::string& strip_parameters(std::string_view text, std::string& to) {
   to.clear();
   while (!text.empty()) {
@@ -46,7 +46,8 @@ const std::string& strip_parameters(std::string_view text, std::string& to) {
 
 bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' '; }
 
-// NTFS opens a file or directory also by the name of its default stream. `segment` is in lower case.
+// Strips an NTFS default stream suffix such as "::$data", which names the same file. `segment` must be in
+// lower case.
 std::string_view without_default_stream(std::string_view segment) {
   if (segment.find('$') == std::string_view::npos) return segment;
   const std::string_view name = segment.substr(0, segment.find_last_not_of(". ") + 1);
@@ -57,8 +58,8 @@ std::string_view without_default_stream(std::string_view segment) {
   return segment;
 }
 
-// Removes empty segments, the spaces around a segment, and the stream name and dots at its end. Returns false
-// as read() does.
+// Removes empty segments, spaces around segments, and trailing stream names and dots. Returns false for a dot
+// segment or a NUL.
 bool tidy_path(std::string_view text, std::string& to) {
   to.clear();
   bool is_clear = text.find('\0') == std::string_view::npos;
@@ -94,12 +95,12 @@ bool PathInterpretations::interpret(std::string_view path) {
   const std::string_view once = readings_[0] = texts_[0];
   if (!add_normalized(once)) return false;
   if (once.find(';') != std::string_view::npos) {
-    // Tomcat drops parameters before it decodes, others afterwards.
+    // Tomcat strips path parameters before percent-decoding; other servers strip them afterwards.
     fold_path(strip_parameters(path, stripped_), folded_);
     if (!add_normalized(folded_) || !add_normalized(strip_parameters(once, stripped_))) return false;
   }
   if (once.find('%') == std::string_view::npos) return true;
-  // A proxy in front of the app may have decoded it already.
+  // Decode a second time, because a proxy in front of the application may also decode the path.
   fold_path(once, folded_);
   return add_normalized(folded_) && add_normalized(strip_parameters(folded_, stripped_));
 }
@@ -118,7 +119,7 @@ bool dot_segments_are_unambiguous(std::string_view path) {
 }
 
 std::string_view without_path_info(std::string_view reading, std::span<const std::string> patterns) {
-  // A pattern such as "*.php" also matches path info, so a match of the whole reading proves nothing there.
+  // A pattern such as "*.php" also matches path info, so it does not count as a match of the whole path.
   const auto names_whole = [&](const std::string& pattern) {
     return pattern.ends_with('*') ? http::matches_pattern(pattern, reading) : pattern == reading;
   };

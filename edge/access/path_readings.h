@@ -9,18 +9,18 @@
 
 namespace meridian::edge {
 
-// The ways in which apps may read a path. The origin gets a path as the client wrote it,
-// and servers differ: some decode "%2F" or take "\" for "/", merge slashes, drop
-// ";parameters", ignore case, or drop dots, spaces and "::$DATA" at the end of a name. A
-// requirement applies if any of these readings matches. The memory is used again by the
-// next path.
+// The ways in which origin servers may interpret a URL path. The origin gets the path unmodified, and servers
+// differ: some decode "%2F", treat "\" as "/", merge slashes, drop ";parameters", ignore case, or drop
+// trailing dots, spaces and "::$DATA". An access requirement applies if any interpretation matches. Buffers
+// are reused for the next path.
 class PathInterpretations {
  public:
-  // `path`: without the query; it must outlive the use of all(). False: a reading has a segment "." or "..",
-  // or a NUL. Some apps resolve such segments and others do not, in too many ways to try them all.
+  // Computes the interpretations of `path`, which excludes the query and must outlive the use of all().
+  // Returns false if any has a "." or ".." segment or a NUL, because applications resolve these in too many
+  // ways to enumerate.
   bool interpret(std::string_view path);
   std::span<const std::string_view> all() const { return {readings_.data(), count_}; }
-  // Returns the most normalised reading, which all spellings of a path share.
+  // Returns the most normalized interpretation, which is the same for all spellings of a path.
   std::string_view shortest() const;
 
  private:
@@ -38,13 +38,15 @@ class PathInterpretations {
 // Returns true if all servers that resolve the dot segments of this path get the same result.
 bool dot_segments_are_unambiguous(std::string_view path);
 
-// Returns the part of a reading that one of `patterns` names, without trailing path info. Returns the whole
-// reading if there is no such part.
+// Returns the prefix of `reading` that matches one of `patterns`, without trailing CGI-style path info.
+// Returns all of `reading` if no prefix matches.
 std::string_view without_path_info(std::string_view reading, std::span<const std::string> patterns);
 
-// The patterns that match the readings of every path that this pattern matches. "/admin/*" includes "/admin".
+// Expands `pattern` so that it matches the normalized interpretations of every path that it matches.
+// "/admin/*" also covers "/admin".
 std::vector<std::string> normalized_patterns(std::string_view pattern);
-// The same, and what lies below: many servers hand "/admin.php/x" to "/admin.php".
+// Like readings_of_pattern(), but also covers subpaths, because many servers route "/admin.php/x" to
+// "/admin.php".
 std::vector<std::string> patterns_with_subpaths(std::string_view pattern);
 
 }  // namespace meridian::edge

@@ -6,7 +6,7 @@
 
 namespace meridian::edge {
 
-// Why `require` refuses a request.
+// The reason why a `require` setting rejects a request.
 enum class AccessRefusal : std::uint8_t {
 #define REFUSAL(id, token, status, explanation) id,
 #include "edge/access/refusal.def"

@@ -12,20 +12,22 @@
 
 namespace meridian::edge {
 
-// One `require` of a site or a rule, with its keys. Immutable.
+// One `require` setting of a site or rule, with its key sources. Immutable.
 struct AccessRequirement {
   config::RequireConfig config;
-  // Each is set where the configuration has its key.
+  // Each source is set only if the matching credential type is configured.
   std::shared_ptr<KeySource> signature_keys = {};
   std::shared_ptr<KeySource> token_keys = {};
   std::shared_ptr<KeySource> users = {};
   std::vector<std::string> excepted_readings = {};
 
-  // An exception holds only for a path that matches as it is written, and however an app may read it.
+  // Returns true if the path is exempt, which requires that both the literal path and every interpretation
+  // match an exception.
   bool is_path_exempt(std::string_view path, const PathInterpretations& readings) const;
 };
 
-// `reach`: the addresses from which keys may be fetched; nullptr: any.
+// Opens the key sources of a `require` setting. `reach` restricts the addresses that keys are fetched from;
+// nullptr allows all.
 [[nodiscard]] Result<AccessRequirement> make_requirement(
     const config::RequireConfig& config, const std::shared_ptr<const OutboundAddressRules>& allowed_addresses,
     KeySourceRegistry& registry);

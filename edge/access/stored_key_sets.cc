@@ -11,17 +11,17 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::string_view kKeySetEnding = ".key-set";
-// A set from further in the future would count for too long.
+// Maximum clock skew of a stored timestamp. A set dated further in the future would stay valid too long.
 constexpr std::int64_t kMaxClockStepMs = 60'000;
 
 }  // namespace
 
-// Keys that came by another authority are not those of this source.
+// The file name includes the CA file, so that keys fetched under another CA are not reused.
 std::string StoredKeySets::file_path_for(const KeySource::Location& place) const {
   return folder_ + "/" + sha256_hex(place.name + "\n" + place.ca_file).append(kKeySetEnding);
 }
 
-// The first line has the second of the fetch.
+// Line 1 of the file is the fetch time in Unix seconds.
 std::optional<StoredKeySets::StoredKeySet> StoredKeySets::read_file(const std::string& file,
                                                                     std::int64_t now_ms) const {
   const std::string text = read_private_file(file, 2 * kMaxBytes).value_or(std::nullopt).value_or("");

@@ -11,22 +11,22 @@
 
 namespace meridian::edge {
 
-// The key sets that were fetched last, each in a file of one folder, for a start while their issuer is down.
-// Times are since the Unix epoch. Blocks.
+// Persists the last fetched key sets, one file each, so that the edge can start while their issuer is down.
+// Times are Unix times. Calls block on disk I/O.
 class StoredKeySets {
  public:
   static constexpr std::size_t kMaxBytes = 1024 * 1024;
 
-  // Without a folder nothing is stored. A set counts for `keep_ms` from its fetch.
+  // An empty `folder` disables storage. A key set is valid for `keep_ms` after its fetch.
   StoredKeySets(std::string folder, std::int64_t keep_ms) : folder_(std::move(folder)), keep_ms_(keep_ms) {}
 
   struct StoredKeySet {
     std::string text;
-    std::int64_t left_ms = 0;  // for which it still counts
+    std::int64_t left_ms = 0;  // remaining validity
   };
-  // Returns nullopt if there is no such set, or it is damaged or too old.
+  // Returns nullopt if the key set is missing, corrupt or expired.
   std::optional<StoredKeySet> read(const KeySource::Location& place, std::int64_t now_ms) const;
-  // Also removes the sets that are too old.
+  // Stores a key set, and removes expired sets.
   [[nodiscard]] Result<void> write(const KeySource::Location& place, std::string_view text,
                                    std::int64_t now_ms) const;
 

@@ -10,7 +10,7 @@ std::size_t footprint_of(const wire::Json& json) {
   return bytes;
 }
 
-// The texts of the patterns come from the name, so its size bounds theirs.
+// Estimates an entry's memory use. The URL patterns come from the cache key, so its size bounds theirs.
 std::size_t footprint_of(std::string_view name, const VerifiedCredential& verified) {
   constexpr std::size_t kOfTable = 96;
   const std::size_t patterns = verified.grant.urls.size() * sizeof(signing::UrlPattern);

@@ -16,22 +16,22 @@
 
 namespace meridian::edge {
 
-// The facts that a signature, token or password has proved. Each request checks anew if they suffice.
+// The grant and claims proven by a signature, token or password. Each request still checks whether they are
+// sufficient.
 struct VerifiedCredential {
   signing::AccessGrant grant = {};
   std::shared_ptr<const wire::Json> claims = {};
 };
 
-// Credentials that were verified, each under a name that holds all that the verification depended on, the
-// version of the keys included. Names are compared whole. There are two generations: when the younger one has
-// half of the memory, the older one is dropped with all entries that were not used since. One thread at a
-// time.
+// Cache of verified credentials. The key contains every input of the verification, including the key set
+// version, and is compared in full. Eviction is generational: when the young generation reaches half the
+// memory limit, the old generation is dropped; a hit moves an entry to the young generation. Not thread-safe.
 class CredentialCache {
  public:
-  // nullptr: not known. Valid until the next call.
+  // Returns nullptr on a miss. The result is valid until the next call.
   const VerifiedCredential* find(std::string_view name, std::uint64_t max_bytes);
   const VerifiedCredential& add(std::string_view name, VerifiedCredential verified, std::uint64_t max_bytes);
-  // How often the memory has been full since the last call.
+  // Returns the number of evicted generations since the last call.
   unsigned take_eviction_count() { return std::exchange(overflows_, 0); }
 
  private:

@@ -11,7 +11,7 @@
 namespace meridian::edge {
 namespace {
 
-// RFC 9457.
+// Returns an error response in the problem details format of RFC 9457.
 http::Page problem(int status, std::string_view title) {
   std::string text;
   wire::JsonWriter json(text);

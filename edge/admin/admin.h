@@ -9,8 +9,8 @@
 
 namespace meridian::edge {
 
-// The operators' listener, on the main thread's loop: /metrics, /healthz and /readyz need no authentication;
-// commands need a bearer token. Workers never wait for it.
+// The admin HTTP server, on the main thread's event loop. /metrics, /healthz and /readyz need no
+// authentication; commands need a bearer token. Never blocks the workers.
 class AdminApi {
  public:
   [[nodiscard]] static Result<std::unique_ptr<AdminApi>> open(EventLoop& loop, Server& server,
@@ -19,9 +19,10 @@ class AdminApi {
   AdminApi& operator=(const AdminApi&) = delete;
   const SocketAddress& address() const { return pages_.address(); }
   const ListenSocket& socket() const { return pages_.socket(); }
-  // Leaves the socket to the successor. Otherwise this process would report the edge as draining.
+  // Leaves the socket to the new process after an upgrade, so that this process does not report the edge as
+  // draining.
   void hand_over_socket() { pages_.stop_and_drain(); }
-  // Reads the token's file again.
+  // Rereads the admin token file.
   [[nodiscard]] Result<void> reload_token();
 
  private:

@@ -24,7 +24,7 @@ std::string_view breaker_name(upstream::TargetState::Breaker breaker) {
   return "";
 }
 
-// Origins that probes find down.
+// Writes the origins that are failing their health checks.
 void write_down_origins(const SiteTable& sites, wire::JsonWriter& json) {
   json.begin_array();
   for (std::size_t i = 0; i < sites.size(); ++i) {
@@ -42,7 +42,7 @@ void write_down_origins(const SiteTable& sites, wire::JsonWriter& json) {
   json.end_array();
 }
 
-// The members that all tiers have and that come before "state" and "tier".
+// Writes the JSON members common to all tiers, which sort before "state" and "tier".
 void write_tier_counts(const TierStats& stats, wire::JsonWriter& json) {
   json.key("bytes").number(stats.bytes);
   json.key("capacity_bytes").number(stats.capacity_bytes);
@@ -52,7 +52,7 @@ void write_tier_counts(const TierStats& stats, wire::JsonWriter& json) {
   json.key("objects").number(stats.objects);
 }
 
-// The certificates of TLS listeners, and the client certificates for origins.
+// Writes the expiry status of the TLS listeners' certificates and of the client certificates for origins.
 void write_certificate_status(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
   const std::int64_t now_ms = system_clock().wall_ms();
@@ -77,7 +77,7 @@ void write_certificate_status(const Server& server, wire::JsonWriter& json) {
   json.end_array();
 }
 
-// Names that cannot be looked up.
+// Writes the host names whose DNS lookups are failing.
 void write_failing_names(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
   for (const DnsFailureTracker::FailingName& each :
@@ -91,7 +91,7 @@ void write_failing_names(const Server& server, wire::JsonWriter& json) {
   json.end_array();
 }
 
-// The link to the control plane; the edge is ready without it.
+// Writes the status of the control plane connection, which readiness does not depend on.
 void write_link_status(const Server& server, wire::JsonWriter& json) {
   if (server.control() == nullptr) {
     json.null();
@@ -113,7 +113,7 @@ void write_link_status(const Server& server, wire::JsonWriter& json) {
   json.end_object();
 }
 
-// The addresses that BIRD announces.
+// Writes the addresses that BIRD announces.
 void write_announce_status(const Server& server, wire::JsonWriter& json) {
   if (!server.config().announce) {
     json.null();
@@ -133,7 +133,7 @@ void write_announce_status(const Server& server, wire::JsonWriter& json) {
   json.end_object();
 }
 
-// The geolocation databases.
+// Writes the status of the geolocation databases.
 void write_geo_status(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
   for (const geo::DatabaseReloader::WatchedFile& file : server.geo().files()) {
@@ -150,7 +150,7 @@ void write_geo_status(const Server& server, wire::JsonWriter& json) {
   json.end_array();
 }
 
-// The active and the refused version of the fleet configuration.
+// Writes the active version of the fleet configuration, and the rejected version if there is any.
 void write_fleet_status(const Server& server, wire::JsonWriter& json) {
   if (server.control() == nullptr) {
     json.null();

@@ -7,16 +7,17 @@
 
 namespace meridian::edge {
 
-// The JSON that the admin listener reports, without white space. The members of each object are in
-// alphabetical order; scripts rely on that order. Main thread only.
+// JSON responses of the admin listener, without whitespace. Object members are in alphabetical order, which
+// scripts rely on. Main thread only.
 
-// For /readyz; `status` says whether the edge is ready.
+// Returns the body of /readyz. `status` is the readiness state.
 std::string readiness_json(const Server& server, std::string_view status);
-// For /v1/origins.
+// Returns the body of /v1/origins.
 std::string origins_json(const SiteTable& sites);
-// For /v1/cache.
+// Returns the body of /v1/cache.
 std::string tiers_json(const CacheStack& cache);
-// For /v1/cache/mrc: the miss ratio with other sizes of RAM, from a sixteenth of it to 64 times as much.
+// Returns the body of /v1/cache/mrc: the estimated miss ratio for RAM sizes from 1/16 to 64 times the current
+// size.
 std::string miss_ratio_json(const MissRatioCurve& sampled, const TierStats& tier);
 
 }  // namespace meridian::edge

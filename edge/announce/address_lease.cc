@@ -45,7 +45,8 @@ bool AddressLease::poll_workers() {
   return all_run;
 }
 
-// Without `restores` a missing address stays away: a successor or another program has removed it.
+// Renews the addresses. Unless `restores` is true, skips missing addresses, which the new process or another
+// program has removed.
 Result<void> AddressLease::renew(unsigned lifetime_s, bool restores) {
   for (const LeasedAddresses& leased : leased_) {
     if (leased.addresses.empty()) continue;
@@ -75,7 +76,8 @@ void AddressLease::run() {
     if (age_ms >= kLifetimeMs && !std::exchange(has_lapsed, true))
       say_("the edge or one of its workers has hung, so the announced addresses have expired");
     if (!poll_workers()) continue;
-    // The kernel may remove an address a little early.
+    // Restore missing addresses near the end of their lifetime, because the kernel may remove them slightly
+    // early.
     const Result<void> renewed = renew(kLifetimeS, age_ms >= kLifetimeMs - 2 * kRenewMs);
     if (!renewed) {
       if (std::exchange(trouble, renewed.error().context) != renewed.error().context) say_(trouble);

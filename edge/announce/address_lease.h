@@ -14,36 +14,37 @@
 
 namespace meridian::edge {
 
-// Renews the lifetime of announced addresses while all workers run. When the process is stopped or a worker
-// hangs, the kernel removes the addresses and BIRD withdraws the routes. Has a thread of its own, because the
+// Renews the kernel lifetime of announced addresses while all workers are responsive. If the process stops or
+// a worker hangs, the addresses expire and BIRD withdraws the routes. Runs on its own thread, because the
 // workers keep serving while the main thread is busy with a reload. Owned by the main thread.
 class AddressLease {
  public:
-  // The kernel counts whole seconds, and may remove an address a quarter of a second late.
+  // Address lifetime. The kernel counts whole seconds, and may remove an address a quarter of a second late.
   static constexpr unsigned kLifetimeS = 2;
   static constexpr std::int64_t kRenewMs = 250;
 
   struct Worker {
     EventLoop* loop;
-    // Returns a number that changes while the worker handles clients, so that one long turn of an overloaded
-    // loop does not count as a hang. Called on the lease's thread.
+    // Returns a counter that changes while the worker handles clients, so that one long event loop iteration
+    // does not count as a hang. Called on the lease's thread.
     std::function<std::uint64_t()> progress;
   };
   struct LeasedAddresses {
-    unsigned device;  // its index
+    unsigned device;  // interface index
     std::vector<DeviceAddress> addresses;
   };
   using Say = std::function<void(const std::string&)>;
 
-  // The workers outlive this object. `say` is called on the lease's thread.
+  // The workers must outlive this object. `say` is called on the lease's thread.
   AddressLease(const std::vector<Worker>& workers, Say say);
   ~AddressLease();
   AddressLease(const AddressLease&) = delete;
   AddressLease& operator=(const AddressLease&) = delete;
 
-  // No other address is renewed after this call.
+  // Replaces the set of addresses to renew. No other address is renewed after this call returns.
   void set_addresses(std::vector<LeasedAddresses> leased) EXCLUDES(mutex_);
-  // Ends the renewals and makes the addresses permanent, as a successor of an older release renews nothing.
+  // Stops renewing and makes the addresses permanent, because the new process may be an older release that
+  // does not renew them.
   void make_permanent() EXCLUDES(mutex_);
 
  private:
@@ -57,8 +58,8 @@ class AddressLease {
   [[nodiscard]] Result<void> renew(unsigned lifetime_s, bool restores) REQUIRES(mutex_);
 
   const Say say_;
-  std::vector<WorkerLiveness> watched_;  // only the thread uses it
-  // Guards the addresses. Held during a renewal, so that none brings back an address that was withdrawn.
+  std::vector<WorkerLiveness> watched_;  // used only by the renewal thread
+  // Guards the addresses. Held during a renewal, so that a renewal cannot restore a withdrawn address.
   Mutex mutex_;
   CondVar wake_;
   std::vector<LeasedAddresses> leased_ GUARDED_BY(mutex_);

@@ -25,7 +25,7 @@ const RouteAnnouncer::AddressState* RouteAnnouncer::find_address_state(
 Result<void> RouteAnnouncer::add_local_addresses(const std::optional<config::AnnounceConfig>& next) {
   if (!next || is_ending_) return {};
   if (address_states_.empty() && !devices_[0]) config_ = *next;
-  // A configuration that is refused after this must leave nothing behind.
+  // Let new addresses expire, so that nothing remains if the configuration is rejected later.
   const std::int64_t until_ms = max_preference_ == RoutePreference::kNone
                                     ? 0
                                     : loop_.clock().mono_ms() + std::max<std::int64_t>(config_.settle_ms, 1);
@@ -54,7 +54,7 @@ Result<void> RouteAnnouncer::announce(const std::optional<config::AnnounceConfig
   return reconcile_addresses();
 }
 
-// Brings every address to where it belongs now.
+// Moves every address to the device that matches its desired preference.
 Result<void> RouteAnnouncer::reconcile_addresses() {
   const std::int64_t now_ms = loop_.clock().mono_ms();
   std::vector<AddressState> next;
@@ -62,7 +62,7 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
     next.push_back({entry.address, std::min(entry.preference, max_preference_), 0});
   for (const AddressState& old : address_states_) {
     if (find_address_state(old.address, next) != nullptr) continue;
-    // Clients still come until all routers know that it is withdrawn.
+    // Keep the address local, because clients still arrive until all routers have seen the withdrawal.
     const std::int64_t until_ms = old.until_ms == 0 ? now_ms + config_.settle_ms : old.until_ms;
     if (until_ms > now_ms) next.push_back({old.address, RoutePreference::kNone, until_ms});
   }
@@ -81,8 +81,8 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
   return done;
 }
 
-// Those that an edge which ends will need are opened while it serves: then there may be no descriptor left. A
-// successor that does not serve yet leaves the announced ones alone, so that they go if its predecessor dies.
+// Also opens the devices needed for shutdown, because no file descriptor may be left then. A new process that
+// is not serving yet does not open the announced devices, so that they disappear if the old process dies.
 Result<void> RouteAnnouncer::open_devices() {
   for (const RoutePreference preference : kPreferences) {
     std::optional<TunDevice>& device = devices_[index_of(preference)];
@@ -99,7 +99,7 @@ Result<void> RouteAnnouncer::sync_device_addresses(bool removes_others) {
   for (const AddressState& state : address_states_) {
     const DeviceAddress address{state.address,
                                 config::announced_network(config_, state.address).prefix_length()};
-    // The unannounced device has every address for good, so that connections outlast an expired lease.
+    // The unannounced device holds every address permanently, so that connections survive an expired lease.
     wanted[index_of(RoutePreference::kNone)].push_back(address);
     if (state.preference != RoutePreference::kNone) wanted[index_of(state.preference)].push_back(address);
   }
@@ -178,7 +178,7 @@ void RouteAnnouncer::hand_over_devices() {
   stop_watching();
   address_states_.clear();
   for (std::optional<TunDevice>& device : devices_) device.reset();
-  // The addresses lead to the successor from now on: nobody has to be kept waiting for routers.
+  // The addresses now lead to the new process, so there is no need to wait for routers to converge.
   if (on_withdrawn_) std::exchange(on_withdrawn_, nullptr)();
 }
 

@@ -19,9 +19,9 @@
 
 namespace meridian::edge {
 
-// Puts the service addresses of an edge on network devices, and thereby tells BIRD how to announce them
-// (config/announced.h). An address comes to the next device before it leaves the last one, and stays on one
-// until no client is sent there any more. On the main thread; does nothing without a configuration.
+// Assigns an edge's service addresses to network devices, which determines how BIRD announces them
+// (config/announced.h). An address is added to its new device before it is removed from the old device, and
+// stays local until routers stop sending clients to it. Main thread only; does nothing unless configured.
 class RouteAnnouncer {
  public:
   using Say = std::function<void(const std::string&)>;
@@ -30,31 +30,32 @@ class RouteAnnouncer {
   RouteAnnouncer(const RouteAnnouncer&) = delete;
   RouteAnnouncer& operator=(const RouteAnnouncer&) = delete;
 
-  // The process before this one has the devices too, and serves until this one does.
+  // Shares the devices with the old process, which serves until this process is ready.
   void share_with_predecessor() { sharing_ = TunDevice::Sharing::kWithPredecessor; }
-  // Announced addresses expire unless these workers run (see AddressLease). Call before announce().
+  // Sets the workers whose liveness keeps the announced addresses from expiring (see AddressLease). Call
+  // before announce().
   void watch_workers(std::vector<AddressLease::Worker> workers) { workers_ = std::move(workers); }
-  // Call before the workers stop.
+  // Stops renewing the addresses. Call before the workers stop.
   void stop_watching();
-  // Makes the addresses local, so that listeners can open, and announces none that is not announced yet.
+  // Makes the addresses local, so that listeners can bind to them, without announcing any new address.
   [[nodiscard]] Result<void> add_local_addresses(const std::optional<config::AnnounceConfig>& next);
-  // The edge serves. Call again whenever something has changed; changes that other programs have made to the
-  // devices are then undone. The name of the devices stays what it was at first.
+  // Announces the addresses. Call when the edge starts serving and after every change. Undoes changes that
+  // other programs made to the devices. The device name cannot change after the first call.
   [[nodiscard]] Result<void> announce(const std::optional<config::AnnounceConfig>& config,
                                       DesiredAnnouncements desired);
-  // Before listeners close: lowers the preference, then withdraws, and calls `done` when routers have had the
-  // time to follow. Calls it at once if nothing is announced.
+  // Lowers the route preference, then withdraws the routes, and calls `done` once routers have had time to
+  // converge, or immediately if nothing is announced. Call before closing listeners.
   void withdraw_gracefully(std::function<void()> done);
-  // The successor serves, and has the devices. Ends a retreat() at once.
+  // Hands the devices over to the new process. Completes a pending retreat() immediately.
   void hand_over_devices();
 
   struct AnnouncedAddress {
     SocketAddress address;
     Cidr network;
-    config::RoutePreference preference;  // by what the kernel has now
+    config::RoutePreference preference;  // derived from the kernel's current address lists
   };
   std::vector<AnnouncedAddress> announced_addresses() const;
-  // Why the last change could not be made; empty: it was.
+  // Returns the error of the last change, or "" if it succeeded.
   const std::string& last_error() const { return last_error_; }
   void report_metrics(stats::MetricSink& to) const;
 
@@ -62,7 +63,7 @@ class RouteAnnouncer {
   struct AddressState {
     SocketAddress address;
     config::RoutePreference preference = config::RoutePreference::kNone;
-    std::int64_t until_ms = 0;  // of one that is no longer wanted; 0: it stays
+    std::int64_t until_ms = 0;  // removal time of a withdrawn address; 0 if the address stays
   };
   const AddressState* find_address_state(const SocketAddress& address,
                                          const std::vector<AddressState>& among) const;
@@ -76,12 +77,13 @@ class RouteAnnouncer {
   EventLoop& loop_;
   const Say say_;
   TunDevice::Sharing sharing_ = TunDevice::Sharing::kAlone;
-  config::AnnounceConfig config_;  // the last that there was
+  config::AnnounceConfig config_;  // the most recent announce configuration
   DesiredAnnouncements desired_;
-  config::RoutePreference max_preference_ = config::RoutePreference::kNone;  // that any address may have now
+  // Highest preference currently allowed for any address.
+  config::RoutePreference max_preference_ = config::RoutePreference::kNone;
   std::vector<AddressState> address_states_;
-  std::array<std::optional<TunDevice>, 3> devices_;  // by preference
-  std::int64_t changed_ms_ = 0;                      // when the announcements last changed
+  std::array<std::optional<TunDevice>, 3> devices_;  // indexed by preference
+  std::int64_t changed_ms_ = 0;                      // time of the last change to the announcements
   std::vector<AddressLease::Worker> workers_;
   std::unique_ptr<AddressLease> lease_;  // nullptr until something is announced
   std::string last_error_;

@@ -52,7 +52,7 @@ ifreq request_for(const std::string& name) {
   return request;
 }
 
-// Reads and sets whether a device is up.
+// Socket for reading and setting a network device's IFF_UP flag.
 class FlagSocket {
  public:
   explicit FlagSocket(const std::string& device)
@@ -86,12 +86,14 @@ Result<TunDevice> TunDevice::open(const std::string& name, Sharing sharing) {
   if (fd < 0) return cannot_open(name, errno);
   TunDevice device(fd, name);
   ifreq request = request_for(name);
-  // Each process of an upgrade has a queue of its own. IFF_TUN_EXCL does not fit into the field's sign.
+  // Each process in an upgrade has its own TUN queue. The flags are unsigned because IFF_TUN_EXCL overflows a
+  // short.
   const unsigned flags =
       IFF_TUN | IFF_NO_PI | IFF_MULTI_QUEUE | (sharing == Sharing::kAlone ? IFF_TUN_EXCL : 0);
   request.ifr_flags = static_cast<short>(flags);
   if (::ioctl(fd, TUNSETIFF, &request) != 0) return cannot_make(name, errno);
-  // Without an owner any user could take a queue, and so keep the addresses here when the edge is dead.
+  // Set an owner; otherwise any user could attach a queue and keep the addresses announced after the edge
+  // dies.
   if (::ioctl(fd, TUNSETOWNER, static_cast<unsigned long>(::geteuid())) != 0) return cannot_make(name, errno);
   device.index_ = ::if_nametoindex(name.c_str());
   if (auto up = device.bring_up(); !up) return Failure(up.error());
@@ -127,7 +129,7 @@ Result<void> TunDevice::add_addresses(const std::vector<DeviceAddress>& wanted) 
   if (!found) return Failure(found.error());
   for (const DeviceAddress& each : wanted) {
     if (std::find(found->begin(), found->end(), each) != found->end()) continue;
-    // IPv6 does not take an address twice, not even with another prefix.
+    // IPv6 rejects a duplicate address even with a different prefix length, so remove the old entry first.
     for (const DeviceAddress& old : *found) {
       if (!(old.address == each.address)) continue;
       if (auto removed = remove_address(index_, old); !removed) return removed;
@@ -146,7 +148,7 @@ Result<void> TunDevice::remove_other_addresses(const std::vector<DeviceAddress>&
     if (auto removed = remove_address(index_, each); !removed) return removed;
     has_removed = true;
   }
-  // With the first address of an IPv4 network the kernel removes the others of that network too.
+  // Add the addresses again, because removing a primary IPv4 address also removes the others in its subnet.
   return has_removed ? add_addresses(wanted) : Result<void>();
 }
 

@@ -8,14 +8,13 @@
 
 namespace meridian::edge {
 
-// A network device (TUN) that exists to have addresses. No packet passes through it: packets for its
-// addresses are delivered to this machine. The kernel removes it, and BIRD withdraws its routes, when the
-// last process that has it open closes it or dies. Owns a descriptor.
+// A TUN device that exists only to hold addresses; no packets pass through it. When the last process that has
+// it open closes it or dies, the kernel removes it and BIRD withdraws its routes. Owns a file descriptor.
 class TunDevice {
  public:
-  // During an upgrade two processes of an edge have the device open, so that there is no moment without it.
+  // During an upgrade, the old and new processes both have the device open, so that it never disappears.
   enum class Sharing : std::uint8_t { kAlone, kWithPredecessor };
-  // Needs CAP_NET_ADMIN and /dev/net/tun.
+  // Creates or attaches to the device. Needs CAP_NET_ADMIN and /dev/net/tun.
   [[nodiscard]] static Result<TunDevice> open(const std::string& name, Sharing sharing);
   TunDevice(TunDevice&& other) noexcept;
   TunDevice& operator=(TunDevice&& other) noexcept;
@@ -24,11 +23,12 @@ class TunDevice {
   unsigned index() const { return index_; }
   // Addresses that are added from now on expire after this time.
   void set_lifetime(unsigned seconds) { lifetime_s_ = seconds; }
-  // Adds those that are missing.
+  // Adds the addresses in `wanted` that the device lacks.
   [[nodiscard]] Result<void> add_addresses(const std::vector<DeviceAddress>& wanted);
-  // Removes all others.
+  // Removes all addresses that are not in `wanted`.
   [[nodiscard]] Result<void> remove_other_addresses(const std::vector<DeviceAddress>& wanted);
-  // The kernel's current list, which other programs may have changed. Empty if the device is gone or down.
+  // Returns the kernel's current address list, which other programs may have changed. Empty if the device is
+  // missing or down.
   std::vector<DeviceAddress> addresses() const;
 
  private:

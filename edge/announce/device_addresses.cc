@@ -16,7 +16,7 @@
 namespace meridian::edge {
 namespace {
 
-// A question about one address: the header, the kind of address, and at most three attributes with 16 bytes.
+// A netlink address request: the header, the ifaddrmsg, and at most three attributes of 16 bytes.
 struct NetlinkRequest {
   nlmsghdr header{};
   ifaddrmsg about{};
@@ -48,7 +48,7 @@ class NetlinkSocket {
   NetlinkSocket(const NetlinkSocket&) = delete;
   NetlinkSocket& operator=(const NetlinkSocket&) = delete;
 
-  // Calls `take` with each message of the answer. Returns the error number, 0 for none.
+  // Sends a request and calls `take` for each reply message. Returns the errno value, or 0 on success.
   int send_request(const NetlinkRequest& request, const std::function<void(const nlmsghdr&)>& take) {
     if (fd_ < 0) return errno;
     if (::send(fd_, &request, request.header.nlmsg_len, 0) < 0) return errno;
@@ -120,7 +120,7 @@ Result<std::vector<DeviceAddress>> list_device_addresses(unsigned device) {
     const void* local = nullptr;
     auto left = static_cast<unsigned>(message.nlmsg_len - NLMSG_LENGTH(sizeof *about));
     for (const auto* each = IFA_RTA(about); RTA_OK(each, left); each = RTA_NEXT(each, left)) {
-      // IPv6 gives the device's own address by this one alone.
+      // IPv6 reports the device's own address only in IFA_ADDRESS.
       if (each->rta_type == IFA_LOCAL || (each->rta_type == IFA_ADDRESS && local == nullptr))
         local = RTA_DATA(each);
     }

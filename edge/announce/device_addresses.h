@@ -8,7 +8,7 @@
 
 namespace meridian::edge {
 
-// An address as a network device has it: with the length of its network's prefix.
+// An IP address with its prefix length, as assigned to a network device.
 struct DeviceAddress {
   SocketAddress address;
   unsigned bits = 0;
@@ -18,13 +18,13 @@ struct DeviceAddress {
 // The lifetime of an address that does not expire.
 inline constexpr unsigned kPermanent = 0xffff'ffff;
 
-// The addresses of a network device, by rtnetlink(7). Each call is one question to the kernel, which answers
-// at once. `device` is the device's index.
+// Returns the addresses of the device with interface index `device`, using rtnetlink(7). The kernel replies
+// immediately.
 [[nodiscard]] Result<std::vector<DeviceAddress>> list_device_addresses(unsigned device);
-// The machine gets no route to the rest of the address's network: that would take its own traffic there from
-// other devices. Adding an address again sets its lifetime anew.
+// Adds an address without a prefix route, which would divert the machine's own traffic from other devices.
+// Adding an existing address renews its lifetime.
 [[nodiscard]] Result<void> add_address(unsigned device, const DeviceAddress& added, unsigned lifetime_s);
-// Removing an address that is not there is no error.
+// Removes an address. Succeeds if the address is already absent.
 [[nodiscard]] Result<void> remove_address(unsigned device, const DeviceAddress& removed);
 
 }  // namespace meridian::edge

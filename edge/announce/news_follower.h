@@ -12,16 +12,17 @@
 
 namespace meridian::edge {
 
-// Follows the control plane's events that affect announcements: whether this edge or its region is drained,
-// which regions are dead, and where edges are observed. Events come on the thread of the control state.
+// Tracks the control plane events that affect BGP announcements: whether this edge or its region is drained,
+// which regions are dead, and the addresses at which edges are probed. Events arrive on the control state's
+// thread.
 class AnnounceStateTracker final : public ControlSubscriber {
  public:
-  // `self` and `region` from the edge's own file; a region that the control plane knows of it takes
-  // precedence. `changed` is called on the thread of the events, whenever news() differs.
+  // `self` and `region` come from the edge's local configuration; a region assigned by the control plane
+  // takes precedence. `changed` is called on the event thread whenever the result of news() changes.
   AnnounceStateTracker(std::string self, std::string region, std::function<void()> changed)
       : self_(std::move(self)), region_(std::move(region)), changed_(std::move(changed)) {}
 
-  // Any thread.
+  // Returns a copy of the current state. Thread-safe.
   FleetAnnounceState current_state() const EXCLUDES(mutex_);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;

@@ -20,7 +20,7 @@ bool url_has_address(std::string_view url, const SocketAddress& address) {
   return ip && *ip == address;
 }
 
-// Why this edge must not announce an address of a dead region; empty: it may.
+// Returns the reason why this edge must not announce a dead region's address, or "" if it may.
 std::string takeover_refusal_reason(const config::EdgeConfig& config, const FleetAnnounceState& fleet,
                                     const std::string& region, const SocketAddress& address) {
   const std::string ip = address.ip();
@@ -34,7 +34,7 @@ std::string takeover_refusal_reason(const config::EdgeConfig& config, const Flee
   if (!has_listener)
     return "this edge has no listener for " + ip + "; `listen` needs an address such as " +
            (address.family() == AF_INET6 ? "\"[::]:443\"" : "\":443\"");
-  // This edge would get the questions itself, and answer them in place of the dead region.
+  // Do not take over a probed address: this edge would answer the health probes meant for the dead region.
   const auto probed = fleet.probed.find(region);
   if (probed != fleet.probed.end() &&
       std::any_of(probed->second.begin(), probed->second.end(),
@@ -53,8 +53,8 @@ DesiredAnnouncements compute_announcements(const config::EdgeConfig& config,
   const RoutePreference own =
       fleet.is_drained || fleet.region_drains ? RoutePreference::kLow : RoutePreference::kNormal;
   for (const SocketAddress& address : config.announce->addresses) desired.all.push_back({address, own});
-  // Earlier verdicts do not count without `health`. For a drained edge the others of its region stand in;
-  // when the whole region drains there is nobody else.
+  // Without `health`, old verdicts are ignored. A drained edge leaves the takeover to the other edges of its
+  // region, unless the whole region is draining.
   if (!config.health || fleet.is_drained) return desired;
   for (const auto& [region, addresses] : config.stands_in_for) {
     if (!fleet.dead.contains(region)) continue;
@@ -65,7 +65,7 @@ DesiredAnnouncements compute_announcements(const config::EdgeConfig& config,
         desired.refused.emplace_back("cannot stand in for region ").append(region).append(": ").append(why);
         continue;
       }
-      // If the region is not dead after all, routers prefer it.
+      // Use a low preference, so that routers prefer the region itself if it is alive after all.
       desired.all.push_back({address, RoutePreference::kLow});
     }
   }

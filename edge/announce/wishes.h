@@ -11,12 +11,12 @@
 
 namespace meridian::edge {
 
-// The state from the control plane that matters for announcements.
+// The control plane state that affects BGP announcements.
 struct FleetAnnounceState {
-  bool is_drained = false;     // this edge, by `meridian edge drain`
-  bool region_drains = false;  // this edge's whole region, by `meridian region drain`
-  std::set<std::string> dead;  // regions
-  std::map<std::string, std::vector<std::string>> probed;  // by region: urls at which its edges are observed
+  bool is_drained = false;     // this edge is drained by `meridian edge drain`
+  bool region_drains = false;  // this edge's whole region is drained by `meridian region drain`
+  std::set<std::string> dead;  // names of the dead regions
+  std::map<std::string, std::vector<std::string>> probed;  // region -> URLs at which its edges are probed
   bool operator==(const FleetAnnounceState&) const = default;
 };
 
@@ -26,8 +26,8 @@ struct DesiredAnnouncement {
   bool operator==(const DesiredAnnouncement&) const = default;
 };
 
-// The addresses that an edge should announce while it serves, and why it does not stand in for a dead region
-// although it should. Pure.
+// The addresses that an edge should announce while serving, and the reasons for any dead region's addresses
+// that it cannot take over.
 struct DesiredAnnouncements {
   std::vector<DesiredAnnouncement> all;
   std::vector<std::string> refused;

@@ -109,7 +109,7 @@ std::optional<std::uint64_t> BodyIdentity::match_refetched_head(const FillHead& 
     return is_rest ? std::optional(offset) : std::nullopt;
   }
   if (head.status != status_ || (length_ && head.length && *length_ != *head.length)) return std::nullopt;
-  // A longer body with the same prefix would be truncated to the announced length without notice.
+  // Reject an unknown length, because a longer body with the same prefix would be silently truncated.
   if (validator_.empty() && length_ && !head.length && digests_.back().bytes < *length_) return std::nullopt;
   return 0;
 }

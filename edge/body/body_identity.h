@@ -16,32 +16,32 @@ namespace meridian::edge {
 // proof is a strong validator (RFC 9110 section 8.8.1) or, without one, digests of the bytes already read.
 class BodyIdentity {
  public:
-  // These return nullopt for a 206 that has no validator or no complete length. `via_name` is the edge's name
-  // in stored heads.
+  // These functions return nullopt for a 206 without a validator or a complete length. `via_name` is the
+  // edge's name in the Via header of stored responses.
   static std::optional<BodyIdentity> from_response(const FillHead& head, std::int64_t now_s);
   static std::optional<BodyIdentity> from_response(const Object& object, std::string_view via_name,
                                                    std::int64_t now_s);
 
-  // Empty if the body has no strong validator.
+  // Returns the strong validator, or "" if the body has none.
   const std::string& validator() const { return validator_; }
   bool allows_ranges() const { return !validator_.empty() && status_ == 200; }
-  // The offset in the whole representation at which the response's body starts. It is not 0 for a 206.
+  // Returns the offset of the response's body within the whole representation. Nonzero only for a 206.
   std::uint64_t part_offset() const { return part_offset_; }
-  // The length of the response's body, if known.
+  // Returns the length of the response's body, if known.
   std::optional<std::uint64_t> part_length() const { return part_length_; }
 
-  // Another source must match every digest that was added.
+  // Adds a prefix digest that any replacement source must match.
   void add_digest(const PrefixDigest& digest);
   // Adds the digest of the first `bytes` of the object that this identity describes, unless there is a
   // validator.
   void add_prefix_digest(const Object& object, std::uint64_t bytes);
-  // In ascending order of length.
+  // Returns the prefix digests in ascending order of length.
   const std::vector<PrefixDigest>& digests() const { return digests_; }
 
   // Returns true if the object holds the whole representation.
   bool matches(const Object& object, std::string_view via_name, std::int64_t now_s) const;
-  // Checks the answer to a request for the bytes from `offset` on. Returns the offset at which its body
-  // starts, or nullopt for another representation. The caller must still verify digests().
+  // Checks the response to a request for the bytes from `offset` on. Returns the offset at which its body
+  // starts, or nullopt if it is a different representation. The caller must still verify digests().
   std::optional<std::uint64_t> match_refetched_head(const FillHead& head, std::uint64_t offset,
                                                     std::int64_t now_s) const;
 
@@ -50,10 +50,10 @@ class BodyIdentity {
                                                    std::optional<std::uint64_t> length, std::int64_t now_s);
   bool has_same_fields(const http::FieldList& fields, std::int64_t now_s) const;
 
-  int status_ = 0;  // 200 for a 206
+  int status_ = 0;  // response status, with 206 recorded as 200
   std::string validator_;
-  std::string description_;              // the fields that must agree if there is no validator
-  std::optional<std::uint64_t> length_;  // of the whole representation
+  std::string description_;              // the header values that must match if there is no validator
+  std::optional<std::uint64_t> length_;  // length of the whole representation
   std::uint64_t part_offset_ = 0;
   std::optional<std::uint64_t> part_length_;
   std::vector<PrefixDigest> digests_;

@@ -11,12 +11,12 @@
 
 namespace meridian::edge {
 
-// The bytes that a reader needs next.
+// The range of body bytes that a reader needs next.
 struct ReadRequest {
   std::uint64_t offset = 0;
-  std::uint64_t end = UINT64_MAX;  // of the current range
-  // The preferred piece size. 0 polls: the source reports an end or a failure, but returns no data and
-  // starts no I/O.
+  std::uint64_t end = UINT64_MAX;  // end offset of the current range
+  // The preferred piece size. 0 makes the read a poll, which reports the end or a failure but returns no data
+  // and starts no I/O.
   std::size_t max_bytes = SIZE_MAX;
   bool is_last_range = true;
 
@@ -36,12 +36,13 @@ struct BodyRead {
   // the request, so that the reader can detect a wrong piece.
   std::uint64_t offset = 0;
   SharedBytes bytes = {};
-  bool is_caught_up = false;  // the next read would return kPending, and the same wake-up follows
+  // The next read would return kPending, and the listener will be woken as if it had.
+  bool is_caught_up = false;
 
   static BodyRead pending() { return {}; }
   static BodyRead end(std::uint64_t length) { return {Status::kEnd, false, length}; }
   static BodyRead failed() { return {Status::kFailed}; }
-  // Returns the part of `block`, which starts at `block_offset` of the body, that `wanted` asks for.
+  // Returns the requested part of `block`, which starts at body offset `block_offset`.
   static BodyRead from_block(SharedBytes block, std::uint64_t block_offset, const ReadRequest& wanted) {
     const std::uint64_t skip =
         std::min<std::uint64_t>(wanted.offset - std::min(wanted.offset, block_offset), block.size);
@@ -56,26 +57,26 @@ struct BodyRead {
 
 // Limits on the bytes that may be queued for the client. They depend on the memory that those bytes pin.
 struct QueueLimits {
-  // For memory that other clients share.
+  // Queue limit for memory that is shared with other clients.
   static constexpr std::size_t kSharedBytes = std::size_t{256} << 10U;
-  // For memory that is held for one client alone.
+  // Queue limit for memory that is held for one client only.
   static constexpr std::size_t kPrivateBytes = std::size_t{4} << 10U;
-  // For a response of unknown length, whose queued bytes cannot be taken back.
+  // Queue limit for a response of unknown length, whose queued bytes cannot be discarded and reread.
   static constexpr std::size_t kChunkedBytes = std::size_t{16} << 10U;
   // Up to this size, copying a body or its tail is cheaper than reading it again.
   static constexpr std::size_t kCopyBytes = std::size_t{64} << 10U;
 
-  std::size_t read_bytes = 0;           // the reader only polls while more is queued
-  std::size_t finish_bytes = SIZE_MAX;  // the response does not finish while more is queued
+  std::size_t read_bytes = 0;           // above this queue size, the reader only polls the source
+  std::size_t finish_bytes = SIZE_MAX;  // the response is not finished while more than this is queued
 };
 
-// A client that has stopped reading.
+// The state of a client that has stopped reading its response.
 struct ClientStall {
   std::int64_t duration_ms = 0;
   std::size_t queued_bytes = 0;
   bool is_finished = false;  // the whole response is queued
   bool has_several_ranges = false;
-  std::uint64_t resume_offset = 0;  // where the reader continues after Release::kRewind
+  std::uint64_t resume_offset = 0;  // body offset at which the reader continues after Release::kRewind
 
   // Data that may have to be fetched again is released only after a long stall.
   bool is_long() const { return duration_ms >= 8000; }
@@ -84,14 +85,14 @@ struct ClientStall {
 // The result of BodySource::release(), as an instruction for the reader.
 enum class ReleaseAction : std::uint8_t {
   kKeep,    // the source keeps its memory; the queue stays as it is
-  kRewind,  // the reader takes the queued bytes back, and reads them again later
-  kCopy,    // the source cannot repeat bytes, so the reader copies the queued ones
+  kRewind,  // the reader discards the queued bytes and rereads them later
+  kCopy,    // the source cannot repeat bytes, so the reader copies the queued bytes
   kFail,    // the body is lost; see BodySource::error()
 };
 
 class BodyListener {
  public:
-  // A read that returned kPending may now succeed. The call may destroy the source.
+  // Called when a read that returned kPending may now succeed. May destroy the source.
   virtual void on_body_ready() = 0;
 
  protected:
@@ -107,12 +108,12 @@ class BodySource {
   BodySource& operator=(const BodySource&) = delete;
 
   // Returns a non-empty piece that starts at `wanted.offset`. A source that cannot split its pieces may
-  // return more than `wanted` asks for.
+  // return more than requested.
   virtual BodyRead read(const ReadRequest& wanted) = 0;
   virtual QueueLimits limits() const = 0;
   // Frees the memory that is held for a stalled client, if its bytes can be obtained again.
   virtual ReleaseAction release(const ClientStall& stall) = 0;
-  // Returns the trailer field lines. They are valid from the end of the body until the next call.
+  // Returns the trailer lines. They are valid from the end of the body until the next call.
   virtual std::string_view trailers() const { return {}; }
   // Returns the cause of a failure, for the access log.
   virtual std::string error() const { return {}; }

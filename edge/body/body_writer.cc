@@ -8,7 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// This much of a stalled client's queue is never taken back: TLS may have started to send a record of it.
+// The first bytes of a stalled client's queue are never discarded, because TLS may have started to send a
+// record of them.
 constexpr std::size_t kCommittedBytes = std::size_t{32} << 10U;
 
 }  // namespace
@@ -62,7 +63,7 @@ bool BodyWriter::handle_end_of_body() {
 }
 
 BodyWriter::Progress BodyWriter::wait_for_queue(std::size_t limit_bytes) {
-  // A long queue is refilled in large steps.
+  // Wait until the queue is mostly empty, so that it is refilled in large batches.
   exchange_->notify_when_drained_to(std::min(limit_bytes, http::Exchange::kHighWater / 4));
   return Progress::kWaiting;
 }
@@ -74,7 +75,7 @@ bool BodyWriter::abort_misplaced(const BodyRead& piece) {
                std::to_string(range_cursor_.remaining_range().begin));
 }
 
-// Only a reset tells the client that the announced body is incomplete.
+// Resets the response, which is the only way to signal an incomplete body to the client.
 bool BodyWriter::abort(std::string_view error) {
   error_ = error;
   state_ = State::kAborted;

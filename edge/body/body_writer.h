@@ -18,10 +18,10 @@ class BodyWriter {
  public:
   explicit BodyWriter(stats::ThreadCounters& counters) : counters_(counters) {}
 
-  // Select ranges here before start().
+  // Returns the range selection, which must be set before start().
   BodyRangeCursor& range_cursor() { return range_cursor_; }
-  // Call this after the head is sent. `length` is the length of the source's body if the head has a
-  // Content-Length.
+  // Starts writing the body. Call after the response head is sent. `length` is the source's body length if
+  // the head has a Content-Length.
   void start(http::Exchange& exchange, BodySource& source, std::optional<std::uint64_t> length) {
     exchange_ = &exchange;
     source_ = &source;
@@ -31,14 +31,14 @@ class BodyWriter {
 
   enum class Progress : std::uint8_t {
     kComplete,  // the whole body is queued; the caller finishes the exchange
-    kWaiting,   // for the client or the source
-    kAborted,   // the response is cut; see error()
+    kWaiting,   // blocked on the client or the source
+    kAborted,   // the response was aborted; see error()
   };
   Progress write();
-  // Releases memory for a client that has read nothing for `duration_ms`. This may take queued bytes back,
-  // also after kComplete; write() then continues after on_drained(). Returns false if the response is cut.
+  // Releases memory for a client that has read nothing for `duration_ms`. This may discard queued bytes, even
+  // after kComplete; write() resends them after on_drained(). Returns false if the response was aborted.
   bool on_stalled(std::int64_t duration_ms);
-  // Returns true if write() must be called.
+  // Call when the client's queue has drained. Returns true if write() must be called next.
   bool on_drained();
 
   const std::string& error() const { return error_; }

@@ -14,7 +14,7 @@ BodyRead SsdChunkReader::read(const SsdChunkedObject& body, const ReadRequest& w
   }
   const std::uint64_t chunk_offset = index_ * body.chunk_bytes;
   BodyRead read = BodyRead::from_block(chunk_, chunk_offset, wanted);
-  // Other reads wait for the tier's buffers, so a small piece must not pin a whole buffer in the queue.
+  // Copy small pieces, so that they do not pin an SSD read buffer that other reads are waiting for.
   if (read.bytes.size <= chunk_.size / 4) read.bytes = SharedBytes::copy_of(read.bytes.view());
   const bool is_final = wanted.is_last_range && read.end_offset() == wanted.end;
   if (is_final || read.end_offset() == chunk_offset + chunk_.size) clear();
@@ -25,7 +25,7 @@ void SsdChunkReader::start(const SsdChunkedObject& body, std::uint64_t index) {
   clear();
   index_ = index;
   state_ = State::kStarting;
-  // A chunk that is still in the write buffer arrives inside the call.
+  // The callback runs synchronously if the chunk is still in the write buffer.
   SsdReadHandle read = store_.read_body(body, index, [this](SharedBytes chunk) {
     chunk_ = std::move(chunk);
     if (std::exchange(state_, State::kDone) == State::kReading) listener_.on_body_ready();

@@ -20,7 +20,7 @@ class SsdChunkReader {
 
   // Returns kFailed if the tier has lost the chunk or is too busy to read it.
   BodyRead read(const SsdChunkedObject& body, const ReadRequest& wanted);
-  // Returns true if the chunk with this byte has been read or is being read.
+  // Returns true if the chunk that contains `offset` has been read or is being read.
   bool has_chunk_at(const SsdChunkedObject& body, std::uint64_t offset) const {
     return state_ != State::kIdle && index_ == offset / body.chunk_bytes;
   }
@@ -39,7 +39,7 @@ class SsdChunkReader {
   State state_ = State::kIdle;
   std::uint64_t index_ = 0;
   SsdReadHandle read_;
-  SharedBytes chunk_;  // empty in kDone: the read has failed
+  SharedBytes chunk_;  // empty in state kDone if the read failed
 };
 
 }  // namespace meridian::edge

@@ -23,7 +23,8 @@ std::string without_digests(std::string_view trailers) {
 BodyRead EncodingSource::read(const ReadRequest& wanted) {
   for (;;) {
     if (!read_input(wanted.is_poll())) return BodyRead::failed();
-    // The trailers arrive with this request's own end of input, even if another request was ahead.
+    // Wait for this request's own end of input, which carries the trailers, even if another request finished
+    // the output.
     if (has_all_output_) return has_all_input_ ? BodyRead::end(output_bytes_) : BodyRead::pending();
     if (wanted.is_poll()) return BodyRead::pending();
     if (!variant_->has_piece(output_pieces_)) break;
@@ -78,7 +79,8 @@ BodyRead EncodingSource::take_output() {
 }
 
 void EncodingSource::encode() {
-  // Another request that shares the form may have made the piece since this call was scheduled.
+  // Another request that shares the encoded variant may have produced the piece since this call was
+  // scheduled.
   if (has_all_output_ || variant_->has_piece(output_pieces_) || !has_input_to_encode()) return wake();
   if (!variant_->is_compressing()) {
     const std::uint64_t pending_bytes = input_bytes_ - pending_offset_;

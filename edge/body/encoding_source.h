@@ -15,15 +15,16 @@
 
 namespace meridian::edge {
 
-// Compresses the body of another source while it streams. All input received by the end of a loop iteration
-// is compressed and flushed, so the encoder delays nothing that the origin has sent. Reads must be
-// sequential, because compressed bytes cannot be made again.
+// Compresses the body of another source while it streams. All input received by the end of an event loop
+// iteration is compressed and flushed, so the encoder adds no delay. Reads must be sequential, because
+// compressed bytes cannot be regenerated.
 class EncodingSource final : public BodySource {
  public:
-  // The most input of one piece. Pieces of other responses wait a millisecond or two for it.
+  // Maximum input bytes per compressed piece. Compressing this much delays other responses by a millisecond
+  // or two.
   static constexpr std::size_t kPieceBytes = std::size_t{32} << 10U;
 
-  // Other requests may share `form`.
+  // The encoded variant `form` may be shared with other requests.
   EncodingSource(LoopContext& context, BodyListener& listener, BodySource& input,
                  std::shared_ptr<StreamingVariant> variant)
       : context_(context), listener_(listener), input_(input), variant_(std::move(variant)) {}
@@ -48,10 +49,11 @@ class EncodingSource final : public BodySource {
   BodySource& input_;
   const std::shared_ptr<StreamingVariant> variant_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  std::vector<SharedBytes> pending_;  // input that no output piece covers yet
+  std::vector<SharedBytes> pending_;  // input that has not been compressed yet
   std::uint64_t pending_offset_ = 0;
   std::uint64_t input_bytes_ = 0;
-  std::uint64_t encoded_bytes_ = 0;  // of input; exceeds input_bytes_ if another request is ahead
+  // Input bytes compressed so far; exceeds `input_bytes_` if another request is ahead.
+  std::uint64_t encoded_bytes_ = 0;
   std::uint64_t output_bytes_ = 0;
   std::size_t output_pieces_ = 0;
   bool has_all_input_ = false;

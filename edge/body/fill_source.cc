@@ -24,7 +24,7 @@ BodyRead FillSource::read(const ReadRequest& wanted) {
 
 BodyRead FillSource::read_from_ssd(const ReadRequest& wanted) {
   const Ref<const RefCounted> backing = fill_.fill().body().backing();
-  // The producer, on another thread, may have given up the disk just now.
+  // The producer, on another thread, may have just stopped writing to SSD.
   if (!backing) return read(wanted);
   ReadRequest in_fill = wanted;
   in_fill.offset -= base_;
@@ -48,7 +48,7 @@ QueueLimits FillSource::limits() const {
 
 ReleaseAction FillSource::release(const ClientStall& stall) {
   if (fill_.fill().body().backing()) {
-    // A running read is cancelled too: it may be waiting for the buffers that this client's queue pins.
+    // Also cancel a running read, which may be waiting for the buffers that this client's queue pins.
     chunks_.clear();
     return ReleaseAction::kRewind;
   }

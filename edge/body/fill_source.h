@@ -10,13 +10,12 @@
 
 namespace meridian::edge {
 
-// The body of a running fill: from its buffer, or from SSD for bytes that the buffer has already dropped.
-// Pieces from the buffer are not split, because the fill can give a dropped reader a digest only at a piece
-// boundary.
+// Reads the body of a running fill from its buffer, or from SSD for bytes that have left the buffer. Buffer
+// pieces are not split, because the fill can give a dropped reader a digest only at a piece boundary.
 class FillSource final : public BodySource {
  public:
-  // The fill's head must be published, and `fill` must stay subscribed while this source is used. `base` is
-  // the body offset of the fill's first byte.
+  // The fill's response head must be published, and `fill` must stay subscribed while this source is used.
+  // `base` is the body offset of the fill's first byte.
   FillSource(Store& store, BodyListener& listener, FillSubscription& fill, std::uint64_t base = 0)
       : fill_(fill), base_(base), chunks_(store, listener) {}
 

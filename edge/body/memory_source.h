@@ -12,12 +12,12 @@ namespace meridian::edge {
 // The body of an object in memory. Reads never wait and never allocate.
 class MemorySource final : public BodySource {
  public:
-  // `base` is the body offset of the object's first byte. It is not 0 for a slice.
+  // `base` is the body offset of the object's first byte; nonzero only for a slice of a large body.
   explicit MemorySource(Ref<const Object>&& object, std::uint64_t base = 0)
       : object_(std::move(object)), base_(base), piece_offset_(base) {}
 
   BodyRead read(const ReadRequest& wanted) override;
-  // The queue only refers to the object, so a long queue costs no memory and saves system calls.
+  // The queue only references the object, so a long queue costs no memory and saves system calls.
   QueueLimits limits() const override { return {std::size_t{1} << 20U}; }
   ReleaseAction release(const ClientStall&) override { return ReleaseAction::kKeep; }
 
@@ -29,7 +29,7 @@ class MemorySource final : public BodySource {
 
   const Ref<const Object> object_;
   const std::uint64_t base_;
-  std::size_t piece_ = 0;  // the search for the next piece starts here
+  std::size_t piece_ = 0;  // index at which the search for the next piece starts
   std::uint64_t piece_offset_;
 };
 

@@ -18,7 +18,7 @@ class PrefixVerifier {
   // `digests` must be in ascending order of length.
   explicit PrefixVerifier(std::vector<PrefixDigest> digests) : digests_(std::move(digests)) {}
 
-  // Has the contract of BodySource::read(). Until the digests are verified, offsets must not decrease.
+  // Reads like BodySource::read(). Until the digests are verified, offsets must not decrease.
   BodyRead read(BodySource& source, const ReadRequest& wanted);
   // Returns true if a read has failed because the body differs.
   bool has_mismatch() const { return has_mismatch_; }

@@ -80,7 +80,8 @@ ReplacementSourceFinder::FindResult ReplacementSourceFinder::check_fetch(const B
   return {FindResult::Kind::kFill, {}, false, *base};
 }
 
-// An origin without a free connection may have one soon, and this client has already waited anyway.
+// Retries after a temporary failure, because an origin connection may soon be free and this client has
+// already waited.
 bool ReplacementSourceFinder::schedule_retry() {
   const ErrorCode code = context_.fill.fill().error().code;
   const bool is_temporary = code == ErrorCode::kRefused || code == ErrorCode::kUnavailable;

@@ -19,22 +19,22 @@ namespace meridian::edge {
 class RemainderSupplier {
  public:
   virtual const config::EdgeConfig& config() const = 0;
-  // Returns the key of the request's response if it has no variants.
+  // Returns the cache key of the response, assuming that it has no variants.
   virtual std::string entry_key() const = 0;
 
-  // Allows every cold tier to be asked once more.
+  // Resets the cache lookup, so that each cold tier can be queried again.
   virtual void restart_lookup() = 0;
-  // Returns the stored response, fresh or not, or an empty Ref on a miss. Returns nullopt while a cold tier
-  // is being asked; the body's listener is woken afterwards.
+  // Returns the stored response, fresh or stale, or an empty Ref on a miss. Returns nullopt while a cold-tier
+  // lookup is pending; the body's listener is woken afterwards.
   virtual std::optional<Ref<const Object>> find_stored() = 0;
 
-  // Returns true if the request may share a fetch of the rest with other requests.
+  // Returns true if the fetch of the remaining body may be shared with other requests.
   virtual bool may_share_fetch() const = 0;
   struct FetchParams {
     std::string_view validator;
-    bool is_range = false;    // ask for the bytes from `begin` on, with If-Range
-    std::uint64_t begin = 0;  // 0 unless is_range
-    std::uint64_t skip = 0;   // the subscriber does not need this many bytes after `begin`
+    bool is_range = false;    // request the bytes from `begin` on, with If-Range
+    std::uint64_t begin = 0;  // first byte to fetch; 0 unless `is_range`
+    std::uint64_t skip = 0;   // bytes after `begin` that the subscriber does not need
     bool is_shared = false;
   };
   // Subscribes the request to a running or new fetch.
@@ -48,12 +48,13 @@ class RemainderSupplier {
 struct BodySourceContext {
   LoopContext& loop;
   BodyListener& listener;
-  FillSubscription& fill;  // progress of its fill must wake `listener`
+  FillSubscription& fill;  // progress of the subscribed fill must wake `listener`
   SliceSupplier& slices;
   RemainderSupplier& rest;
 };
 
-// Finds a new source for a body whose first source is gone: a stored copy, or else a new fetch.
+// Finds a replacement source for a partly sent body whose source was lost: a stored copy, or else a new
+// fetch.
 class ReplacementSourceFinder {
  public:
   explicit ReplacementSourceFinder(const BodySourceContext& context);
@@ -61,13 +62,13 @@ class ReplacementSourceFinder {
   struct FindResult {
     enum class Kind : std::uint8_t { kPending, kObject, kFill, kFailed };
     Kind kind = Kind::kPending;
-    Ref<const Object> object = {};  // kObject
-    bool is_partial = false;        // kObject: slices are missing
-    std::uint64_t base = 0;         // kFill: the offset at which the subscribed fill starts
+    Ref<const Object> object = {};  // set for kObject
+    bool is_partial = false;        // for kObject: some slices are missing
+    std::uint64_t base = 0;         // for kFill: the offset at which the subscribed fill starts
   };
   // Continues the search for the bytes from `wanted.offset` on. A poll does not start a search.
   FindResult find(const BodyIdentity& identity, const ReadRequest& wanted);
-  // Returns the cause of kFailed.
+  // Returns the error message after find() has returned kFailed.
   std::string error() const;
   static constexpr std::string_view kMismatch = "the origin's second response does not match the first";
 

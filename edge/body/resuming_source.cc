@@ -14,7 +14,7 @@ namespace {
 // A response that stays fresh this long is unlikely to change before a stalled client continues.
 constexpr std::int64_t kStableTtlS = 60;
 
-// Makes an object of a complete fill that is still in memory or on SSD.
+// Builds an Object from a complete fill whose body is still in memory or on SSD.
 Ref<const Object> object_of_fill(Fill& fill, std::string_view key, std::string_view via_name) {
   const FillHead& head = fill.head();
   ObjectMeta meta = head.meta;
@@ -116,7 +116,7 @@ BodyRead ResumingSource::fail_resumed(std::string_view cause) {
   return BodyRead::failed();
 }
 
-// --- failures
+// --- Source failures
 
 // Returns true if the read can be repeated with another source.
 bool ResumingSource::replace_failed_source(std::uint64_t offset) {
@@ -151,7 +151,8 @@ bool ResumingSource::leave_dropped_fill() {
   return true;
 }
 
-// A fetch that fails on its way to SSD leaves a partial object, whose missing slices can be fetched.
+// Switches to the partial object left by a fetch that failed while writing to SSD; its missing slices can be
+// fetched.
 bool ResumingSource::switch_to_partial_object() {
   const FillHead& head = context_.fill.fill().head();
   const std::int64_t now_s = context_.loop.now_s();
@@ -174,14 +175,14 @@ bool ResumingSource::replace_lost_chunk(Ref<const Object> object, std::uint64_t 
                                              std::move(object), offset);
     return true;
   }
-  // A busy disk has lost nothing. But Store::has_body() only samples a large body, so an object that really
-  // lacks this chunk must be removed, or it would cut the next response too.
+  // The read may have failed only because the disk is busy. If the chunk is really missing, remove the
+  // object: Store::has_body() only samples a large body, so the next response would be truncated too.
   Store& store = context_.loop.store();
   if (!store.has_chunk_at(*object, offset)) store.remove_if_current(*object);
   return false;
 }
 
-// --- stalled clients
+// --- Stalled clients
 
 ReleaseAction ResumingSource::release(const ClientStall& stall) {
   if (current_ == nullptr) return ReleaseAction::kKeep;
@@ -194,7 +195,8 @@ ReleaseAction ResumingSource::release(const ClientStall& stall) {
   return is_dropped && !leave_dropped_fill() ? ReleaseAction::kKeep : release;
 }
 
-// The buffer of a complete fill stays in memory only for its remaining readers. An object can be released.
+// Replaces a complete fill with an Object, which can be released; the fill's buffer would stay in memory for
+// its remaining readers.
 void ResumingSource::switch_to_fill_result() {
   Fill& fill = context_.fill.fill();
   if (fill.view().body != BodyState::kComplete || !(fill.body().is_retaining() || fill.body().backing()))
@@ -223,7 +225,8 @@ ReleaseAction ResumingSource::release_object(const Object& object, const ClientS
   std::optional<BodyIdentity> identity =
       BodyIdentity::from_response(object, context_.loop.name(), context_.loop.now_s());
   if (!identity || !can_read_again(object, *identity, stall)) return ReleaseAction::kKeep;
-  // The digest of the whole body would reveal a changed body only after most of it has been sent.
+  // Add a prefix digest, because the whole-body digest would reveal a change only after most of the body has
+  // been sent.
   identity->add_prefix_digest(object, stall.resume_offset);
   if (resumption_)
     resumption_->identity = *std::move(identity);
@@ -233,8 +236,8 @@ ReleaseAction ResumingSource::release_object(const Object& object, const ClientS
   return ReleaseAction::kRewind;
 }
 
-// Decides about an object that RAM has evicted or replaced. A replaced body exists nowhere else, so it is
-// held as long as the budget allows.
+// Returns true if an object that was evicted from RAM or replaced may be released and reread later. A
+// replaced body exists nowhere else, so it is held as long as the budget allows.
 bool ResumingSource::can_read_again(const Object& object, const BodyIdentity& identity,
                                     const ClientStall& stall) {
   Store& store = context_.loop.store();

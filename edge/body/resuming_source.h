@@ -28,7 +28,7 @@ class ResumingSource final : public BodySource {
 
   enum class Kind : std::uint8_t {
     kComplete,
-    kPartial,   // slices are missing
+    kPartial,   // some slices of the body are missing
     kEdgeMade,  // an encoded variant, whose bytes the origin cannot supply again
   };
   void open(Ref<const Object>&& object, Kind kind);
@@ -43,22 +43,23 @@ class ResumingSource final : public BodySource {
   std::string_view trailers() const override;
   std::string error() const override;
 
-  // Call this when the whole body is queued. An object in memory stays open, so that a later stall can still
+  // Call when the whole body is queued. An object in memory stays open, so that a later stall can still
   // release it.
   void finish() {
     if (!std::holds_alternative<MemorySource>(source_)) close();
   }
-  // Destroys the current source and leaves its fill.
+  // Destroys the current source and unsubscribes from its fill.
   void close();
   void reset();
 
  private:
-  // The state of a body that has lost its first source.
+  // The state needed to resume a body after its first source is lost.
   struct Resumption {
     Resumption(const BodySourceContext& context, BodyIdentity first)
         : identity(std::move(first)), finder(context) {}
     BodyIdentity identity;
-    // The response's body is `length` bytes at `shift` of the whole representation, which later sources hold.
+    // The response's body is `length` bytes at offset `shift` of the whole representation, which replacement
+    // sources hold.
     const std::uint64_t shift = identity.part_offset();
     const std::uint64_t length = identity.part_length().value_or(UINT64_MAX);
     ReplacementSourceFinder finder;
@@ -79,11 +80,11 @@ class ResumingSource final : public BodySource {
 
   const BodySourceContext context_;
   std::variant<std::monostate, MemorySource, SsdSource, FillSource, SliceSource> source_;
-  BodySource* current_ = nullptr;  // the member of source_
+  BodySource* current_ = nullptr;  // points to the active alternative of `source_`
   bool is_edge_made_ = false;
   std::unique_ptr<Resumption> resumption_;
   std::optional<SlowReaderBudget> budget_;  // accounts for an object that only this reader keeps alive
-  std::string trailers_;                    // of a fill that was replaced by its result
+  std::string trailers_;                    // trailers of a fill that was replaced by its completed object
   std::string error_;
 };
 

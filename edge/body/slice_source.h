@@ -14,19 +14,20 @@
 
 namespace meridian::edge {
 
-// Fetches slices on behalf of a request. The request decides what may be shared and stored.
+// Fetches slices (aligned ranges of a large body) on behalf of a request. The request decides what may be
+// shared and stored.
 class SliceSupplier {
  public:
-  // Returns true if the missing parts of this object, whose body is detached, can be fetched as slices.
+  // Returns true if the missing parts of this object's separately stored body can be fetched as slices.
   virtual bool can_fetch(const Object& object) const = 0;
   virtual SliceGrid slice_grid(const Object& object) const = 0;
   // Returns true if a slice that this request fetches is expected to be stored.
   virtual bool will_store(const Object& object) const = 0;
   // Subscribes the request to a fetch that includes the first byte of `wanted`.
   virtual void subscribe(const Ref<const Object>& object, const ByteSpan& wanted) = 0;
-  // Returns the bytes that the fetch of the last subscribe() brings.
+  // Returns the byte range covered by the fetch of the last subscribe().
   virtual ByteSpan subscribed_range() const = 0;
-  // Leaves the fetch. The next subscribe() for the same slice starts a fetch that is not shared.
+  // Unsubscribes from the fetch. The next subscribe() for the same slice starts an unshared fetch.
   virtual void leave_shared_fetch() = 0;
   // Starts a fetch of the slice without a subscription, if its result can be shared.
   virtual void prefetch(const Ref<const Object>& object, const ByteSpan& slice) = 0;
@@ -38,12 +39,12 @@ class SliceSupplier {
 // Returns true if the subscriber cannot use the fetch of a slice that another request has started.
 bool needs_own_fetch(const FillSubscription& fill);
 
-// A stored body of which some slices are missing. Stored slices come from RAM and SSD. Missing ones are
-// fetched in the order in which the client reads them, at most one slice ahead.
+// Reads a stored body with missing slices. Stored slices come from RAM and SSD. Missing slices are fetched in
+// the order in which the client reads them, at most one slice ahead.
 class SliceSource final : public BodySource {
  public:
-  // `fill` may already be subscribed through `supplier`. The disk is not asked for the chunk that contains
-  // `lost_offset`.
+  // `fill` may already be subscribed through `supplier`. The chunk that contains `lost_offset` is not read
+  // from disk.
   SliceSource(LoopContext& context, BodyListener& listener, SliceSupplier& supplier, FillSubscription& fill,
               Ref<const Object> object, std::uint64_t lost_offset = UINT64_MAX)
       : context_(context),
@@ -59,7 +60,7 @@ class SliceSource final : public BodySource {
   std::string error() const override { return error_; }
 
  private:
-  // These return nullopt if the bytes must come from elsewhere.
+  // These functions return nullopt if the bytes must come from another source.
   std::optional<BodyRead> read_fetched(const ReadRequest& wanted);
   std::optional<BodyRead> read_stored(const ReadRequest& wanted);
   void prefetch_after(const ByteSpan& slice, const ReadRequest& wanted);

@@ -8,7 +8,7 @@
 
 namespace meridian::edge {
 
-// The body of an object that is complete on SSD; see Object::detached_body().
+// Reads the body of an object that is stored completely on SSD; see Object::detached_body().
 class SsdSource final : public BodySource {
  public:
   SsdSource(Store& store, BodyListener& listener, Ref<const Object> object)

@@ -13,30 +13,30 @@
 
 namespace meridian::edge {
 
-// The folder in which an edge keeps its managed certificates: one file for each host, with its key and the
-// state of its order. Only the owner can read them, and each is replaced whole. If several processes use the
-// folder, as in an upgrade, only the holder of the lock writes. Blocks; on one thread.
+// The directory in which an edge stores its ACME certificates: one file per host, with its key and order
+// state. Files are readable only by their owner and replaced atomically. If several processes share the
+// directory, as in an upgrade, only the lock holder writes. Calls block; single-threaded.
 class CertificateFolder {
  public:
-  // Creates the folder if it is missing.
+  // Opens the directory, creating it if it is missing.
   [[nodiscard]] static Result<std::unique_ptr<CertificateFolder>> open(const std::string& path);
   ~CertificateFolder();
   CertificateFolder(const CertificateFolder&) = delete;
   CertificateFolder& operator=(const CertificateFolder&) = delete;
 
-  // Returns owns(). Never succeeds after let_go().
+  // Tries to acquire the write lock, and returns owns(). Never succeeds after let_go().
   bool try_lock();
   bool holds_lock() const { return holds_lock_; }
   void release_lock();
-  // Whether a file was written since read_all() began.
+  // Returns true if a file was written since the last read_all() began.
   bool has_changed() const;
 
-  // Leaves out the files that cannot be read, and reports each.
+  // Reads all certificate records. Skips unreadable files and reports each to `complain`.
   std::vector<acme::Record> read_all(const std::function<void(const std::string&)>& log_error);
   [[nodiscard]] Result<void> write(const acme::Record& record);
   void remove(std::string_view name);
 
-  // Other files, by their names.
+  // Read and write other files in the directory by name.
   [[nodiscard]] Result<std::optional<std::string>> read_file(std::string_view file) const;
   [[nodiscard]] Result<void> write_file(std::string_view file, std::string_view text);
 

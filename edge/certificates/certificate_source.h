@@ -10,11 +10,11 @@
 
 namespace meridian::edge {
 
-// Where the managed certificates of an edge come from: its own orders, or those of the fleet's leader. On one
-// loop.
+// Obtains an edge's ACME certificates, either through its own orders or from the fleet's leader. Used on one
+// event loop.
 class CertificateSource {
  public:
-  // All of it outlives the source.
+  // Dependencies of the source, all of which must outlive it.
   struct Parts {
     EventLoop& loop;
     Resolver& resolver;
@@ -22,16 +22,17 @@ class CertificateSource {
     ManagedCertificates& held;
     std::function<void(const std::string&)> say;
   };
-  // How often a process asks whether another one has released the folder.
+  // Interval at which a process polls for the directory lock.
   static constexpr std::int64_t kLockPollMs = 200;
 
   virtual ~CertificateSource() = default;
-  // `settings`: nullptr: the configuration has no `acme`. `prefers_tls`: no listener speaks plain HTTP.
+  // Applies new settings. `settings` is nullptr if the configuration has no `acme`. `prefers_tls` is true if
+  // no listener serves plain HTTP.
   virtual void apply_settings(std::shared_ptr<const acme::Settings> settings, bool prefers_tls) = 0;
-  // Orders a certificate for a host that the app has allowed. Calls `refused`, perhaps inside, if none will
-  // come.
+  // Orders a certificate on demand for a host that the application has approved. Calls `refused`, possibly
+  // synchronously, if no certificate will be issued.
   virtual void order_on_demand(const std::string& host, std::function<void()> refused) = 0;
-  // Another process takes over the folder.
+  // Releases the certificate directory to another process.
   virtual void release_folder() = 0;
 };
 

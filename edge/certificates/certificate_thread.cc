@@ -18,7 +18,7 @@ bool has_listener(const config::EdgeConfig& config, bool with_tls) {
       [with_tls](const config::ListenConfig& each) { return each.tls.has_value() == with_tls; });
 }
 
-// Without the hosts that files cover.
+// Returns the ACME settings, excluding hosts that certificate files already cover.
 std::shared_ptr<const acme::Settings> settings_of(const config::EdgeConfig& config,
                                                   const CertificateStore& store) {
   if (!config.acme) return nullptr;

@@ -13,8 +13,8 @@
 
 namespace meridian::edge {
 
-// The thread of an edge that obtains its managed certificates, so that neither an authority nor a disk delays
-// a request. Runs only on edges that need it. Called on the main thread; outlives the workers.
+// Obtains an edge's ACME certificates on a background thread, so that neither a CA nor a disk delays a
+// request. The thread runs only if needed. Called on the main thread; outlives the workers.
 class CertificateThread {
  public:
   using Say = std::function<void(const std::string&)>;
@@ -24,25 +24,27 @@ class CertificateThread {
   CertificateThread(const CertificateThread&) = delete;
   CertificateThread& operator=(const CertificateThread&) = delete;
 
-  // The part of a new configuration that can fail: opens the folder, and serves what it holds. `control` may
-  // be nullptr.
+  // Performs the fallible part of applying a configuration: opens the certificate directory and serves its
+  // certificates. `control` may be nullptr.
   [[nodiscard]] Result<void> prepare(const config::EdgeConfig& config, const ControlThread* control);
-  // The configuration is in force, and the store knows its files. Warns of revocation lists that end.
+  // Applies the configuration, once the certificate store has loaded its files. Warns about CRLs that expire
+  // soon.
   void apply_config(const config::EdgeConfig& config);
-  // Another process takes over.
+  // Releases the certificate directory to the process that takes over.
   void release_folder();
 
   ManagedCertificates& certificates() { return certificates_; }
-  // Whether the configuration names another folder than the one in use.
+  // Returns true if the configuration names a different directory than the directory in use.
   bool folder_has_changed(const config::EdgeConfig& config) const;
   void report_metrics(stats::MetricSink& to) const;
 
  private:
-  // All that lives on the thread, in the order of use.
+  // The objects that live on the certificate thread, in dependency order.
   struct ThreadState {
     std::unique_ptr<EventLoop> loop;
     std::unique_ptr<Resolver> resolver;
-    std::unique_ptr<Resolver> allowed;  // for the urls of a fleet's document
+    // Resolver restricted to allowed addresses, for URLs from the fleet configuration.
+    std::unique_ptr<Resolver> allowed;
     std::unique_ptr<CertificateFolder> folder;
     std::unique_ptr<CertificateSource> source;
     std::unique_ptr<OnDemandAuthorizer> gate;
@@ -52,7 +54,7 @@ class CertificateThread {
   ManagedCertificates certificates_;
   CrlExpiry crl_expiry_;
   acme::OrderCounts counts_;
-  std::string own_folder_;  // of an edge without a control plane
+  std::string own_folder_;  // certificate directory of an edge without a control plane
   bool has_acme_ = false;
   std::unique_ptr<ThreadState> running_;
   std::thread thread_;

@@ -10,7 +10,7 @@ constexpr std::int64_t kComplainAgainMs = 60'000;
 }  // namespace
 
 bool OnDemandAuthorizer::may_get_certificate(const std::string& host, const acme::Settings& settings) {
-  // Observers ask for the second name below wildcard hosts (config/probed_sites.cc).
+  // Health probes use the "meridian-probe." label under wildcard hosts (config/probed_sites.cc).
   if (host.starts_with('*') || host.starts_with("meridian-probe.")) return false;
   return settings.names.contains(host) ||
          (settings.on_demand && wire::is_publicly_certifiable(host) && !settings.excepted.contains(host));

@@ -14,13 +14,14 @@
 
 namespace meridian::edge {
 
-// Decides about a host for which a handshake waits. Any client can name any host, so the app is asked before
-// anything is ordered or stored, at a limited rate, and its refusals are remembered. On one loop.
+// Decides whether to order an on-demand certificate for a host whose TLS handshake is waiting. Any client can
+// name any host, so the application must approve it first. Approval requests are rate-limited and denials are
+// cached. Used on one event loop.
 class OnDemandAuthorizer {
  public:
-  static constexpr std::size_t kMaxPendingApprovals = 32;  // at one time
+  static constexpr std::size_t kMaxPendingApprovals = 32;  // maximum concurrent approval requests
   static constexpr std::size_t kApprovalsPerSecond = 50;
-  static constexpr std::size_t kMaxRefusals = 10'000;  // the oldest is forgotten first
+  static constexpr std::size_t kMaxRefusals = 10'000;  // maximum cached denials; the oldest is evicted first
   static constexpr std::int64_t kApprovalTimeoutMs = 5000;
 
   enum class Outcome : std::uint8_t { kAllowed, kRefused, kRemembered, kUnanswered, kBusy, kNotOrdered };
@@ -30,13 +31,14 @@ class OnDemandAuthorizer {
   OnDemandAuthorizer(CertificateSource::Parts parts, CertificateSource& source)
       : deps_(std::move(parts)), source_(source), app_(deps_.loop, deps_.resolver, "", kApprovalTimeoutMs) {}
 
-  // Whether a handshake for this host has a reason to wait. Pure.
+  // Returns true if a certificate may be issued for this host, so that a handshake should wait. Has no side
+  // effects.
   static bool may_get_certificate(const std::string& host, const acme::Settings& settings);
-  // Resumes the waiting handshakes, with a certificate or without one.
+  // Handles handshakes that wait for `host`; they eventually resume with or without a certificate.
   void handle_waiting_handshake(const std::string& host, const acme::Settings& settings);
-  // Asks the app, and has the certificate ordered if it agrees.
+  // Requests approval from the application, and orders the certificate if it is granted.
   void request_approval(const std::string& host, const acme::OnDemandSettings& on_demand);
-  // From any thread.
+  // Returns the number of requests with the given outcome. Thread-safe.
   std::uint64_t outcome_count(std::size_t end) const { return counts_[end].load(std::memory_order_relaxed); }
 
  private:
@@ -52,7 +54,8 @@ class OnDemandAuthorizer {
   std::int64_t second_ = 0;
   std::size_t asked_in_second_ = 0;
   std::unordered_set<std::string> refused_;
-  std::deque<std::pair<std::int64_t, std::string>> refusals_;  // the same, each with its end
+  // (expiry time, host) for each entry of `refused_`, oldest first.
+  std::deque<std::pair<std::int64_t, std::string>> refusals_;
   std::int64_t last_logged_ms_ = 0;
   std::array<std::atomic<std::uint64_t>, kOutcomeLabels.size()> counts_{};
 };

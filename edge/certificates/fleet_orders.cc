@@ -9,9 +9,9 @@ namespace {
 
 constexpr std::string_view kSecretsFile = "fleet.secrets";
 constexpr std::size_t kMaxRecordLineBytes = 256 * 1024;
-constexpr std::size_t kMaxHostsPerRequest = 400;  // in one request
+constexpr std::size_t kMaxHostsPerRequest = 400;  // maximum hosts per request
 constexpr std::size_t kMaxFleetDemands = 64;
-constexpr std::size_t kStoredAtOnce = 16;  // files, each with its own sync
+constexpr std::size_t kStoredAtOnce = 16;  // files written per batch, each with its own fsync
 constexpr std::size_t kForgottenAtOnce = 8;
 constexpr std::int64_t kStoreAgainMs = 10'000;
 constexpr std::int64_t kSweepMs = 60'000;
@@ -51,11 +51,11 @@ void FleetCertificateSource::apply_settings(std::shared_ptr<const acme::Settings
         std::make_unique<CertificateProgressReporter>(CertificateProgressReporter::Dependencies{
             deps_.loop, *servers_, link_, position_, deps_.say, [this] { request_timer_.arm(0); }});
   }
-  // A configuration has come, so a node answers.
+  // Reconnect now, because a new configuration shows that a control node is reachable.
   if (stream_ == nullptr) follow_.arm(0);
 }
 
-// --- the stream
+// --- Certificate stream
 
 void FleetCertificateSource::open_stream() {
   http::ClientRequest request;
@@ -118,7 +118,7 @@ Result<void> FleetCertificateSource::handle_stream_line(std::string_view line) {
     }
     const std::string thumbprint = acme::string_member(*json, "thumbprint");
     const bool is_other_account = std::exchange(position_.thumbprint, thumbprint) != thumbprint;
-    // Only a stream that lasts ends the pauses between attempts.
+    // Reset the backoff only once the stream has stayed up.
     const bool was_up = std::exchange(is_up_, true);
     if (was_up) tries_ = 0;
     if (is_other_log || !was_up) apply_settings(settings_, prefers_tls_);
@@ -152,8 +152,8 @@ Result<void> FleetCertificateSource::apply_secrets(const wire::Json& json) {
 }
 
 void FleetCertificateSource::apply_record(acme::Record record) {
-  // A log that was restored from a backup may have no certificate, or an expired one, where this edge has
-  // one.
+  // Keep this edge's certificate if the record has none or an expired one, as after the log was restored from
+  // a backup.
   const std::shared_ptr<const acme::Record> held = deps_.held.find(record.name);
   if (held != nullptr && record.not_after_ms < std::min(deps_.loop.wall_ms(), held->not_after_ms)) {
     record.chain = held->chain;
@@ -171,7 +171,7 @@ void FleetCertificateSource::apply_record(acme::Record record) {
 void FleetCertificateSource::on_stream_lost(const std::string& why) {
   stream_.reset();
   is_up_ = false;
-  // The edge's own certificate may have been renewed.
+  // Drop existing connections, because the edge's own client certificate may have been renewed.
   servers_->reset_connections();
   if (++tries_ > servers_->size() && settings_ != nullptr && std::exchange(logged_error_, why) != why)
     deps_.say("cannot get certificates from any control node, so the edge keeps using its current ones: " +
@@ -180,7 +180,7 @@ void FleetCertificateSource::on_stream_lost(const std::string& why) {
   follow_.arm(reconnect_backoff_ms(tries_, servers_->size(), link_.retry_ms, deps_.loop.random().u64()));
 }
 
-// --- wishes
+// --- Certificate requests
 
 std::unique_ptr<Operation> FleetCertificateSource::request_certificates(const std::vector<std::string>& hosts,
                                                                         bool is_on_demand,
@@ -207,7 +207,8 @@ std::unique_ptr<Operation> FleetCertificateSource::request_certificates(const st
       });
 }
 
-// A node takes a host when the version that names it is in force on all edges.
+// Sends the pending hosts. A node accepts a host once the configuration version that names it is active on
+// all edges.
 void FleetCertificateSource::send_pending_hosts() {
   if (!can_request_certificates() || pending_hosts_request_ != nullptr || pending_hosts_.empty()) return;
   std::vector<std::string> hosts;
@@ -232,7 +233,7 @@ void FleetCertificateSource::order_on_demand(const std::string& host, std::funct
                                         });
 }
 
-// --- the folder
+// --- Persistence
 
 void FleetCertificateSource::persist_pending() {
   if (!deps_.folder.try_lock()) return store_.arm(kLockPollMs);
@@ -248,13 +249,13 @@ void FleetCertificateSource::persist_pending() {
   if (!written || !unstored_.empty()) store_.arm(written ? 0 : kStoreAgainMs);
 }
 
-// By the same rule as the leader, which therefore tells of no removal.
+// Drops obsolete records by the same rule as the leader, which therefore sends no removal events.
 void FleetCertificateSource::drop_obsolete_records() {
   sweep_.arm(kSweepMs);
   if (settings_ == nullptr) return;
   deps_.folder.try_lock();
   const std::int64_t now_ms = deps_.loop.wall_ms();
-  // The clock was ahead, so the log may have what this edge has dropped.
+  // The clock was ahead, so refetch the records that may have been dropped too early.
   if (now_ms < dropped_ms_) {
     dropped_ms_ = 0;
     position_.revision = 0;
@@ -271,8 +272,8 @@ void FleetCertificateSource::drop_obsolete_records() {
   if (can_request_certificates()) reorder_missing_from_log(all);
 }
 
-// A log that was restored or lost lacks customers' hosts, and nobody would renew their certificates. They
-// take turns, so that those which the app refuses do not keep the others waiting.
+// Reorders on-demand certificates that a restored or lost log lacks, which nobody would renew otherwise. Goes
+// round-robin, so that hosts denied by the application do not starve the others.
 void FleetCertificateSource::reorder_missing_from_log(const ManagedCertificates::Records& all) {
   if (!settings_->on_demand) return;
   const std::int64_t now_ms = deps_.loop.wall_ms();

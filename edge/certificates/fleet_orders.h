@@ -15,12 +15,13 @@
 
 namespace meridian::edge {
 
-// The certificates of an edge of a fleet. Tells the control plane which hosts need one, follows a stream with
-// the certificates, their keys and the secret of session tickets, and keeps all of it for a start without a
-// control plane. The stream is not that of purges, which viewers may read and neighbours pass on.
+// Obtains the certificates of an edge in a fleet. Reports the hosts that need certificates to the control
+// plane, and follows a stream of certificates, keys and the session ticket secret. Persists them so that the
+// edge can start without a control plane. This stream is separate from the purge stream, which viewers may
+// read and neighbors relay.
 class FleetCertificateSource final : public CertificateSource {
  public:
-  // Serves what the folder holds.
+  // Loads and serves the certificates in the directory.
   FleetCertificateSource(Parts parts, config::ControlLinkConfig link,
                          std::unique_ptr<ControlServers> servers);
 
@@ -54,28 +55,28 @@ class FleetCertificateSource final : public CertificateSource {
   bool prefers_tls_ = false;
 
   std::size_t server_ = 0;
-  std::uint64_t tries_ = 0;  // since the last line
+  std::uint64_t tries_ = 0;  // connection attempts since the stream last made progress
   std::unique_ptr<Operation> stream_;
   bool is_up_ = false;
-  std::string rest_;  // the begin of the next line
+  std::string rest_;  // incomplete last line of the stream
   CertificateProgressReporter::StreamPosition position_;
   std::unique_ptr<CertificateProgressReporter>
-      progress_reporter_;     // nullptr: the configuration has no `acme`
-  std::string logged_error_;  // the last complaint
+      progress_reporter_;     // nullptr if the configuration has no `acme`
+  std::string logged_error_;  // last logged error, to suppress repeats
 
-  acme::Names pending_hosts_;  // wanted hosts that the node has not taken yet
+  acme::Names pending_hosts_;  // hosts that the control node has not accepted yet
   std::unique_ptr<Operation> pending_hosts_request_;
   std::map<std::string, std::unique_ptr<Operation>> demands_;
 
-  std::string secrets_;  // as the folder is to hold them
+  std::string secrets_;  // serialized content of the secrets file
   bool are_secrets_stored_ = true;
   acme::Names unstored_;
 
   acme::ExpiryGracePeriod grace_;
-  std::int64_t dropped_ms_ = 0;  // when the edge last dropped a record
-  acme::Names logged_;           // the held records that the log of this era has sent
+  std::int64_t dropped_ms_ = 0;  // time at which the edge last dropped a record
+  acme::Names logged_;           // names of the records received from the log of the current era
   OnDemandAuthorizer forgotten_gate_;
-  std::string asked_last_;  // of those that it has not
+  std::string asked_last_;  // cursor: the last host reordered because the log lacked it
 
   Timer follow_;
   Timer request_timer_;

@@ -32,7 +32,8 @@ bool ManagedCertificates::put(acme::Record record) {
   return true;
 }
 
-// Without the certificate the authority reports that the challenge has failed.
+// Installs the TLS-ALPN-01 challenge certificate. Errors are ignored, because the CA then reports the
+// challenge as failed.
 void ManagedCertificates::install_alpn_challenge(const acme::Record& record) {
   store_->remove_challenge(record.name);
   if (record.order.challenge.empty()) return;
@@ -60,7 +61,7 @@ ManagedCertificates::Records ManagedCertificates::all() const {
   return records_;
 }
 
-// For hosts that this edge does not know too: another edge may have the newer configuration.
+// Also answers for unknown hosts, because another edge may have a newer configuration.
 std::optional<std::string> ManagedCertificates::http01_response(std::string_view authority,
                                                                 std::string_view path) {
   const std::string_view token = path.substr(kChallengePath.size());

@@ -16,8 +16,8 @@
 
 namespace meridian::edge {
 
-// The managed certificates of an edge, and the account's thumbprint. Brings them to the listeners, answers
-// HTTP-01, and tells operators. One thread changes it; any thread reads.
+// An edge's ACME certificates and account thumbprint. Installs the certificates for the listeners, answers
+// HTTP-01 challenges, and reports status. One thread writes; any thread reads.
 class ManagedCertificates {
  public:
   static constexpr std::string_view kChallengePath = "/.well-known/acme-challenge/";
@@ -29,27 +29,27 @@ class ManagedCertificates {
   // `settings` is nullptr if the configuration has no `acme`.
   void set_settings(std::shared_ptr<const acme::Settings> settings) EXCLUDES(mutex_);
   void set_thumbprint(std::string thumbprint) EXCLUDES(mutex_);
-  // Returns whether the record differs from the one so far.
+  // Stores a record. Returns true if it differs from the previous record.
   bool put(acme::Record record) EXCLUDES(mutex_);
   void remove(const std::string& name) EXCLUDES(mutex_);
   std::shared_ptr<const acme::Record> find(std::string_view name) const EXCLUDES(mutex_);
   Records all() const EXCLUDES(mutex_);
 
-  // The body for a request below kChallengePath (RFC 8555 section 8.3). Returns nullopt if the app has to
-  // answer the request.
+  // Returns the HTTP-01 response body for a request under kChallengePath (RFC 8555 section 8.3), or nullopt
+  // if the request must go to the origin.
   std::optional<std::string> http01_response(std::string_view authority, std::string_view path)
       EXCLUDES(mutex_);
 
-  // The JSON that `meridian certificates` reads.
+  // Returns the status JSON that `meridian certificates` reads.
   std::string status_json(std::int64_t now_ms) const EXCLUDES(mutex_);
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const EXCLUDES(mutex_);
 
  private:
-  // The hosts that are to have a certificate, with an empty record for those that nobody has ordered yet.
+  // A host that should have a certificate. Its record is empty if no order has been placed yet.
   struct WantedHost {
     std::shared_ptr<const acme::Record> record;
     bool is_configured = false;
-    std::int64_t next_ms = 0;  // of its next order
+    std::int64_t next_ms = 0;  // time of the next order attempt
   };
   std::vector<WantedHost> wanted_hosts(std::int64_t now_ms) const EXCLUDES(mutex_);
   void install_alpn_challenge(const acme::Record& record);

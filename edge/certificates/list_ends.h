@@ -11,15 +11,15 @@
 
 namespace meridian::edge {
 
-// When the revocation lists for client certificates end, as their files were when a configuration came into
-// force. A list that is out of date locks out all clients of its authority.
+// Expiry times of the CRLs for client certificates, read when a configuration is applied. An expired CRL
+// locks out all clients of its CA.
 class CrlExpiry {
  public:
   CrlExpiry() = default;
   explicit CrlExpiry(const config::EdgeConfig& config);
 
-  // Both report only lists that expire soon (config::trouble_of()): many live for fewer days than the alerts
-  // about certificates allow.
+  // Both functions report only CRLs that expire soon (config::trouble_of()), because many CRLs have a shorter
+  // lifetime than the certificate alert threshold.
   std::vector<std::string> warnings(std::int64_t now_ms) const;
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
 

@@ -61,7 +61,7 @@ void CertificateProgressReporter::send_report(std::size_t index) {
       [this, index](const Result<http::ClientResponse>& answer) { on_response(index, answer); });
 }
 
-// A node that is away stays what it was.
+// An unreachable node keeps its last known state.
 void CertificateProgressReporter::on_response(std::size_t index, const Result<http::ClientResponse>& answer) {
   const std::string before = blocking_reason();
   const bool could_ask = nodes_support_acme();

@@ -12,9 +12,9 @@
 
 namespace meridian::edge {
 
-// Tells every control node what this edge has got of the stream of certificates, so that the leader can wait
-// for it before an authority validates. The answers show whether all nodes know certificates: a node of the
-// first release does not, and would stop at their entries in the log. On one loop.
+// Reports this edge's position in the certificate stream to every control node, so that the leader can wait
+// for the edge before the CA validates. The responses show whether all nodes support certificates: a node of
+// the first release would stop at their log entries. Used on one event loop.
 class CertificateProgressReporter {
  public:
   static constexpr const char* kRoute = "/v1/edges/self/certificates";
@@ -22,7 +22,7 @@ class CertificateProgressReporter {
   struct StreamPosition {
     std::uint64_t era = 0;
     std::uint64_t revision = 0;
-    std::string thumbprint;  // empty: the log has no account yet
+    std::string thumbprint;  // ACME account thumbprint; empty if the log has no account yet
   };
   struct Dependencies {
     EventLoop& loop;
@@ -30,14 +30,15 @@ class CertificateProgressReporter {
     const config::ControlLinkConfig& link;
     const StreamPosition& holding;
     std::function<void(const std::string&)> say;
-    std::function<void()> opened;  // may_ask() has become true
+    std::function<void()> opened;  // called when may_ask() becomes true
   };
-  // Tells at once, and then regularly.
+  // Reports immediately, and then periodically.
   explicit CertificateProgressReporter(Dependencies parts);
 
-  // The leader may be waiting for what the edge has just got.
+  // Schedules an immediate report, because the leader may be waiting for it.
   void schedule_report() { timer_.arm(0); }
-  // Whether the log may get entries about certificates: it has some, or every node has said that it can.
+  // Returns true if certificate entries may be added to the log: it already has some, or every node has
+  // confirmed support.
   bool nodes_support_acme() const;
 
  private:
@@ -45,7 +46,7 @@ class CertificateProgressReporter {
     std::unique_ptr<Operation> running;
     bool wants_more = false;
     bool understands = false;
-    std::string obstacle;  // a sentence, if it has answered otherwise or not at all
+    std::string obstacle;  // error message if the node has not confirmed support
   };
   void send_report(std::size_t index);
   void on_response(std::size_t index, const Result<http::ClientResponse>& answer);

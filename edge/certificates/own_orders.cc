@@ -94,7 +94,7 @@ void LocalCertificateSource::release_folder() {
   deps_.folder.release_lock();
 }
 
-// A certificate is served even if the disk does not take it.
+// The certificate is served even if it cannot be written to disk.
 void LocalCertificateSource::save(const acme::Record& record, Done done) {
   const Result<void> written = deps_.folder.write(record);
   deps_.held.put(record);

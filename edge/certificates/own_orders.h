@@ -9,11 +9,13 @@
 
 namespace meridian::edge {
 
-// The certificates of an edge without a control plane. The process that has locked the folder orders; another
-// one serves what it finds there, and continues the orders when it gets the lock.
+// Obtains the certificates of an edge without a control plane. The process that holds the directory lock
+// places the orders; any other process serves the stored certificates, and continues the orders when it gets
+// the lock.
 class LocalCertificateSource final : public CertificateSource, private acme::RecordStore {
  public:
-  // Serves what the folder holds. Fails if the account's key can neither be read nor made.
+  // Loads and serves the certificates in the directory. Fails if the account key can be neither read nor
+  // created.
   [[nodiscard]] static Result<std::unique_ptr<LocalCertificateSource>> open(Parts parts,
                                                                             acme::OrderCounts& counts);
 
@@ -32,10 +34,10 @@ class LocalCertificateSource final : public CertificateSource, private acme::Rec
 
   const Parts deps_;
   acme::OrderCounts& counts_;
-  std::optional<acme::AccountKey> key_;  // nothing: the owner of the folder has not made it yet
+  std::optional<acme::AccountKey> key_;  // nullopt until the lock holder has created the account key
   std::shared_ptr<const acme::Settings> settings_;
   bool prefers_tls_ = false;
-  std::unique_ptr<acme::RenewalController> controller_;  // nullptr: this process does not order
+  std::unique_ptr<acme::RenewalController> controller_;  // nullptr if this process does not place orders
   Timer watch_;
 };
 

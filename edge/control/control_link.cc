@@ -6,12 +6,13 @@
 namespace meridian::edge {
 namespace {
 
-// How often another process is asked whether it has let go, and a disk whether it writes again.
+// Interval for polling the journal lock while another process holds it.
 constexpr std::int64_t kLockPauseMs = 10;
 constexpr const char* kTakenOver = "another process of this edge is taking over; repeat the request";
 constexpr std::int64_t kFirstMendPauseMs = 500;
 constexpr std::int64_t kMaxMendPauseMs = 30'000;
-// Eras of a history of one's own count milliseconds, and lie before; those of control planes microseconds.
+// Eras of a local history are Unix milliseconds and lie below this value; control plane eras are
+// microseconds.
 constexpr std::uint64_t kMinControlEra = 100'000'000'000'000;
 
 }  // namespace
@@ -93,14 +94,15 @@ void ControlLink::release_journal() {
 }
 
 void ControlLink::on_events_applied() {
-  // First of all, so that a client that learns of the purge also finds it in this edge's metrics and reports.
+  // Publish the status first, so that a client that sees the purge confirmed also finds it in this edge's
+  // metrics and reports.
   if (deps_.on_change) deps_.on_change();
   if (forwarder_) forwarder_->on_events_applied();
   if (reporter_) reporter_->schedule_report();
   if (deps_.state.has_unsaved_events() && !recovery_timer_.armed()) recovery_timer_.arm(recovery_backoff_ms_);
 }
 
-// Tries to become the one that writes, and to write again, until both is so.
+// Retries until this process holds the journal lock and can write to the journal.
 void ControlLink::recover_journal() {
   ControlState& state = deps_.state;
   if (has_released_journal_) return;
@@ -131,9 +133,8 @@ void ControlLink::purge(ForwardedPurge request, PurgeForwarder::Done done) {
   forwarder_->purge(std::move(request), std::move(done));
 }
 
-// An edge that has no control plane knows all purges that there were, unless its journal is damaged or gone:
-// then a new history begins. Its era counts milliseconds, so that the one of a control plane, which may come
-// later, is later in any case.
+// Starts a new local history if the journal of an edge without a control plane is damaged or missing. The era
+// is in milliseconds, so that the era of any future control plane is higher.
 void ControlLink::begin_local_history() {
   ControlState& state = deps_.state;
   if (!state.owns_journal() || has_left_control_plane() ||
@@ -144,15 +145,15 @@ void ControlLink::begin_local_history() {
   event.epoch = 1;
   event.seq = 1;
   event.time_ms = deps_.loop.wall_ms();
-  // Also later than what was stored while it followed one.
+  // The era must also exceed the numbers of all objects stored under an earlier history.
   const std::uint64_t era =
       std::max(static_cast<std::uint64_t>(event.time_ms), state.follower().max_global_seq() + 1);
   event.body = R"({"purges":{"era":)" + std::to_string(era) + R"(,"floor":0,"kept":[]}})";
   state.apply_events({&event, 1}, true);
 }
 
-// Whether the edge has followed a control plane and is now configured without one. Its own purges would get
-// numbers of the old log, which would mean something else to stored objects if that control plane returned.
+// Returns true if the edge once followed a control plane and is now configured without one. Local purges
+// would reuse sequence numbers of the old log, which would conflict if that control plane returned.
 bool ControlLink::has_left_control_plane() const {
   return !stream_ && deps_.state.follower().era() >= kMinControlEra;
 }
@@ -163,8 +164,8 @@ std::string ControlLink::left_control_plane_message() const {
          config_.data_folder + " and the files of cache.ssd";
 }
 
-// Milliseconds since the era began, so that the number of a purge that was applied and not saved is not used
-// again by the next process: what was fetched since then bears it.
+// Returns the milliseconds since the era began, so that a restarted process never reuses the number of an
+// applied but unsaved purge, which stored objects may carry.
 std::uint64_t ControlLink::next_local_seq() {
   const auto now_ms = static_cast<std::uint64_t>(deps_.loop.wall_ms());
   const std::uint64_t era = deps_.state.follower().era();

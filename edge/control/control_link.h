@@ -20,31 +20,31 @@
 
 namespace meridian::edge {
 
-// The state of the link, for metrics and operators; a copy.
+// A snapshot of the control plane connection's state, for metrics and operators.
 struct ControlLinkStatus {
   bool is_up = false;
   bool owns_journal = false;  // this process writes the journal
   bool distrusts_cache = false;
   bool has_servers = false;
   std::string server;
-  std::string down_reason;      // the reason why there is no event stream
-  std::string journal_error;    // the reason why the journal is not written
-  std::int64_t silent_ms = -1;  // since the last event; -1: there was none
+  std::string down_reason;      // why the event stream is down
+  std::string journal_error;    // why the journal cannot be written
+  std::int64_t silent_ms = -1;  // time since the last event; -1 if none has arrived
   LogPosition durable;
   std::uint64_t epoch = 0;
   std::uint64_t era = 0;
-  std::uint64_t seen = 0;  // the largest seq that any node has named
+  std::uint64_t seen = 0;  // highest sequence number that any node has reported
   ControlState::Counts state;
   EventStreamClient::Counts stream;
   EdgeStatusReporter::Counts reports;
   NeighbourEventFetcher::Counts neighbours;
-  std::size_t purges = 0;                   // PURGE requests of clients that are waiting
-  std::uint64_t rejected_live_queries = 0;  // about live requests
+  std::size_t purges = 0;                   // pending client PURGE requests
+  std::uint64_t rejected_live_queries = 0;  // rejected live-request queries
 };
 
-// The whole link of an edge to its control plane: the event stream, reports, purges of clients, neighbours,
-// and the repair of the journal. Without servers the edge is its own control plane: purges of its clients
-// form a history of its own, kept in the same journal. On one loop; the state and the loop outlive it.
+// An edge's connection to its control plane: event stream, reports, client purges, catch-up from neighbors,
+// and journal repair. Without servers, the edge acts as its own control plane and records client purges as a
+// local history in the same journal. Used on one event loop; the state and the loop must outlive it.
 class ControlLink {
  public:
   struct Dependencies {
@@ -52,14 +52,14 @@ class ControlLink {
     ControlState& state;
     std::function<void(wire::EdgeStatusReport&)> fill_report;
     std::function<void(const std::string&)> say;
-    std::function<void()> on_change;  // status() has changed
-    // A node has refused this edge's certificate, or the edge the node's.
+    std::function<void()> on_change;  // called when status() has changed
+    // Called when a node rejects this edge's certificate, or the edge rejects the node's.
     std::function<void()> on_refused = nullptr;
-    // The requests that operators may look at; nullptr: none.
+    // Source of the live requests that operators may query; nullptr disables queries.
     live::LiveRequestSource* requests = nullptr;
-    PendingSiteCounts::CountFunction count_sites = nullptr;  // for reports
+    PendingSiteCounts::CountFunction count_sites = nullptr;  // supplies per-site request counts for reports
   };
-  // `tls`: for servers of https. `token` may be empty.
+  // `tls` is used for https servers. `token` may be empty.
   [[nodiscard]] static Result<std::unique_ptr<ControlLink>> create(Dependencies parts,
                                                                    const config::ControlLinkConfig& config,
                                                                    const std::string& edge_name,
@@ -69,11 +69,12 @@ class ControlLink {
   ControlLink(const ControlLink&) = delete;
   ControlLink& operator=(const ControlLink&) = delete;
 
-  // `asks`: the edge has credentials for the nodes. Without them the link connects only after ask_anew().
+  // Starts the link. `asks` is true if the edge has credentials for the nodes; otherwise the link connects
+  // only after ask_anew().
   void start(bool has_credentials);
-  // Another process takes over. From now on this one follows the nodes but writes nothing.
+  // Releases the journal to another process. This process keeps following the nodes but writes nothing.
   void release_journal();
-  // Sends a report soon, because something in it has changed.
+  // Schedules a report, because its content has changed.
   void report_soon() {
     if (reporter_) reporter_->schedule_report();
   }
@@ -81,13 +82,13 @@ class ControlLink {
   void set_token(std::string token) {
     if (servers_) servers_->set_token(std::move(token));
   }
-  // Call this when the edge has a new certificate. A stream that was opened with the previous one ends when
-  // that expires.
+  // Reconnects to the nodes. Call when the edge has a new certificate, because a stream opened with the old
+  // certificate ends when that expires.
   void reconnect();
   NeighbourEventFetcher& neighbours() { return *neighbours_; }
   // Purges the whole fleet, or only this edge if no node is configured.
   void purge(ForwardedPurge request, PurgeForwarder::Done done);
-  // For a neighbour: the events after this position. Returns nothing if they are no longer kept.
+  // Returns the events after `from` for a neighboring edge, or nullopt if they are no longer buffered.
   std::optional<std::string> events_after(const LogPosition& from) const;
   ControlLinkStatus status() const;
 
@@ -104,13 +105,13 @@ class ControlLink {
   Dependencies deps_;
   const config::ControlLinkConfig config_;
   std::unique_ptr<Resolver> resolver_;
-  std::unique_ptr<ControlServers> servers_;  // nullptr: there are none
+  std::unique_ptr<ControlServers> servers_;  // nullptr if no control nodes are configured
   std::unique_ptr<EventStreamClient> stream_;
-  std::unique_ptr<LiveQueryResponder> live_queries_;  // nullptr: nobody may look at requests
+  std::unique_ptr<LiveQueryResponder> live_queries_;  // nullptr if live-request queries are disabled
   std::unique_ptr<EdgeStatusReporter> reporter_;
   std::unique_ptr<PurgeForwarder> forwarder_;
   std::unique_ptr<NeighbourEventFetcher> neighbours_;
-  std::uint64_t own_seq_ = 0;  // the last number of the edge's own history
+  std::uint64_t own_seq_ = 0;  // last sequence number of the edge's local history
   bool has_credentials_ = false;
   bool has_released_journal_ = false;
   std::int64_t recovery_backoff_ms_;

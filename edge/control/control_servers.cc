@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::int64_t kFirstPauseMs = 100;
 constexpr std::uint64_t kMaxDoublings = 20;
-// All answers except the event stream are small.
+// Maximum response body size. All responses except the event stream are small.
 constexpr std::size_t kMaxAnswerBytes = 1024 * 1024;
 
 }  // namespace
@@ -22,7 +22,8 @@ Result<std::unique_ptr<ControlServers>> ControlServers::create(EventLoop& loop, 
                                                                std::shared_ptr<TlsClientContext> tls) {
   auto servers = std::make_unique<ControlServers>();
   servers->urls_ = urls;
-  // Rendezvous hashing (Thaler and Ravishankar 1998): an edge keeps its node when others come and go.
+  // Rendezvous hashing (Thaler and Ravishankar 1998) lets an edge keep its node when other nodes are added or
+  // removed.
   std::sort(servers->urls_.begin(), servers->urls_.end(), [&](const std::string& a, const std::string& b) {
     return hash_bytes(name + " " + a) < hash_bytes(name + " " + b);
   });

@@ -11,11 +11,11 @@
 
 namespace meridian::edge {
 
-// The nodes of the control plane, with a client for each. Every edge has its own order of the nodes, so that
-// a fleet spreads over them. On one loop.
+// The control plane's nodes, with an HTTP client for each. Every edge orders the nodes differently, so that
+// the fleet's load is spread over them. Used on one event loop.
 class ControlServers {
  public:
-  // `name` distinguishes this edge from others. `tls`: for nodes of https.
+  // `name` is the edge's name, which seeds the node order. `tls` is used for https nodes.
   [[nodiscard]] static Result<std::unique_ptr<ControlServers>> create(EventLoop& loop, Resolver& resolver,
                                                                       const std::vector<std::string>& urls,
                                                                       const std::string& name,
@@ -25,12 +25,12 @@ class ControlServers {
   http::Client& client_at(std::size_t index) { return *clients_[index % clients_.size()]; }
   const std::string& url(std::size_t index) const { return urls_[index % urls_.size()]; }
 
-  // Call this when the edge has a new certificate. Existing connections keep the one that they were opened
-  // with.
+  // Makes further requests use new connections. Call when the edge has a new certificate, because existing
+  // connections keep the old certificate.
   void reset_connections();
-  // Sends this token with every request; empty: no token.
+  // Sets the bearer token for all further requests. An empty token sends none.
   void set_token(std::string token) { token_ = std::move(token); }
-  // The header fields of every request: credentials and the program's name.
+  // Returns the headers sent with every request: Authorization and User-Agent.
   std::string request_headers() const;
 
  private:
@@ -39,9 +39,9 @@ class ControlServers {
   std::string token_;
 };
 
-// The pause before the next attempt. There is none until each server has been tried once. After that the
-// pause grows from round to round, up to `most_ms`. The actual pause is a random value in the upper half of
-// it, so that a fleet that lost its servers does not return at the same moment. Pure.
+// Returns the backoff before the next attempt: 0 until each server has been tried once, then doubling per
+// round up to `most_ms`. Jitters within the upper half, so that edges do not all reconnect at once. Has no
+// side effects.
 std::int64_t reconnect_backoff_ms(std::uint64_t tries, std::size_t servers, std::int64_t max_ms,
                                   std::uint64_t random_bits);
 

@@ -59,7 +59,7 @@ void ControlState::erase_widened_purges(std::uint64_t up_to_seq) {
   std::erase_if(widened_purges_, [&](const wire::WidenedPurge& widened) { return widened.seq <= up_to_seq; });
 }
 
-// --- the folder
+// --- Loading the stored state
 
 void ControlState::open() {
   try_lock_journal();
@@ -89,7 +89,7 @@ void ControlState::release_journal() {
   lock_.reset();
 }
 
-// The state of reading the records.
+// Accumulates state while the journal records are replayed.
 struct ControlState::JournalReplay {
   std::size_t taken = 0;
   bool is_damaged = false;
@@ -165,7 +165,7 @@ void ControlState::load() {
     if (!loading.is_damaged) ++loading.taken;
   });
   if (!condition) record_write_result(Failure(condition.error()));
-  // A journal that another process is writing to may end anywhere.
+  // A truncated record is not damage while another process is appending to the journal.
   const bool is_damaged = !condition || ((loading.is_damaged || *condition == Journal::Integrity::kDamaged) &&
                                          !is_locked_elsewhere_);
   may_lack_purges_ = loading.is_suspect || is_damaged;
@@ -175,11 +175,11 @@ void ControlState::load() {
   durable_ = follower_.position();
   durable_epoch_ = follower_.epoch();
   if (is_damaged) salvage_journal(loading.taken);
-  // From here on, only events that are on the disk itself are acknowledged, not events in the page cache.
+  // Rewrite the journal, so that only events really on disk are acknowledged, not events in the page cache.
   is_durability_unknown_ = owns_journal() && !is_fresh_ &&
                            !(is_damaged ? save({}) : record_write_result(journal_.rewrite_to_disk()));
-  // First what makes more stale, then what says that all is known: where a journal is taken over, this edge
-  // serves already.
+  // Apply the purges before trusting the cache again, because the edge is already serving when it takes over
+  // a journal.
   sink_.raise_floor(follower_.purge_floor());
   apply_purges(std::move(loading.purges), durable_.seq);
   update_cache_distrust();
@@ -190,7 +190,8 @@ void ControlState::load() {
   }
 }
 
-// The first records, with a word that more is missing, take the journal's place when it is next written to.
+// Saves the first `count` records plus a marker for missing purges. They replace the journal at the next
+// write.
 void ControlState::salvage_journal(std::size_t count) {
   ++counts_.damaged;
   salvaged_.push_back({Journal::Kind::kSuspect, "{}"});
@@ -202,7 +203,7 @@ void ControlState::salvage_journal(std::size_t count) {
   if (!was_read) record_write_result(Failure(was_read.error()));
 }
 
-// --- taking events
+// --- Applying events
 
 ControlState::ApplyResult ControlState::apply_events(std::span<const wire::Event> events, bool is_answer) {
   ApplyResult taken;
@@ -252,7 +253,7 @@ void ControlState::commit(Batch& batch, ApplyResult& taken) {
     compact_journal();
 }
 
-// Only behind what was saved before: a journal has no gaps.
+// Appends records only if all earlier records were saved, so that the journal has no gaps.
 bool ControlState::save(const std::vector<Journal::Record>& records) {
   if (!owns_journal() || has_unsaved_events_) {
     has_unsaved_events_ = true;
@@ -299,7 +300,7 @@ bool ControlState::retry_journal_write() {
   return !has_unsaved_events_;
 }
 
-// From here on purges have the numbers that what is stored bears.
+// Applies purges, converting their sequence numbers to the era-based numbers that cached objects carry.
 void ControlState::apply_purges(std::vector<SequencedPurge> purges, std::uint64_t up_to_seq) {
   for (SequencedPurge& purge : purges) purge.seq = follower_.to_global_seq(purge.seq);
   if (!purges.empty()) sink_.apply(purges);
@@ -326,8 +327,8 @@ std::vector<Journal::Record> ControlState::snapshot_records(const wire::Event& e
   kept.floor = {follower_.era(), follower_.purge_floor(), follower_.dropped_up_to_seq()};
   kept.members = snapshot.members;
   kept.position = event;
-  // Purges that the control plane has forgotten, but this edge has not, are kept: they still identify purged
-  // objects.
+  // Keep purges that the control plane has dropped but this edge still has, because they still identify
+  // purged objects.
   if (!is_other_history) {
     // Purges that were applied but not saved may be missing in both the journal and the snapshot.
     bool has_all = journal_.is_open() && !has_unsaved_events_;
@@ -349,7 +350,8 @@ std::vector<Journal::Record> ControlState::snapshot_records(const wire::Event& e
 
 void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot,
                                   bool is_other_history, ApplyResult& taken) {
-  // The purges that it has would keep their numbers of another era.
+  // If the era changes, all purges must be reapplied, because the existing entries carry numbers of the old
+  // era.
   const bool has_all =
       !is_other_history && !may_lack_purges_ && !is_fresh_ && snapshot.era == follower_.era();
   const std::uint64_t before = follower_.position().seq;
@@ -379,7 +381,7 @@ void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot
     mark_durable();
   } else {
     has_unsaved_events_ = true;
-    // Where the journal is means something else in the history that is followed now.
+    // The journal's position is meaningless in the new history.
     is_durability_unknown_ = is_durability_unknown_ || is_other_history;
   }
   update_cache_distrust();
@@ -396,7 +398,7 @@ void ControlState::compact_journal() {
   kept.position.seq = durable_.seq;
   kept.position.chain = durable_.chain;
   kept.position.epoch = durable_epoch_;
-  // Nothing is lost when it fails: what there is stays, and grows.
+  // A failed compaction loses nothing; the old journal remains and keeps growing.
   if (const auto replaced = journal_.replace(kept.build_records()); !replaced) {
     ++counts_.failures;
     journal_error_ = replaced.error().context;

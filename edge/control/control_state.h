@@ -20,41 +20,40 @@
 
 namespace meridian::edge {
 
-// Receives the control plane's data other than purges: configuration, membership, authorities. Called with
-// everything that is known at the start, and again when this process takes over the state from another one.
-// Receiving the same data twice must do no harm. On the thread that calls ControlState.
+// Receives the control plane's data other than purges: configuration, membership and CAs. Called with the
+// full state at startup, and again when this process takes over from another. Implementations must be
+// idempotent. Called on the thread that uses ControlState.
 class ControlSubscriber {
  public:
-  using SnapshotSections = std::vector<std::pair<std::string, std::string>>;  // name and JSON
+  // (name, JSON) of each snapshot section.
+  using SnapshotSections = std::vector<std::pair<std::string, std::string>>;
   virtual ~ControlSubscriber() = default;
-  // The complete data as of `seq`, which replaces everything before. `is_other_history`: the control plane's
-  // log is a different one than before, and older numbers mean nothing.
+  // Receives the complete state as of `seq`, replacing all earlier data. `is_other_history` is true if the
+  // control plane's log was replaced, so that older sequence numbers are meaningless.
   virtual void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) = 0;
-  // A delta of another kind than "purge".
+  // Receives a delta event other than a purge.
   virtual void on_delta(const wire::Event& delta) = 0;
 };
-// The limits for parsing the data that subscribers receive.
+// Returns the JSON limits for parsing the data that subscribers receive.
 wire::JsonLimits snapshot_json_limits();
 
-// The edge's knowledge of its control plane, stored in a folder so that it survives the process. Events
-// become durable, then visible, then acknowledged, in this order. An event that could not be made durable is
-// still applied, but not acknowledged, because a purge must work even if the disk does not. When the disk
-// works again, the missing events are requested again.
+// The edge's persistent copy of the control plane's state. Events are made durable, then applied, then
+// acknowledged. An event that cannot be made durable is still applied but not acknowledged, because a purge
+// must work even if the disk fails. When the disk recovers, the missing events are requested again.
 //
-// Only the process that holds the folder's lock writes. Another process (the old or the new one during an
-// upgrade) reads the folder, follows the nodes itself and acknowledges nothing. Such a process trusts no
-// stored object, because the lock's holder may have acknowledged purges that this one has not seen yet.
+// Only the process that holds the directory lock writes. The other process in an upgrade reads the directory,
+// follows the nodes itself and acknowledges nothing. It trusts no cached object, because the lock holder may
+// have acknowledged purges that it has not seen yet.
 //
-// Blocking on the disk; one thread at a time. Owns the files, not the sink and the subscribers, which outlive
-// it.
+// Blocks on disk I/O; not thread-safe. The sink and the subscribers must outlive it.
 class ControlState {
  public:
   struct Options {
     std::string folder;
-    // Size at which entries that are no longer needed are dropped.
+    // Journal size that triggers compaction.
     std::uint64_t journal_bytes = 16 * 1024 * 1024;
-    std::size_t recent_bytes = 4 * 1024 * 1024;  // of events for neighbours
-    // Stored objects outlive this process (SSD, memcached). Without a journal they cannot be trusted.
+    std::size_t recent_bytes = 4 * 1024 * 1024;  // size of the event buffer served to neighboring edges
+    // True if cached objects outlive this process (SSD, memcached). Without a journal they cannot be trusted.
     bool has_persistent_tiers = false;
   };
   // The number of purges that remain when the journal is compacted. The oldest are dropped.
@@ -66,63 +65,63 @@ class ControlState {
   ControlState(const ControlState&) = delete;
   ControlState& operator=(const ControlState&) = delete;
 
-  // Call this before open(). Subscribers are called in this order.
+  // Adds a subscriber; call before open(). Subscribers are notified in the order of registration.
   void subscribe(ControlSubscriber& subscriber) { subscribers_.push_back(&subscriber); }
-  // Reads the folder and applies its content. Never fails: trouble() describes the problem.
+  // Reads the stored state and applies it. Never fails; trouble() describes any problem.
   void open();
-  // Whether this process writes the journal.
+  // Returns true if this process holds the journal lock.
   bool owns_journal() const { return lock_ != nullptr; }
-  // Whether another process writes it.
+  // Returns true if another process holds the journal lock.
   bool is_journal_locked_elsewhere() const { return is_locked_elsewhere_; }
-  // Tries to become the process that writes. Returns true when this call succeeded; everything has then been
-  // read again.
+  // Tries to acquire the journal lock. Returns true if this call acquired it, in which case the state has
+  // been reloaded.
   bool try_lock_journal();
-  // Whether events were applied that are missing in the journal, because a write failed.
+  // Returns true if events were applied that are missing from the journal because a write failed.
   bool has_unsaved_events() const { return has_unsaved_events_; }
-  // Tries to write the journal again. Returns true on success; ask_from() is then the end of the journal.
+  // Retries writing the journal. Returns true on success; ask_from() is then the end of the journal.
   bool retry_journal_write();
-  // Lets another process write the journal. This one continues to follow without writing.
+  // Releases the journal lock to another process. This process keeps following events without writing.
   void release_journal();
 
-  // The position up to which everything is durable and visible, and may be acknowledged. Empty as long as the
-  // disk does not accept the data that was read from it at the start.
+  // Returns the position up to which all events are durable and applied, and may be acknowledged. Empty until
+  // the data read at startup has been rewritten to disk.
   LogPosition durable_position() const { return is_durability_unknown_ ? LogPosition{} : durable_; }
-  // The position from which to request further events. Returns nullopt if the edge has to request a snapshot.
+  // Returns the position from which to request further events, or nullopt if the edge needs a snapshot.
   std::optional<LogPosition> resume_position() const;
-  // The same position as the query of a stream request. Never empty: the query names the edge's position, so
-  // that the first event of the answer shows whether the position belongs to the node's history.
-  // `wants_snapshot`: requests a snapshot even if none is needed.
+  // Returns the query string for a stream request. It includes the edge's position, if there is any, so that
+  // the first event shows whether that position is in the node's history. `wants_snapshot` forces a snapshot.
   std::string stream_query(bool wants_snapshot) const;
-  // Whether a snapshot would make the journal shorter.
+  // Returns true if a snapshot would shrink the journal.
   bool wants_snapshot() const { return wants_snapshot_; }
   const EventLogCursor& follower() const { return follower_; }
   std::uint64_t epoch() const { return follower_.epoch(); }
   const RecentEvents& recent_events() const { return recent_; }
 
   struct ApplyResult {
-    // The result for the last event that was examined. After an event that could not be applied, no further
-    // ones are.
+    // The classification of the last event examined. Processing stops at the first event that cannot be
+    // applied.
     EventRelation follows = EventRelation::kKnown;
     bool all_applied = true;  // every event was applied or already known
-    std::size_t applied = 0;  // deltas and snapshots
+    std::size_t applied = 0;  // number of deltas and snapshots applied
   };
-  // `is_answer`: the first event is the beginning of a node's answer to our position; see Follower::decide().
+  // Persists and applies events. `is_answer` is true if the first event begins a node's response to this
+  // edge's position; see Follower::decide().
   ApplyResult apply_events(std::span<const wire::Event> events, bool is_answer);
 
-  // The reason why the journal cannot be written; empty while it can.
+  // Returns the reason why the journal cannot be written, or "" if it can.
   const std::string& journal_error() const { return journal_error_; }
-  // Whether every stored object must be revalidated.
+  // Returns true if every cached object must be revalidated.
   bool distrusts_cache() const { return distrusts_cache_; }
   struct Counts {
     std::uint64_t snapshots = 0;
     std::uint64_t other_histories = 0;
-    std::uint64_t failures = 0;  // of the journal
+    std::uint64_t failures = 0;  // failed journal operations
     std::uint64_t widened = 0;
-    std::uint64_t damaged = 0;  // journals that were damaged at the start
+    std::uint64_t damaged = 0;  // journals found damaged at startup
   };
   const Counts& counts() const { return counts_; }
-  // Purges that this edge could not read completely and has widened, ordered by seq. Only a bounded number of
-  // the newest is kept.
+  // Returns the newest purges whose scope was widened because this edge could not fully parse them, ordered
+  // by sequence number.
   const std::vector<wire::WidenedPurge>& widened_purges() const { return widened_purges_; }
   void erase_widened_purges(std::uint64_t up_to_seq);
 
@@ -160,11 +159,11 @@ class ControlState {
   std::vector<Journal::Record> salvaged_;
   EventLogCursor follower_;
   LogPosition durable_;
-  bool is_durability_unknown_ = false;  // the data that was read may exist only in the page cache
+  bool is_durability_unknown_ = false;  // the journal data read at startup may exist only in the page cache
   std::uint64_t durable_epoch_ = 0;
   bool has_unsaved_events_ = false;  // events were applied that the journal lacks
   bool is_fresh_ = true;             // no event was ever applied
-  bool may_lack_purges_ = false;     // purges are missing until a snapshot comes
+  bool may_lack_purges_ = false;     // purges may be missing until a snapshot arrives
   bool wants_snapshot_ = false;
   bool distrusts_cache_ = false;
   RecentEvents recent_;

@@ -85,7 +85,7 @@ Result<void> ControlThread::open_identity() {
       {.changed =
            [this] {
              warn_on_name_mismatch();
-             // Not yet while what was kept is read.
+             // `link_` is still null while the stored state is being loaded.
              if (link_) link_->reconnect();
            },
        .peer_identity_changed = [this] { update_peer_credentials(); },
@@ -113,7 +113,7 @@ void ControlThread::add_purge_hits(wire::EdgeStatusReport& report) const {
   for (const PurgeIndex::PurgeHitCount& hits : deps_.index.hits()) {
     if (hits.seq > era) report.purge_hits.push_back({hits.seq - era, hits.objects});
   }
-  // If there are too many, the newest are reported.
+  // Sort by sequence number, so that the newest are reported if there are too many.
   std::sort(report.purge_hits.begin(), report.purge_hits.end(),
             [](const wire::PurgeMatchCount& a, const wire::PurgeMatchCount& b) { return a.seq < b.seq; });
 }
@@ -147,7 +147,7 @@ void ControlThread::start() {
       warn_on_name_mismatch();
       identity_->start();
     }
-    // An edge without credentials would only be refused.
+    // Connect only with credentials, because the nodes would reject the edge otherwise.
     link_->start(!identity_ || identity_->has_joined() || !deps_.config.token_file.empty());
   });
   thread_ = std::thread([this] { loop_->run(); });
@@ -172,7 +172,7 @@ ControlLinkStatus ControlThread::status() const {
 
 void ControlThread::release_journal() {
   loop_->post([this] {
-    // Before the other process can acknowledge anything.
+    // Set the flag before the other process can acknowledge any purge.
     is_locked_elsewhere_.store(true, std::memory_order_release);
     link_->release_journal();
   });

@@ -22,14 +22,14 @@ Failure wrong(std::string message) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(message));
 }
 
-// In milliseconds since the Unix epoch; 0: it is not there.
+// Returns the file's modification time in Unix milliseconds, or 0 if it does not exist.
 std::int64_t written_ms(const std::string& path) {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) return 0;
   return static_cast<std::int64_t>(info.st_mtim.tv_sec) * 1000 + info.st_mtim.tv_nsec / 1'000'000;
 }
 
-// The node's description of the error.
+// Returns the error description from a node's response.
 std::string sentence_of(const http::ClientResponse& response) {
   const Result<wire::Json> json = wire::Json::parse(response.body);
   const wire::Json* const detail = json ? json->find("detail") : nullptr;
@@ -75,12 +75,13 @@ Result<void> EdgeIdentity::load_files() {
   return update_tls_context();
 }
 
-// Puts what is known in force for connections.
+// Applies the current certificate and CAs to the TLS context.
 Result<void> EdgeIdentity::update_tls_context() {
   TlsClientOptions options;
   options.ca_file = options_.ca_file;
   options.ca_pem = trusted_cas_pem_;
-  // Also beside what is known: who has been away for long may have missed that the authority was replaced.
+  // Also trust the token's CA fingerprint, because an edge that was offline for long may have missed a CA
+  // rotation.
   options.pin = pin_;
   if (has_joined()) options.certificate_pem = options.key_pem = identity_;
   if (tls_ != nullptr) return tls_->replace_options(options);
@@ -100,7 +101,7 @@ Result<void> EdgeIdentity::set_trusted_cas(const std::string& authorities) {
   return {};
 }
 
-// --- when
+// --- Scheduling
 
 void EdgeIdentity::start() { arm_timer(has_joined() ? renew_in_ms() : 0); }
 
@@ -119,8 +120,7 @@ void EdgeIdentity::on_certificate_rejected() {
   if (!has_joined() || operation_ != nullptr) return;
   const std::string token = join_token();
   if (token.empty()) return;
-  // The one that the certificate was got by opens nothing else, but in a log that was restored from before
-  // that.
+  // Retry an already used token only rarely: it works again only if the log was restored from before its use.
   if (token == used_token_) {
     if (loop_.clock().mono_ms() - used_ms_ < kUsedTokenPauseMs) return;
     used_ms_ = loop_.clock().mono_ms();
@@ -129,7 +129,7 @@ void EdgeIdentity::on_certificate_rejected() {
   arm_timer(0);
 }
 
-// In pieces, as the clock of the wall may be set.
+// Arms the timer for at most a minute, because the wall clock may change.
 void EdgeIdentity::arm_timer(std::int64_t pause_ms) { timer_.arm(std::min<std::int64_t>(pause_ms, 60'000)); }
 
 void EdgeIdentity::on_timer() {
@@ -162,24 +162,24 @@ void EdgeIdentity::report_expiry() {
 
 void EdgeIdentity::report_and_retry(const std::string& message) {
   ++failures_;
-  // A token that has not opened says nothing about whom to trust.
+  // Stop trusting the CA fingerprint of a token that failed.
   if (has_joined() && !pin_.empty()) {
     pin_.clear();
     if (const auto used = update_tls_context(); !used) listener_.on_error(used.error().context);
   }
   const std::int64_t most = std::min(kMaxPauseMs, kMinPauseMs << std::min<std::size_t>(failures_ - 1, 5));
-  // A short life is not slept through.
+  // Limit the backoff to a quarter of the certificate's remaining lifetime.
   const std::int64_t left_ms =
       has_joined() ? std::max<std::int64_t>((until_ms_ - loop_.wall_ms()) / 4, 100) : most;
   const std::int64_t pause_ms = std::min(most, left_ms);
   arm_timer(pause_ms / 2 + static_cast<std::int64_t>(random_u64() % static_cast<std::uint64_t>(pause_ms)));
-  // Once for each reason, not for each try.
+  // Report each distinct error once, not on every retry.
   if (std::exchange(reported_error_, message) != message) listener_.on_error(message);
 }
 
-// --- asking
+// --- Join and renewal requests
 
-// Read each time: an operator may have put another one there.
+// Rereads the token file on each call, because an operator may have replaced it.
 std::string EdgeIdentity::join_token() const {
   const Result<std::string> token = read_first_line(options_.token_file);
   return token ? *token : std::string();
@@ -209,7 +209,7 @@ Result<void> EdgeIdentity::request_certificate(bool renews) {
     pin_ = token->fingerprint;
     if (auto used = update_tls_context(); !used) return used;
   }
-  // Kept until the answer is, also for a renewal: asking again must not need another one.
+  // Reuse this private key on retries, also for renewals, until a certificate arrives.
   const Result<std::string> key = joining_key();
   if (!key) return Failure(key.error());
   Result<std::string> asked = make_certificate_request(*key, name);
@@ -219,7 +219,7 @@ Result<void> EdgeIdentity::request_certificate(bool renews) {
   Result<http::ServerEndpoint> server = http::parse_server_url(url, tls_);
   if (!server) return Failure(server.error());
   operation_.reset();
-  // A connection of its own: who asks is decided when it begins.
+  // Use a new connection, because the client's identity is fixed at the TLS handshake.
   client_ = std::make_unique<http::Client>(loop_, resolver_, *std::move(server));
   http::ClientRequest post;
   post.method = "POST";
@@ -260,7 +260,7 @@ Result<void> EdgeIdentity::install_certificate(const std::string& key, const wir
   const auto info = read_certificate(answer.certificate);
   if (!info) return Failure(info.error());
   const std::string identity = key + answer.certificate;
-  // Nothing is kept that could not be used.
+  // Verify that the certificate is usable before storing it.
   TlsClientOptions trial;
   trial.ca_pem = answer.authority;
   trial.certificate_pem = trial.key_pem = identity;
@@ -269,7 +269,8 @@ Result<void> EdgeIdentity::install_certificate(const std::string& key, const wir
   if (auto written = write_private_file(paths_.authority, answer.authority); !written) return written;
   if (auto written = write_private_file(paths_.identity, identity); !written) return written;
   ::remove(paths_.joining.c_str());
-  // The one before stays good until the next renewal, as far as its time goes.
+  // Keep presenting the old certificate to peers for half of its remaining lifetime; it stays accepted until
+  // the next renewal.
   const std::int64_t left_ms = renews ? std::max<std::int64_t>(until_ms_ - loop_.wall_ms(), 0) : 0;
   peer_rollover_ms_ = loop_.wall_ms() + left_ms / 2;
   identity_ = identity;
@@ -279,8 +280,7 @@ Result<void> EdgeIdentity::install_certificate(const std::string& key, const wir
   since_ms_ = loop_.wall_ms();
   until_ms_ = info->not_after_ms;
   was_joined_ = has_joined();
-  // From here on the edge trusts the authorities it has received, and no longer the fingerprint of the join
-  // token.
+  // From here on the edge trusts the received CAs instead of the join token's fingerprint.
   pin_.clear();
   return update_tls_context();
 }

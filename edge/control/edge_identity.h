@@ -17,12 +17,11 @@
 
 namespace meridian::edge {
 
-// The files of an edge's identity, in its own folder and readable only by their owner:
-//   identity.pem   its private key, its certificate and the chain: one file, so that key and certificate
-//                  always belong together
-//   authority.pem  the authorities of the cluster that the edge trusts
-//   joining.key    the key that the edge is joining with. Every attempt uses the same one, because a join
-//                  token is valid for one key only
+// Paths of an edge's identity files, which only their owner can read:
+//   identity.pem   private key, certificate and chain, in one file so that they always match
+//   authority.pem  the cluster CAs that the edge trusts
+//   joining.key    the key used for joining; reused on every attempt, because a join token is valid for one
+//   key only
 struct IdentityPaths {
   explicit IdentityPaths(const std::string& folder)
       : identity((folder + "/").append(config::kIdentityFile)),
@@ -31,21 +30,21 @@ struct IdentityPaths {
   std::string identity, authority, joining;
 };
 
-// The identity of this edge towards its control plane and other edges: a private key that never leaves its
-// folder, and a certificate of the cluster's authority. The edge joins with its join token if it has no valid
-// certificate, and renews the certificate after two thirds of its lifetime, without an operator. Everything
-// runs on the control thread's loop, including blocking writes to the folder.
+// This edge's TLS identity towards the control plane and other edges: a private key that never leaves its
+// directory, and a certificate from the cluster CA. The edge joins with its join token if it has no valid
+// certificate, and renews automatically after two thirds of the certificate's lifetime. Runs on the control
+// thread's event loop, including blocking file writes.
 class EdgeIdentity {
  public:
   struct Options {
-    std::vector<std::string> servers;  // https://host:port, of the control plane's nodes
+    std::vector<std::string> servers;  // control node URLs (https://host:port)
     std::string folder;
-    std::string ca_file;     // trusted besides the cluster's authorities; may be empty
-    std::string token_file;  // has the join token in line 1; may be empty once the edge has joined
+    std::string ca_file;     // CAs trusted in addition to the cluster CAs; may be empty
+    std::string token_file;  // file with the join token on line 1; may be empty once the edge has joined
   };
   struct Callbacks {
-    // Called when the certificate for the nodes has changed: the edge has joined or renewed it, or a wrong
-    // clock has been corrected.
+    // Called when the certificate presented to the nodes changes: after a join, a renewal, or a clock
+    // correction.
     std::function<void()> changed;
     // Called when shown() or authorities() have changed.
     std::function<void()> peer_identity_changed;
@@ -56,31 +55,31 @@ class EdgeIdentity {
   static constexpr std::int64_t kMaxPauseMs = 30'000;
   static constexpr std::int64_t kUsedTokenPauseMs = 60'000;
 
-  // Reads the folder. An operator has to correct the cause of an error.
+  // Loads the identity files. An error requires operator action.
   [[nodiscard]] static Result<std::unique_ptr<EdgeIdentity>> open(EventLoop& loop, Resolver& resolver,
                                                                   Options options, Callbacks listener);
 
-  // Joins if necessary, and renews the certificate in time. Calls the listener, never inside this call.
+  // Starts joining, if necessary, and schedules renewals. Never calls the listener synchronously.
   void start();
 
-  // Whether the edge has a valid certificate.
+  // Returns true if the edge has a valid certificate.
   bool has_joined() const { return !name_.empty() && until_ms_ > loop_.wall_ms(); }
-  const std::string& name() const { return name_; }  // from the certificate; "" before the edge has joined
-  // For connections to the control plane: always the same object, which switches to new certificates by
-  // itself.
+  // The certificate's common name; "" before the edge has joined.
+  const std::string& name() const { return name_; }
+  // Returns the TLS context for control plane connections. The object stays the same and is updated with new
+  // certificates.
   const std::shared_ptr<TlsClientContext>& tls() const { return tls_; }
-  // The key and certificate for other edges, PEM; "" before the edge has joined. After a renewal the previous
-  // certificate stays in use for some time, because the other edges must first learn of the new one, each
-  // from its own node.
+  // Returns the PEM key and certificate presented to other edges, or "" before the edge has joined. After a
+  // renewal, the old certificate stays in use for a while, until the other edges have learned of the new
+  // certificate.
   const std::string& peer_identity_pem() const { return peer_identity_pem_; }
-  // The authorities that sign the certificates of edges; PEM.
+  // Returns the PEM certificates of the CAs that sign edge certificates.
   const std::string& trusted_cas_pem() const { return trusted_cas_pem_; }
-  // Call this when the stream has sent a new set of authorities.
+  // Stores and trusts a new set of cluster CAs received from the event stream.
   [[nodiscard]] Result<void> set_trusted_cas(const std::string& authorities);
-  // Call this when a node has refused the edge's certificate, or the edge has refused the node's. The node
-  // may lag behind. Or the edge was revoked, or belongs to another cluster now, and an operator may have
-  // replaced the join token. The edge tries that token, and keeps its old identity until the new token has
-  // worked.
+  // Call when a node has rejected the edge's certificate, or the edge has rejected the node's. The node may
+  // be lagging, or the edge may have been revoked or moved to another cluster with a new join token. Tries
+  // the join token, and keeps the old identity until that succeeds.
   void on_certificate_rejected();
 
  private:
@@ -92,7 +91,7 @@ class EdgeIdentity {
   void arm_timer(std::int64_t pause_ms);
   void on_timer();
   [[nodiscard]] Result<void> request_certificate(bool renews);
-  // `token`: the token of the request; "" for a renewal.
+  // Handles a join or renewal response. `token` is the join token that was sent, or "" for a renewal.
   void on_response(const std::string& token, const std::string& key, const http::ClientResponse& response);
   [[nodiscard]] Result<void> install_certificate(const std::string& key, const wire::JoinResponse& answer,
                                                  bool renews);
@@ -107,22 +106,22 @@ class EdgeIdentity {
   const Callbacks listener_;
   const IdentityPaths paths_;
   std::shared_ptr<TlsClientContext> tls_;
-  std::string identity_;         // as in the file
-  std::string trusted_cas_pem_;  // PEM
+  std::string identity_;         // content of identity.pem
+  std::string trusted_cas_pem_;  // trusted CA certificates in PEM
   std::string peer_identity_pem_;
-  std::int64_t peer_rollover_ms_ = 0;  // when shown_ becomes identity_
-  std::string used_token_;  // the token that the certificate was obtained with, as far as this process knows
-  std::int64_t used_ms_ = 0;  // when it was tried last
-  std::string pin_;           // of the token that is to be used
+  std::int64_t peer_rollover_ms_ = 0;  // time at which `shown_` switches to `identity_`
+  std::string used_token_;    // the join token that obtained the certificate, if this process knows it
+  std::int64_t used_ms_ = 0;  // time at which `used_token_` was last tried
+  std::string pin_;           // CA fingerprint from the join token in use
   std::string name_;
   std::int64_t since_ms_ = 0;  // when the certificate was obtained
   std::int64_t until_ms_ = 0;
-  bool was_joined_ = false;  // result of the last check: whether nodes are shown the certificate
+  bool was_joined_ = false;  // has_joined() at the last check; whether the certificate is presented to nodes
   bool is_refused_ = false;
   bool has_reported_expiry_ = false;
   std::string reported_error_;
   std::size_t next_server_ = 0;
-  std::size_t failures_ = 0;  // in a row
+  std::size_t failures_ = 0;  // consecutive failures
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<Operation> operation_;
   Timer timer_;

@@ -33,8 +33,8 @@ void FleetConfigTracker::on_delta(const wire::Event& delta) {
   if (!is_config && delta.kind != "edge") return;
   const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;
-  // An entry that does not fit was written by a later version of the control plane; the next snapshot
-  // contains its effect.
+  // Skip entries that cannot be applied. They come from a newer control plane, and the next snapshot contains
+  // their effect.
   if (is_config && !fleet_.apply(delta.kind, *json)) return;
   if (!is_config) apply_edge_record(*json, delta.time_ms);
   if (delta.kind != "config-part") recompute_overlay();
@@ -54,7 +54,7 @@ void FleetConfigTracker::apply_edge_record(const wire::Json& json, std::int64_t 
     std::int64_t& changed_ms = edge.takes_keys ? edge.member.since_ms : edge.member.until_ms;
     changed_ms = followed.since_ms != 0 ? followed.since_ms : time_ms;
   }
-  // A revoked edge is not to be asked at all.
+  // A revoked edge must not receive any peer requests.
   if (edge.takes_keys || !followed.has_joined) edge.member.until_ms = 0;
   edge.member.name = std::move(followed.name);
   edge.member.region = std::move(followed.region);
@@ -78,12 +78,13 @@ void FleetConfigTracker::recompute_overlay() {
   const bool is_leaving = self != edges_.end() && self->second.draining;
   for (const auto& [name, edge] : edges_) {
     config::FleetMember member = edge.member;
-    // One that drains hands its keys to the others; to itself it stays one of them, and takes nobody else's.
+    // A draining edge hands its cache keys to the others. In its own view it remains a member, and does not
+    // take over the keys of other draining edges.
     if (name == self_) member.until_ms = 0;
     if (name != self_ && edge.draining && (is_leaving || member.until_ms == 0)) continue;
     overlay->members.push_back(std::move(member));
   }
-  // Versions never decrease. Events that are repeated from the start pass through older ones.
+  // Never go back to an older version, which happens when events are replayed from the start.
   if (last_overlay_ != nullptr && overlay->document.version < last_overlay_->document.version)
     overlay->document = last_overlay_->document;
   if (last_overlay_ != nullptr && is_same_overlay(*last_overlay_, *overlay)) return;

@@ -13,25 +13,25 @@
 
 namespace meridian::edge {
 
-// The configuration that the control plane wants this edge to run: a version of the fleet's document, and the
-// other edges. Immutable.
+// The configuration that the control plane wants this edge to run: a version of the fleet configuration, and
+// the list of edges. Immutable.
 struct FleetConfigOverlay {
-  wire::FleetConfigVersion document;  // version 0: there is none yet
+  wire::FleetConfigVersion document;  // version 0 means that no fleet configuration exists yet
   std::string self;
-  std::string region;  // of this edge
+  std::string region;  // this edge's region
   std::vector<config::FleetMember> members;
 
   bool has_document() const { return document.version != 0; }
 };
-// Whether both result in the same configuration.
+// Returns true if both overlays result in the same configuration.
 bool is_same_overlay(const FleetConfigOverlay& a, const FleetConfigOverlay& b);
 
-// Combines the events about the configuration and the edges into the configuration that this edge must run,
-// and reports when that changes. On the thread of the control state; owns nothing else.
+// Derives this edge's desired configuration from configuration and membership events, and invokes a callback
+// when it changes. Runs on the control state's thread.
 class FleetConfigTracker final : public ControlSubscriber {
  public:
   using Changed = std::function<void(std::shared_ptr<const FleetConfigOverlay>)>;
-  // `self` and `region` from the edge's own file. A region that was given to `meridian edge add` takes
+  // `self` and `region` come from the edge's local configuration. A region given to `meridian edge add` takes
   // precedence.
   FleetConfigTracker(std::string self, std::string region, Changed changed)
       : self_(std::move(self)), region_(std::move(region)), changed_(std::move(changed)) {}
@@ -46,7 +46,7 @@ class FleetConfigTracker final : public ControlSubscriber {
     bool draining = false;
     bool takes_keys = false;
   };
-  // `time_ms`: of the entry that says this; 0 for a snapshot.
+  // Applies an edge record. `time_ms` is the time of its log entry, or 0 for a snapshot.
   void apply_edge_record(const wire::Json& json, std::int64_t time_ms);
   void recompute_overlay();
 

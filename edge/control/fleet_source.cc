@@ -25,7 +25,7 @@ std::string text_of(const FleetConfigOverlay& overlay) {
   writer.key("digest").string(overlay.document.digest).key("self").string(overlay.self);
   writer.key("region").string(overlay.region).key("members").begin_array();
   for (const config::FleetMember& member : overlay.members) {
-    // Who came lately, and who goes, is in the journal, which is read at each start.
+    // Omit departing members; recent joins and departures are restored from the journal at each start.
     if (member.until_ms != 0) continue;
     writer.begin_object().key("name").string(member.name).key("region").string(member.region);
     writer.key("address").string(member.address.valid() ? member.address.to_string() : "");
@@ -112,7 +112,7 @@ bool FleetConfigLoader::add_refused_requirements(config::EdgeConfig& to) const {
   return refused_ != nullptr && config::add_access_requirements(*refused_->document.text, to);
 }
 
-// Nullptr: the file is missing, empty or damaged.
+// Returns nullptr if the file is missing, empty or damaged.
 std::shared_ptr<const FleetConfigOverlay> FleetConfigLoader::read_overlay_file(const std::string& path) {
   const auto text = content_of(disk_, path);
   if (!text || text->empty()) return nullptr;
@@ -126,8 +126,8 @@ void FleetConfigLoader::restore_from_disk(const config::EdgeConfig& own) {
   refused_path_ = own.control->data_folder + "/fleet-refused.json";
   refused_ = read_overlay_file(refused_path_);
   std::shared_ptr<const FleetConfigOverlay> stored = read_overlay_file(path_);
-  // A stored version that is damaged, or no longer fits the edge's own file, is not used; the control plane
-  // sends a new one.
+  // Ignore a stored version that is damaged or conflicts with the local file; the control plane will send a
+  // new version.
   if (stored == nullptr) return;
   if (merge_with_local(own, *stored)) {
     current_ = std::move(stored);
@@ -169,7 +169,7 @@ Result<void> FleetConfigLoader::try_version(const std::shared_ptr<const FleetCon
   Result<void> swapped = swap();
   if (swapped) return {};
   current_ = before;
-  // The file must not outlive what it stands for.
+  // Restore the file, because the new version did not take effect.
   if (auto written = write_overlay_file(path_, before.get()); !written) return written;
   return swapped;
 }
@@ -179,14 +179,16 @@ Result<void> FleetConfigLoader::apply(const std::shared_ptr<const FleetConfigOve
   const std::shared_ptr<const FleetConfigOverlay> refused_before = refused_;
   const std::uint64_t version = overlay->document.version;
   is_trying_ = current_ == nullptr || current_->document.digest != overlay->document.digest;
-  // After a crash the journal may lack the refused version. A rollback would have a number of its own.
+  // Keep a newer rejected version, which the journal may lack after a crash. A rollback would have a new
+  // version number.
   const bool is_behind = !is_trying_ && current_->document.version == version && refused_ != nullptr &&
                          refused_->document.version > version;
   if (!is_behind) refused_ = nullptr;
   Result<void> tried = try_version(overlay, swap);
   is_trying_ = false;
   if (!tried && !is_behind) refused_ = overlay;
-  // Should this fail, the next start has the wrong requirements only until it has read the journal.
+  // Ignore a write error: the next start then has wrong access requirements only until it has read the
+  // journal.
   if (refused_ != refused_before) static_cast<void>(write_overlay_file(refused_path_, refused_.get()));
   if (tried) {
     publish_status(std::nullopt);

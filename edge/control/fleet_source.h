@@ -13,38 +13,38 @@
 
 namespace meridian::edge {
 
-// The fleet's configuration that is in force at this edge, for reports.
+// The fleet configuration version that is active at this edge, for reports.
 struct FleetConfigStatus {
   std::uint64_t version = 0;
   std::string digest;
   std::optional<wire::RefusedConfig> refused;
 };
 
-// Creates the configuration of an edge that follows a control plane: the edge's own file, combined with the
-// configuration that the fleet shares. The last valid version is stored in a file before it takes effect, so
-// that the edge can start with it while no control plane answers. On the main thread, except for status().
+// Builds the configuration of an edge that follows a control plane, by combining its local file with the
+// fleet configuration. The last valid version is persisted before it takes effect, so that the edge can start
+// while the control plane is down. Main thread only, except for status().
 class FleetConfigLoader {
  public:
   using Load = std::function<Result<config::EdgeConfig>()>;
-  // `own` reads the edge's own file.
+  // `own` loads the edge's local configuration file.
   FleetConfigLoader(ssd::Disk& disk, Load own) : disk_(disk), load_local_(std::move(own)) {}
 
   // Returns the current configuration. The first call reads the last valid version from its file.
   [[nodiscard]] Result<config::EdgeConfig> load();
-  // Makes a new version the one that load() uses: checks it together with the edge's own file, and stores it.
-  // Then `swap` puts it in force. If this version is refused, or `swap` fails, the version before stays, and
-  // load() adds the requirements of the refused one to it: a path that the operator has protected never stays
-  // open.
+  // Validates a new version against the local file, persists it, and activates it with `swap`. If it is
+  // rejected or `swap` fails, the previous version stays active, but load() adds the rejected version's
+  // access requirements, so that a newly protected path never stays open.
   [[nodiscard]] Result<void> apply(const std::shared_ptr<const FleetConfigOverlay>& overlay,
                                    const std::function<Result<void>()>& swap) EXCLUDES(mutex_);
-  // Adds these requirements to a configuration that was loaded before. Returns whether it lacked any.
+  // Adds the rejected version's access requirements to a loaded configuration. Returns true if any were
+  // missing.
   bool add_refused_requirements(config::EdgeConfig& to) const;
-  // Whether what load() returns must take effect even if its keys or users cannot be read: there is nothing
-  // safe to return to.
+  // Returns true if the result of load() must be applied even if its key or user files are unreadable,
+  // because there is no safe fallback.
   bool must_apply_config() const { return (current_ != nullptr || refused_ != nullptr) && !is_trying_; }
-  // Whether the edge follows a control plane that has not sent any configuration yet.
+  // Returns true if the edge follows a control plane that has not sent any configuration yet.
   bool awaits_first_config() const { return awaits_first_config_; }
-  // Any thread.
+  // Returns the active and rejected versions. Thread-safe.
   FleetConfigStatus status() const EXCLUDES(mutex_);
 
  private:
@@ -60,14 +60,15 @@ class FleetConfigLoader {
 
   ssd::Disk& disk_;
   const Load load_local_;
-  std::string path_;  // of the last good version; empty: not known yet
+  std::string path_;  // file of the last valid version; empty until the first load
   std::string refused_path_;
   bool was_read_ = false;
-  bool is_trying_ = false;  // another document than the one in force
+  bool is_trying_ = false;  // a new version is being validated
   bool awaits_first_config_ = false;
   std::shared_ptr<const FleetConfigOverlay> current_;
-  std::shared_ptr<const FleetConfigOverlay> refused_;  // since the last version took effect
-  // Guards the version in force, which reports read. Held while it is copied.
+  // The version rejected since the last successful apply, if any.
+  std::shared_ptr<const FleetConfigOverlay> refused_;
+  // Guards the active version's status, which reports read. Held while it is copied.
   mutable Mutex mutex_;
   FleetConfigStatus status_ GUARDED_BY(mutex_);
 };

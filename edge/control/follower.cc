@@ -17,8 +17,8 @@ std::uint64_t EventLogCursor::max_global_seq() const {
   return std::max(to_global_seq(position_.seq), purge_floor_ > 0 ? purge_floor_ - 1 : 0);
 }
 
-// Whether both know the same purges where both should: between what the snapshot has forgotten, what is
-// forgotten here, and our position.
+// Returns true if the snapshot has the same purges as this edge in the range that both retain, up to the
+// current position.
 bool EventLogCursor::has_same_purges(const StreamSnapshot& snapshot) const {
   if (era_ != 0 && snapshot.era != era_) return false;
   const std::uint64_t from = std::max({snapshot.floor, snapshot.summarized, dropped_up_to_seq_});
@@ -31,7 +31,7 @@ bool EventLogCursor::has_same_purges(const StreamSnapshot& snapshot) const {
     if (ours == purges_.end() || ours->seq != theirs->seq || ours->digest != hash_bytes(theirs->payload))
       return false;
   }
-  // A damaged journal may have purges, and no position.
+  // A damaged journal may contain purges beyond its position.
   return ours == purges_.end() || ours->seq > position_.seq;
 }
 
@@ -60,8 +60,8 @@ EventRelation EventLogCursor::classify_event(const wire::Event& event, const Str
   const bool is_further = event.seq > position_.seq || at == position_;
   if (is_further && !is_old_leader)
     return has_same_purges(*snapshot) ? EventRelation::kSnapshot : EventRelation::kOtherHistory;
-  // A node that lags is no reason to go back: only one that was told where we are may say that its history is
-  // another one.
+  // Do not roll back for a lagging node. Only a direct response to this edge's position can prove a different
+  // history.
   return is_answer ? EventRelation::kOtherHistory : EventRelation::kBehind;
 }
 
@@ -83,7 +83,7 @@ void EventLogCursor::apply_snapshot(const wire::Event& event, const StreamSnapsh
   const std::uint64_t before = max_global_seq();
   era_ = snapshot.era;
   if (is_other_history) {
-    // Whatever was stored until now was stored at or below that; what has numbers above it is of the new one.
+    // Raise the floor above every object cached so far; higher numbers belong to the new history.
     purge_floor_ = std::max(before + 1, to_global_seq(snapshot.floor));
     purges_.clear();
     dropped_up_to_seq_ = snapshot.floor;

@@ -10,68 +10,67 @@
 
 namespace meridian::edge {
 
-// A position in a history of events; see lib/wire/event.h.
+// A position in the control plane's event log: sequence number and hash chain. See lib/wire/event.h.
 struct LogPosition {
   std::uint64_t seq = 0;
   std::uint64_t chain = 0;
   bool operator==(const LogPosition&) const = default;
 };
 
-// The meaning of an event for an edge at its current position.
+// How a received event relates to the edge's current log position.
 enum class EventRelation : std::uint8_t {
-  kNext,      // the next delta
+  kNext,      // the next delta in sequence
   kKnown,     // an event that is already known
-  kSnapshot,  // a snapshot further on in the same history
-  // A snapshot of another history: objects that were stored under the old one cannot be trusted.
+  kSnapshot,  // a later snapshot of the same history
+  // A snapshot of a different history: objects cached under the old history cannot be trusted.
   kOtherHistory,
-  kGap,         // events before this one are missing: request those after the position
-  kWrongChain,  // the event follows other events than those applied here: request a snapshot
-  kBehind,      // the node knows less than this edge, or follows a former leader
-  kBroken,      // the event cannot be read
+  kGap,         // earlier events are missing; request them from the current position
+  kWrongChain,  // the event's hash chain does not match; request a snapshot
+  kBehind,      // the node is behind this edge, or follows a former leader
+  kBroken,      // the event cannot be parsed
 };
 std::string_view name_of(EventRelation follows);
 
-// The rules by which an edge follows a history of events. Events may arrive twice, late, out of order, with
-// gaps, from another history or with an old epoch; the state is always that of the events in their order. No
-// I/O, time or threads: decide() classifies an event, and accept(), adopt() and learn() apply it.
-// ControlState does the rest: journal, purge index, requests.
+// Tracks an edge's position in the control plane's event log. Events may be duplicated, late, reordered or
+// missing, or come from another history or an old epoch; the state always reflects them in log order. No I/O,
+// clock or threads: decide() classifies an event, and accept(), adopt() and learn() apply it. ControlState
+// handles the journal, purge index and requests.
 //
-// Two histories are distinguished by their chain, as far as this edge has followed them, and otherwise by the
-// purges that both remember. A snapshot belongs to another history if it has other purges where both should
-// have the same, or if it has another era.
+// Histories are distinguished by their hash chain where possible. Otherwise, a snapshot belongs to another
+// history if its era differs, or if its purges differ in the range that both sides retain.
 class EventLogCursor {
  public:
-  // The number of remembered purges: at least as many as in a snapshot, because otherwise dropped purges
-  // could not be compared.
+  // Maximum number of retained purge digests. Must be at least the number in a snapshot, so that all can be
+  // compared.
   static constexpr std::size_t kMaxPurges = 50'000;
 
   const LogPosition& position() const { return position_; }
   std::uint64_t epoch() const { return epoch_; }
-  // Converts a seq of this history into a number that can be compared with stored objects and purges of any
-  // history.
+  // Adds the era to a sequence number, making it comparable with cached objects and purges of any history.
   std::uint64_t to_global_seq(std::uint64_t seq) const { return era_ + seq; }
   std::uint64_t era() const { return era_; }
-  // Some purges up to this number are unknown, so objects that were stored before have to be revalidated.
+  // Returns the purge floor. Some purges up to this number are unknown, so older objects must be revalidated.
   std::uint64_t purge_floor() const { return purge_floor_; }
   void raise_floor(std::uint64_t number) { purge_floor_ = std::max(purge_floor_, number); }
-  // Purges up to this seq are not remembered and not used to compare histories.
+  // Returns the sequence number up to which purges are no longer retained for comparing histories.
   std::uint64_t dropped_up_to_seq() const { return dropped_up_to_seq_; }
-  // The largest number that any object stored here can have, of this history or an earlier one.
+  // Returns the largest purge number that any cached object can carry, from this history or an earlier
+  // history.
   std::uint64_t max_global_seq() const;
-  // Classifies an event: a delta, a heartbeat, or a snapshot together with the result of parse_snapshot().
-  // `is_answer`: the event is the beginning of a node's answer to our position. The node has then read at
-  // least as far, or has seen that there is nothing more.
+  // Classifies a delta, heartbeat or snapshot; `snapshot` is the result of parse_snapshot(). `is_answer` is
+  // true if the event begins a node's response to this edge's position, so the node has read at least that
+  // far or reached the end of its log.
   EventRelation classify_event(const wire::Event& event, const StreamSnapshot* snapshot,
                                bool is_answer) const;
 
-  // Applies a delta that is kNext.
+  // Applies a delta classified as kNext.
   void apply_delta(const wire::Event& delta);
-  // Applies a snapshot that is kSnapshot or kOtherHistory.
+  // Applies a snapshot classified as kSnapshot or kOtherHistory.
   void apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot, bool is_other_history);
   // Applies the epoch of a heartbeat at the current position.
   void apply_heartbeat(const wire::Event& heartbeat);
 
-  // Restore the state from disk, at the start.
+  // These functions restore the state from the journal at startup.
   void restore(std::uint64_t epoch, const LogPosition& position);
   void restore_floor(std::uint64_t era, std::uint64_t floor, std::uint64_t forgotten);
   void restore_purge(std::uint64_t seq, std::string_view payload);
@@ -88,8 +87,8 @@ class EventLogCursor {
   LogPosition position_;
   std::uint64_t era_ = 0;
   std::uint64_t purge_floor_ = 0;
-  std::deque<PurgeDigest> purges_;       // by seq
-  std::uint64_t dropped_up_to_seq_ = 0;  // purges up to here are not in purges_
+  std::deque<PurgeDigest> purges_;       // purge digests, ordered by sequence number
+  std::uint64_t dropped_up_to_seq_ = 0;  // purges up to this sequence number are not in `purges_`
 };
 
 }  // namespace meridian::edge

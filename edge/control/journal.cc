@@ -12,11 +12,11 @@ namespace meridian::edge {
 namespace {
 
 struct Header {
-  static constexpr std::uint32_t kMagic = 0x314a524d;  // "MRJ1"
+  static constexpr std::uint32_t kMagic = 0x314a524d;  // "MRJ1" in little-endian byte order
   std::uint32_t magic = kMagic;
   std::uint32_t kind = 0;
   std::uint64_t bytes = 0;
-  std::uint64_t checksum = 0;  // of the fields before it and the text
+  std::uint64_t checksum = 0;  // covers the preceding header fields and the payload
 };
 static_assert(sizeof(Header) == 24);
 
@@ -90,8 +90,8 @@ Result<Journal::Integrity> Journal::open(const RecordCallback& on_record) {
   if (!bytes) return Failure(bytes.error());
   if (bytes->empty()) return Integrity::kFresh;
   end_ = parse(*bytes, on_record);
-  // An append that a crash has cut short looks like damage to the last one that was acknowledged. What comes
-  // next has to lie on a clean file in either case.
+  // A torn append cannot be distinguished from damage to the last acknowledged record. In either case, the
+  // next append must rewrite the file.
   needs_rewrite_ = end_ < bytes->size();
   return needs_rewrite_ ? Integrity::kDamaged : Integrity::kIntact;
 }
@@ -139,8 +139,7 @@ Result<void> Journal::replace_file(std::string_view bytes) {
   int error = (*file)->write(0, bytes.data(), bytes.size());
   if (error == 0) error = (*file)->sync();
   if (error == 0) error = disk_.rename(next, path_);
-  // The name may stand for the new file although that is not known to last: appending to the old one would be
-  // for nothing.
+  // After a failure, the path may already refer to the new file, so appending to the old file could be lost.
   if (error != 0) needs_rewrite_ = true;
   if (error != 0) return failure("cannot replace " + path_, error);
   file_ = std::move(*file);

@@ -25,22 +25,22 @@ namespace meridian::edge {
 class Journal {
  public:
   enum class Kind : std::uint8_t {
-    kFloor = 1,  // {"era":E,"floor":N,"forgotten":N}: some purges up to it are missing
-    kMember,     // {"name":"config","value":{...}}: a member of a snapshot besides purges
-    kChange,     // a delta of another kind than purges, since that snapshot
-    kPurge,      // {"seq":N,"purge":{...}}
-    kPosition,   // a heartbeat: the position after all records before it
-    kDelta,      // a delta that follows
-    kSuspect,    // {}: purges are missing, and it is unknown which
+    kFloor = 1,  // {"era":E,"floor":N,"forgotten":N}: some purges up to the floor are missing
+    kMember,     // {"name":"config","value":{...}}: a snapshot section other than purges
+    kChange,     // a non-purge delta since the last snapshot
+    kPurge,      // {"seq":N,"purge":{...}}: one retained purge
+    kPosition,   // a heartbeat with the log position after all preceding records
+    kDelta,      // the next delta event in sequence
+    kSuspect,    // {}: marks that unknown purges are missing
   };
   struct Record {
     Kind kind;
-    std::string text;  // JSON
+    std::string text;  // JSON payload
   };
   enum class Integrity : std::uint8_t {
     kFresh,    // the file did not exist
     kIntact,   // the file is complete, as far as can be checked
-    kDamaged,  // a record is damaged; those before it were read
+    kDamaged,  // a record is damaged; the preceding records were read
   };
   using RecordCallback = std::function<void(Kind, std::string_view)>;
 
@@ -48,23 +48,23 @@ class Journal {
 
   // Opens the journal, or creates it, and passes its records to `take`.
   [[nodiscard]] Result<Integrity> open(const RecordCallback& on_record);
-  // Writes again what open() has read. An earlier process may have had a failed fsync: then the page cache
-  // has data that is not on disk, and no later fsync will write it.
+  // Rewrites the data that open() has read. After a failed fsync in an earlier process, the page cache may
+  // hold data that is not on disk and that no later fsync would write.
   [[nodiscard]] Result<void> rewrite_to_disk();
   bool is_open() const { return file_ != nullptr; }
   void close() { file_.reset(); }
 
   [[nodiscard]] Result<void> append(std::span<const Record> records);
-  // Replaces the whole content with these records, completely or not at all.
+  // Atomically replaces the whole journal with these records.
   [[nodiscard]] Result<void> replace(std::span<const Record> records);
-  // Passes all records to `take` again.
+  // Rereads the journal and passes each record to `take`.
   [[nodiscard]] Result<Integrity> read(const RecordCallback& on_record) const;
 
   std::uint64_t bytes() const { return end_; }
-  // Bytes appended since the journal was opened or replaced.
+  // Returns the bytes appended since the journal was opened or replaced.
   std::uint64_t appended_bytes() const { return appended_bytes_; }
 
-  // Splits the content of a file into records; returns the number of bytes that are valid records.
+  // Splits file content into records. Returns the length of the valid prefix in bytes.
   static std::size_t parse(std::string_view bytes, const RecordCallback& on_record);
 
  private:
@@ -74,9 +74,9 @@ class Journal {
   ssd::Disk& disk_;
   const std::string path_;
   std::unique_ptr<ssd::DiskFile> file_;
-  std::uint64_t end_ = 0;  // of what is durable
+  std::uint64_t end_ = 0;  // end offset of the durable data
   std::uint64_t appended_bytes_ = 0;
-  bool needs_rewrite_ = false;  // an append has failed
+  bool needs_rewrite_ = false;  // a write failed, so the next append must rewrite the file
 };
 
 }  // namespace meridian::edge

@@ -15,18 +15,19 @@
 
 namespace meridian::edge {
 
-// The content of journal records: events as in lib/wire, otherwise small JSON objects. Pure.
+// The payload of a journal's floor record, which states which purges are missing. The functions in this file
+// serialize and parse record payloads and do no I/O.
 struct FloorRecord {
-  std::uint64_t era = 0;        // see StreamSnapshot
-  std::uint64_t floor = 0;      // era and seq: some purges up to it are missing
-  std::uint64_t forgotten = 0;  // purges up to this seq need not be present
+  std::uint64_t era = 0;        // start of the history; see StreamSnapshot
+  std::uint64_t floor = 0;      // era plus sequence number up to which purges may be missing
+  std::uint64_t forgotten = 0;  // purges up to this sequence number need not be present
 };
 std::string serialize_floor_record(const FloorRecord& floor);
 std::string serialize_member_record(std::string_view name, std::string_view value);
 
 struct PurgeRecord {
   std::uint64_t seq = 0;
-  std::int64_t time_ms = 0;  // when it was logged; 0: not known
+  std::int64_t time_ms = 0;  // time at which the purge was logged; 0 if unknown
   std::string payload;
 };
 std::string serialize_purge_record(const PurgeRecord& purge);
@@ -34,8 +35,8 @@ std::string serialize_purge_record(const PurgeRecord& purge);
 [[nodiscard]] Result<PurgeRecord> parse_purge_record(std::string_view text);
 [[nodiscard]] Result<std::pair<std::string, std::string>> parse_member_record(std::string_view text);
 
-// Creates the records of a new journal from an old one or from a snapshot. Keeps the newest purges, up to a
-// number and a size, by wire::PurgeRetention. A plain value.
+// Builds the records of a compacted journal from an old journal or a snapshot. Keeps the newest purges up to
+// a count and size limit, using wire::PurgeRetention.
 class JournalCompactor {
  public:
   JournalCompactor(std::size_t max_purges, std::size_t max_bytes) : retention_(max_purges, max_bytes) {}
@@ -43,11 +44,11 @@ class JournalCompactor {
   // Adds a record of the old journal. Records that cannot be parsed are ignored; the reader has already
   // handled them.
   void add_record(Journal::Kind kind, std::string_view text);
-  // The same, but only for purges up to this seq, and for the floor of the same era.
+  // Like take(), but accepts only purges up to sequence number `up_to`, and a floor of the same era.
   void add_purge_record_up_to(Journal::Kind kind, std::string_view text, std::uint64_t up_to);
   void add_purge(PurgeRecord purge);
 
-  // The size of all changes besides purges since the last snapshot. All of them are kept until the next
+  // Returns the size of all non-purge changes since the last snapshot. They are retained until the next
   // snapshot replaces them.
   std::size_t change_bytes() const { return change_bytes_; }
 

@@ -80,7 +80,8 @@ void SteeringMapTracker::on_delta(const wire::Event& delta) {
   if (!json) return;
   {
     const MutexLock lock(mutex_);
-    // A piece that does not fit was written by a later release, or a snapshot with its effect comes.
+    // Skip a map update that cannot be applied: it comes from a newer release, or a snapshot with its effect
+    // will follow.
     if (is_map && !logged_.apply(*json)) return;
     if (!is_map) apply_record(delta.kind, *json);
     regions_ = nullptr;

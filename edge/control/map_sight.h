@@ -17,29 +17,31 @@
 
 namespace meridian::edge {
 
-// Which region serves whom, and which regions take no clients, by the control plane's last events. Immutable.
+// The steering map and the regions that accept no clients, as of the control plane's latest events.
+// Immutable.
 struct SteeredRegions {
   std::shared_ptr<const steering::SteeringMap> map;  // never nullptr
   std::map<std::string, wire::Verdict, std::less<>> unhealthy;
-  std::vector<std::string> draining;  // by name
+  std::vector<std::string> draining;  // names of the draining regions, sorted
 
-  // Whether clients may be sent from the region `from` to this one. `has_health`: verdicts count.
+  // Returns true if clients may be redirected from region `from` to `region`. Health verdicts apply only if
+  // `has_health` is true.
   bool accepts_clients(std::string_view region, std::string_view from, bool has_health) const;
   // Returns true if the site fails at any address of the region.
   bool has_site_fault(std::string_view region, std::string_view site) const;
 };
 
-// Follows the control plane's steering of clients. Events come on the thread of the control state; any thread
-// reads the result.
+// Tracks the control plane's steering map and region states. Events arrive on the control state's thread; any
+// thread may read the result.
 class SteeringMapTracker final : public ControlSubscriber {
  public:
-  // `changed` is called on the thread of the events, when regions() may differ.
+  // `changed` is called on the event thread whenever regions() may have changed.
   explicit SteeringMapTracker(std::function<void()> changed) : changed_(std::move(changed)) {}
 
-  // Whether the control plane steers clients: it has a map then.
+  // Returns a flag that is true if the control plane has published a steering map.
   const std::atomic<bool>& has_map() const { return has_map_; }
-  // The same object until something changes. nullptr: there is no map that this release can read. Reads the
-  // map when it is first asked for.
+  // Returns the current state, as the same object until something changes, or nullptr if there is no map that
+  // this release can parse. Parses the map lazily.
   std::shared_ptr<const SteeredRegions> regions() EXCLUDES(mutex_);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
@@ -50,15 +52,16 @@ class SteeringMapTracker final : public ControlSubscriber {
 
   const std::function<void()> changed_;
   std::atomic<bool> has_map_{false};
-  // Guards the members below. Held while events are applied, and while a map is read, which takes
+  // Guards the members below. Held while events are applied, and while a map is parsed, which takes
   // milliseconds.
   Mutex mutex_;
   wire::SteeringMapAssembler logged_ GUARDED_BY(mutex_);
   std::map<std::string, wire::Verdict, std::less<>> unhealthy_ GUARDED_BY(mutex_);
   steering::DrainingRegions draining_ GUARDED_BY(mutex_);
   std::shared_ptr<const std::string> read_text_ GUARDED_BY(mutex_);
-  std::shared_ptr<const steering::SteeringMap> read_map_ GUARDED_BY(mutex_);  // of that text
-  std::shared_ptr<const SteeredRegions> regions_ GUARDED_BY(mutex_);          // nullptr: to be made
+  std::shared_ptr<const steering::SteeringMap> read_map_ GUARDED_BY(mutex_);  // parsed form of `read_text_`
+  // Cached result; nullptr if it must be rebuilt.
+  std::shared_ptr<const SteeredRegions> regions_ GUARDED_BY(mutex_);
 };
 
 }  // namespace meridian::edge

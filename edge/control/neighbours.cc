@@ -40,8 +40,8 @@ void NeighbourEventFetcher::set_neighbours(std::vector<Neighbour> neighbours, co
   }
 }
 
-// Asks the neighbours one after the other, as long as they have new events. If none of them has any, no edge
-// of this region has received more.
+// Queries the neighbors in turn, repeating while a neighbor has new events. If none has any, this edge is as
+// current as its region.
 void NeighbourEventFetcher::query_next_neighbour() {
   const std::optional<LogPosition> from = state_.resume_position();
   if (has_stream_() || running_ != nullptr || !from || in_round_ >= clients_.size()) return;
@@ -58,13 +58,13 @@ void NeighbourEventFetcher::query_next_neighbour() {
 
 void NeighbourEventFetcher::on_response(const Result<http::ClientResponse>& answer) {
   running_.reset();
-  // From here on the stream alone says what comes next: the log may be another one than this neighbour knows.
+  // Ignore the response if the stream is back, because the neighbor may be following a different log.
   if (has_stream_()) return;
   std::vector<wire::Event> events;
   wire::EventStreamParser lines;
   if (answer && answer->status == 200 && lines.feed(answer->body, events) && lines.is_at_line_boundary()) {
     ++counts_.answered;
-    // Only deltas that follow: a neighbour is no authority for more.
+    // Accept only deltas, because a neighbor is not authoritative for snapshots.
     std::erase_if(events, [](const wire::Event& event) { return event.type != wire::Event::Type::kDelta; });
     const ControlState::ApplyResult taken = state_.apply_events(events, false);
     counts_.events += taken.applied;

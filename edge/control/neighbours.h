@@ -15,23 +15,23 @@ namespace meridian::edge {
 
 // Another edge of this region.
 struct Neighbour {
-  std::string certificate_name;  // the name that its certificate must have; "" without TLS between edges
+  std::string certificate_name;  // expected name in the neighbor's certificate; "" without TLS between edges
   SocketAddress address;
 };
 
-// While this edge has no event stream, it requests recent events from the other edges of its region
-// (anti-entropy by position). The neighbours send the events as the stream would have sent them, in order and
-// with their chain. So the same rules apply to them, and the stream later continues after them. On its loop.
+// Fetches recent control plane events from the other edges of the region while this edge has no event stream
+// (anti-entropy). Neighbors send events in stream order with their hash chain, so the same rules apply and
+// the stream can later resume after them. Used on one event loop.
 class NeighbourEventFetcher {
  public:
-  // The path of such a request. The edge's position follows as the query.
+  // URL path for requesting events from a neighbor. The query holds the edge's log position.
   static constexpr std::string_view kPath = "/.meridian/events";
-  // Largest size of one answer. An edge that needs more events asks again.
+  // Maximum size of one response. An edge that needs more events sends another request.
   static constexpr std::size_t kMaxAnswerBytes = 1024 * 1024;
   struct Counts {
     std::uint64_t asked = 0;
-    std::uint64_t answered = 0;  // with events, or with none
-    std::uint64_t events = 0;    // taken
+    std::uint64_t answered = 0;  // valid responses, including empty responses
+    std::uint64_t events = 0;    // events applied
   };
   struct Options {
     std::int64_t interval_ms = 3000;
@@ -43,8 +43,8 @@ class NeighbourEventFetcher {
   NeighbourEventFetcher(const NeighbourEventFetcher&) = delete;
   NeighbourEventFetcher& operator=(const NeighbourEventFetcher&) = delete;
 
-  // `self`: this edge's own address, from which it connects. `hop`: the header that identifies edges to each
-  // other. `tls`: for the connections between edges; nullptr: plain.
+  // Sets the neighbors. `self` is the local address to connect from, `hop` is the header value that
+  // identifies peer requests, and `tls` is nullptr for plain connections.
   void set_neighbours(std::vector<Neighbour> neighbours, const SocketAddress& self, std::string peer_header,
                       std::shared_ptr<TlsClientContext> tls);
   const Counts& counts() const { return counts_; }
@@ -62,7 +62,7 @@ class NeighbourEventFetcher {
   std::vector<std::unique_ptr<http::Client>> clients_;
   std::string peer_header_;
   std::size_t next_ = 0;
-  std::size_t in_round_ = 0;  // neighbours that were asked since the timer fired
+  std::size_t in_round_ = 0;  // neighbors queried since the timer last fired
   std::unique_ptr<Operation> running_;
   Counts counts_;
   Timer timer_;

@@ -11,7 +11,7 @@ namespace {
 TlsClientOptions client_options(const std::string& identity, const std::string& authorities) {
   TlsClientOptions options;
   options.ca_pem = authorities;
-  // Where no authority is known, the system's would be trusted. No certificate has this digest.
+  // Without a CA, the system CAs would be trusted, so pin a digest that no certificate has.
   if (authorities.empty()) options.pin = std::string(64, '0');
   options.certificate_pem = options.key_pem = identity;
   return options;
@@ -62,7 +62,7 @@ bool PeerCredentials::is_edge_certificate(const TlsInfo& tls_info, std::int64_t 
 }
 
 Result<bool> PeerCredentials::set_identity(const std::string& identity, const std::string& authorities) {
-  // Without an authority every client would be let in without a certificate.
+  // Without a CA, the listener would accept clients that have no certificate.
   if (identity.empty() || authorities.empty()) return false;
   if (auto served = server_->replace_options(server_options(identity, authorities)); !served)
     return Failure(served.error());
@@ -81,7 +81,7 @@ Result<bool> PeerCredentials::set_identity(const std::string& identity, const st
   return is_other;
 }
 
-// --- who is an edge
+// --- Tracking valid edge certificates
 
 void PeerCredentials::on_snapshot(std::uint64_t /*seq*/, const SnapshotSections& members,
                                   bool /*is_other_history*/) {
@@ -104,7 +104,7 @@ void PeerCredentials::on_delta(const wire::Event& delta) {
   apply_edge_record(*json, serials_);
 }
 
-// A record without serials is that of an edge that has not joined, was revoked, or was removed.
+// A record without serial numbers belongs to an edge that has not joined, was revoked, or was removed.
 void PeerCredentials::apply_edge_record(const wire::Json& json, Serials& to) {
   const wire::Json* const name = json.find("name");
   if (name == nullptr) return;

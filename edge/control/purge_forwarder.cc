@@ -10,9 +10,9 @@ namespace {
 
 constexpr std::int64_t kAgainMs = 100;
 
-// The answer to POST /v1/purges.
+// The parsed response to POST /v1/purges.
 struct Logged {
-  std::uint64_t seq = 0;  // 0: it has none
+  std::uint64_t seq = 0;  // 0 if the response has no sequence number
   bool repeated = false;
 };
 Logged parse_logged(const std::string& body) {
@@ -23,7 +23,7 @@ Logged parse_logged(const std::string& body) {
   return {seq->number().value_or(0), repeated != nullptr && repeated->as_bool()};
 }
 
-// The `detail` of a problem document (RFC 9457).
+// Returns the `detail` of a problem document (RFC 9457).
 std::string detail_of(const std::string& body) {
   const Result<wire::Json> json = wire::Json::parse(body);
   const wire::Json* const detail = json ? json->find("detail") : nullptr;
@@ -75,28 +75,26 @@ void PurgeForwarder::send_attempt(PendingIterator pending) {
 
 void PurgeForwarder::on_response(PendingIterator pending, const Result<http::ClientResponse>& answer) {
   pending->running.reset();
-  // 503, and 429 that may be of this node alone, may be better elsewhere, or later.
+  // Retry 5xx and 429 at another node or later, because they may be specific to this node.
   if (!answer || answer->status >= 500 || answer->status == 429) {
     pending->again = std::make_unique<Timer>(loop_, [this, pending] { send_attempt(pending); });
     return pending->again->arm(pending->tries < servers_.size() ? 1 : kAgainMs);
   }
   const Logged logged = answer->status / 100 == 2 ? parse_logged(answer->body) : Logged();
   pending->seq = logged.seq;
-  // A later attempt may find the purge that an earlier attempt has logged.
+  // On a retry, "repeated" may only refer to this request's own earlier attempt.
   asked->repeated = logged.repeated && pending->tries == 1;
   if (pending->seq == 0)
     return finish(pending, {PurgeResult::Kind::kRefused, 0, answer->status, detail_of(answer->body)});
-  // Either the purge was logged before this request, or the node has another log: in this edge's log its
-  // number would be higher than everything that the edge knew. A stream of the earlier log may still look
-  // open, because nothing is sent on it from this side, or may come from a node that does not know the other
-  // log yet.
+  // A sequence number that this edge has already passed means that the purge was logged earlier, or that the
+  // node has a different log. Reopen the stream at that node, because a stream of the old log may still
+  // appear open, or come from a node that does not know the new log yet.
   if (pending->seq <= pending->seq_at_attempt)
     link_.reopen_stream(pending->first_server + pending->tries - 1);
   on_events_applied();
 }
 
-// Without a stream it is unknown whether the edge still follows the log that has the purge: a log that was
-// restored from a backup assigns numbers again.
+// Confirms purges only while the stream is up, because a log restored from a backup reuses sequence numbers.
 void PurgeForwarder::on_events_applied() {
   if (!link_.is_up()) return;
   for (PendingIterator pending = pending_.begin(); pending != pending_.end();) {
@@ -113,7 +111,7 @@ void PurgeForwarder::fail_all_pending(const std::string& why) {
 }
 
 void PurgeForwarder::finish(PendingIterator pending, PurgeResult answer) {
-  // A timer may be what calls.
+  // Defer destruction, because the caller may be one of this entry's timers.
   const auto ended = std::make_shared<std::list<PendingPurge>>();
   ended->splice(ended->end(), pending_, pending);
   ended->front().deadline->cancel();

@@ -17,34 +17,34 @@ namespace meridian::edge {
 // A purge that a client has requested at this edge.
 struct ForwardedPurge {
   wire::Purge purge;
-  std::string key;     // the idempotency key, the same for every repetition: 1 to 128 visible characters
+  std::string key;     // idempotency key, the same for every retry; 1 to 128 visible characters
   std::string client;  // the client's name in the audit log
 };
 
-// Forwards purges of this edge's clients to the control plane, so that they apply to the whole fleet, and
-// answers when this edge itself has applied them. If a node does not answer, the next one receives the same
-// purge with the same idempotency key, so that it is logged only once. On its loop.
+// Forwards client purges to the control plane, so that they apply to the whole fleet, and completes when this
+// edge has applied them. If a node does not respond, retries at the next node with the same idempotency key,
+// so that the purge is logged only once. Used on one event loop.
 class PurgeForwarder {
  public:
   struct Options {
-    std::int64_t wait_ms = 5000;     // for the whole request
-    std::int64_t attempt_ms = 2000;  // for one node
-    std::size_t max_pending = 1000;  // under way
+    std::int64_t wait_ms = 5000;     // timeout for the whole purge request
+    std::int64_t attempt_ms = 2000;  // timeout for one attempt at one node
+    std::size_t max_pending = 1000;  // maximum purges in flight
   };
   // The outcome of a purge.
   struct PurgeResult {
     enum class Kind : std::uint8_t {
-      kApplied,  // in force here
-      kLogged,   // in the log, but not in force at this edge in time
+      kApplied,  // applied at this edge
+      kLogged,   // committed to the log, but not applied at this edge in time
       kRefused,  // the control plane refused the purge; see `why`
       kUnknown,  // no node has answered; the purge may still take effect
       kTooMany,  // too many purges are waiting
     };
     Kind kind = Kind::kUnknown;
     std::uint64_t seq = 0;
-    int status = 0;  // of kRefused: the node's
+    int status = 0;  // for kRefused: the node's HTTP status
     std::string why;
-    bool repeated = false;  // of kApplied: its key had been used before
+    bool repeated = false;  // for kApplied: the idempotency key had been used before
   };
   using Done = std::function<void(const PurgeResult&)>;
 
@@ -55,10 +55,9 @@ class PurgeForwarder {
   PurgeForwarder& operator=(const PurgeForwarder&) = delete;
 
   void purge(ForwardedPurge forwarded, Done done);
-  // Call this when the control state has applied events.
+  // Completes the purges that are now durable here. Call when the control state has applied events.
   void on_events_applied();
-  // Call this when no more events will be applied. All waiting clients are told that the outcome is unknown,
-  // and why.
+  // Completes all pending purges as kUnknown with the reason `why`. Call when no more events will be applied.
   void fail_all_pending(const std::string& why);
   std::size_t pending_count() const { return pending_.size(); }
 
@@ -68,8 +67,8 @@ class PurgeForwarder {
     Done done;
     std::size_t tries = 0;
     std::size_t first_server = 0;
-    std::uint64_t seq_at_attempt = 0;  // the last seq that this edge had applied at the last attempt
-    std::uint64_t seq = 0;             // 0: not known to be logged
+    std::uint64_t seq_at_attempt = 0;  // sequence number that this edge had applied at the last attempt
+    std::uint64_t seq = 0;             // the purge's sequence number; 0 until it is known to be logged
     bool repeated = false;
     std::unique_ptr<Operation> running;
     std::unique_ptr<Timer> deadline;

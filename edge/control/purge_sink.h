@@ -7,25 +7,24 @@
 
 namespace meridian::edge {
 
-// The target of purges: in an edge the purge index (edge/purge), in a simulation its own model. Called by one
-// thread at a time.
+// Receives purges: the purge index (edge/purge) in an edge, or a model in a simulation. Called by one thread
+// at a time.
 class PurgeSink {
  public:
   virtual ~PurgeSink() = default;
-  // Applies purges: a matching object that was fetched before the purge's seq is removed, or becomes stale.
-  // Visible to all readers when the call returns. In any order, and any number of times.
+  // Applies purges: matching objects fetched before a purge's sequence number are removed or marked stale.
+  // Visible to all readers on return. Idempotent and order-independent.
   virtual void apply(std::span<const SequencedPurge> purges) = 0;
-  // Objects that were fetched before `seq` are revalidated before they are used. The floor is never lowered.
+  // Requires revalidation of all objects fetched before `seq`. The floor is never lowered.
   virtual void raise_floor(std::uint64_t seq) = 0;
-  // Everything up to `seq` has been applied, so objects that are fetched from now on are newer than these
-  // purges. The number only grows.
+  // Records that all purges up to `seq` have been applied, so objects fetched from now on are newer than
+  // these purges. The number only increases.
   virtual void record_applied(std::uint64_t seq) = 0;
-  // While this is set, every stored object is revalidated before it is used, because purges are missing and
-  // it is unknown which.
+  // While enabled, every cached object is revalidated before use, because unknown purges are missing.
   virtual void set_revalidate_all(bool on) = 0;
 };
 
-// The sink of an edge: its purge index.
+// Forwards purges to the edge's PurgeIndex.
 class PurgeIndexSink final : public PurgeSink {
  public:
   explicit PurgeIndexSink(PurgeIndex& index) : index_(index) {}

@@ -8,10 +8,11 @@
 namespace meridian::edge {
 namespace {
 
-// A question outlives the node that asked it by this time, or by some lost reports.
+// A query expires after this time without a refresh from its node, or after kReportsOfLife report intervals
+// if that is longer.
 constexpr std::int64_t kMinLifeMs = 10'000;
 constexpr std::int64_t kReportsOfLife = 3;
-// Between two answers to one question, unless they have few lines.
+// Interval between two results of one query; shorter if the results have few lines.
 constexpr std::int64_t kPauseMs = 1000;
 
 live::QueryResult answer_of(const live::PartialQueryResult& part, bool is_top) {
@@ -35,7 +36,7 @@ LiveQueryResponder::~LiveQueryResponder() = default;
 void LiveQueryResponder::update_queries(std::size_t server, std::string_view body) {
   if (body.empty() && queries_.empty()) return;
   std::vector<live::ReceivedQuery> questions;
-  // What a later version says in another form is none of this version's questions.
+  // Treat an unparsable body, such as a newer format, as having no queries.
   if (!body.empty()) questions = live::parse_live_queries(body).value_or(std::vector<live::ReceivedQuery>());
   std::erase_if(queries_, [&](const auto& each) {
     return each.second.server == server &&
@@ -90,7 +91,7 @@ void LiveQueryResponder::collect_results() {
   sync_source_queries();
   if (queries_.empty()) return;
   collect_timer_.arm(kCollectMs);
-  // A worker that is busy for long answers one call after the other, when it can.
+  // Only one collection runs at a time, so that calls do not pile up at a busy worker.
   if (source_queries_.empty()) return on_partial_results({});
   if (!std::exchange(is_collecting_, true))
     source_.collect_results(loop_, [this](std::vector<live::PartialQueryResult> parts) {
@@ -113,7 +114,7 @@ void LiveQueryResponder::on_partial_results(std::vector<live::PartialQueryResult
   }
 }
 
-// The first answer also says that this edge answers, and may be empty.
+// The first result is sent even if empty, to show that this edge is responding.
 void LiveQueryResponder::send_result(const std::string& id, QueryState& query) {
   live::QueryResult answer;
   answer.problem = query.problem;
@@ -152,11 +153,11 @@ void LiveQueryResponder::on_response(const std::string& id, const Result<http::C
   if (answer && answer->status / 100 == 2) {
     query.has_answered = true;
   } else if (answer && answer->status == 404) {
-    // Whoever asked has gone.
+    // The requester has disconnected, so end the query.
     queries_.erase(found);
     sync_source_queries();
   } else if (sent) {
-    // What was lost counts with the next lines.
+    // Merge the lost result into the next result.
     query.next_ms = loop_.now_ms() + kPauseMs;
     if (query.ready) {
       query.ready->lines.merge(sent->lines);

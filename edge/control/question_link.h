@@ -15,17 +15,17 @@
 
 namespace meridian::edge {
 
-// Answers the questions of control nodes about live requests (lib/live/question.h). They come with a node's
-// answers to reports, and the answers go to the same node. A question ends when the node no longer sends it,
-// and soon after the node was last heard. On its loop; the source outlives it.
+// Answers the control nodes' queries about live requests (lib/live/question.h). Queries arrive in a node's
+// responses to reports, and results go to the same node. A query ends when the node stops sending it, or soon
+// after the node goes silent. Used on one event loop; the source must outlive it.
 class LiveQueryResponder {
  public:
   struct Options {
     std::int64_t report_interval_ms = 1000;
     std::int64_t timeout_ms = 5000;
-    std::uint64_t max_queries = 16;  // questions that are answered at the same time
+    std::uint64_t max_queries = 16;  // maximum concurrent queries
   };
-  // How often the workers' answers are collected.
+  // Interval at which query results are collected from the workers.
   static constexpr std::int64_t kCollectMs = 500;
 
   LiveQueryResponder(EventLoop& loop, ControlServers& servers, live::LiveRequestSource& source,
@@ -34,26 +34,26 @@ class LiveQueryResponder {
   LiveQueryResponder(const LiveQueryResponder&) = delete;
   LiveQueryResponder& operator=(const LiveQueryResponder&) = delete;
 
-  // Takes the body of a node's answer to a report; "": it asks nothing.
+  // Updates the queries from a node's response to a report. An empty body means no queries.
   void update_queries(std::size_t server, std::string_view body);
-  // Questions that were refused because the limit was reached.
+  // Returns the number of queries rejected at the concurrency limit.
   std::uint64_t rejected_queries() const { return rejected_queries_; }
 
  private:
   struct QueryState {
     std::size_t server = 0;
-    std::shared_ptr<const live::ActiveQuery> question;  // nullptr: it cannot be answered
-    std::string problem;                                // the reason
+    std::shared_ptr<const live::ActiveQuery> question;  // nullptr if the query cannot be answered
+    std::string problem;                                // why the query cannot be answered
     std::int64_t until_ms = 0;
-    std::int64_t next_ms = 0;  // no answer before
+    std::int64_t next_ms = 0;  // earliest time for sending the next result
     bool has_answered = false;
     std::optional<live::PartialQueryResult> ready;
-    std::optional<live::PartialQueryResult> sent;  // until the node has taken it
+    std::optional<live::PartialQueryResult> sent;  // result in flight, kept until the node acknowledges it
     std::unique_ptr<Operation> running;
   };
 
   QueryState start_query(std::size_t server, live::ReceivedQuery received);
-  // Tells the source which questions there are, if that has changed.
+  // Passes the set of open queries to the source, if it has changed.
   void sync_source_queries();
   void collect_results();
   void on_partial_results(std::vector<live::PartialQueryResult> parts);
@@ -64,8 +64,8 @@ class LiveQueryResponder {
   ControlServers& servers_;
   live::LiveRequestSource& source_;
   const Options options_;
-  std::map<std::string, QueryState, std::less<>> queries_;  // by id
-  live::ActiveQueries source_queries_;                      // to the source
+  std::map<std::string, QueryState, std::less<>> queries_;  // keyed by query ID
+  live::ActiveQueries source_queries_;                      // the open queries last passed to the source
   bool is_collecting_ = false;
   std::uint64_t rejected_queries_ = 0;
   Timer collect_timer_;

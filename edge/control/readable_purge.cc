@@ -26,7 +26,8 @@ ApplicablePurge parse_or_widen_purge(const wire::Json& payload) {
   Result<wire::Purge> purge = wire::parse_purge(payload);
   if (purge) return {*std::move(purge), std::nullopt};
   const wire::Json* const targets = payload.find("targets");
-  // Unknown members may change the meaning of known ones.
+  // Purge everything if there are unknown JSON members, because they may change the meaning of the known
+  // members.
   const std::size_t known = payload.find("challenge") == nullptr ? 2 : 3;
   const bool is_plain = payload.names().size() == known && payload.find("mode") != nullptr &&
                         targets != nullptr && targets->is(wire::Json::Kind::kArray) &&
@@ -41,7 +42,7 @@ ApplicablePurge parse_or_widen_purge(const wire::Json& payload) {
     Result<wire::PurgeTarget> target = wire::parse_purge_target(item, "target");
     if (!target) {
       target = wider(item);
-      // The widest says how far it goes.
+      // A target widened to everything makes the other targets irrelevant.
       if (target->scope == wire::PurgeScope::kAll) return everything(purge.error().context);
       read.widened->to = "site " + target->value;
     }

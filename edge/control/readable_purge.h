@@ -12,7 +12,8 @@ namespace meridian::edge {
 // A purge in the form that this edge can apply.
 struct ApplicablePurge {
   wire::Purge purge;
-  // Set if the purge was widened because a part of it could not be read: to "site shop" or "all", and why.
+  // Set if the purge's scope was widened because part of it could not be parsed: the new scope ("site shop"
+  // or "all") and the reason.
   struct Widened {
     std::string to;
     std::string why;
@@ -21,9 +22,9 @@ struct ApplicablePurge {
   std::optional<Widened> widened;
 };
 
-// Reads a purge from the log. A logged purge is never skipped. If a later version has written something that
-// this one cannot read, the purge is widened: an unknown target becomes its whole site if it names one,
-// otherwise everything. An unknown mode becomes a hard purge. Pure.
+// Parses a purge from the log, and never fails. Parts written by a newer release that cannot be parsed widen
+// the purge: an unknown target becomes its whole site, or everything if it names no site, and an unknown mode
+// becomes a hard purge.
 ApplicablePurge parse_or_widen_purge(std::string_view payload);
 ApplicablePurge parse_or_widen_purge(const wire::Json& payload);
 

@@ -11,19 +11,19 @@
 
 namespace meridian::edge {
 
-// The last events that an edge has applied, as lines, for neighbours that cannot reach the control plane. A
-// plain value; bounded by bytes.
+// Size-bounded buffer of the last applied events, serialized as lines, for neighboring edges that cannot
+// reach the control plane.
 class RecentEvents {
  public:
   explicit RecentEvents(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
-  // Adds the event that follows the last one.
+  // Appends the next event, evicting the oldest events if the buffer is full.
   void add(const wire::Event& delta);
-  // Drops all events. The next one follows `from`.
+  // Drops all events. The next event added must follow `from`.
   void reset_to(const LogPosition& from);
 
-  // Returns the lines after `from`, up to about `most_bytes`, but at least one if there is one. Returns
-  // nothing if `from` is not a position that is kept.
+  // Returns the lines after `from`, up to about `most_bytes` but at least one if available. Returns nullopt
+  // if `from` is not in the buffer.
   std::optional<std::string> lines_after(const LogPosition& from, std::size_t max_bytes) const;
   std::size_t size() const { return lines_.size(); }
 

@@ -45,8 +45,8 @@ void EdgeStatusReporter::schedule_report() {
 }
 
 void EdgeStatusReporter::send_all() {
-  // Only who writes the journal speaks for this edge: the other process of an upgrade has not applied what it
-  // says.
+  // Only the process that writes the journal reports. During an upgrade, the other process may not have
+  // applied the same events.
   if (!state_.owns_journal()) return;
   for (std::size_t i = 0; i < nodes_.size(); ++i) send(i);
 }
@@ -110,17 +110,17 @@ void EdgeStatusReporter::on_response(std::size_t index, const Result<http::Clien
     if (on_accepted_) on_accepted_(index, answer->body);
   } else {
     ++counts_.failures;
-    // A node that is away keeps the format that it has named.
+    // An unreachable node keeps its last reported log format.
     if (!node.log_format) node.log_format = 0;
     if (answer && answer->status == 403) log_rejection(*answer);
-    // But for 429, which is over in a moment.
+    // Back off after a 4xx, except for 429, which is transient.
     const bool is_refused = answer && answer->status / 100 == 4 && answer->status != 429;
     node.not_before_ms = loop_.now_ms() + (is_refused ? kRefusedPauseMs : options_.interval_ms);
   }
   if (std::exchange(node.wants_more, false)) schedule_report();
 }
 
-// Once for each reason, not for each node and report.
+// Logs each distinct rejection reason once, not for every node and report.
 void EdgeStatusReporter::log_rejection(const http::ClientResponse& answer) {
   const Result<wire::Json> problem = wire::Json::parse(answer.body);
   const wire::Json* const type = problem ? problem->find("type") : nullptr;

@@ -16,9 +16,9 @@
 
 namespace meridian::edge {
 
-// Reports the state of this edge to every node (`POST /v1/edges/self/report`): regularly, and soon after
-// something was applied, because receipts of purges depend on it. One report at a time to each node. A node
-// that refuses reports receives them less often. On its loop.
+// Reports this edge's state to every control node (`POST /v1/edges/self/report`), periodically and soon after
+// applying events, because purge acknowledgements depend on it. Sends one report at a time per node, and
+// backs off from a node that rejects reports. Used on one event loop.
 class EdgeStatusReporter {
  public:
   struct Options {
@@ -28,19 +28,19 @@ class EdgeStatusReporter {
   };
   struct Counts {
     std::uint64_t sent = 0;
-    std::uint64_t failures = 0;  // not answered, or not with 2xx
+    std::uint64_t failures = 0;  // reports that got no response or a non-2xx response
   };
   // Changes within this time are sent in one report.
   static constexpr std::int64_t kCoalesceMs = 20;
-  // Pause between two attempts at a node that refuses reports.
+  // Backoff after a node rejects a report.
   static constexpr std::int64_t kRefusedPauseMs = 30'000;
 
-  // Gets the body of an answer of 2xx, and the node.
+  // Called with the node's index and the body of its 2xx response.
   using AcceptedCallback = std::function<void(std::size_t server, std::string_view body)>;
 
-  // `fill` adds the data that does not come from the control state: name, region, version, load, counts,
-  // configuration. `say` tells the operator that the cluster no longer accepts this edge, and why. `reached`
-  // gets the index of a node that takes a report after it has not.
+  // `fill` adds the data that does not come from the control state: name, region, version, load, counts and
+  // configuration. `say` logs why the cluster no longer accepts this edge. `reached` is called with the index
+  // of a node that starts accepting reports again.
   EdgeStatusReporter(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
                      std::function<void(wire::EdgeStatusReport&)> fill,
                      std::function<void(const std::string&)> say, std::function<void(std::size_t)> reached,
@@ -51,7 +51,7 @@ class EdgeStatusReporter {
 
   // Starts reporting. When called again, also retries nodes that have refused this edge.
   void start();
-  // Call this when something has changed that others wait for.
+  // Schedules an early report. Call after a change that others are waiting for.
   void schedule_report();
   const Counts& counts() const { return counts_; }
 
@@ -59,10 +59,10 @@ class EdgeStatusReporter {
   struct Node {
     std::unique_ptr<Operation> running;
     std::int64_t not_before_ms = 0;
-    std::uint64_t widened_up_to = 0;  // seq of the last widened purge in the running report
-    bool wants_more = false;          // something changed since that was made
-    bool accepted_last = false;       // the last report
-    // See wire::OlderNode. Unset while the first report is still under way.
+    std::uint64_t widened_up_to = 0;  // sequence number of the last widened purge in the report in flight
+    bool wants_more = false;          // something changed since the report in flight was built
+    bool accepted_last = false;       // the node accepted the last report
+    // The node's log format; see wire::OlderNode. Unset while the first report is in flight.
     std::optional<std::uint64_t> log_format;
   };
   void send_all();
@@ -82,7 +82,7 @@ class EdgeStatusReporter {
   const AcceptedCallback on_accepted_;
   std::string logged_rejection_;
   std::vector<Node> nodes_;
-  std::vector<PendingSiteCounts> site_counts_;  // for each node
+  std::vector<PendingSiteCounts> site_counts_;  // unreported site counts, indexed by node
   bool is_started_ = false;
   Counts counts_;
   Timer regular_;

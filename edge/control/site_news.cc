@@ -8,7 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// Sites whose totals are remembered though they are gone; more than keep their counters.
+// Maximum number of removed sites whose totals are retained. Exceeds the number of removed sites that keep
+// their counters.
 constexpr std::size_t kMaxRemovedSites = 1024;
 
 }  // namespace
@@ -17,13 +18,13 @@ void PendingSiteCounts::sample_totals(const std::vector<wire::SiteTraffic>& tota
   for (const wire::SiteTraffic& total : totals) {
     wire::SiteCounts& before = seen_[total.site];
     wire::SiteCounts delta = total.counts;
-    // A site that was gone for long begins to count anew.
+    // A lower total means that the counters were reset, because the site was removed for a long time.
     if (before.requests <= delta.requests) delta -= before;
     before = total.counts;
     if (delta.requests == 0) continue;
     unreported_.try_emplace(total.site, Unreported{{}, sampled_ms_}).first->second.counts += delta;
   }
-  // One that a roll-back brings back goes on counting where it had ended.
+  // Retain the totals of recently removed sites, because a site restored by a rollback continues its counts.
   if (seen_.size() > totals.size() + kMaxRemovedSites) {
     std::set<std::string_view> here;
     for (const wire::SiteTraffic& total : totals) here.insert(total.site);
@@ -37,7 +38,7 @@ void PendingSiteCounts::add_to_report(wire::EdgeStatusReport& report, const Coun
   sent_.clear();
   if (count == nullptr) return;
   if (now_ms - sampled_ms_ >= kSampleIntervalMs) sample_totals(count(), now_ms);
-  // Both together might be too long for a report.
+  // Omit site counts from a report with area data, because both together could exceed the size limit.
   if (!report.areas.empty()) return;
   auto at = unreported_.upper_bound(last_);
   for (std::size_t left = std::min(unreported_.size(), wire::kMaxReportedSites); left > 0; --left, ++at) {

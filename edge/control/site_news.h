@@ -10,20 +10,20 @@
 
 namespace meridian::edge {
 
-// The sites' request counts that a control node has not received yet. A lost report loses no counts: the
-// numbers come again, with what was counted since. On the loop of the reports.
+// Per-site request counts that a control node has not received yet. The counts of a lost report are resent
+// with the next report. Used on the reporter's event loop.
 class PendingSiteCounts {
  public:
-  // How often the sites are looked at.
+  // Interval at which the sites' counters are sampled.
   static constexpr std::int64_t kSampleIntervalMs = 10'000;
-  // Returns what was counted for each site since the program's start.
+  // Returns the cumulative counts of each site since the process started.
   using CountFunction = std::function<std::vector<wire::SiteTraffic>()>;
 
   explicit PendingSiteCounts(std::int64_t now_ms) : sampled_ms_(now_ms) {}
 
-  // Adds the pending counts to a report, as many as it may have. `count` may be nullptr.
+  // Adds pending counts to a report, up to the report's limit. `count` may be nullptr.
   void add_to_report(wire::EdgeStatusReport& report, const CountFunction& count, std::int64_t now_ms);
-  // The node has taken the last report.
+  // Clears the counts of the last report. Call when the node has accepted it.
   void on_report_accepted();
 
  private:
@@ -33,10 +33,10 @@ class PendingSiteCounts {
   };
   void sample_totals(const std::vector<wire::SiteTraffic>& totals, std::int64_t now_ms);
 
-  std::map<std::string, wire::SiteCounts> seen_;  // the totals at the last look
+  std::map<std::string, wire::SiteCounts> seen_;  // per-site totals at the last sample
   std::map<std::string, Unreported> unreported_;
   std::vector<std::string> sent_;  // the sites in the last report
-  std::string last_;               // of them: the next report goes on behind it
+  std::string last_;               // last site reported; the next report continues after it
   std::int64_t sampled_ms_;
 };
 

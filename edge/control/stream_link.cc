@@ -7,9 +7,10 @@
 namespace meridian::edge {
 namespace {
 
-// A stream that has lasted so long was a good one: what ended it is no reason to wait.
+// A stream that stays up this long resets the reconnect backoff.
 constexpr std::int64_t kLastingMs = 5000;
-// All edges have the same to make shorter at once, and a snapshot is large: each waits for a time of its own.
+// Snapshot requests for shrinking the journal are jittered over this period, because all edges need the large
+// snapshot at the same time.
 constexpr std::uint64_t kShortenWithinMs = 10 * 60 * 1000;
 
 bool is_stream(const http::ResponseHead& head) {
@@ -35,7 +36,8 @@ EventStreamClient::EventStreamClient(EventLoop& loop, ControlServers& servers, C
       stable_timer_(loop, [this] { tries_ = 0; }),
       snapshot_timer_(loop, [this] {
         if (!is_up_ || !state_.wants_snapshot()) return;
-        // Once: when neighbours are quicker than the snapshot, the stream goes on behind them without it.
+        // Request the snapshot only once. If neighbors deliver newer events first, the stream continues
+        // without it.
         wants_snapshot_ = true;
         reopen_stream();
       }) {}
@@ -57,7 +59,7 @@ void EventStreamClient::connect() {
   handlers.on_head = [this](const http::ResponseHead& head) { on_head(head); };
   handlers.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); };
   handlers.on_end = [this](const Result<void>& end) {
-    // The nodes may be another cluster's by now.
+    // A TLS failure may mean that the nodes now belong to another cluster.
     if (!end && end.error().code == ErrorCode::kTls && on_refused_) on_refused_();
     close_and_reconnect(end ? server() + " ended the stream" : end.error().context, true);
   };
@@ -89,16 +91,17 @@ void EventStreamClient::apply_pending_events() {
   std::span<const wire::Event> events = taken_now;
   last_event_ms_ = loop_.now_ms();
   for (const wire::Event& event : events) highest_seq_seen_ = std::max(highest_seq_seen_, event.seq);
-  // Neighbours may have told more meanwhile: what is older than that is then no other history.
+  // If neighbors advanced the position in the meantime, an older event does not indicate a different history.
   const std::optional<LogPosition> asked_from = std::exchange(asked_from_, std::nullopt);
   const bool is_answer = asked_from == state_.follower().position();
-  // Nor is a node behind that had no more to tell then.
+  // Skip an outdated initial heartbeat, so that the node is not considered to be behind.
   if (asked_from && !is_answer && events.front().type == wire::Event::Type::kHeartbeat)
     events = events.subspan(1);
   if (events.empty()) return;
   const ControlState::ApplyResult taken = state_.apply_events(events, is_answer);
   counts_.events += taken.applied;
-  // Before it has come to where this edge is, nothing has been held against the history that neighbours told.
+  // The stream is up only once it reaches this edge's position, which verifies the events received from
+  // neighbors.
   if (taken.all_applied && !is_up_ && events.back().seq == state_.follower().position().seq) {
     is_up_ = true;
     down_reason_.clear();
@@ -156,12 +159,12 @@ void EventStreamClient::close_and_reconnect(std::string why, bool for_next) {
   ++(is_answered_ ? counts_.ends : counts_.failures);
   is_up_ = false;
   stable_timer_.cancel();
-  // Once for each reason, not for each try.
+  // Log each distinct reason once, not on every retry.
   if (why != logged_reason_) say_("no event stream: " + why);
   logged_reason_ = why;
   down_reason_ = std::move(why);
   ++tries_;
-  // The same node once more where it has what is missing; when it has not, another one may.
+  // After a gap, try the same node once more before moving to the next node.
   if (for_next || tries_ > 1) ++server_;
   retry_.arm(std::max<std::int64_t>(
       1, reconnect_backoff_ms(tries_, servers_.size(), options_.max_backoff_ms, loop_.random().u64())));

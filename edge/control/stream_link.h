@@ -14,11 +14,11 @@
 
 namespace meridian::edge {
 
-// Follows the event stream of one of several nodes (`GET /v1/stream`), and switches to the next node when the
-// stream ends, is silent, or sends invalid data. All events that arrive in one turn of the loop are applied
-// together, with one append to the journal. While that waits for the disk, more events accumulate.
+// Follows the event stream of one control node (`GET /v1/stream`), and switches to the next node when the
+// stream ends, goes silent, or sends invalid data. Events that arrive in one event loop iteration are applied
+// together with one journal append; more events accumulate during that write.
 //
-// On its loop; owns nothing but its stream.
+// Used on one event loop.
 class EventStreamClient {
  public:
   struct Options {
@@ -27,12 +27,12 @@ class EventStreamClient {
     std::int64_t max_backoff_ms = 10'000;
   };
   struct Counts {
-    std::uint64_t connects = 0;  // streams that were answered
-    std::uint64_t ends = 0;      // of such streams
-    std::uint64_t failures = 0;  // failed attempts
-    std::uint64_t gaps = 0;      // streams closed because an event was missing or did not follow
+    std::uint64_t connects = 0;  // streams established
+    std::uint64_t ends = 0;      // established streams that ended
+    std::uint64_t failures = 0;  // failed connection attempts
+    std::uint64_t gaps = 0;      // streams closed because an event was missing or out of sequence
     std::uint64_t broken = 0;    // streams closed because of malformed data
-    std::uint64_t events = 0;    // applied, without heartbeats
+    std::uint64_t events = 0;    // events applied, excluding heartbeats
   };
   // `on_taken` is called after events were applied, `say` with messages for the operator.
   EventStreamClient(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
@@ -42,27 +42,28 @@ class EventStreamClient {
   EventStreamClient(const EventStreamClient&) = delete;
   EventStreamClient& operator=(const EventStreamClient&) = delete;
 
-  // Requests the stream again from the current position: because the state has gone back to the end of its
-  // journal, or because the edge has a new certificate.
+  // Reopens the stream from the current position. Call when the state was reset to the end of its journal, or
+  // when the edge has a new certificate.
   void reopen_stream();
-  // The same at this node, unless such a request is already running.
+  // Reopens the stream at the given node, unless such a request is already running.
   void reopen_stream(std::size_t server);
 
-  // This node can be reached again. A link that pauses after failures asks it at once.
+  // Cuts the reconnect backoff short, because `server` is reachable again.
   void skip_backoff(std::size_t server) {
     if (stream_ == nullptr && retry_.armed()) reopen_stream(server);
   }
 
-  // Whether the open stream has delivered an event.
+  // Returns true if the stream is open and has delivered an event at this edge's position.
   bool is_up() const { return is_up_; }
-  // The node that the edge follows, or followed last.
+  // Returns the URL of the node that the edge follows, or followed last.
   const std::string& server() const { return servers_.url(server_); }
   std::size_t server_index() const { return server_; }
   http::Client& client() { return servers_.client_at(server_); }
-  // The reason why the last stream ended; empty while there is one.
+  // Returns the reason why the last stream ended, or "" while the stream is up.
   const std::string& down_reason() const { return down_reason_; }
-  std::int64_t last_event_ms() const { return last_event_ms_; }  // by the loop's clock; 0: none ever
-  // The largest seq that any node has named.
+  // On the event loop's clock; 0 if no event has arrived.
+  std::int64_t last_event_ms() const { return last_event_ms_; }
+  // Returns the highest sequence number that any node has sent.
   std::uint64_t highest_seq_seen() const { return highest_seq_seen_; }
   const Counts& counts() const { return counts_; }
 
@@ -78,7 +79,7 @@ class EventStreamClient {
   ControlState& state_;
   const Options options_;
   const std::function<void()> on_events_applied_;
-  // A node has refused this edge's certificate, or the edge the node's.
+  // Called when a node rejects this edge's certificate, or the edge rejects the node's.
   const std::function<void()> on_refused_;
   const std::function<void(const std::string&)> say_;
   std::size_t server_ = 0;
@@ -86,10 +87,10 @@ class EventStreamClient {
   std::unique_ptr<wire::EventStreamParser> lines_;
   std::vector<wire::Event> pending_;
   bool is_answered_ = false;
-  std::optional<LogPosition> asked_from_;  // the position in the request whose answer is expected next
+  std::optional<LogPosition> asked_from_;  // log position sent in the request, until the first event arrives
   bool is_up_ = false;
   bool wants_snapshot_ = false;
-  std::uint64_t tries_ = 0;  // since the last stream that lasted
+  std::uint64_t tries_ = 0;  // attempts since the last stable stream
   std::string down_reason_ = "no node has been asked yet";
   std::string logged_reason_;
   std::int64_t last_event_ms_ = 0;
@@ -98,7 +99,7 @@ class EventStreamClient {
   DeferredCall deferred_apply_;
   Timer retry_;
   Timer stable_timer_;
-  Timer snapshot_timer_;  // the journal
+  Timer snapshot_timer_;  // requests a snapshot to shrink the journal
 };
 
 }  // namespace meridian::edge

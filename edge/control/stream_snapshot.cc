@@ -7,7 +7,7 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::size_t kMaxKept = 1'000'000;
-// So that a seq can be added to it.
+// Maximum era, chosen so that adding a sequence number cannot overflow.
 constexpr std::uint64_t kMaxEra = std::uint64_t{1} << 62U;
 
 wire::JsonLimits snapshot_limits() {
@@ -17,7 +17,7 @@ wire::JsonLimits snapshot_limits() {
   return limits;
 }
 
-// Appends the member "kept", whose purges must be above `floor` and at most `seq`.
+// Appends the purges of the JSON array "kept", which must be above `floor` and at most `seq`.
 Result<void> read_kept_purges(wire::JsonObjectReader& list, std::uint64_t floor, std::uint64_t seq,
                               std::vector<StreamSnapshot::RetainedPurge>& to) {
   const wire::Json* const kept = list.array("kept", kMaxKept);

@@ -11,26 +11,29 @@
 
 namespace meridian::edge {
 
-// The content of a snapshot for an edge: the purges that are kept, and further members that other code reads.
+// The parsed content of a control plane snapshot: the retained purges, and other sections that subscribers
+// read.
 struct StreamSnapshot {
   struct RetainedPurge {
     std::uint64_t seq = 0;
-    std::int64_t time_ms = 0;  // when it was logged; 0: unknown
-    std::string payload;       // JSON, unchanged
+    std::int64_t time_ms = 0;  // time at which the purge was logged; 0 if unknown
+    std::string payload;       // the purge's raw JSON
   };
-  // When the history began: 0, or the time since the Unix epoch, which a control plane counts in microseconds
-  // and an edge that is its own in milliseconds. Stored objects carry era plus seq, so that they are older
-  // than every purge of a later history.
+  // Start of the history: 0, or Unix time in microseconds for a control plane and in milliseconds for a
+  // standalone edge. Cached objects carry era plus sequence number, so they are older than every purge of a
+  // later history.
   std::uint64_t era = 0;
-  std::uint64_t floor = 0;  // every purge with a larger seq is in `kept`, or is covered by a summary there
-  std::vector<RetainedPurge> kept;  // by seq, each once, all above `floor`
-  std::uint64_t summarized = 0;  // up to this seq `kept` may have summaries (wire::is_purge_summary); 0: none
-  // All other members: name and JSON ("config", "edges", "authority", what later versions say).
+  // Every purge with a larger sequence number is in `kept`, or is covered by a summary there.
+  std::uint64_t floor = 0;
+  std::vector<RetainedPurge> kept;  // retained purges in ascending order, unique and above `floor`
+  // `kept` may have summaries (wire::is_purge_summary) up to this sequence number; 0 if none.
+  std::uint64_t summarized = 0;
+  // All other sections as (name, JSON): "config", "edges", "authority", and any that newer releases add.
   std::vector<std::pair<std::string, std::string>> members;
 };
 
-// `body`: the body of a snapshot event with this seq. Refused if it has no purges, or if they are out of
-// order.
+// Parses the body of the snapshot event with sequence number `seq`. Fails if the purge section is missing or
+// out of order.
 [[nodiscard]] Result<StreamSnapshot> parse_snapshot(std::uint64_t seq, std::string_view body);
 
 }  // namespace meridian::edge

@@ -25,7 +25,7 @@ void TrustedCaTracker::apply_ca_record(std::string_view authority) {
     if (certificate == nullptr || !certificate->is(wire::Json::Kind::kString)) return;
     all += certificate->text();
   }
-  // A cluster has at least one; a control plane without any has none to be trusted by.
+  // Ignore an empty list, because a cluster always has at least one CA.
   if (!all.empty()) on_cas_changed_(all);
 }
 

@@ -8,9 +8,8 @@
 
 namespace meridian::edge {
 
-// Follows the set of authorities that the cluster trusts, as sent in the stream: all of them in one PEM text,
-// newest last, in the same form as for an edge that joins (Membership::trusted). Unreadable data changes
-// nothing.
+// Tracks the cluster's trusted CAs from the event stream, and passes them on as one PEM text, newest last, in
+// the same form as a join response (Membership::trusted). Ignores data that cannot be parsed.
 class TrustedCaTracker final : public ControlSubscriber {
  public:
   explicit TrustedCaTracker(std::function<void(const std::string&)> trusts)

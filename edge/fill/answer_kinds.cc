@@ -8,7 +8,7 @@ namespace meridian::edge {
 
 std::uint64_t CacheabilityPredictor::path_group_hash(std::string_view key) {
   const std::string_view path = key.substr(0, key.find('?'));
-  // std::string_view::rfind() looks at one byte at a time.
+  // Use memrchr(), because std::string_view::rfind() scans one byte at a time.
   const auto* const slash = static_cast<const char*>(::memrchr(path.data(), '/', path.size()));
   const std::size_t name = slash == nullptr ? 0 : static_cast<std::size_t>(slash - path.data()) + 1;
   const std::size_t dot = path.find('.', name);

@@ -8,24 +8,24 @@
 
 namespace meridian::edge {
 
-// The field by which a response permits the scripts of other sites to read it.
+// The CORS header that lets scripts of other sites read a response.
 inline constexpr std::string_view kAllowOriginHeader = "Access-Control-Allow-Origin";
 
-// Remembers for each kind of request whether its last response could be shared: what to expect where nothing
-// is stored. Requests are of one kind if they have the same path, whatever the query, or ask for files of one
-// folder with the same extension, and if their clients are of the same type. The table's size is fixed: a
-// kind may take the place of another one, which is then unknown. Shared by all workers; thread-safe, without
-// locks.
+// Predicts whether a cache miss will be shareable, from the last response to a similar request. Requests are
+// similar if they have the same client type and either the same path (ignoring the query) or the same
+// directory and file extension. The table has a fixed size, and collisions overwrite entries. Shared by all
+// workers; thread-safe and lock-free.
 class CacheabilityPredictor {
  public:
   enum class Prediction : std::uint8_t { kUnknown, kShared, kUnshared };
 
   enum class ClientType : std::uint8_t {
     kAnonymous,
-    kCredentialed,  // a client that the app may know, so that the response may be personal
-    kCrossOrigin,   // a script of another site, which may read the response only if that permits it
+    kCredentialed,  // a client with credentials, whose response may be personalized
+    kCrossOrigin,   // a cross-origin script, which may read the response only if CORS permits it
   };
-  // The part of a request's kind that does not depend on its asker. `key`: the cache key.
+  // Hashes the cache key's path, or its directory and extension: the part of the prediction key that is
+  // independent of the client type.
   static std::uint64_t path_group_hash(std::string_view key);
   static std::uint64_t prediction_key(std::uint64_t group, ClientType client_type) {
     return group + static_cast<std::uint64_t>(client_type) * kStep;

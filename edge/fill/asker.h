@@ -15,60 +15,62 @@
 
 namespace meridian::edge {
 
-// The request that a fetch is made for, as far as a fetch may know it. The views are valid until the request
-// is over.
+// The client request data that a fetch may use. The views are valid until the request finishes.
 struct ClientRequest {
   const http::RequestHead* head = nullptr;
-  std::string_view scheme;     // of the connection, or as a trusted proxy says
-  std::string_view authority;  // never empty
-  // The address of the client that spoke to this CDN: to this edge, or to the edge that asks this one.
+  std::string_view scheme;     // scheme of the connection, or as reported by a trusted proxy
+  std::string_view authority;  // request host and optional port; never empty
+  // The address of the client that connected to the CDN, at this edge or at the edge that sent the peer
+  // request.
   std::string direct_client;
-  bool trusts_client = false;   // a trusted proxy, which may name its client
-  std::string_view request_id;  // empty: neither the origin nor another edge is told
+  bool trusts_client = false;  // the direct client is a trusted proxy, which may forward its client's address
+  std::string_view request_id;  // if empty, no request ID is sent to the origin or other edges
   bool has_body = false;
   std::optional<std::uint64_t> body_length;
-  // The role in which another edge asks this one; kNone: a client asks.
+  // The role of this edge in a peer request; kNone for a request from a client.
   wire::PeerRequestRole peer_role = wire::PeerRequestRole::kNone;
-  bool is_relayed = false;   // that edge cannot reach the origin; see wire::HopRelay
-  bool skips_peers = false;  // the response is known not to be shareable: no other edge need be asked
-  // The number of the edge that has stored the response. Only that edge is asked, and it asks no others.
+  bool is_relayed = false;   // the requesting edge cannot reach the origin; see wire::HopRelay
+  bool skips_peers = false;  // the response is known to be unshareable, so no other edge is queried
+  // The ID of the edge that has stored the response. Only that edge is queried, and it queries no others.
   std::optional<std::uint16_t> holder = {};
-  // Follows the attempts of the fetch for a trace; nullptr: there is none.
+  // Traces the attempts of the fetch; nullptr if the request is not traced.
   std::shared_ptr<upstream::AttemptTracer> watcher = {};
   std::optional<upstream::GrpcCall> call = {};
-  std::uint64_t client_connection = 0;                          // see upstream::Request
-  std::shared_ptr<upstream::PinnedConnectionPool> pinned = {};  // the same
-  std::string identity_lines = {};                              // for the origin: who the client is
-  std::string proxied_client = {};                              // see http::ForwardFacts
-  std::string_view address_header = {};  // see http::ForwardPolicy; a view of the configuration
+  std::uint64_t client_connection = 0;  // client connection ID; see upstream::Request
+  // Connections pinned to this client; see upstream::Request.
+  std::shared_ptr<upstream::PinnedConnectionPool> pinned = {};
+  std::string identity_lines = {};       // header lines that identify the client to the origin
+  std::string proxied_client = {};       // client address from a trusted proxy; see http::ForwardFacts
+  std::string_view address_header = {};  // points into the configuration; see http::ForwardPolicy
 };
 
-// The request that has started a fetch, and receives its events. Called on the loop of both.
+// Callbacks to the request that started a fetch. Called on their shared event loop.
 class FetchRequester {
  public:
-  // An interim response (1xx) has come.
+  // Called for an interim (1xx) response.
   virtual void on_informational(const http::ResponseHead& head) = 0;
-  // The origin has switched protocols: the fetch is over, and its connection belongs to the asker.
+  // Called when the origin switches protocols. The fetch is finished, and the requester now owns the
+  // connection.
   virtual void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> origin,
                            SharedBytes early) = 0;
-  // More of the request's body may be sent.
+  // Called when more of the request body may be sent.
   virtual void on_request_writable() = 0;
-  // Reports the durations of the last attempt's phases, when a response has come or the fetch has failed.
+  // Reports the phase durations of the last attempt, when a response arrives or the fetch fails.
   virtual void on_phase_durations(const upstream::PhaseDurations&) {}
-  // The response has broken off behind its head. Returns trailer fields by which it can end in order, and
-  // tell the client of the failure. Empty: there are none, so the response is cut.
+  // Called when the response fails after its head. Returns trailers that end the response cleanly and report
+  // the failure to the client, or "" to abort the response.
   virtual std::string trailers_for_error(const Error&) { return {}; }
-  // The fetch is over and takes no more calls.
+  // Called when the fetch has finished and must not be used any more.
   virtual void on_fetch_finished() = 0;
 
  protected:
   ~FetchRequester() = default;
 };
 
-// The request that has started a recall. Called on the loop of both.
+// Callback to the request that started a cold-tier lookup. Called on their shared event loop.
 class ColdLookupRequester {
  public:
-  // The recall is over; it has found `object`, or nothing.
+  // Called when the cold-tier lookup has finished. `object` is null on a miss.
   virtual void on_cold_lookup_done(Ref<const Object> object) = 0;
 
  protected:

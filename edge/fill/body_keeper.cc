@@ -16,7 +16,7 @@
 namespace meridian::edge {
 
 namespace {
-// The fields that are stored.
+// Returns the header lines to store in the cache.
 const std::string& stored_lines(const FillHead& head) {
   return head.stored_block.empty() ? head.block : head.stored_block;
 }
@@ -25,7 +25,7 @@ const std::string& stored_lines(const FillHead& head) {
 CacheBodyWriter::CacheBodyWriter(FetchScope& scope, std::function<void()> on_writable)
     : scope_(scope), on_writable_(std::move(on_writable)), memory_(scope) {}
 
-// --- where the body goes
+// --- Choosing the destination
 
 std::uint64_t CacheBodyWriter::max_storable_bytes() const {
   const std::uint64_t site_limit = scope_.site().config.cache.max_object_bytes;
@@ -81,7 +81,7 @@ bool CacheBodyWriter::reserve(const FillHead& head) {
   return false;
 }
 
-// False: SSD does not take it.
+// Starts writing the body to SSD. Returns false if the SSD tier does not accept it.
 bool CacheBodyWriter::begin_ssd(const FillHead& head) {
   if (partial_ || scope_.is_hot_copy()) return false;
   Store& store = scope_.context.store();
@@ -95,7 +95,7 @@ bool CacheBodyWriter::begin_ssd(const FillHead& head) {
   return true;
 }
 
-// A body of unknown length has outgrown RAM: what has come so far goes along.
+// Moves a body of unknown length to SSD when it outgrows RAM, including the bytes received so far.
 bool CacheBodyWriter::move_to_ssd() {
   if (!begin_ssd(scope_.fill->head())) return false;
   pages_.reset();
@@ -108,7 +108,7 @@ bool CacheBodyWriter::move_to_ssd() {
   return true;
 }
 
-// --- the body
+// --- Receiving the body
 
 void CacheBodyWriter::append(SharedBytes bytes) {
   Fill& fill = *scope_.fill;
@@ -127,8 +127,8 @@ void CacheBodyWriter::append(SharedBytes bytes) {
   fill.append(std::move(bytes));
 }
 
-// What is stored and may be large goes into pages as it comes, so that no client's socket has to copy it: not
-// those who follow now, and not those who come later.
+// Writes a potentially large body into pages as it arrives, so that current and later clients can be served
+// without copying.
 void CacheBodyWriter::append_in_pages(SharedBytes bytes) {
   Fill& fill = *scope_.fill;
   const std::shared_ptr<PageFile>& file = scope_.context.pages();
@@ -136,13 +136,13 @@ void CacheBodyWriter::append_in_pages(SharedBytes bytes) {
   if (!pages_ && file && length.value_or(fill.body().size()) > Object::kInlineBody)
     pages_.emplace(file, length.value_or(0));
   if (!pages_) return fill.append(std::move(bytes));
-  // Readers run inside append(), and the fetch may end there.
+  // Check `closed_`, because readers run inside append() and may end the fetch.
   while (bytes.size > 0 && !closed_) fill.append(pages_->consume_prefix(bytes));
 }
 
-// The readers' window is all that memory holds of such a body, and one slice.
+// Memory holds only the readers' window and one slice of a sliced body.
 void CacheBodyWriter::append_to_slices(const SharedBytes& bytes) {
-  // More than Content-Range says: nothing of it can be trusted.
+  // Stop storing slices if the body exceeds its declared length, because the data cannot be trusted.
   const std::uint64_t announced = scope_.fill->head().length.value_or(UINT64_MAX);
   const bool is_announced = scope_.fill->body().size() + bytes.size <= announced;
   if (is_announced && slices_->can_accept(bytes.size)) {
@@ -155,13 +155,13 @@ void CacheBodyWriter::append_to_slices(const SharedBytes& bytes) {
 
 void CacheBodyWriter::on_ssd_progress(bool has_capacity) {
   if (closed_) return;
-  // An empty piece tries again what the disk had no room for.
+  // Appending an empty piece retries the write that the SSD had no space for.
   const bool goes_on = has_capacity && (is_complete_ || ssd_->append({}));
   if (!goes_on) stop_storing(http::NotStoredReason::kTierRefused);
   on_writable_();
 }
 
-// --- how it ends
+// --- Finishing
 
 bool CacheBodyWriter::finish() {
   is_complete_ = true;
@@ -176,14 +176,14 @@ bool CacheBodyWriter::finish() {
   return true;
 }
 
-// What cannot be stored is none the less whole for those who read it.
+// Readers still get the complete body if it cannot be stored.
 void CacheBodyWriter::finish_ssd(SsdFill::WriteResult written) {
   LoopContext& context = scope_.context;
   end_storing();
   const bool stored = written == SsdFill::WriteResult::kDone;
   if (stored) {
     context.store().on_ssd_fill_committed(key_);
-    // Who invalidated it while it was being shown may not have found it yet.
+    // Check again, because an invalidation that raced with the commit may have missed the object.
     if (!scope_.is_still_storable()) context.store().remove(key_);
     context.counters().observe(stats::kObjectSize, static_cast<std::int64_t>(scope_.fill->body().size()));
   } else {
@@ -200,8 +200,8 @@ void CacheBodyWriter::abandon_incomplete(http::NotStoredReason reason) {
   stop_storing(reason);
 }
 
-// A whole that broke off on its way to SSD: what is there is held like slices, and what lacks is fetched when
-// somebody wants it, first of all those who were reading.
+// Stores the part of a truncated response that reached SSD as a sliced object. The missing slices are fetched
+// on demand, first by the current readers.
 void CacheBodyWriter::store_received_slices() {
   LoopContext& context = scope_.context;
   const FillHead& head = scope_.fill->head();
@@ -252,7 +252,7 @@ void CacheBodyWriter::close() {
   memory_.release();
 }
 
-// --- storing in RAM
+// --- Storing in RAM
 
 void CacheBodyWriter::store_in_ram() {
   end_storing();
@@ -267,19 +267,19 @@ void CacheBodyWriter::store_in_ram() {
   const std::string packed =
       encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.name(), meta);
   Ref<Object> object = Object::from_fill(key_, meta, packed, std::move(body));
-  // Readers that wait for a compressed form have it made of this object.
+  // Readers that wait for a compressed variant build it from this object.
   if (scope_.site().compresses) scope_.fill->set_stored_object(object);
   insert_if_valid(std::move(object));
 }
 
-// Keeps a 206 together with what is held already, and as a whole response once nothing is missing.
+// Merges a 206 with the range already stored, and stores a full response once nothing is missing.
 void CacheBodyWriter::store_part(std::vector<SharedBytes> body) {
   LoopContext& context = scope_.context;
   const FillHead& head = scope_.fill->head();
   http::FieldList fields;
   http::parse_header_block(stored_lines(head), fields);
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
-  // The response may forbid storing this field.
+  // Content-Range may be missing here, because the response can forbid storing it.
   if (!range || !range->has_range || range->range.size() != scope_.fill->body().size())
     return stop_storing(http::NotStoredReason::kContentRange);
   PartialBody part{*range, std::move(body)};
@@ -291,7 +291,7 @@ void CacheBodyWriter::store_part(std::vector<SharedBytes> body) {
   const bool is_alive =
       old && old->meta().site == meta.site && context.store().check_purges(*old).is_unpurged();
   if (is_alive && merge_partial_bodies(*old, fields, max_storable_bytes(), part)) {
-    // It is as old as the older of the two, and has the tags of both.
+    // The merged object gets the older `fill_seq` and the tags of both parts.
     meta.fill_seq = std::min(meta.fill_seq, old->meta().fill_seq);
     merge_edge_only_fields(parse_edge_only_fields(*old), scope_.site().config.cache.tags_max, own);
   }
@@ -326,8 +326,8 @@ bool CacheBodyWriter::is_prefetch_superseded(const Object& object) const {
   return store.has_key_in_ram(object) && !(plan.stale && store.holds_instance(*plan.stale));
 }
 
-// An invalidation may come at any moment, on any thread: it counts first and removes then, so that looking at
-// the count after the insert leaves no gap.
+// Stores the object unless it was invalidated. An invalidation on any thread increments a counter before
+// removing objects, so checking the counter after the insert avoids the race.
 void CacheBodyWriter::insert_if_valid(Ref<Object> object) {
   LoopContext& context = scope_.context;
   if (object && scope_.is_hot_copy()) object->mark_hot_copy();
@@ -338,7 +338,8 @@ void CacheBodyWriter::insert_if_valid(Ref<Object> object) {
     context.counters().add(stats::kFills, stats::FillEnd::kNotStored);
     return;
   }
-  // Hot copies of forms are variants. Their list gives way to the plain response, which a delta needs.
+  // Local copies of hot encoded variants have a Vary index. Let the uncompressed response replace that index,
+  // because delta compression needs it.
   Ref<const Object> list;
   if (scope_.plan.is_prefetch && scope_.site().compresses)
     list = context.store().find(object->key_hash(), object->key());

@@ -19,39 +19,40 @@
 
 namespace meridian::edge {
 
-// Passes a response's body on to the readers of its fill, and collects what the cache will store: in RAM
-// until the body is whole, on SSD as it arrives, or slice by slice. On one loop.
+// Passes a response body to the readers of its fill, and stores it in the cache: in RAM once complete, on SSD
+// as it arrives, or slice by slice. Used on one event loop.
 class CacheBodyWriter {
  public:
-  // `on_room` is called after lags() was true: append more, or call finish() again.
+  // `on_room` is called when SSD backpressure (lags()) ends; the caller then appends more or calls finish()
+  // again.
   CacheBodyWriter(FetchScope& scope, std::function<void()> on_writable);
   CacheBodyWriter(const CacheBodyWriter&) = delete;
   CacheBodyWriter& operator=(const CacheBodyWriter&) = delete;
 
-  // --- before the head is published: where the body goes
-  // Whether a tier may take a body of this size.
+  // --- Choosing the destination, before the response head is published
+  // Returns true if a cache tier can store a body of this size.
   bool fits_in_cache(std::uint64_t body_bytes) const { return body_bytes <= max_storable_bytes(); }
-  // Stores the response under `key`; `is_partial`: it is a 206.
+  // Starts storing the response under `key`. `is_partial` is true for a 206.
   void begin_storing(std::string key, bool is_partial);
-  // Whole slices that arrive go to an object that holds them; the response itself is not stored. False:
-  // it has no strong validator, or no tier has room, and it is stored as before. `asked` is the request.
+  // Stores the complete slices of the response in a sliced object, instead of the response itself. Returns
+  // false, and leaves normal storing in effect, if there is no strong validator or no tier has capacity.
+  // `asked` is the request head.
   bool begin_slices(FillHead& head, const http::RequestHead& request);
-  // False: no tier takes a body of its length after all, and it is not stored.
+  // Reserves space for the body. Returns false, and stops storing, if no tier accepts a body of this length.
   bool reserve(const FillHead& head);
   bool is_storing() const { return storing_; }
 
-  // --- the body
+  // --- Receiving the body
   void append(SharedBytes bytes);
-  // The disk has no room yet: no more should come.
+  // Returns true if the SSD write buffer is full, so the caller should pause.
   bool is_ssd_backlogged() const { return ssd_ && ssd_->is_backlogged(); }
-  // The body is whole: stores it. False: not yet, the disk lags.
+  // Stores the complete body. Returns false if the SSD write buffer is full and the call must be repeated.
   bool finish();
-  // The body will not be whole, for this reason. The bytes received so far are kept, where slices of the body
-  // can be fetched later.
+  // Abandons an incomplete body. Keeps the bytes received so far if the missing slices can be fetched later.
   void abandon_incomplete(http::NotStoredReason reason);
-  // The fetch is over.
+  // Releases the memory reservation. Call when the fetch has finished.
   void close();
-  // A response that is not stored may still be shared: slow readers take memory while there is room.
+  // Shares a response that is not stored. Slow readers may buffer it while the memory budget allows.
   void share_unstored(SlowReaderBudget::Audience readers);
 
  private:
@@ -68,7 +69,7 @@ class CacheBodyWriter {
   void store_in_ram();
   void store_part(std::vector<SharedBytes> body);
   void insert_if_valid(Ref<Object> object);
-  // Whether a client's request has stored another response while this prefetch ran.
+  // Returns true if a client's request stored another response while this prefetch was running.
   bool is_prefetch_superseded(const Object& object) const;
   void finish_ssd(SsdFill::WriteResult written);
   void store_received_slices();
@@ -79,10 +80,10 @@ class CacheBodyWriter {
   std::string key_;
   bool storing_ = false;
   bool partial_ = false;
-  bool is_complete_ = false;  // all of the body has come
+  bool is_complete_ = false;  // the whole body has been received
   bool closed_ = false;
-  std::optional<PageWriter> pages_;     // of a body in RAM that is not small
-  std::unique_ptr<SsdBodyWriter> ssd_;  // of a body that is too large for RAM
+  std::optional<PageWriter> pages_;     // page writer for a large body in RAM
+  std::unique_ptr<SsdBodyWriter> ssd_;  // SSD writer for a body that is too large for RAM
   std::optional<SliceTee> slices_;
 };
 

@@ -5,24 +5,25 @@
 
 namespace meridian::edge {
 
-// Facts about a running fetch by which another request decides whether to wait for it. Thread-safe.
+// Properties of a running fetch that another request uses to decide whether to collapse onto it. Thread-safe.
 class CollapseHints {
  public:
   static constexpr std::uint8_t kOriginOnly = 255;
-  // The first kind of edge that the fetch asks, as a wire::HopRole, or kOriginOnly. A request that reached
-  // this edge in that role or a later one must not wait: the other edge might be waiting for that request.
+  // Returns the wire::HopRole of the first edge that the fetch contacts, or kOriginOnly. A request that
+  // reached this edge in that role or a later one must not wait for the fetch: the two edges could deadlock.
   std::uint8_t upstream_role() const { return upstream_role_.load(std::memory_order_relaxed); }
   void set_upstream_role(std::uint8_t role) { upstream_role_.store(role, std::memory_order_relaxed); }
 
-  // A request has already waited `stale_wait` for the head, so others use their stale copy at once.
+  // Returns true if a request has already waited `stale_wait` for the response head. Other requests then
+  // serve their stale copy at once.
   bool is_slow() const { return is_slow_.load(std::memory_order_relaxed); }
   void set_slow() { is_slow_.store(true, std::memory_order_relaxed); }
 
-  // The response is probably private, so other requests do not wait for its head.
+  // Returns true if the response is probably private, so that other requests should not wait for it.
   bool is_likely_private() const { return is_likely_private_.load(std::memory_order_relaxed); }
   void set_likely_private() { is_likely_private_.store(true, std::memory_order_relaxed); }
 
-  // The fetch has failed on its way to the origin, and another edge may repeat the request.
+  // Returns true if the fetch could not reach the origin, so that another edge may retry the request.
   bool is_origin_unreachable() const { return is_origin_unreachable_.load(std::memory_order_relaxed); }
   void set_origin_unreachable() { is_origin_unreachable_.store(true, std::memory_order_relaxed); }
 

@@ -11,7 +11,7 @@
 namespace meridian::edge {
 namespace {
 
-// The logins of one client connection, oldest first.
+// The NTLM and Negotiate logins of one client connection, oldest first.
 struct ConnectionLogins final : http::ConnectionData {
   static constexpr std::size_t kMax = 32;
   struct Login {
@@ -22,7 +22,8 @@ struct ConnectionLogins final : http::ConnectionData {
   std::vector<Login> logins;
 };
 
-// Origins differ in the separators that they accept, so only the beginning of the value counts.
+// Matches the authentication scheme by prefix only, because origins differ in the separators that they accept
+// after it.
 bool is_connection_credential(const http::Field& field) {
   if (field.id != http::FieldId::kAuthorization) return false;
   constexpr std::string_view kSchemes[] = {"NTLM", "Negotiate", "Nego2", "Kerberos"};

@@ -10,8 +10,8 @@
 // connections of its own, which live no longer than its connection to the edge.
 namespace meridian::edge {
 
-// Returns true if the request carries such credentials, or an earlier request on its connection has sent them
-// to these origins. The response is then personal, whatever its headers say.
+// Returns true if the request has NTLM or Negotiate credentials, or an earlier request on its connection sent
+// them to these origins. The response is then private, regardless of its headers.
 bool uses_connection_auth(http::Exchange& exchange, const std::shared_ptr<upstream::UpstreamGroup>& origins);
 
 // Returns the origin connections for a request for which uses_connection_login() is true.

@@ -12,8 +12,8 @@
 namespace meridian::edge {
 namespace {
 
-// The request for which the other edge has stored the response. False: it is no request of a stranger for a
-// whole response.
+// Reconstructs the request for which the other edge cached the response. Returns false unless it is an
+// anonymous, unconditional request for the whole response.
 bool make_request(const wire::HotObject& object, http::RequestHead& to) {
   const std::string_view url = object.url;
   const std::size_t scheme_end = url.find("://");
@@ -92,7 +92,7 @@ PeerPrefetch::Outcome PeerPrefetch::start(const wire::HotObject& object, std::ui
   plan.path_begin = key_.path_begin;
   plan.may_store = plan.validate = plan.is_prefetch = true;
 
-  // Under a name that no client's request looks for: none of them shall wait for this.
+  // Use a key that no client request looks up, so that no client waits for the prefetch.
   fill_ = std::make_shared<Fill>(key_.text + "\n\nearly", context_.fill_dispatcher(),
                                  context_.purges().applied_seq());
   fetch_ = &context_.fetches().take_ownership(
@@ -111,8 +111,8 @@ void PeerPrefetch::on_fetch_finished() {
   done_(is_cached_locally() ? Outcome::kStored : Outcome::kGone);
 }
 
-// Looking it up counts as one request: so RAM does not take it for one that nobody comes back to, before the
-// clients of the other region are here.
+// The lookup deliberately counts as a cache access, so that the RAM cache does not evict the object as a
+// one-hit wonder before the other region's clients arrive.
 bool PeerPrefetch::is_cached_locally() const {
   if (fill_->object()) return true;
   if (!fill_->head().stored) return false;

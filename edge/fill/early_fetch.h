@@ -15,19 +15,20 @@
 
 namespace meridian::edge {
 
-// Fetches a response that no client has asked for here from the edge that has it stored. Never asks the
-// origin. Destroying it lets a running fetch continue. On one loop.
+// Prefetches a response, before any local client requests it, from another edge that has it cached. Never
+// contacts the origin. A running fetch continues if this object is destroyed. Used on one event loop only.
 class PeerPrefetch final : private FetchRequester {
  public:
   enum class Outcome : std::uint8_t {
-    kStarted,      // `done` is to follow
-    kStored,       // and this edge has it now
-    kPresent,      // this edge had it
-    kGone,         // the other edge did not have it any more, or this one may not store it
-    kNotEligible,  // another edge of this region owns it, or the site's responses are not fetched early
+    kStarted,      // the fetch has started; the `done` callback will report the result
+    kStored,       // the response was fetched and is now cached on this edge
+    kPresent,      // the response was already cached on this edge
+    kGone,         // the other edge no longer had the response, or this edge may not store it
+    kNotEligible,  // another edge of this region owns the key, or the site's responses may not be prefetched
   };
   static constexpr std::size_t kOutcomes = 5;
-  // `done` takes kStored or kGone, once, never inside start(). `done` must not destroy this.
+  // Completion callback. Called once with kStored or kGone, never from inside start(). Must not destroy this
+  // object.
   using Done = std::function<void(Outcome)>;
   PeerPrefetch(LoopContext& context, Done done) : context_(context), done_(std::move(done)) {}
   ~PeerPrefetch();
@@ -35,9 +36,10 @@ class PeerPrefetch final : private FetchRequester {
   PeerPrefetch& operator=(const PeerPrefetch&) = delete;
 
   enum class Keys : std::uint8_t { kOwn, kAny };
-  // Once. `holder`: the number of the other edge. `keys`: whether this edge must own the key.
+  // Starts the prefetch; call at most once. `holder` is the number of the edge that has the response. `keys`
+  // selects whether this edge must own the key.
   Outcome start(const wire::HotObject& object, std::uint16_t holder, Keys keys = Keys::kOwn);
-  // The bytes of the body that have arrived so far.
+  // Returns the number of body bytes received so far.
   std::uint64_t bytes() const { return fill_ ? fill_->body().size() : 0; }
 
  private:
@@ -47,8 +49,8 @@ class PeerPrefetch final : private FetchRequester {
   void on_request_writable() override {}
   void on_fetch_finished() override;
 
-  // The site with its rules, for an anonymous request. SiteTable::kNone: the response may differ by what the
-  // request does not show, or is not to be fetched.
+  // Returns the index of the site, with its rules applied, for an anonymous request. Returns SiteTable::kNone
+  // if the response may depend on properties that `head` lacks, or must not be prefetched.
   std::size_t choose_site(const http::RequestHead& head, SiteView& view);
   bool is_cached_locally() const;
 
@@ -56,7 +58,7 @@ class PeerPrefetch final : private FetchRequester {
   const Done done_;
   http::TargetKey key_;
   std::shared_ptr<Fill> fill_;
-  OriginFetch* fetch_ = nullptr;  // owned by its loop; set while it runs
+  OriginFetch* fetch_ = nullptr;  // owned by its event loop; non-null while the fetch runs
 };
 
 }  // namespace meridian::edge

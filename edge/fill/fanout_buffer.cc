@@ -107,7 +107,8 @@ FanoutBuffer::ReadResult FanoutBuffer::read(Cursor& cursor, SharedBytes* to, std
   const OptionalLock lock(mutex_, is_shared_);
   // The producer appends the last piece under the lock before it ends the body, so no piece is missed.
   const BodyState body = state();
-  // After the end the producer no longer calls should_pause(), which enforces the budget.
+  // Once the body is complete, the producer no longer calls should_pause(), so the slow-reader budget must be
+  // enforced here.
   if (budget_ && body == BodyState::kComplete) drop_slow_readers();
   ReadResult progress;
   if (cursor.is_dropped || cursor.offset < first_offset_) {
@@ -166,7 +167,8 @@ void FanoutBuffer::discard_read_pieces() {
   if (sole_cursor_ != nullptr) slowest = std::min(slowest, sole_cursor_->offset);
   for (const Cursor* cursor : cursors_) slowest = std::min(slowest, cursor->offset);
   if (backing_) {
-    // Bytes that the backing lacks stay even if all readers have them, because more readers may join.
+    // Keep bytes that are not yet in the backing store even if all readers have read them, because more
+    // readers may join.
     const std::uint64_t window_begin = end_offset_ - std::min(end_offset_, kWindow);
     slowest = std::min(std::max(slowest, window_begin), backing_bytes_);
   }
@@ -187,7 +189,8 @@ void FanoutBuffer::discard_read_pieces() {
   first_piece_ = 0;
 }
 
-// Returns the distance from the fastest reader to the producer, or 0 if that reader waits further ahead.
+// Returns how many bytes the producer is ahead of the fastest reader, or 0 if that reader waits at a later
+// offset.
 std::uint64_t FanoutBuffer::producer_lead() const {
   if (sole_cursor_ != nullptr) return end_offset_ - std::min(end_offset_, sole_cursor_->offset);
   if (cursors_.empty()) return 0;
@@ -202,7 +205,8 @@ FanoutBuffer::Cursor* FanoutBuffer::find_blocking_reader() const {
   const auto [slowest, fastest] =
       std::minmax_element(cursors_.begin(), cursors_.end(),
                           [](const Cursor* one, const Cursor* other) { return one->offset < other->offset; });
-  // The fast readers of a complete body have left, so the last window stands in for them.
+  // If the body is complete, the fast readers have left, so measure the lag from the start of the body's last
+  // window.
   const std::uint64_t last_window =
       state() == BodyState::kComplete ? end_offset_ - std::min(end_offset_, kWindow) : 0;
   const std::uint64_t front = std::max(std::min((*fastest)->offset, end_offset_), last_window);
@@ -214,7 +218,8 @@ bool FanoutBuffer::can_verify_resume(const Cursor& cursor) const {
 }
 
 bool FanoutBuffer::may_drop(const Cursor& cursor) const {
-  // A buffer without a budget holds only a slice. Waiting cannot bring back bytes that are discarded.
+  // A buffer without a budget holds only one slice, so dropping a reader is cheap. Also drop a reader whose
+  // next bytes are already discarded.
   if (!budget_ || cursor.offset < first_offset_) return true;
   return can_verify_resume(cursor) && !budget_->serves_only_slow_readers();
 }

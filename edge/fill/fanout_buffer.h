@@ -28,25 +28,28 @@ struct PrefixDigest {
 // that. Thread-safe if it is shared; otherwise it has one reader on the producer's thread and takes no lock.
 class FanoutBuffer {
  public:
-  // The producer pauses when it is this far ahead of the fastest reader.
+  // The producer pauses when it is this many bytes ahead of the fastest reader.
   static constexpr std::uint64_t kWindow = 512 * 1024;
-  // The window for a single reader.
+  // Maximum number of bytes that the producer may be ahead if there is only one reader.
   static constexpr std::uint64_t kSoleWindow = 32 * 1024;
 
   struct Cursor {
     std::uint64_t offset = 0;
-    bool is_dropped = false;               // the buffer continues without this reader
-    std::optional<PrefixDigest> digest{};  // of the bytes that a dropped reader has passed, if known
+    // True if the reader fell too far behind and the buffer no longer holds data for it.
+    bool is_dropped = false;
+    // Hash of the bytes that a dropped reader has already read, if known.
+    std::optional<PrefixDigest> digest{};
   };
   struct ReadResult {
     std::size_t pieces = 0;
-    BodyState state = BodyState::kStreaming;  // for this reader, after these pieces
-    bool has_more = false;                    // more pieces are available now
-    bool is_in_backing = false;               // the next bytes have left memory: read them from backing()
-    bool is_dropped = false;                  // the reader must fetch the rest itself
+    // State of the body as this reader sees it after the returned pieces.
+    BodyState state = BodyState::kStreaming;
+    bool has_more = false;       // more pieces are available now
+    bool is_in_backing = false;  // the next bytes are no longer in memory; read them from backing()
+    bool is_dropped = false;  // the reader was dropped as too slow and must fetch the rest of the body itself
     bool should_wake_producer = false;
   };
-  // How a dropped reader can prove that a later fetch has the same body.
+  // The method by which a dropped reader verifies that a later fetch returns the same body.
   enum class ResumeCheck : std::uint8_t { kNone, kDigest, kValidator };
 
   explicit FanoutBuffer(bool is_shared) : is_shared_(is_shared) {}
@@ -55,15 +58,17 @@ class FanoutBuffer {
   // Returns the number of bytes appended so far.
   std::uint64_t size() const;
 
-  // --- for the producer, which appends through Fill
-  // Returns true if the producer should pause until a reader wakes it. A retaining buffer never pauses.
+  // --- Producer interface (the producer appends through Fill)
+  // Returns true if the producer should pause until a reader wakes it. A buffer that retains the whole body
+  // never pauses.
   bool should_pause();
   std::size_t reader_count() const;
-  // Includes the readers that have left.
+  // Returns the number of readers that have ever joined, including those that have left.
   std::size_t total_readers_joined() const;
-  // From now on the buffer holds only the bytes that a reader still needs. A reader may be a window behind
-  // the fastest one, or further while `budget` lasts, and is then dropped. With a budget, only readers with
-  // a proof are dropped, and the producer waits for the others.
+  // Stops retaining the whole body: from now on the buffer holds only the bytes that a reader still needs. A
+  // reader may lag one window behind the fastest reader, or further while `budget` lasts, and is then
+  // dropped. With a budget, only readers that can verify a refetch are dropped; the producer waits for the
+  // others.
   void stop_retaining(std::unique_ptr<SlowReaderBudget> budget = nullptr,
                       ResumeCheck proof = ResumeCheck::kDigest);
   // The first `readable` bytes can also be read from `body` (see Object::detached_body()), so slow readers
@@ -72,16 +77,16 @@ class FanoutBuffer {
 
   // Returns true if all bytes appended so far are in memory and stay there.
   bool is_retaining() const;
-  // Requires is_retaining().
+  // Returns all pieces of the body appended so far. Requires is_retaining().
   std::vector<SharedBytes> retained_pieces() const;
 
-  // --- for readers
+  // --- Reader interface
   // Returns true if a new reader can start at `offset`.
   bool can_start_at(std::uint64_t offset) const;
-  // Returns false if the bytes at the cursor are gone.
+  // Registers a reader. Returns false if the bytes at the cursor have already been discarded.
   [[nodiscard]] bool add_cursor(Cursor& cursor);
   void remove_cursor(const Cursor& cursor);
-  // Takes up to `max` pieces at the cursor, and moves the cursor to the end of the last one.
+  // Reads up to `max` pieces at the cursor, and advances the cursor past the last of them.
   ReadResult read(Cursor& cursor, SharedBytes* to, std::size_t max);
   void seek(Cursor& cursor, std::uint64_t offset);
   Ref<const RefCounted> backing() const;
@@ -110,16 +115,18 @@ class FanoutBuffer {
 
   const bool is_shared_;
   std::atomic<BodyState> state_{BodyState::kStreaming};
-  // Guards the pieces and the cursors. Held while slices are appended, taken or discarded.
+  // Guards the pieces and the cursors. Held while pieces are appended, read or discarded.
   mutable Mutex mutex_;
   bool is_retaining_ GUARDED_BY(mutex_) = false;
   bool is_producer_paused_ GUARDED_BY(mutex_) = false;
   ResumeCheck proof_ GUARDED_BY(mutex_) = ResumeCheck::kNone;
   std::vector<Piece> pieces_ GUARDED_BY(mutex_);
-  std::size_t first_piece_ GUARDED_BY(mutex_) = 0;     // the pieces before it are discarded
-  std::uint64_t first_offset_ GUARDED_BY(mutex_) = 0;  // of that piece
+  std::size_t first_piece_ GUARDED_BY(mutex_) = 0;  // index of the first piece that has not been discarded
+  // Body offset of the first piece that has not been discarded.
+  std::uint64_t first_offset_ GUARDED_BY(mutex_) = 0;
   std::uint64_t end_offset_ GUARDED_BY(mutex_) = 0;
-  std::unique_ptr<IncrementalHash> discarded_ GUARDED_BY(mutex_);  // of all bytes before first_offset_
+  // Running hash of all bytes before `first_offset_`.
+  std::unique_ptr<IncrementalHash> discarded_ GUARDED_BY(mutex_);
   Ref<const RefCounted> backing_ GUARDED_BY(mutex_);
   std::uint64_t backing_bytes_ GUARDED_BY(mutex_) = 0;
   std::vector<Cursor*> cursors_ GUARDED_BY(mutex_);

@@ -27,17 +27,17 @@ class Fill : public std::enable_shared_from_this<Fill> {
   enum class Result : std::uint8_t {
     kPending,
     kShared,       // head() is valid, and every reader may use the response
-    kRevalidated,  // the origin has confirmed object()
+    kRevalidated,  // the origin has revalidated the cached object()
     kPrivate,      // only the reader that started the fill may use object(), or else head()
-    kFailed,       // there is no head; see error()
+    kFailed,       // the fetch failed before a response head arrived; see error()
   };
   struct Status {
     Result result = Result::kPending;
     BodyState body = BodyState::kStreaming;
   };
 
-  // `owner` is the board of the producing worker. `began_seq` is the last purge that was applied here before
-  // the origin was asked.
+  // `owner` is the dispatcher of the worker that runs the fetch. `began_seq` is the last purge that this edge
+  // had applied before it contacted the origin.
   Fill(std::string key, FillDispatcher& owner, std::uint64_t began_seq = 0)
       : key_(std::move(key)), owner_dispatcher_(owner), start_purge_seq_(began_seq), body_(is_shared()) {}
 
@@ -49,12 +49,13 @@ class Fill : public std::enable_shared_from_this<Fill> {
   const FanoutBuffer& body() const { return body_; }
   CollapseHints& hints() { return hints_; }
   const CollapseHints& hints() const { return hints_; }
-  // A reader has got all that it wanted, perhaps without the body (304), so the fetch was useful.
+  // Records that a reader has received all it needed, possibly without the body (304), so the fetch was
+  // useful.
   void set_served() { has_served_.store(true, std::memory_order_relaxed); }
   bool has_served() const { return has_served_.load(std::memory_order_relaxed); }
 
-  // --- for the producer, on its own loop
-  // Call this before the result is published if another edge has answered from its cache.
+  // --- Producer interface; call on the producer's event loop
+  // Marks the response as a cache hit on another edge. Call this before the result is published.
   void set_from_cache() { is_from_cache_ = true; }
   // The producer may build the head in place before it publishes it.
   FillHead& draft_head() { return head_; }
@@ -64,24 +65,26 @@ class Fill : public std::enable_shared_from_this<Fill> {
     publish_head(shareable, retain);
   }
   void publish_object(Ref<const Object> object, int fwd_status, bool shareable);
-  // Before the head, the result becomes kFailed. After it, the body becomes kBroken.
+  // Fails the fill. If no response head has been published, the result becomes kFailed; otherwise the body
+  // becomes kBroken.
   void publish_error(Error error);
   // Ends a fetch that has no readers left. A request that still joins must fetch for itself.
   void abandon();
   void append(SharedBytes piece);
-  // Sets the object that was stored of the whole body. Call this before finish().
+  // Sets the cache object that was created from the complete body. Call this before finish().
   void set_stored_object(Ref<const Object> object) { stored_object_ = std::move(object); }
   void finish(std::string trailer_block);
 
-  // --- for readers. Each value is immutable once it is valid.
-  // Valid once the result is not kPending. The trailers are valid once the body is complete.
+  // --- Reader interface. Each value is immutable once it is valid.
+  // These accessors are valid once the result is not kPending. The trailers are valid once the body is
+  // complete.
   const FillHead& head() const { return head_; }
   const Ref<const Object>& object() const { return object_; }
   int fwd_status() const { return fwd_status_; }
   bool is_from_cache() const { return is_from_cache_; }
-  // Valid once the body is broken.
+  // Returns the error of the fetch. Valid once the body state is kBroken.
   const Error& error() const { return error_; }
-  // Valid once the body is complete. The Ref is empty if no object was set.
+  // Returns the cached object, or an empty Ref if none was set. Valid once the body is complete.
   const Ref<const Object>& stored_object() const { return stored_object_; }
 
  private:
@@ -109,10 +112,10 @@ class Fill : public std::enable_shared_from_this<Fill> {
   Ref<const Object> object_;
   Ref<const Object> stored_object_;
   Error error_;
-  // These two are used on the owner's loop only.
+  // `sole_reader_` and `producer_` are accessed only on the producer's event loop.
   FillReader* sole_reader_ = nullptr;
   FillProducer* producer_ = nullptr;
-  // Guards the workers that have readers. Held while their wake-ups are posted.
+  // Guards the list of workers that have readers. Held while their wake-ups are posted.
   Mutex mutex_;
   std::vector<Watcher> watchers_ GUARDED_BY(mutex_);
 };

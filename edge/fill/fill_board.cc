@@ -68,7 +68,8 @@ void FillDispatcher::dispatch(const Fill& fill) {
   LocalReaders& local = found->second;
   const std::shared_ptr<Fill> keep = local.fill;
   ++local.dispatching;
-  // Readers may join and leave inside the call: those who join now see the state anyway.
+  // Readers may join and leave during the callback. New readers need no notification: they see the current
+  // state when they join.
   const std::size_t count = local.readers.size();
   for (std::size_t i = 0; i < count; ++i) {
     if (local.readers[i] != nullptr) local.readers[i]->on_fill_progress();

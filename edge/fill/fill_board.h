@@ -13,7 +13,8 @@ namespace meridian::edge {
 // A request that reads a fill. Called on the request's own loop.
 class FillReader {
  public:
-  // The fill has a head, more of the body, or its end: look at Fill::view().
+  // Called when the fill has a response head, more body data, or has ended. Fill::view() returns the new
+  // state.
   virtual void on_fill_progress() = 0;
 
  protected:
@@ -23,35 +24,36 @@ class FillReader {
 // The fetch that produces a fill. Called on the fetch's own loop.
 class FillProducer {
  public:
-  // Readers have taken bytes, or left. A paused fetch may continue; one without readers may end.
+  // Called when readers have consumed data or left. A paused fetch may resume; a fetch without readers may
+  // end.
   virtual void on_readers_changed() = 0;
 
  protected:
   ~FillProducer() = default;
 };
 
-// Which requests of one worker read which fills. A fill wakes each worker once, however many requests there
-// read it: by a direct call on the producer's own worker, by post() on others. Used on its own loop only,
-// except for wake().
+// Tracks which requests of one worker read which fills, and notifies them. A fill wakes each worker once,
+// regardless of its number of readers: by a direct call on the producer's worker, by post() on others. Used
+// on its own event loop only, except for wake().
 class FillDispatcher {
  public:
   explicit FillDispatcher(EventLoop& loop) : loop_(loop) {}
   FillDispatcher(const FillDispatcher&) = delete;
   FillDispatcher& operator=(const FillDispatcher&) = delete;
 
-  // False when the fill cannot serve a new reader any more.
+  // Adds a reader to the fill. Returns false if the fill can no longer serve a new reader.
   [[nodiscard]] bool join(const std::shared_ptr<Fill>& fill, FillReader& reader,
                           FanoutBuffer::Cursor& cursor);
   void leave(Fill& fill, FillReader& reader, FanoutBuffer::Cursor& cursor);
   std::size_t fill_count() const { return local_.size(); }
 
-  // The producer's side, on the fill's owner.
+  // Registers or unregisters the fill's producer. Call on the worker that owns the fill.
   void set_producer(Fill& fill, FillProducer& producer) { fill.producer_ = &producer; }
   void clear_producer(Fill& fill) { fill.producer_ = nullptr; }
-  // From any reader's loop.
+  // Notifies the fill's producer that its readers have changed. May be called on any reader's event loop.
   static void wake_producer(const std::shared_ptr<Fill>& fill, FillDispatcher& from);
 
-  // From any thread; see Fill::notify().
+  // Schedules a notification of this worker's readers of `fill`. Thread-safe; see Fill::notify().
   void wake(std::shared_ptr<Fill> fill, std::atomic<bool>& posted);
   void dispatch(const Fill& fill);
   EventLoop& loop() { return loop_; }
@@ -59,7 +61,7 @@ class FillDispatcher {
  private:
   struct LocalReaders {
     std::shared_ptr<Fill> fill;
-    std::vector<FillReader*> readers;  // nullptr: left while a dispatch was running
+    std::vector<FillReader*> readers;  // an entry is nullptr if the reader left during a dispatch
     std::atomic<bool> posted{false};
     int dispatching = 0;
   };

@@ -14,21 +14,21 @@ namespace meridian::edge {
 // The head of a fetched response, and the decisions about storing it.
 struct FillHead {
   int status = 0;
-  std::string phrase;          // the origin's own reason phrase; empty: the usual one. Not stored
-  std::string block;           // field lines for clients, without framing, Age and Cache-Status
-  std::string stored_block;    // replaces `block` in the cache if no-cache="x" excludes fields; else empty
-  EdgeOnlyFields edge_fields;  // fields for the edge alone, stored beside those for clients
-  ObjectMeta meta;             // freshness, also if the response is not stored
+  std::string phrase;        // the origin's reason phrase; empty if it is the standard phrase. Not cached
+  std::string block;         // serialized headers for clients, without framing headers, Age and Cache-Status
+  std::string stored_block;  // replaces `block` in the cache if no-cache="x" excludes fields; else empty
+  EdgeOnlyFields edge_fields;  // edge-internal header fields, cached alongside the client headers
+  ObjectMeta meta;             // freshness metadata; set even if the response is not stored
   std::optional<std::uint64_t> length;
   bool no_body = false;
-  bool stored = false;        // the body is being kept
+  bool stored = false;        // true if the body is being written to the cache
   bool sliced = false;        // the body is stored as slices, which other requests find in the store
-  bool is_cacheable = false;  // a shared cache may store it, whether or not this one does
-  stats::Tier tier = stats::Tier::kOrigin;  // where it comes from
-  std::string_view reason = {};             // why it is not stored, as a NotStored token
-  std::string vary;                         // canonical names; empty when there is no Vary
-  std::string variant;                      // with a Vary: the key of the variant that this is
-  std::string trailer_block;                // trailer fields, known only once the fill is whole
+  bool is_cacheable = false;  // true if a shared cache may store the response, whether or not this edge does
+  stats::Tier tier = stats::Tier::kOrigin;  // the tier that supplied the response
+  std::string_view reason = {};             // why the response is not stored, as a NotStored token
+  std::string vary;                         // canonical header names from Vary; empty if there is no Vary
+  std::string variant;                      // cache key of this variant, if the response has a Vary header
+  std::string trailer_block;                // trailer fields, known only once the body is complete
 };
 
 }  // namespace meridian::edge

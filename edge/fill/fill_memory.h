@@ -18,12 +18,13 @@ class FillMemoryReservation {
   FillMemoryReservation(const FillMemoryReservation&) = delete;
   FillMemoryReservation& operator=(const FillMemoryReservation&) = delete;
 
-  // False: all fetches together hold more than they may.
+  // Reserves `bytes` more. Returns false if the total over all fetches now exceeds the limit.
   [[nodiscard]] bool add(std::uint64_t bytes) {
     held_bytes_ += bytes;
     return is_within_limit(scope_.context.fill_bytes().fetch_add(bytes, std::memory_order_relaxed) + bytes);
   }
-  // The same, in place of what was held before. To hold less is always possible.
+  // Replaces the reservation with `bytes`. Returns false if it grows and the total exceeds the limit;
+  // shrinking always succeeds.
   [[nodiscard]] bool set(std::uint64_t bytes) {
     const std::uint64_t before = held_bytes_;
     release();

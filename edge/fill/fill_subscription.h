@@ -19,7 +19,7 @@ class FillSubscription {
   FillSubscription(const FillSubscription&) = delete;
   FillSubscription& operator=(const FillSubscription&) = delete;
 
-  // These return false if the fill has already discarded the bytes at `offset`.
+  // lead() and follow() return false if the fill has already discarded the bytes at `offset`.
   [[nodiscard]] bool join_as_leader(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
     return join(std::move(fill), offset, true);
   }
@@ -36,7 +36,8 @@ class FillSubscription {
   Fill& fill() const { return *fill_; }
   Fill::Status view() const { return fill_->view(); }
   std::uint64_t offset() const { return cursor_.offset; }
-  // Valid after the buffer has reported that it dropped this reader.
+  // Returns the hash of the bytes read so far. Valid after the buffer has reported that it dropped this
+  // reader.
   const std::optional<PrefixDigest>& digest() const { return cursor_.digest; }
   FanoutBuffer::ReadResult read(SharedBytes* to, std::size_t max) {
     const FanoutBuffer::ReadResult progress = fill_->body().read(cursor_, to, max);

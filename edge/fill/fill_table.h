@@ -16,7 +16,7 @@
 
 namespace meridian::edge {
 
-// Lets a request join any running fill.
+// Default predicate for join_or_start(): accepts every running fill.
 struct AcceptAnyFill {
   bool operator()(const Fill&) const { return true; }
 };
@@ -25,9 +25,9 @@ struct AcceptAnyFill {
 // does not store what was invalidated while it ran. Shared by all workers; thread-safe, sharded.
 class FillTable {
  public:
-  // The running fill for this key (`joined`), or else a new one from `make`, which the caller must produce.
-  // A fill that began before the last invalidation of its primary key is not joined, nor is one that
-  // `may_join` refuses. Both functions are called under the shard's lock.
+  // Returns the running fill for this key and sets `joined`, or else creates a fill with `make`, whose fetch
+  // the caller must start. Does not join a fill that began before the last invalidation of its primary key,
+  // or that `may_join` rejects. Both callbacks run under the shard's lock.
   template <class Make, class MayJoin = AcceptAnyFill>
   std::shared_ptr<Fill> join_or_start(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash,
                                       bool& joined, Make&& make, MayJoin&& may_join = MayJoin()) {
@@ -39,26 +39,26 @@ class FillTable {
     if (!joined) entry = {make(), now};
     return entry.fill;
   }
-  // The running fill for this key, if it may be joined; else nullptr.
+  // Returns the running fill for this key, or nullptr if there is none that may be joined.
   std::shared_ptr<Fill> find(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash);
-  // Further requests do not join this fill; those that have joined keep it. Does nothing when another fill
-  // has taken its place.
+  // Removes the fill so that no further request joins it; current readers are unaffected. Does nothing if
+  // another fill has replaced it.
   void close_to_joiners(std::uint64_t hash, const std::string& key, const Fill& fill);
-  // Requests find the running fill under this key too, unless an equally new one is there. `began_at` is the
-  // generation of the primary key when the fill began.
+  // Registers a running fill under an additional key, unless that key has a fill of the current generation.
+  // `began_at` is the generation of the primary key when the fill began.
   void add_alias_key(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash,
                      std::uint32_t began_at, std::shared_ptr<Fill> fill);
 
-  // Counts the invalidations of the key. A fetch notes the number before it asks the origin, and stores the
-  // response only if the number is still the same.
+  // Returns the key's invalidation count. A fetch reads the count before it contacts the origin, and stores
+  // the response only if the count is unchanged.
   std::uint32_t generation(std::uint64_t hash) const {
     return generation_at(hash).load(std::memory_order_acquire);
   }
-  // The key was invalidated: fills that run are neither stored nor joined any more. Keys share counters, so
-  // now and then the fill of another key is not stored either, which costs one fetch.
+  // Invalidates the key: its running fills are no longer stored or joined. Keys share counters, so
+  // occasionally the fill of another key is not stored either, which costs one extra fetch.
   void invalidate(std::uint64_t hash) { generation_at(hash).fetch_add(1, std::memory_order_acq_rel); }
 
-  // The kinds of answer to expect from fills that have no head yet.
+  // Returns the predictor of whether a pending response will be shareable.
   CacheabilityPredictor& cacheability_predictor() { return cacheability_predictor_; }
   EarlyHintsTable& early_hints() { return early_hints_; }
 
@@ -67,10 +67,11 @@ class FillTable {
   static constexpr std::size_t kGenerations = std::size_t{1} << 17U;
   struct Entry {
     std::shared_ptr<Fill> fill;
-    std::uint32_t generation = 0;  // of the primary key, when it began
+    std::uint32_t generation = 0;  // invalidation count of the primary key when the fill began
   };
   struct Shard {
-    // Guards one shard of the running fills. Held while an entry is found or added. Taken before a fill's.
+    // Guards one shard of the running fills. Held while an entry is found or added. Lock order: before Fill's
+    // mutex.
     mutable Mutex mutex;
     std::unordered_map<std::string, Entry> fills GUARDED_BY(mutex);
   };
@@ -82,7 +83,8 @@ class FillTable {
   std::array<Shard, kShards> shards_;
   CacheabilityPredictor cacheability_predictor_;
   EarlyHintsTable early_hints_;
-  // Plain numbers are zeroed at once; atomics would be constructed one by one.
+  // Plain integers with atomic_ref can be zeroed in bulk; std::atomic elements would be constructed one by
+  // one.
   mutable std::vector<std::uint32_t> generations_ = std::vector<std::uint32_t>(kGenerations);
 };
 

@@ -10,8 +10,8 @@
 namespace meridian::edge {
 namespace {
 
-// Whether only the scripts of one other site may read the response (the Fetch standard, section 3.3). Many
-// servers forget to say that it varies by Origin.
+// Returns true if Access-Control-Allow-Origin names a single origin (the Fetch standard, section 3.3). Many
+// servers omit Vary: Origin on such responses.
 bool allows_single_cors_origin(const http::FieldList& response) {
   const http::Field* const permission = response.find(kAllowOriginHeader);
   return permission != nullptr && permission->value != "*";
@@ -43,7 +43,7 @@ bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::opti
   fill_head.length = length;
   fill_head.no_body = no_body;
   fill_head.is_cacheable = may_keep;
-  // Where nobody else can find the response, no purge has to know its tags.
+  // Purge tags are needed only if other requests can find the response, in the cache or by joining the fill.
   if (may_keep || !scope_.plan.collapse_key.empty()) {
     fill_head.edge_fields = rules_.extract_edge_fields(head.fields, {});
     if (!may_keep) fill_head.edge_fields.lines.clear();
@@ -63,9 +63,9 @@ bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::opti
     scope_.count_not_stored(decision.reason);
     mark_not_shareable(head.status, decision.reason);
   }
-  // Whoever wants another part of a sliced body, or the same one later, finds what the store has by then.
+  // Do not share the fill of a sliced body: other requests read its slices from the cache.
   if (slices && writer_.begin_slices(fill_head, request_.head())) shareable = false;
-  // What one range says of a new version is not for those who want another range of it.
+  // A 206 response for a new version cannot serve requests for other ranges.
   if (scope_.plan.validate_range && head.status == 206) shareable = false;
   if (!writer_.reserve(fill_head)) {
     fill_head.stored = shareable = false;
@@ -74,7 +74,8 @@ bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::opti
     mark_not_shareable(head.status, http::NotStoredReason::kTierRefused);
   }
   if (scope_.range_fault != http::NotStoredReason::kNone) return false;
-  // One that has no validator is known by its beginning alone, and its end may be for who asked.
+  // Share the remainder of a response only if it is cacheable or a 206. A body without a validator is
+  // identified by its prefix alone, and its end may be specific to the requester.
   return shareable || (scope_.plan.is_remainder && (may_keep || head.status == 206));
 }
 
@@ -90,20 +91,21 @@ void CacheAdmission::build_fill_head(const http::ResponseHead& head, const http:
   to.meta.site = scope_.site().id;
   to.meta.fill_seq = scope_.purge_age().fill_seq;
   rules_.append_client_fields(head, {}, to.block);
-  // Whoever asked gets these fields; only later askers may not (RFC 9111 sections 5.2.2.4 and 5.2.2.7).
+  // The original requester gets all header fields; only the cached copy omits those named by no-cache or
+  // private (RFC 9111 sections 5.2.2.4 and 5.2.2.7).
   if (to.stored && !decision.strip.empty())
     rules_.append_client_fields(head, decision.strip, to.stored_block);
 }
 
-// The key to store the response under. With Vary it is that of the variant, where the fill is found from now
-// on too.
+// Returns the key under which to store the response. With Vary this is the variant's key, and the fill is
+// registered under it too.
 std::string CacheAdmission::choose_key(const http::ResponseHead& head, bool is_partial, FillHead& fill_head) {
   LoopContext& context = scope_.context;
   FetchPlan& plan = scope_.plan;
   const config::CachePolicyConfig& cache = scope_.site().config.cache;
   const http::VaryPolicy& policy = scope_.site_state().vary_policy;
   http::FieldList fields = head.fields;
-  // Headers that the operator puts into every key work like a Vary that the origin forgot.
+  // Treat the configured cache key headers as if the origin had listed them in Vary.
   for (const std::string& name : cache.key_headers) fields.add(http::FieldId::kVary, name);
   if (allows_single_cors_origin(head.fields) || plan.variant.find("\norigin") != std::string::npos)
     fields.add(http::FieldId::kVary, http::field_name(http::FieldId::kOrigin));
@@ -112,9 +114,10 @@ std::string CacheAdmission::choose_key(const http::ResponseHead& head, bool is_p
   const http::VaryKind kind = http::parse_vary(fields, with_ours, fill_head.vary);
   std::string key = plan.entry_key();
   if (kind == http::VaryKind::kNone) return key;
-  // What may be stored has a Vary within its limit; ours are added to the limit.
+  // The Vary of a storable response is within the limit, and the limit was raised for the names added above.
   CHECK(kind == http::VaryKind::kNames);
-  // A plain body serves all clients. Of a hot copy the key's owner has the other forms.
+  // An uncompressed body can serve all clients, so ignore Vary: Accept-Encoding. Hot copies are exempt: the
+  // key's owner holds their other encoded variants.
   if (scope_.site().compresses && !scope_.is_hot_copy() && !is_encoded(head.fields)) {
     remove_accept_encoding(fill_head.vary);
     if (fill_head.vary.empty()) return key;
@@ -134,8 +137,8 @@ std::string CacheAdmission::choose_key(const http::ResponseHead& head, bool is_p
   return key;
 }
 
-// Whether later requests of this kind may wait for one another. Where each cookie has a variant of its own,
-// requests with cookies have nothing to share.
+// Records whether later requests of this kind may be collapsed. If the response varies by Cookie, requests
+// with cookies cannot share it.
 void CacheAdmission::record_shareability(bool shareable, std::string_view vary, bool is_guessed) {
   using Last = CacheabilityPredictor::Prediction;
   using Asker = CacheabilityPredictor::ClientType;
@@ -147,34 +150,37 @@ void CacheAdmission::record_shareability(bool shareable, std::string_view vary, 
                                 for_all ? Last::kShared : Last::kUnshared);
   kinds.record_outcome(CacheabilityPredictor::prediction_key(group, Asker::kAnonymous),
                        shareable ? Last::kShared : Last::kUnshared);
-  // The app has said that it is the same for everybody.
+  // The origin has explicitly marked the response as cacheable for all users, so predict the same for
+  // requests with cookies.
   const std::uint64_t with_cookies = CacheabilityPredictor::prediction_key(group, Asker::kCredentialed);
   if (for_all && !is_guessed && kinds.predict(with_cookies) == Last::kUnknown)
     kinds.record_outcome(with_cookies, Last::kShared);
 }
 
-// A key whose response could not be shared lets its next askers go at once (hit-for-miss).
+// Stores a hit-for-miss marker, so that later requests for the key go to the origin without waiting for each
+// other.
 void CacheAdmission::mark_not_shareable(int status, http::NotStoredReason reason) {
   const FetchPlan& plan = scope_.plan;
   const std::int64_t lifetime_s = (scope_.site().config.cache.hit_for_miss_ms + 999) / 1000;
-  // An error, or an answer to a request with credentials, says nothing of the next one.
+  // A 5xx response, or a response to a request with credentials, does not predict the next response.
   if (lifetime_s == 0 || status >= 500 || request_.head().fields.has(http::FieldId::kAuthorization)) return;
   if (reason == http::NotStoredReason::kCookie)
     return scope_.context.fills().cacheability_predictor().record_outcome(
         CacheabilityPredictor::prediction_key(plan.key, CacheabilityPredictor::ClientType::kCredentialed),
         CacheabilityPredictor::Prediction::kUnshared);
-  // One client's request must not undo the sharing of all, nor take the place of what is stored. What another
-  // edge keeps is shared there.
+  // A reason specific to one client's request must not disable collapsing for all clients or replace the
+  // cached response. A response that another edge stores is shared on that edge.
   if (is_caused_by_request(reason) || reason == http::NotStoredReason::kOtherEdge) return;
   if (status != 304) record_shareability(false);
   if (plan.collapse_key.empty()) return;
-  // But where the new version has no lifetime any more, an old one that has expired would make each crowd of
-  // requests wait for one of them.
+  // Do not replace a stale response with the marker, unless it has expired and the new version has no
+  // freshness lifetime: it would then make every burst of requests wait for one revalidation.
   LoopContext& context = scope_.context;
   const bool replaced = plan.stale && reason == http::NotStoredReason::kNoFreshness &&
                         stored_times(plan.stale->meta()).ttl_at(context.now_s()) <= 0;
   if ((plan.stale && !replaced) || scope_.was_purged_meanwhile()) return;
-  // Nobody has waited for this one, and somebody may have brought what all can use.
+  // No request waited for this fetch, and another fetch may have stored a shareable response meanwhile. Do
+  // not overwrite that response.
   if (scope_.fill->hints().is_likely_private() &&
       context.store().find(hash_of_key(plan.entry_key()), plan.entry_key()))
     return;

@@ -13,17 +13,18 @@
 
 namespace meridian::edge {
 
-// Decides, when the head of a response arrives, whether the response is stored, under which key, and whether
-// other requests may share it. Notes the result for later requests of the same kind. Lives for one call.
+// Decides, when a response head arrives, whether the response is stored, under which key, and whether other
+// requests may share it. Records the result to predict the cacheability of similar requests. Used for a
+// single call.
 class CacheAdmission {
  public:
-  // `hints`: nullptr if the response teaches no early hints.
+  // `hints` is nullptr if no Early Hints are to be learned from the response.
   CacheAdmission(FetchScope& scope, const OriginRequest& request, const ResponseRules& rules,
                  CacheBodyWriter& writer, EarlyHintsLearner* hints)
       : scope_(scope), request_(request), rules_(rules), writer_(writer), hints_(hints) {}
 
-  // Writes the head for the fill's readers to the empty `fill_head`, and tells the keeper where the body
-  // goes. Returns whether the response may be shared.
+  // Writes the response head for the fill's readers to the empty `fill_head`, and sets up the cache writer
+  // for the body. Returns true if the response may be shared.
   bool evaluate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body,
                          FillHead& fill_head);
 

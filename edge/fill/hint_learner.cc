@@ -16,7 +16,8 @@ bool has_link(const std::vector<std::string>& links, std::string_view link) {
   return std::find(links.begin(), links.end(), link) != links.end();
 }
 
-// Browsers send these fields for anybody. A stranger's cookies are those that the app does not get.
+// Returns true for headers that browsers send for every user. Cookie is among them because an anonymous
+// request has only cookies that are not forwarded to the origin.
 bool is_impersonal_header(std::string_view name) {
   constexpr std::string_view kNames[] = {"Accept", "Accept-Encoding", "Accept-Language", "Cookie",
                                          "User-Agent"};
@@ -54,10 +55,11 @@ void EarlyHintsLearner::collect_links(const http::FieldList& fields) {
   }
 }
 
-// Of a response that may be stored. `private="Link"` and its like take the links out of what is stored.
+// Returns true if a storable response has the same links for all users. Directives such as `private="Link"`
+// exclude the links from the cached response.
 bool EarlyHintsLearner::is_same_for_all_users(const http::FieldList& response) const {
   bool varies = false;
-  // The selector of rules is part of the page's name.
+  // The rule selector may vary, because it is part of the page's identifier.
   http::for_each_member(rules_.canonical_vary(response), [&](std::string_view name) {
     varies = name != "accept-encoding" && name != http::kSelectorName;
     return !varies;
@@ -68,7 +70,8 @@ bool EarlyHintsLearner::is_same_for_all_users(const http::FieldList& response) c
          said.no_cache_fields.empty();
 }
 
-// Two visitors may send the same header, as those of one tenant do, and one visitor may have two addresses.
+// Returns true if the response varies by a request header that may identify a user. Two visitors, such as
+// users of one tenant, may send the same value, and one visitor may have two addresses.
 bool EarlyHintsLearner::varies_by_personal_header(const http::FieldList& request,
                                                   const http::FieldList& response) const {
   const auto chooses = [&](std::string_view name) {
@@ -88,9 +91,9 @@ bool EarlyHintsLearner::varies_by_personal_header(const http::FieldList& request
 
 void EarlyHintsLearner::learn_from_response(const http::FieldList& request, const http::ResponseHead& head,
                                             bool may_share) {
-  // These say nothing of the page's links.
+  // Responses with these statuses carry no information about the page's links.
   if (head.status == 206 || head.status == 304 || head.status >= 500) return;
-  // What the response says of caches does not cover the links of a 103 before it.
+  // The final response's cache directives do not apply to the links of a preceding 103.
   const bool is_public = may_share && scope_.plan.may_store && is_same_for_all_users(head.fields) &&
                          (visit_.is_anonymous || links_.empty());
   if (!is_public && (!visit_.is_anonymous || varies_by_personal_header(request, head.fields))) return;
@@ -104,7 +107,7 @@ void EarlyHintsLearner::learn_from_response(const http::FieldList& request, cons
   hints->site = scope_.site().id;
   EdgeOnlyFields own = scope_.edge_fields ? *scope_.edge_fields : rules_.extract_edge_fields(head.fields, {});
   hints->tags = std::move(own.tags);
-  // Another edge need not name the tags of a response that nobody stores.
+  // A peer edge may omit the tags of a response that is not stored.
   hints->more_tags = own.more_tags || (scope_.peer != nullptr && !may_share);
   hints->age = scope_.purge_age();
   hints->learnt_s = context.now_s();

@@ -13,24 +13,26 @@
 
 namespace meridian::edge {
 
-// Learns the early hints of a page from one fetch: from the links of the origin's 103s and of its response.
+// Learns a page's Early Hints from one fetch: from the Link headers of the origin's 103 responses and final
+// response.
 //
-// No visitor may get another one's personal links. A response that the cache may give to everybody counts at
-// once. Other responses count only if they go to anonymous visitors, unless a header of the request has
-// chosen them, and then only the links that two different visitors got in a row.
+// No visitor may receive another visitor's personal links. Links of a publicly cacheable response are used at
+// once. Other responses count only if the visitor is anonymous and no request header selected the response,
+// and then only links that two different visitors received consecutively are used.
 class EarlyHintsLearner {
  public:
-  // The request that the fetch is for.
+  // The page and the visitor of the request that started the fetch.
   struct PageVisit {
-    std::string name;  // see PageHints
+    std::string name;  // page identifier; see PageHints
     std::string key;
     std::uint64_t visitor = 0;
-    bool is_anonymous = false;  // the request has nothing by which an app knows its visitors
+    bool is_anonymous = false;  // true if the request carries nothing that identifies the user to the origin
   };
   EarlyHintsLearner(const FetchScope& scope, const ResponseRules& rules, PageVisit visit);
 
   void collect_links(const http::FieldList& fields);
-  // `may_share`: a shared cache may give the response to others without asking the origin.
+  // Learns the hints from the final response. `may_share` is true if a shared cache may serve the response to
+  // others without revalidation.
   void learn_from_response(const http::FieldList& request, const http::ResponseHead& head, bool may_share);
 
  private:
@@ -41,11 +43,11 @@ class EarlyHintsLearner {
   const ResponseRules& rules_;
   const PageVisit visit_;
   std::vector<std::string> links_;
-  std::size_t bytes_ = 0;  // of links_
+  std::size_t bytes_ = 0;  // total size of the strings in `links_`
   bool is_full_ = false;
 };
 
-// The hints of this page, unless they are too old or purged; else nullptr.
+// Returns the page's Early Hints, or nullptr if there are none or they have expired or been purged.
 std::shared_ptr<const PageHints> find_early_hints(LoopContext& context, const Site& site,
                                                   const std::string& name);
 

@@ -7,13 +7,14 @@
 
 namespace meridian::edge {
 
-// A soft purge counts too, and so does one that may have been forgotten: nobody waits for a lost hint.
+// Soft purges and purges that may have been evicted from the index also count, because losing a hint delays
+// no request.
 bool PageHints::is_purged(const PurgeIndex& purges) const {
   return !purges.check_object({key, hash_of_key(key), site, {tags, more_tags}}, age).is_unpurged();
 }
 
 std::size_t PageHints::footprint_bytes() const {
-  // The nodes of the list and the map, and what the allocator adds to each allocation.
+  // Estimated overhead of the list node, the map node and the allocator.
   constexpr std::size_t kNodeBytes = 192;
   constexpr std::size_t kTextBytes = sizeof(std::string) + 24;
   std::size_t bytes = sizeof *this + kNodeBytes + name.capacity() + key.capacity() + tags.capacity();

@@ -15,38 +15,38 @@
 
 namespace meridian::edge {
 
-// The links that responses for one page have named for early hints. Immutable once it is in the table.
+// The Early Hints links learned from the responses for one page. Immutable once inserted into the table.
 struct PageHints {
-  std::string name;  // of the page: all that selects it
-  // Purges find the hints by these members, as they find a stored response.
+  std::string name;  // page identifier, made of everything that selects the page
+  // Purges match the hints by the following members, as they match a cached response.
   std::string key;
   std::uint32_t site = 0;
-  std::string tags;  // TagWords
+  std::string tags;  // the page's purge tags, encoded as TagWords
   bool more_tags = false;
   PurgeLogPosition age;
 
-  std::int64_t learnt_s = 0;              // when the last response came
-  std::uint64_t visitor = 0;              // the visitor who got that response
-  std::vector<std::string> latest_links;  // that response's links
-  std::vector<std::string> public_links;  // those of them that are known not to be personal
+  std::int64_t learnt_s = 0;              // time at which the latest response arrived
+  std::uint64_t visitor = 0;              // the visitor who received the latest response
+  std::vector<std::string> latest_links;  // links of the latest response
+  std::vector<std::string> public_links;  // the subset of `last` that is known not to be personal
 
   bool is_purged(const PurgeIndex& purges) const;
   std::size_t footprint_bytes() const;
 };
 
-// The hints of the pages that were used last, within a limit of memory. Shared by all workers; thread-safe,
-// sharded. Hits do not use it.
+// A memory-bounded LRU cache of Early Hints by page. Shared by all workers; thread-safe and sharded. Not used
+// for cache hits.
 class EarlyHintsTable {
  public:
-  // nullptr: nothing is known of the page.
+  // Returns the page's hints, or nullptr if there are none.
   std::shared_ptr<const PageHints> find(std::string_view name);
-  // Replaces the hints of the same page. Returns how many pages had to go to stay within `most_bytes`.
+  // Inserts or replaces the page's hints. Returns the number of pages evicted to stay within `most_bytes`.
   std::size_t put(std::shared_ptr<const PageHints> hints, std::size_t max_bytes);
   void remove(std::string_view name);
 
  private:
   static constexpr std::size_t kShards = 8;
-  using LruList = std::list<std::shared_ptr<const PageHints>>;  // the one used last comes first
+  using LruList = std::list<std::shared_ptr<const PageHints>>;  // most recently used first
   struct Shard {
     void remove(std::string_view name) REQUIRES(mutex);
     // Guards one shard of the hints. Held while a page is found, added or removed.

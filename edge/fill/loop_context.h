@@ -44,7 +44,7 @@ namespace limits {
 class RateLimitCounters;
 }
 
-// The state that the loops of one process share. All of it is safe to use from any thread.
+// The state that all event loops of the process share. All members are thread-safe.
 struct SharedWorkerState {
   RamTier& ram;
   PurgeIndex& purges;
@@ -52,23 +52,25 @@ struct SharedWorkerState {
   ColdTiers& cold;
   FillTable& fills;
   ColdTierLookupTable& cold_lookups;
-  std::atomic<std::uint64_t>& fill_bytes;  // of bodies on their way into the cache
-  std::shared_ptr<PageFile> pages;         // for larger bodies; null where the kernel has none
-  LocalPurges& local_purges;               // of an edge without `control`
-  ControlThread* control;                  // nullptr: there is none
+  std::atomic<std::uint64_t>& fill_bytes;  // total size of the bodies being buffered for the cache
+  std::shared_ptr<PageFile> pages;         // storage for large bodies; null if the kernel does not support it
+  LocalPurges& local_purges;               // purges of an edge that runs without `control`
+  ControlThread* control;                  // nullptr if the edge has no control thread
   std::function<void(const Resolver::LookupOutcome&)> on_lookup = {};  // see Resolver::Options
-  HotObjectLister* hot_list = nullptr;               // for other edges; nullptr: they get none
-  VariantEncoder* variant_encoder = nullptr;         // nullptr: stored responses are not compressed
-  PasswordChecker* passwords = nullptr;              // nullptr: nobody can log in
-  ManagedCertificates* certificates = nullptr;       // answers challenges; nullptr: nobody does
-  const FleetHealth* fleet_health = nullptr;         // for the health URL; nullptr: nothing is known
-  std::function<void(const std::string&)> log = {};  // empty: standard error
+  // Most requested responses, served to other edges; nullptr if disabled.
+  HotObjectLister* hot_list = nullptr;
+  VariantEncoder* variant_encoder = nullptr;    // nullptr if cached responses are not compressed
+  PasswordChecker* passwords = nullptr;         // nullptr if password authentication is unavailable
+  ManagedCertificates* certificates = nullptr;  // answers ACME challenges; nullptr if they are not answered
+  // Used by the health URL; nullptr if the fleet's health is unknown.
+  const FleetHealth* fleet_health = nullptr;
+  std::function<void(const std::string&)> log = {};  // if empty, messages go to standard error
 };
 
-// The state that the requests, fetches and recalls of one loop share. On that loop only.
+// The state shared by the requests, fetches and cold-tier lookups of one event loop. Used on that loop only.
 class LoopContext {
  public:
-  // `fetch_ended`: see RunningFetches.
+  // `fetch_ended` is called after each event loop iteration in which a fetch ended; see RunningFetches.
   LoopContext(EventLoop& loop, const SharedWorkerState& shared, stats::ThreadCounters& counters,
               const config::ResolverConfig& config, std::function<void()> fetch_ended);
   ~LoopContext();
@@ -78,43 +80,45 @@ class LoopContext {
   EventLoop& loop() { return loop_; }
   stats::ThreadCounters& counters() { return counters_; }
   std::int64_t now_s() const { return loop_.wall_ms() / 1000; }
-  // The start time of this loop. The times of earlier removals are unknown.
+  // Returns the start time of this event loop. Cache removals before that time are unknown.
   std::int64_t start_time_s() const { return start_time_s_; }
   std::string_view http_date() { return date_.formatted(now_s()); }
-  // For ids and boundaries, which need to be different, not secret.
+  // Returns a non-cryptographic random number, for IDs and multipart boundaries that must be unique but not
+  // secret.
   std::uint64_t random() { return id_generator_.u64(); }
   QuickRandom& id_generator() { return id_generator_; }
-  // Memory for a temporary text, which must be consumed before other code is called.
+  // Returns a reusable buffer for temporary text. The text must be consumed before any other code is called.
   std::string& scratch() { return scratch_; }
 
-  // Writes a line for the operator.
+  // Writes a line to the operator's log.
   void log(const std::string& line) const;
 
   CurrentSites& sites() { return sites_; }
   ClientLocationCache& client_locations() { return client_locations_; }
-  // nullptr: no client is redirected to another region.
+  // Returns nullptr if clients are never redirected to another region.
   const SteeredRegions* regions() const { return regions_.get(); }
   void attach(std::shared_ptr<const SteeredRegions> regions) { regions_ = std::move(regions); }
-  // nullptr: no request is traced.
+  // Returns nullptr if tracing is disabled.
   Tracer* tracer() const { return tracer_; }
   void attach(Tracer& tracer) { tracer_ = &tracer; }
   const std::shared_ptr<SiteView>& view() const { return sites_.view(); }
-  // The edge's name in Via and CDN-Loop, and in Cache-Status.
+  // Return the edge's names: name() for Via and CDN-Loop, cache_name() for Cache-Status.
   const std::string& name() const { return view()->table->config().name; }
   const std::string& cache_name() const {
     return view()->peers ? view()->peers->table().self_name() : name();
   }
 
   Store& store() { return store_; }
-  // Counts a request for a stored response: a hit, or the end of a miss that stored it.
+  // Samples an access to a cached response for the miss ratio curve: a hit, or a miss that stored the
+  // response.
   void record_cache_access(std::uint64_t hash, const Object& object) {
-    // More RAM would not hold a body that stays on SSD.
+    // Skip bodies that stay on SSD, because a larger RAM cache would not hold them.
     if (object.detached_body() == nullptr && miss_ratio_.should_sample(hash)) {
       miss_ratio_.add_sample(hash, object.footprint_bytes());
     }
   }
 
-  // nullptr: no rate limit counts.
+  // Returns nullptr if no rate limit is active.
   limits::RateLimitCounters* rates() const { return rates_; }
   void attach(limits::RateLimitCounters& rates) { rates_ = &rates; }
   limits::ShedLevel& pressure() { return pressure_; }
@@ -154,7 +158,8 @@ class LoopContext {
   Tracer* tracer_ = nullptr;
   limits::RateLimitCounters* rates_ = nullptr;
   limits::ShedLevel pressure_;
-  std::vector<std::unique_ptr<ColdTierLookup>> all_cold_lookups_;  // all that this loop has ever made
+  // Owns every cold-tier lookup object that this event loop has created.
+  std::vector<std::unique_ptr<ColdTierLookup>> all_cold_lookups_;
   std::vector<ColdTierLookup*> idle_cold_lookups_;
   RunningFetches fetches_;
   http::DateCache date_;

@@ -12,7 +12,7 @@
 namespace meridian::edge {
 namespace {
 
-// Removes what the success of an unsafe request has made out of date (RFC 9111 section 4.4).
+// Invalidates the cached responses that a successful unsafe request makes obsolete (RFC 9111 section 4.4).
 void invalidate_for(const FetchScope& scope, const OriginRequest& request, const http::ResponseHead& head) {
   LoopContext& context = scope.context;
   const PurgeUrlMapper rules(scope.view->table);
@@ -25,7 +25,7 @@ void invalidate_for(const FetchScope& scope, const OriginRequest& request, const
     remove_with_variants(context.store(), key);
     context.counters().add(stats::kInvalidations);
   }
-  // Other spellings are known by the time of the removal; see CacheLookup.
+  // Other spellings of the URL are invalidated by the recorded removal time; see CacheLookup.
   if (!scope.plan.spelled.empty() && http::invalidates_cache(request.head().method, head.status))
     remove_with_variants(context.store(), scope.plan.spelled);
 }
@@ -50,7 +50,7 @@ OriginFetch::OriginFetch(LoopContext& context, std::shared_ptr<const SiteView> v
 
 OriginFetch::~OriginFetch() { scope_.context.fill_dispatcher().clear_producer(*scope_.fill); }
 
-// --- asking
+// --- Sending the request
 
 void OriginFetch::start(ClientRequest&& request, FetchRequester* requester) {
   requester_ = requester;
@@ -91,7 +91,7 @@ void OriginFetch::continue_in_background() {
   background_ = true;
 }
 
-// --- the head of the response
+// --- Response head
 
 void OriginFetch::report_timings() {
   if (requester_ != nullptr && fetch_) requester_->on_phase_durations(fetch_->info().phases);
@@ -110,7 +110,7 @@ void OriginFetch::on_upgraded(const http::ResponseHead& head, std::unique_ptr<St
   end();
 }
 
-// Returns false if the response must not be used.
+// Validates the response's Content-Range. Returns false if the response must not be used.
 bool OriginFetch::check_range(const http::ResponseHead& head, std::optional<std::uint64_t> length) {
   using Result = http::RangeResponseCheck::Result;
   const http::Method method = request_.head().method;
@@ -157,21 +157,21 @@ void OriginFetch::handle_not_modified(const http::ResponseHead& head) {
   scope_.context.counters().add(stats::kRevalidations, stats::Revalidation::kNotModified);
   Revalidation::NotModifiedResult confirmed = revalidation_.apply_not_modified(head);
   if (!confirmed.object) {
-    // Without the stored response there is nothing left to ask about: the next fetch gets all.
+    // Remove the cached response, so that the next fetch is unconditional.
     scope_.context.store().remove_if_current(*scope_.plan.stale);
     scope_.plan.stale_if_error = false;
     return on_error({ErrorCode::kCancelled, ErrorSource::kOrigin, true, confirmed.refusal});
   }
   scope_.close_to_new_requests();
-  // The connection is kept: on_done() follows.
+  // Let the upstream fetch finish so that its connection can be reused; on_done() follows.
   phase_ = Phase::kAllPublished;
   scope_.fill->publish_object(std::move(confirmed.object), 304, confirmed.shareable);
 }
 
-// Stale-if-error (RFC 5861 section 4): a request that may have the stored response in place of this failure
-// takes it. The failure itself must not take that response's place in the store then.
+// Stale-if-error (RFC 5861 section 4): if requests may be served the stale response instead of this failure,
+// the failure must not replace that response in the cache.
 void OriginFetch::record_revalidation_failure() {
-  // An early fetch asks no origin.
+  // A prefetch never contacts the origin, so its failure is not counted.
   if (phase_ != Phase::kAwaitingHead || scope_.plan.is_prefetch) return;
   FetchPlan& plan = scope_.plan;
   scope_.context.counters().add(stats::kRevalidations, plan.stale_if_error ? stats::Revalidation::kServedStale
@@ -179,14 +179,14 @@ void OriginFetch::record_revalidation_failure() {
   if (plan.stale_if_error) plan.may_store = false;
 }
 
-// --- its body
+// --- Response body
 
 void OriginFetch::on_body(SharedBytes bytes) {
   scope_.context.counters().add_n(scope_.peer != nullptr ? stats::kPeerBytesIn : stats::kOriginBytesIn,
                                   bytes.size);
   if (!range_check_.count_body_bytes(bytes.size)) return on_error(content_range_error());
   writer_.append(std::move(bytes));
-  // Readers have run inside append(), and the last one may have gone.
+  // append() runs the readers' callbacks, so the last reader may have left and ended the fetch.
   if (phase_ == Phase::kEnded || !fetch_) return;
   if (has_no_readers_) on_readers_changed();
   if (phase_ == Phase::kEnded) return;
@@ -198,7 +198,8 @@ void OriginFetch::on_body(SharedBytes bytes) {
 
 void OriginFetch::on_readers_changed() {
   if (phase_ >= Phase::kAllPublished) return;
-  // What an unsafe request changes must be known, even when who asked for it does not wait for the answer.
+  // Wait for the response to an unsafe request even if the requester has left, because it may invalidate
+  // cached responses.
   const bool wanted = no_body_ || ((background_ || scope_.plan.unsafe) && phase_ == Phase::kAwaitingHead);
   if (!wanted && scope_.fill->body().reader_count() == 0) {
     has_no_readers_ = writer_.is_storing() && is_worth_finishing();
@@ -210,7 +211,7 @@ void OriginFetch::on_readers_changed() {
   }
 }
 
-// For the cache alone, as nobody reads it any more.
+// Returns true if a fetch without readers should be completed just to fill the cache.
 bool OriginFetch::is_worth_finishing() const {
   const config::CachePolicyConfig& cache = scope_.site().config.cache;
   const Fill& fill = *scope_.fill;
@@ -236,7 +237,7 @@ void OriginFetch::on_disk_writable() {
   on_readers_changed();
 }
 
-// --- how it ends
+// --- Completion
 
 void OriginFetch::on_done(const http::FieldList& trailers) {
   if (phase_ == Phase::kAllPublished) return end();
@@ -247,7 +248,7 @@ void OriginFetch::on_done(const http::FieldList& trailers) {
 }
 
 void OriginFetch::finish() {
-  if (!writer_.finish()) return;  // the disk lags: on_disk_room() follows
+  if (!writer_.finish()) return;  // disk writes are behind; on_disk_room() will call finish() again
   scope_.close_to_new_requests();
   phase_ = Phase::kAllPublished;
   scope_.fill->finish(std::move(trailer_block_));

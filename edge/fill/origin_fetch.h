@@ -35,41 +35,41 @@ class OriginFetch final : public RunningFetch,
               FetchPlan&& plan, std::shared_ptr<Fill> fill);
   ~OriginFetch() override;
 
-  // Sends `request` to the origin. `asker` gets the events of the fetch; nullptr: no request waits for the
-  // response, as in a background refresh.
+  // Sends `request` to the origin. `asker` receives the fetch's events; it is nullptr if no request waits for
+  // the response, as in a background refresh.
   void start(ClientRequest&& request, FetchRequester* requester);
-  // The same for a response that no client has asked for; `asker` is notified when the fetch is over.
+  // Like start(), for a prefetch that no client requested. `asker` is notified when the fetch ends.
   void start_prefetch(ClientRequest&& request, FetchRequester& requester) {
     start(std::move(request), nullptr);
     requester_ = &requester;
   }
-  // That asker has gone.
+  // Detaches the requester of a prefetch; the fetch continues.
   void detach_prefetcher() { requester_ = nullptr; }
 
-  // Learns the early hints of this page from the response. Call this before start().
+  // Enables learning the page's Early Hints from the response. Call this before start().
   void learn_hints(EarlyHintsLearner::PageVisit visit) {
     hints_ = std::make_unique<EarlyHintsLearner>(scope_, rules_, std::move(visit));
   }
 
-  // The request's body.
+  // Forwards a chunk of the request body.
   void send_body(std::string_view bytes) {
     if (fetch_) fetch_->send_body(bytes);
   }
   void finish_body(std::string_view trailers);
   bool body_writable() const { return fetch_ && fetch_->writable(); }
-  // Ends the fetch with an error of the asker.
+  // Ends the fetch with an error that occurred on the requester's side.
   void fail(const Error& error) { on_error(error); }
-  // The asker has gone. Without the rest of its request's body there is nothing to wait for.
+  // Detaches the requester. Fails the fetch if the request body has not been sent completely.
   void detach_requester();
-  // The asker has got the stored response. The fetch continues as a background refresh.
+  // Continues the fetch as a background refresh, after the requester has been served the cached response.
   void continue_in_background();
 
  private:
-  // How far the fill is.
+  // The progress of the fill, as its readers see it.
   enum class Phase : std::uint8_t {
-    kAwaitingHead,   // readers know nothing yet
-    kHeadPublished,  // readers have the head, or an error
-    kAllPublished,   // readers have all: only the end of the message is waited for
+    kAwaitingHead,   // nothing has been published to the readers yet
+    kHeadPublished,  // the response head or an error has been published
+    kAllPublished,   // readers have the whole response; only the end of the upstream message is pending
     kEnded,
   };
 
@@ -101,16 +101,16 @@ class OriginFetch final : public RunningFetch,
   Revalidation revalidation_;
   CacheBodyWriter writer_;
   http::RangeResponseCheck range_check_;
-  std::unique_ptr<EarlyHintsLearner> hints_;  // nullptr: the response teaches none
+  std::unique_ptr<EarlyHintsLearner> hints_;  // nullptr if no Early Hints are learned from the response
   FetchRequester* requester_ = nullptr;
   Phase phase_ = Phase::kAwaitingHead;
-  bool background_ = false;       // a refresh: no request waits for it
-  bool sent_whole_body_ = false;  // of the request
-  bool no_body_ = false;          // the response has none
+  bool background_ = false;       // true for a background refresh, which no request waits for
+  bool sent_whole_body_ = false;  // true once the whole request body has been sent
+  bool no_body_ = false;          // true if the response has no body
   bool paused_ = false;
-  bool has_no_readers_ = false;      // all readers have gone, and the fetch continues
-  bool has_whole_response_ = false;  // of the response
-  std::string trailer_block_;        // kept while the disk lags
+  bool has_no_readers_ = false;      // true if all readers have left and the fetch continues for the cache
+  bool has_whole_response_ = false;  // true once the whole response has been received
+  std::string trailer_block_;        // response trailers, held while disk writes catch up
   std::unique_ptr<upstream::Fetch> fetch_;
 };
 

@@ -44,9 +44,9 @@ http::RequestHead OriginRequest::head_with_cache_key_host() const {
   return head;
 }
 
-// WebDAV clients name the place to which they move or copy by the scheme and host that they know. An origin
-// that is reached by others takes that for a foreign server. The path alone names the same place (RFC 4918
-// section 10.3), unless origins have paths of their own.
+// WebDAV clients put the public scheme and host in the Destination header of MOVE and COPY. An origin that is
+// reached under another scheme or host treats that as a foreign server. The path alone identifies the same
+// resource (RFC 4918 section 10.3), unless the origin URLs have a path prefix.
 void OriginRequest::make_destination_relative(std::optional<http::RequestHead>& changed) const {
   const http::RequestHead& head = *request_.head;
   if (head.method_name != "MOVE" && head.method_name != "COPY") return;
@@ -74,7 +74,8 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
   const bool to_edge = receiver != Receiver::kOrigin;
   const config::SiteConfig& site = scope_.site().config;
   const config::ForwardingConfig& forwarding = site.forwarding;
-  std::optional<http::RequestHead> changed;  // where fields lack that have no number, or are the site's own
+  // A copy of the head, made only to edit headers that have no FieldId or that the site sets.
+  std::optional<http::RequestHead> changed;
   if (!to_edge && !site.request_headers.empty()) {
     changed.emplace(*request_.head);
     for (const config::HeaderValue& header : site.request_headers) changed->fields.remove(header.name);
@@ -102,7 +103,8 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
 
   http::FieldSet without = {http::FieldId::kXRequestId};
   if (!forwarding.request_id_header.empty() && id_field != http::FieldId::kOther) without.add(id_field);
-  // This edge has written it, or the one that asks; see ClientGeo.
+  // With `client_geo`, the header was written by this edge or the requesting edge and is forwarded; see
+  // ClientGeo.
   if (!site.client_geo) without.add(http::FieldId::kClientGeo);
   if (request_.watcher) {
     without.add({http::FieldId::kTraceparent, http::FieldId::kTracestate});
@@ -112,13 +114,13 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
   if (plan.validate && !plan.client_validates) {
     without.add(http::FieldId::kIfNoneMatch);
     without.add(http::FieldId::kIfModifiedSince);
-    // A refresh, or the validation of a whole response, asks for the whole.
+    // Drop the client's range if the edge sends its own range, or refreshes or revalidates a whole response.
     if (plan.range_override || (plan.stale && !plan.validate_range)) {
       without.add(http::FieldId::kRange);
       without.add(http::FieldId::kIfRange);
     }
   }
-  // The site does not listen to its clients' directives; another edge would.
+  // The site ignores clients' cache directives, but a peer edge would obey them, so remove them.
   if (receiver == Receiver::kEdge && !site.cache.honour_client) {
     without.add(http::FieldId::kCacheControl);
     without.add(http::FieldId::kPragma);
@@ -128,7 +130,7 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
   const bool reduce = !wants_identity && plan.validate && site.cache.normalise_accept_encoding &&
                       head.fields.has(http::FieldId::kAcceptEncoding);
   if (reduce) without.add(http::FieldId::kAcceptEncoding);
-  // What several visitors get must not depend on a cookie that the cache does not tell apart.
+  // Strip the cookies that the cache ignores, so that a shared response cannot depend on them.
   const std::vector<std::string>& ignored = site.cache.cookies.ignore;
   const bool filters_cookies = plan.validate && !ignored.empty() && head.fields.has(http::FieldId::kCookie);
   if (filters_cookies) without.add(http::FieldId::kCookie);
@@ -144,7 +146,7 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
     http::append_field(lines, "Cookie", cookies);
   if (!forwarding.request_id_header.empty() && !to_edge)
     http::append_field(lines, forwarding.request_id_header, request_.request_id);
-  // A request with these lines bypasses all caches.
+  // A request with identity headers bypasses all caches.
   if (!request_.identity_lines.empty()) lines.append(request_.identity_lines);
   if (!to_edge) {
     for (const config::HeaderValue& header : site.request_headers) {
@@ -154,9 +156,9 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
   if (plan.tunnel) http::append_field(lines, "Upgrade", head.fields.value(http::FieldId::kUpgrade));
 }
 
-// What may be given to others is asked for by the host of the key, and by the spelling of path and query that
-// it is kept for (lib/http/target_uri.h): an origin that builds URLs from these must not let one client's
-// spelling stand in what all get.
+// A shareable response is requested with the host of the cache key, and with the spelling of path and query
+// under which it is stored (lib/http/target_uri.h). Otherwise an origin that builds URLs from them would put
+// one client's spelling into the response for all clients.
 upstream::Request OriginRequest::build_origin_request(http::RequestHead& head, std::string_view conditions) {
   const FetchPlan& plan = scope_.plan;
   sent_ms_ = scope_.context.loop().now_ms();
@@ -221,7 +223,8 @@ std::unique_ptr<upstream::Fetch> OriginRequest::start_origin(const upstream::Req
   return fetch;
 }
 
-// If an edge of the route has answered, a hedged request to the origin has been destroyed.
+// If a peer edge has responded, any hedged request to the origin has been destroyed, so check the peer
+// request first.
 const PeerFetch::PeerResponseInfo* OriginRequest::find_peer_response() const {
   if (peer_fetch_ != nullptr && peer_fetch_->peer_response() != nullptr) return peer_fetch_->peer_response();
   return rerouting_ == nullptr ? nullptr : rerouting_->relay_response();
@@ -229,8 +232,9 @@ const PeerFetch::PeerResponseInfo* OriginRequest::find_peer_response() const {
 
 // --- other edges: docs/internals/peer-protocol.md
 
-// Only for what a store could answer; see may_collapse() in edge/request/forward/forwarding.cc. An edge that
-// lacks purges cannot tell another one which purges that one has to know.
+// Returns true only for requests that a cache could serve; see may_collapse() in
+// edge/request/forward/forwarding.cc. Returns false if this edge has missed purges, because it cannot state
+// which purges the peer must have applied.
 bool OriginRequest::may_use_other_caches() const {
   const FetchPlan& plan = scope_.plan;
   const http::Method method = request_.head->method;
@@ -279,7 +283,8 @@ PeerRoute OriginRequest::choose_peer_route() const {
   const PeerRoute route = choose_route(question, state_of);
   ShieldMonitor* const monitor = table.shield_monitor(scope_.site().config);
   if (monitor == nullptr) return route;
-  // A request that goes to the key's owner in this region leaves the trial to that edge.
+  // If the request goes to the key's owner in this region, that edge sends the trial request to a bypassed
+  // shield.
   const auto steps = route.view();
   const auto first =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
@@ -300,7 +305,7 @@ PeerRequestSpec::Shield OriginRequest::monitored_shield() const {
   return {site.shield, scope_.view->peers->table().shield_monitor(site), log_change};
 }
 
-// Nothing: there is no other edge to ask.
+// Returns nullptr if there is no other edge to contact.
 std::unique_ptr<upstream::Fetch> OriginRequest::send_to_peers(const upstream::Request& to_origin,
                                                               std::string_view conditions,
                                                               upstream::FetchHandler& handler) {
@@ -310,7 +315,7 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send_to_peers(const upstream::Re
   counters.add_n(stats::kHopsPassedOver, route.loaded, stats::PassedOver::kLoad);
   if (route.size == 0) return nullptr;
 
-  // Whoever answers from its store waits for nobody.
+  // Skip cache-only steps: an edge that serves only from its cache never waits, so it cannot deadlock.
   const auto steps = route.view();
   const auto waits =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
@@ -344,7 +349,7 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::Request& to_ori
   if (plan.validate) peer_request.hop.min_seq = scope_.fill->start_purge_seq();
   if (receiver == Receiver::kEdge) {
     peer_request.is_usable = [this](const http::ResponseHead& head, const wire::PeerResponseHeader& fill) {
-      // An edge of an earlier release may have stored a part as the whole.
+      // An edge of an earlier release may have cached a partial response as a complete one.
       return !http::is_partial_with_status_200(head.status, head.fields) &&
              is_peer_response_usable(head, fill);
     };
@@ -361,7 +366,8 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::Request& to_ori
   return peer_request;
 }
 
-// A request that a cache could answer has already been to the shield, if it has one.
+// A cacheable request has already tried the shield, if the site has one, so the shield is not preferred as a
+// relay.
 PeerRoute OriginRequest::choose_relays() const {
   if (scope_.site().serialized_match.size() > wire::kMaxPeerParameterBytes) return {};
   RouteQuery question = make_route_query();
@@ -374,7 +380,8 @@ PeerRoute OriginRequest::choose_relays() const {
 std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& relay,
                                                         std::string_view conditions,
                                                         upstream::FetchHandler& handler) {
-  // The relay may be waiting for this edge. From now on its requests do not wait for this fill.
+  // The relay may be waiting for this edge. To avoid a deadlock, stop its requests from waiting for this
+  // fill.
   CollapseHints& hints = scope_.fill->hints();
   hints.set_upstream_role(std::min(hints.upstream_role(), static_cast<std::uint8_t>(relay.role)));
   const bool is_cached = may_use_other_caches();
@@ -387,8 +394,9 @@ std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& rel
                                      handler);
 }
 
-// What was invalidated here is out of date elsewhere: an answer has to be younger. This field stands before
-// the client's own, as the first of two equal directives counts; so it repeats what the client's says.
+// If this edge has invalidated the key, limits max-age so that a peer's response is newer than the
+// invalidation. The header precedes the client's Cache-Control and the first duplicate directive wins, so it
+// includes the client's directives.
 void OriginRequest::append_max_age_for_peers(std::string& lines) const {
   const auto removed_s = scope_.context.store().removal_time_s(scope_.plan.hash);
   if (!removed_s) return;
@@ -400,9 +408,9 @@ void OriginRequest::append_max_age_for_peers(std::string& lines) const {
                      "max-age=" + std::to_string(max_s) + (directives.no_cache ? ", no-cache" : ""));
 }
 
-// Judges another edge's answer by the purges of this one. That edge had applied those that this one had when
-// it asked. An answer that they have killed, or that is called fresh and is stale by them, is not used: the
-// next edge is asked, or the origin at last.
+// Checks a peer's response against this edge's purges. The peer had applied all purges that this edge had
+// when it sent the request. Returns false if the response is hard-purged, or is reported as fresh although
+// soft-purged; the next edge, and finally the origin, is then tried.
 bool OriginRequest::is_peer_response_usable(const http::ResponseHead& head,
                                             const wire::PeerResponseHeader& fill) const {
   const FetchPlan& plan = scope_.plan;
@@ -416,7 +424,7 @@ bool OriginRequest::is_peer_response_usable(const http::ResponseHead& head,
       purges.check_object({plan.key, plan.hash, scope_.site().id, tags.view()}, {fill.fill_seq, asked_seq});
   if (judged.status == PurgeStatus::kSoftPurged)
     return judged.seq > asked_seq || fill.age_s >= fill.lifetime_s;
-  // That edge may remember purges that are forgotten here.
+  // Accept an uncertain result: the peer may still have purges that this edge has evicted from its index.
   return judged.is_unpurged() ||
          (judged.status == PurgeStatus::kUnknown && judged.seq <= asked_seq && !purges.has_missing_purges());
 }

@@ -19,7 +19,8 @@ namespace meridian::edge {
 
 class ReroutingFetch;
 
-// The client's request as the origin gets it, or another edge before the origin.
+// Builds and sends the upstream request for a client's request, to the origin or to another edge on the way
+// there.
 class OriginRequest {
  public:
   explicit OriginRequest(const FetchScope& scope) : scope_(scope) {}
@@ -27,45 +28,50 @@ class OriginRequest {
   OriginRequest& operator=(const OriginRequest&) = delete;
 
   void set_client_request(ClientRequest&& request) { request_ = std::move(request); }
-  // For a fetch that no client waits for: asks by GET and sends no body, whatever the client did.
+  // Sets the request for a fetch that no client waits for. Sends a GET without a body, whatever the client's
+  // method was.
   void set_background_request(ClientRequest&& request);
-  // Requires take_for_refresh().
+  // Removes a header field from the copied request. Requires take_for_refresh().
   void remove_header(http::FieldId id) { request_copy_->head().fields.remove(id); }
-  // Copies what is still needed of the client's request, which may be over from now on.
+  // Copies the parts of the client's request that are still needed, so that the fetch can outlive that
+  // request.
   void copy_client_request();
 
-  // As the client sent it.
+  // Returns the request head as the client sent it.
   const http::RequestHead& head() const { return *request_.head; }
-  // With the scheme and authority that made the key: an unsafe request invalidates what is stored under them.
+  // Returns the request head with the scheme and authority of the cache key. An unsafe request invalidates
+  // the responses cached under those.
   http::RequestHead head_with_cache_key_host() const;
   bool has_body() const { return request_.has_body; }
-  // Whether the request uses an origin connection that its client has authenticated.
+  // Returns true if the request uses an origin connection that its client has authenticated.
   bool uses_pinned_connection() const { return request_.pinned != nullptr; }
-  // Whether this edge is a relay for the request.
+  // Returns true if this edge acts as a relay for the request.
   bool is_relayed() const { return request_.is_relayed; }
-  // Whether the request comes from an edge that this one does not trust. Such a request may already have been
-  // rerouted, so it uses no relay.
+  // Returns true if the request comes from an edge that this edge does not trust. Such a request may already
+  // have been rerouted, so it uses no relay.
   bool is_from_untrusted_edge() const {
     return request_.peer_role == wire::PeerRequestRole::kNone &&
            head().fields.has(http::FieldId::kMeridianHop);
   }
-  // The Range that was sent, which may be the edge's own or the client's.
+  // Returns the unit of the Range header that was sent, whether it was the edge's own or the client's.
   http::RangeUnit sent_range() const { return sent_range_; }
 
-  // Asks other edges first, where there are any and the response may be for others too; else the origin.
-  // `conditions` are header fields besides those of the client: our validators, or our range.
+  // Sends the request via other edges if there are any and the response may be shareable, and otherwise to
+  // the origin. `conditions` holds extra header lines: the cache's validators or range.
   std::unique_ptr<upstream::Fetch> send(std::string_view conditions, upstream::FetchHandler& handler);
-  // Asks no other cache before the origin.
+  // Sends the request to the origin, bypassing the caches of other edges.
   std::unique_ptr<upstream::Fetch> send_to_origin(std::string_view conditions,
                                                   upstream::FetchHandler& handler);
-  // Since the last send().
+  // Returns the time since the last send().
   std::int64_t elapsed_ms() const { return scope_.context.loop().now_ms() - sent_ms_; }
-  // From the head of the response on; nullptr: the origin has answered.
+  // Returns the metadata of another edge's response, or nullptr if the origin responded. Valid once the
+  // response head has arrived.
   const PeerFetch::PeerResponseInfo* peer_response() const {
     return peer_fetch_ == nullptr && rerouting_ == nullptr ? nullptr : find_peer_response();
   }
 
-  // For ReroutingFetch. The result of to_origin() views `head` and the loop's scratch memory.
+  // The next three functions are used by ReroutingFetch. The result of to_origin() points into `head` and the
+  // event loop's scratch buffer.
   upstream::Request build_origin_request(http::RequestHead& head, std::string_view conditions);
   PeerRoute choose_relays() const;
   std::unique_ptr<PeerFetch> send_to_relay(const PeerRouteStep& relay, std::string_view conditions,
@@ -92,10 +98,10 @@ class OriginRequest {
 
   const FetchScope& scope_;
   ClientRequest request_;
-  // The copy that request_ views once keep() was called.
+  // The copy of the client's request that `request_` points to after keep().
   std::optional<http::OwnedRequest> request_copy_;
   std::string request_id_copy_;
-  PeerFetch* peer_fetch_ = nullptr;      // the running fetch, when it asks other edges
+  PeerFetch* peer_fetch_ = nullptr;      // the running peer request, if the fetch goes to other edges
   ReroutingFetch* rerouting_ = nullptr;  // the running request to the origin, if it can use relays
   std::int64_t sent_ms_ = 0;
   http::RangeUnit sent_range_ = http::RangeUnit::kNone;

@@ -20,16 +20,16 @@ void ColdTierLookup::start(ColdLookupRequester& requester, const http::StorePoli
                                      [this](Ref<const Object> found) { complete(std::move(found)); });
 }
 
-// The generation counts before anything is removed, the note comes between: a recall that began in between
-// has the new generation, and may have found what is being removed.
+// An invalidation increments the generation, then records the removal time, then removes the object. A lookup
+// that starts in between has the new generation but may find the old object, so check the removal time too.
 bool ColdTierLookup::still_valid(std::int64_t response_time_s) const {
   return context_.fills().generation(primary_hash_) == generation_ &&
          !context_.store().was_removed(primary_hash_, response_time_s);
 }
 
-// What bears a later number than there are here was stored while somebody followed a control plane, and what
-// has purged it since is not known. An edge that keeps purges of its own numbers them by its clock, in
-// milliseconds, and so do others that share what is stored; without `control` they are counted from 1.
+// An object with a purge sequence number beyond this edge's was stored under a control plane, and its later
+// purges are unknown. An edge that keeps its own purges numbers them by its clock in milliseconds, as do
+// edges that share its storage; without `control`, purges are numbered from 1.
 bool ColdTierLookup::has_known_purge_seq(const Object& object) const {
   const ControlThread* const control = context_.control();
   if (control != nullptr && control->has_servers()) return true;
@@ -44,10 +44,10 @@ void ColdTierLookup::complete(Ref<const Object> object) {
     const std::int64_t time_s = object->meta().response_time_s;
     const auto valid = [this, time_s] { return still_valid(time_s); };
     object = context_.store().promote_to_ram(std::move(object), valid);
-    // Promoting leaves the loop no time, but other threads some.
+    // Check again: another thread may have invalidated the key during the promotion.
     if (!valid()) object.reset();
   }
-  // Who asks from here on finds what was promoted, or asks again.
+  // From here on, a new request finds the promoted object or starts a new lookup.
   const std::shared_ptr<Fill> others = context_.cold_lookups().finish_lookup(hash_, this);
   ColdLookupRequester* const requester = std::exchange(requester_, nullptr);
   context_.release_cold_lookup(*this);

@@ -11,21 +11,22 @@ namespace meridian::edge {
 
 class LoopContext;
 
-// One lookup in the cold tiers (SSD, memcached): for the request that began it, and for all that have joined
-// it by RecallTable, on any worker. Ends with the object, or with nothing. Pooled by the LoopContext; in use
-// until the tiers have answered, even if no request waits any more.
+// One lookup in the cold tiers (SSD, memcached), on behalf of the request that started it and of all
+// requests, on any worker, that joined it through RecallTable. Yields the object or a miss. Pooled by
+// LoopContext; stays in use until the tiers have responded, even if no request waits any more.
 class ColdTierLookup {
  public:
   explicit ColdTierLookup(LoopContext& context) : context_(context) {}
   ColdTierLookup(const ColdTierLookup&) = delete;
   ColdTierLookup& operator=(const ColdTierLookup&) = delete;
 
-  // `hash` is that of `key`; `generation` is that of the primary key now (see FillTable): an object that is
-  // invalidated before the recall ends is not found, nor is one that `rules`, the site's current ones, would
-  // not store. `asker` is told at the end, perhaps inside this call.
+  // Starts the lookup. `hash` is the hash of `key`; `generation` is the primary key's current invalidation
+  // count (see FillTable). An object counts as a miss if it is invalidated during the lookup, or if the
+  // site's current `rules` would not store it. `asker` is notified of the result, possibly before this call
+  // returns.
   void start(ColdLookupRequester& requester, const http::StorePolicy& rules, std::uint64_t hash,
              std::string_view key, std::uint64_t primary_hash, std::uint32_t generation);
-  // The asker has gone and is not told.
+  // Detaches the requester, which is then not notified of the result.
   void detach_requester() { requester_ = nullptr; }
 
  private:

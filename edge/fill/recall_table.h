@@ -10,18 +10,19 @@
 
 namespace meridian::edge {
 
-// The running recalls of all workers, by key, so that the cold tiers are never asked twice at once for one
-// key. A recall takes an entry in a short list; the fill that informs further requests is made when the first
-// of them joins. Entries are compared by the key's hash alone: a request that gets the object of another key
-// notices the difference, and has only lost a little time. Thread-safe; sharded.
+// The running cold-tier lookups of all workers, by key, so that concurrent requests for a key cause one
+// lookup. Each lookup has an entry in a short list; the fill that notifies other requests is created when the
+// first of them joins. Entries are compared by key hash only: a request that receives another key's object
+// detects that, and only loses a little time. Thread-safe and sharded.
 class ColdTierLookupTable {
  public:
-  // The fill to wait for when a recall of the key runs. Empty: none runs, and the caller begins one now,
-  // under this ticket, until end(). `generation` is that of the primary key (see FillTable): a recall that
-  // began before the last invalidation is not joined. `board` is that of the caller's worker.
+  // Returns the fill to wait for if a lookup of the key is running. Otherwise returns nullptr and registers
+  // the caller's lookup under `ticket` until end(). A lookup that began before the primary key's last
+  // invalidation (`generation`, see FillTable) is not joined. `board` belongs to the caller's worker.
   std::shared_ptr<Fill> join_or_begin(std::uint64_t hash, std::uint32_t generation,
                                       FillDispatcher& dispatcher, const void* ticket);
-  // The recall has ended. Returns the fill that tells the requests that wait; empty: there are none.
+  // Unregisters a finished lookup. Returns the fill that notifies the waiting requests, or nullptr if none
+  // wait.
   std::shared_ptr<Fill> finish_lookup(std::uint64_t hash, const void* ticket);
 
  private:
@@ -34,8 +35,7 @@ class ColdTierLookupTable {
     std::shared_ptr<Fill> fill;
   };
   struct alignas(64) Shard {
-    // Guards one shard of the keys that cold tiers are being asked for. Held while an entry is found, added
-    // or removed.
+    // Guards one shard of the running cold-tier lookups. Held while an entry is found, added or removed.
     Mutex mutex;
     std::vector<Entry> entries GUARDED_BY(mutex);
   };

@@ -8,17 +8,19 @@
 namespace meridian::edge {
 namespace {
 
-// All edges of a fleet hear of a drain at the same moment.
+// Maximum random start delay. All edges of a fleet learn of a drain at the same moment.
 constexpr std::uint64_t kMaxFirstMs = 500;
-// Until there are sites and other edges.
+// Retry interval while the edge has no sites or peers yet.
 constexpr std::int64_t kPrefetchRetryMs = 1000;
-// Memory for all lists together.
+// Memory limit for all hot lists together.
 constexpr std::size_t kMaxListBytes = std::size_t{16} << 20U;
-// Each takes a round trip, perhaps around the world.
+// Number of concurrent fetches. Each needs a round trip, possibly an intercontinental one.
 constexpr std::size_t kFetchesAtOnce = 32;
-// Fetches may begin early by this much: timers are too coarse to space small ones evenly.
+// A fetch may start this much ahead of the rate limit, because timers are too coarse to pace small fetches
+// evenly.
 constexpr std::int64_t kEarlyUs = 100'000;
-// Most lines name what other edges of this region own. So many take a fraction of a millisecond.
+// Hot-list entries processed per event loop iteration. Most are owned by other edges of this region, so a
+// batch takes well under a millisecond.
 constexpr int kEntriesPerIteration = 64;
 
 }  // namespace
@@ -34,7 +36,7 @@ RegionPrefetch::RegionPrefetch(LoopContext& context, DrainTarget from, Say say)
 
 RegionPrefetch::~RegionPrefetch() = default;
 
-// --- the lists
+// --- Fetching the hot lists
 
 std::vector<std::uint16_t> RegionPrefetch::draining_edges(const PeerTable& table) const {
   if (!from_.edge.empty()) {
@@ -45,7 +47,7 @@ std::vector<std::uint16_t> RegionPrefetch::draining_edges(const PeerTable& table
   return region == nullptr ? std::vector<std::uint16_t>() : region->edges;
 }
 
-// An edge that lacks purges cannot judge what others have stored.
+// Waits while this edge has missed purges, because it could not check other edges' responses against them.
 void RegionPrefetch::request_hot_lists() {
   const SiteView& view = *context_.view();
   const std::vector<std::uint16_t> edges =
@@ -65,7 +67,7 @@ void RegionPrefetch::on_hot_list_received() {
   if (--awaited_ == 0) timer_.arm(0);
 }
 
-// --- the responses
+// --- Fetching the responses
 
 void RegionPrefetch::start_more_fetches() {
   reap_finished_fetches();
@@ -76,7 +78,7 @@ void RegionPrefetch::start_more_fetches() {
     if (running_.empty()) finish();
     return;
   }
-  // Otherwise the end of a fetch wakes this.
+  // At the concurrency limit, the completion of a fetch arms the timer instead.
   if (running_.size() < kFetchesAtOnce) timer_.arm(0);
 }
 
@@ -90,7 +92,7 @@ void RegionPrefetch::reap_finished_fetches() {
   });
 }
 
-// The lists take turns, so that the first lines of all come first.
+// Reads the lists round-robin, so that the top entries of all lists are fetched first.
 bool RegionPrefetch::process_next_entry() {
   if (left_bytes_ == 0) return false;
   for (std::size_t i = 0; i < lists_.size(); ++i) {

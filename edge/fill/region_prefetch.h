@@ -18,21 +18,21 @@
 
 namespace meridian::edge {
 
-// The place that drains: another region, or one edge of this region.
+// Identifies what is being drained: another region, or one edge of this region.
 struct DrainTarget {
   std::string region = {};
-  std::string edge = {};  // empty: the whole region
+  std::string edge = {};  // empty if the whole region is being drained
   auto operator<=>(const DrainTarget&) const = default;
 };
 
-// Fetches the responses that clients of a draining region or edge request most, before these clients come
-// here (docs/steering.md): asks each edge there for its list, and then that edge for those responses on it
-// which this edge owns in its own region and lacks. The lists are processed side by side, the most requested
-// first. Never asks an origin. Bounded by `peers.prefetch` and `peers.prefetch_rate`. Destroying it ends
-// that. On one loop.
+// Prefetches the most requested responses of a draining region or edge before its clients move here
+// (docs/steering.md). Requests each draining edge's hot list, then fetches from that edge the listed
+// responses that this edge owns and lacks. The lists are processed round-robin, most requested first. Never
+// contacts an origin. Bounded by `peers.prefetch` and `peers.prefetch_rate`. Destroying the object stops
+// prefetching. Used on one event loop only.
 class RegionPrefetch {
  public:
-  // Prints a message for operators.
+  // Logs a message for operators.
   using Say = std::function<void(const std::string&)>;
   RegionPrefetch(LoopContext& context, DrainTarget from, Say say);
   ~RegionPrefetch();
@@ -43,7 +43,7 @@ class RegionPrefetch {
   using Outcome = PeerPrefetch::Outcome;
   struct ActivePrefetch {
     std::unique_ptr<PeerPrefetch> fetch;
-    std::optional<Outcome> outcome = {};  // set when it is over
+    std::optional<Outcome> outcome = {};  // set when the fetch has ended
   };
 
   void request_hot_lists();
@@ -51,7 +51,7 @@ class RegionPrefetch {
   void on_hot_list_received();
   void start_more_fetches();
   void reap_finished_fetches();
-  // False: there is no line left, or none may be taken now.
+  // Processes the next hot-list entry. Returns false if no entries remain or the byte budget is spent.
   bool process_next_entry();
   void fetch(const std::string& edge, std::string_view line);
   void record_outcome(Outcome outcome);
@@ -61,10 +61,10 @@ class RegionPrefetch {
   const DrainTarget from_;
   const Say say_;
   std::vector<std::unique_ptr<PeerHotListFetch>> lists_;
-  std::size_t awaited_ = 0;       // of the lists
-  std::size_t next_ = 0;          // the list whose line is next
-  std::uint64_t left_bytes_ = 0;  // that may still be fetched
-  std::int64_t next_us_ = 0;      // when the rate allows the next fetch
+  std::size_t awaited_ = 0;       // number of hot lists that have not arrived yet
+  std::size_t next_ = 0;          // index of the hot list to read the next entry from
+  std::uint64_t left_bytes_ = 0;  // remaining prefetch budget
+  std::int64_t next_us_ = 0;      // earliest time at which the rate limit allows the next fetch
   std::vector<std::unique_ptr<ActivePrefetch>> running_;
   std::array<std::uint64_t, PeerPrefetch::kOutcomes> counts_{};
   std::uint64_t fetched_bytes_ = 0;

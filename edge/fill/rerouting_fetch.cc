@@ -12,13 +12,15 @@ using upstream::NetworkPathFault;
 
 // After this time without a response, the edge checks whether it can still connect to the origin.
 constexpr std::int64_t kStallCheckMs = 1000;
-// A body up to this size can be sent again. A larger one is kept only until a connection takes it.
+// A request body up to this size can be replayed. A larger body is buffered only until the request is sent on
+// a connection.
 constexpr std::size_t kReplayableBodyBytes = std::size_t{64} << 10U;
-// The time for all relays together, in connect timeouts. They replace the retries of the direct path.
+// Total time allowed for all relays, as a multiple of the connect timeout. Relays replace the retries of the
+// direct path.
 constexpr std::int64_t kRelayTimeouts = 2;
 
-// Earlier releases do not refuse when they cannot reach the origin, but send their error page. Responses of
-// the origin have Via.
+// A relay of an earlier release sends its own 502 page instead of a refusal when it cannot reach the origin.
+// Responses from the origin have a Via header.
 bool is_relay_error_page(const http::ResponseHead& head) {
   return head.status == 502 && !head.fields.has(http::FieldId::kVia);
 }
@@ -35,7 +37,7 @@ ReroutingFetch::ReroutingFetch(const FetchScope& scope, OriginRequest& request,
       conditions_(conditions),
       is_repeatable_(http::is_safe(direct.head->method) && !direct.has_body),
       stall_timer_(scope.context.loop(), [this] { on_stalled(); }) {
-  // Forwarding has already admitted a relayed request.
+  // A relayed request has already passed the reachability check in Forwarding.
   if (request_.is_relayed() || reachability_.should_try_direct(is_repeatable_, now_ms())) {
     start_direct(direct);
     return;
@@ -65,7 +67,7 @@ bool ReroutingFetch::start_relay() {
   return true;
 }
 
-// A refused or closed connection fails fast, and is often a brief fault, so its first retries stay local.
+// A refused or closed connection fails fast and is often transient, so its first retries use the direct path.
 bool ReroutingFetch::has_alternative_path(const Error& error) {
   if (request_.is_relayed()) return true;
   const bool is_slow = error.code == ErrorCode::kTimeout;
@@ -74,8 +76,8 @@ bool ReroutingFetch::has_alternative_path(const Error& error) {
   return has_skipped_retry_;
 }
 
-// When packets are dropped, an established connection looks like a slow origin. A new connection tells them
-// apart. The direct request goes on, because the origin may still answer it.
+// Under packet loss, an established connection looks like a slow origin; a probe on a new connection
+// distinguishes the two. The direct request continues, because the origin may still respond.
 void ReroutingFetch::on_stalled() {
   const bool is_broken = reachability_.fault() == NetworkPathFault::kNoConnection;
   if (is_broken && is_repeatable_ && start_relay()) return;
@@ -83,7 +85,7 @@ void ReroutingFetch::on_stalled() {
   stall_timer_.arm(kStallCheckMs);
 }
 
-// --- the request's body
+// --- Request body
 
 void ReroutingFetch::send_body(std::string_view bytes) {
   if (body_ && (has_head_ || (body_->size() + bytes.size() > kReplayableBodyBytes && info().is_sent)))
@@ -104,7 +106,7 @@ void ReroutingFetch::on_request_writable() {
   handler_.on_request_writable();
 }
 
-// May destroy this object.
+// Resends the buffered request body on the new path. May destroy this object.
 void ReroutingFetch::replay_body() {
   if (!request_.has_body() || !body_) return;
   active_fetch().send_body(*body_);
@@ -144,7 +146,8 @@ void ReroutingFetch::accept_relay_response(const http::ResponseHead& head) {
   }
   scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kAnswered);
   reachability_.record_relay_success(now_ms());
-  // One request can make an origin close the connection. This one does not, so the path is at fault.
+  // A particular request can make an origin close the connection. This request succeeded through the relay,
+  // so the direct path is at fault.
   if (direct_fault_ == NetworkPathFault::kNoResponse) reachability_.record_fault(direct_fault_, now_ms());
   if (!reachability_.should_log_relay_start(now_ms())) return;
   const PeerEdge& relay = scope_.view->peers->table().edges()[relays_->steps[next_relay_ - 1].edge];
@@ -173,7 +176,7 @@ void ReroutingFetch::on_error(const Error& error) {
   direct_error_ = error;
   direct_fault_ = direct_->info().fault;
   if (direct_fault_ == NetworkPathFault::kNoConnection) {
-    // One dead server says nothing about the path to the others. The probe tries them.
+    // One dead server does not prove that the path to the other servers is broken. The probe tests those.
     if (!direct_->info().has_untried) reachability_.record_fault(direct_fault_, now_ms());
     scope_.site_state().group->probe();
   }
@@ -193,7 +196,8 @@ bool ReroutingFetch::may_retry_relayed_request() const {
          (http::is_idempotent(request_.head().method) && scope_.site().origin_options.retries > 0);
 }
 
-// The edges of a region share their path to the origin.
+// Skips the remaining relays of the failed relay's region, because a region's edges share their path to the
+// origin.
 void ReroutingFetch::skip_relays_in_same_region() {
   const std::vector<PeerEdge>& edges = scope_.view->peers->table().edges();
   const std::string& region = edges[relays_->steps[next_relay_ - 1].edge].region;
@@ -212,7 +216,7 @@ void ReroutingFetch::on_relay_error(const Error& error) {
   scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kFailed);
   if (is_unreachable_for_relay_) reachability_.record_relay_failure(now_ms());
   if (direct_) return relay_.reset();
-  // If the relays were of no use, the retry that they replaced takes place after all.
+  // If the relays failed, perform the direct retry that was skipped in their favour.
   const bool owes_retry = std::exchange(has_skipped_retry_, false) && !is_unreachable_for_relay_;
   if (may_repeat && (!has_tried_direct_ || owes_retry)) {
     http::RequestHead head;
@@ -220,7 +224,7 @@ void ReroutingFetch::on_relay_error(const Error& error) {
     relay_.reset();
     return replay_body();
   }
-  // The handler may destroy this object while it reads the error.
+  // Copy the error, because the handler may destroy this object while it reads the error.
   const Error reported = direct_error_.value_or(error);
   handler_.on_error(reported);
 }

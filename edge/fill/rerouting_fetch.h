@@ -23,11 +23,13 @@ class OriginRequest;
 // docs/internals/peer-protocol.md. The handler sees one ordinary fetch. On one loop.
 class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHandler {
  public:
-  // `direct` is what `request` has built with `conditions`. The constructor does not call the handler.
+  // `direct` is the upstream request that `request` has built with `conditions`. The constructor does not
+  // call the handler.
   ReroutingFetch(const FetchScope& scope, OriginRequest& request, const upstream::Request& direct,
                  std::string_view conditions, upstream::FetchHandler& handler);
 
-  // From on_head() on: returns nullptr if the response came by the direct path.
+  // Returns the metadata of the relay's response, or nullptr if the response came by the direct path. Valid
+  // from on_head() on.
   const PeerFetch::PeerResponseInfo* relay_response() const {
     return relay_ ? relay_->peer_response() : nullptr;
   }
@@ -57,7 +59,7 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
     ReroutingFetch& fetch_;
   };
 
-  // The events of `direct_`.
+  // upstream::FetchHandler callbacks for `direct_`.
   void on_informational(const http::ResponseHead& head) override { handler_.on_informational(head); }
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
   void on_body(SharedBytes bytes) override { handler_.on_body(std::move(bytes)); }
@@ -86,23 +88,24 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
   upstream::FetchHandler& handler_;
   upstream::Reachability& reachability_;
   const std::string conditions_;
-  const bool is_repeatable_;  // a safe method without a body
+  const bool is_repeatable_;  // true for a safe method without a request body
   bool has_head_ = false;
   bool has_tried_direct_ = false;
-  bool has_skipped_retry_ = false;         // of the direct path, in favour of a relay
-  bool is_unreachable_for_relay_ = false;  // a relay has said so
-  bool is_sender_waiting_ = false;         // for on_request_writable()
-  // The request's body so far, for the next path. Becomes nullopt when too much has been sent.
+  bool has_skipped_retry_ = false;  // true if a relay was tried instead of retrying the direct path
+  // True if a relay has reported that it cannot reach the origin either.
+  bool is_unreachable_for_relay_ = false;
+  bool is_sender_waiting_ = false;  // true if the sender of the request body waits for on_request_writable()
+  // The request body sent so far, kept for replay on another path. Becomes nullopt when it grows too large.
   std::optional<std::string> body_ = std::string();
-  std::optional<std::string> trailers_;  // set when the body is complete
+  std::optional<std::string> trailers_;  // set when the request body is complete
   std::optional<Error> direct_error_;
   upstream::NetworkPathFault direct_fault_ = upstream::NetworkPathFault::kNone;
-  std::unique_ptr<PeerRoute> relays_;  // nullptr until they are needed
+  std::unique_ptr<PeerRoute> relays_;  // candidate relays; nullptr until first needed
   std::size_t next_relay_ = 0;
-  std::int64_t relays_until_ms_ = 0;  // no further relay is asked after this time
+  std::int64_t relays_until_ms_ = 0;  // deadline after which no further relay is tried
   Timer stall_timer_;
   RelayHandler relay_handler_{*this};
-  // At least one exists. Both run only while a stalled direct request is hedged.
+  // At least one of `direct_` and `relay_` exists. Both run only while a stalled direct request is hedged.
   std::unique_ptr<upstream::Fetch> direct_;
   std::unique_ptr<PeerFetch> relay_;
 };

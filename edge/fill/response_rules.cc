@@ -16,7 +16,7 @@
 namespace meridian::edge {
 namespace {
 
-// The tags of plugins count as those of Surrogate-Key where an update replaces them.
+// Adds the tags from a CMS plugin's header. They count as Surrogate-Key tags when an update replaces tags.
 void add_plugin_tags(std::string_view value, TagList& to) {
   while (!value.empty()) {
     const std::size_t end = std::min(value.find(','), value.size());
@@ -42,7 +42,7 @@ bool is_caused_by_request(http::NotStoredReason reason) {
   }
 }
 
-// --- whether it is stored
+// --- Storage decision
 
 http::StoreDecision ResponseRules::decide_storage(const http::ResponseHead& head, bool is_update) const {
   const http::StoreInput input{request_.head(),       head,     request_.has_body(), scope_.context.now_s(),
@@ -55,8 +55,8 @@ http::StoreDecision ResponseRules::decide_storage(const http::ResponseHead& head
   return decision;
 }
 
-// Age and freshness are as the other edge says them: whoever asked the origin has applied the rules, and no
-// rule is applied a second time. What this edge's own rules find against storing still counts.
+// Uses the age and freshness that the peer reports: the edge that contacted the origin has applied the rules,
+// and they must not be applied twice. This edge's own reasons not to store still apply.
 void ResponseRules::apply_peer_freshness(http::StoreDecision& decision) const {
   const wire::PeerResponseHeader& fill = scope_.peer->fill;
   const auto delay_s =
@@ -77,7 +77,7 @@ bool ResponseRules::should_store_locally(std::optional<std::uint64_t> length) co
 
 bool ResponseRules::may_slice(const http::ResponseHead& head) const {
   const config::CachePolicyConfig& policy = scope_.site().config.cache;
-  // A hot copy is sliced by the edge that keeps the key.
+  // Only the key's owner stores slices; a hot copy is never sliced.
   if (policy.slice_bytes == 0 || head.status != 206 || scope_.is_hot_copy()) return false;
   const auto range = http::parse_content_range(head.fields.value(http::FieldId::kContentRange));
   if (!range || !range->has_range || !range->complete_length) return false;
@@ -86,8 +86,8 @@ bool ResponseRules::may_slice(const http::ResponseHead& head) const {
   return fits && length >= policy.slice_from_bytes && length <= kMaxSlicedBytes;
 }
 
-// They may have it as far as it is fresh now. What another edge gives that is stale is what may be served
-// while it is asked for again, and then to all.
+// A fresh response may be shared. A stale response from a peer may be shared within its
+// stale-while-revalidate period.
 bool ResponseRules::may_share(const http::StoredFreshness& times) const {
   if (times.has(http::kStoredNoCache)) return false;
   const std::int64_t ttl_s = times.ttl_at(scope_.context.now_s());
@@ -96,7 +96,7 @@ bool ResponseRules::may_share(const http::StoredFreshness& times) const {
          -ttl_s <= std::int64_t{times.stale_revalidate_s};
 }
 
-// --- its fields
+// --- Header fields
 
 std::string ResponseRules::canonical_vary(const http::FieldList& fields) const {
   std::string names;
@@ -104,7 +104,8 @@ std::string ResponseRules::canonical_vary(const http::FieldList& fields) const {
   return names;
 }
 
-// The edge replaces, among others, the origin's id of the request: it would be the first asker's for all.
+// The origin's request ID is among the replaced headers; otherwise all clients would see the first
+// requester's ID.
 void ResponseRules::append_client_fields(const http::ResponseHead& head, std::span<const std::string> strip,
                                          std::string& lines) const {
   const http::FieldNames& hidden = scope_.site_state().hidden_fields;
@@ -118,7 +119,7 @@ void ResponseRules::append_client_fields(const http::ResponseHead& head, std::sp
   if (scope_.site().config.forwarding.rewrite_redirects) rewrite_location(lines);
 }
 
-// A Location that names the origin is made to name the site, as the client knows it.
+// Rewrites a Location header that points to the origin so that it uses the site's public scheme and host.
 void ResponseRules::rewrite_location(std::string& lines) const {
   http::FieldList fields;
   http::parse_header_block(lines, fields);
@@ -140,7 +141,7 @@ void ResponseRules::rewrite_location(std::string& lines) const {
   }
 }
 
-// Each field of an update replaces what came in the same field before.
+// Each header of an update replaces the values that came from the same header before.
 EdgeOnlyFields ResponseRules::extract_edge_fields(const http::FieldList& response,
                                                   const EdgeOnlyFieldsView& before) const {
   EdgeOnlyFields to;
@@ -159,7 +160,7 @@ EdgeOnlyFields ResponseRules::extract_edge_fields(const http::FieldList& respons
       if (!replaces[static_cast<std::size_t>(tag_source_header(before.tags[i]))])
         tags.add_hash(before.tags[i]);
     }
-    // Which of the two fields had more tags than are kept is not known.
+    // The overflow flag does not record which of the two tag headers had too many tags, so keep it.
     if (before.tags.is_incomplete()) tags.set_incomplete();
     if (replaces[0] || replaces[1]) {
       for (const http::Field& field : response) {
@@ -175,7 +176,7 @@ EdgeOnlyFields ResponseRules::extract_edge_fields(const http::FieldList& respons
   return to;
 }
 
-// What the update does not name stays as it was. The merged head is judged as if it had come as a whole (RFC
+// Headers that the update lacks stay unchanged. The merged head is evaluated like a newly received one (RFC
 // 9111 section 4.3.4).
 void ResponseRules::merge_headers(const Object& stale, const http::FieldList& stored,
                                   const http::ResponseHead& update, MergedHead& to) const {
@@ -194,7 +195,7 @@ void ResponseRules::merge_headers(const Object& stale, const http::FieldList& st
   for (const http::Field& field : own) to.head.fields.add(field.id, field.value);
   to.decision = decide_storage(to.head, true);
   if (to.decision.strip.empty()) return;
-  // Fields that the merged directives forbid to store, whichever of the two brought them.
+  // Remove the headers that the merged directives forbid storing, whichever response they came from.
   std::string kept;
   http::merge_fields(stored, fields, to.decision.strip, kept);
   to.head.fields.clear();

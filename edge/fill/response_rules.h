@@ -13,7 +13,7 @@
 
 namespace meridian::edge {
 
-// Whether a response was not stored because of the request that it answers, and not because of itself.
+// Returns true if the reason for not storing a response is a property of the request, not of the response.
 bool is_caused_by_request(http::NotStoredReason reason);
 
 // Applies the rules of HTTP and the site's configuration to a response: whether it may be stored and for how
@@ -22,31 +22,35 @@ class ResponseRules {
  public:
   ResponseRules(const FetchScope& scope, const OriginRequest& request) : scope_(scope), request_(request) {}
 
-  // `is_update`: the head is a stored one as a 304 or a HEAD has updated it.
+  // Decides whether and how long the response may be stored. `is_update` is true if `head` is a cached head
+  // that a 304 or HEAD response has updated.
   http::StoreDecision decide_storage(const http::ResponseHead& head, bool is_update = false) const;
-  // Whether this edge stores a storable response. The key's owner always does.
+  // Returns true if this edge stores a storable response locally. The key's owner always does.
   bool should_store_locally(std::optional<std::uint64_t> length) const;
-  // Whether a 206 may begin an object that is held slice by slice.
+  // Returns true if a 206 response may start a cached object that is stored in slices.
   bool may_slice(const http::ResponseHead& head) const;
-  // Whether requests that come while the fetch runs may have its answer.
+  // Returns true if requests that arrive during the fetch may share its response.
   bool may_share(const http::StoredFreshness& times) const;
 
-  // The names in Vary, canonical.
+  // Returns the header names listed in Vary, in canonical form.
   std::string canonical_vary(const http::FieldList& fields) const;
-  // Fields for clients, but for those in `strip` and those that the edge replaces.
+  // Appends the response headers for clients, except those in `strip` and those that the edge replaces.
   void append_client_fields(const http::ResponseHead& head, std::span<const std::string> strip,
                             std::string& lines) const;
-  // Fields for the edge alone. `before`: those of the stored response that this one updates.
+  // Returns the response's edge-internal header fields. `before` holds those of the cached response that it
+  // updates.
   EdgeOnlyFields extract_edge_fields(const http::FieldList& response, const EdgeOnlyFieldsView& before) const;
 
-  // A stored response as a newer answer about the same representation changes it.
+  // The headers of a cached response after merging a newer response for the same representation.
   struct MergedHead {
-    std::string lines;           // for clients
-    EdgeOnlyFields edge_fields;  // for the edge alone
-    http::ResponseHead head;     // both, as the rules see them: views of the two, and of the update's Age
+    std::string lines;           // serialized headers for clients
+    EdgeOnlyFields edge_fields;  // edge-internal header fields
+    // Merged head for the caching rules; points into `lines`, `edge_fields` and the update's Age header.
+    http::ResponseHead head;
     http::StoreDecision decision;
   };
-  // `stored`: the fields of `stale`, whole.
+  // Merges the headers of `update` into those of a cached response. `stored` holds all header fields of
+  // `stale`.
   void merge_headers(const Object& stale, const http::FieldList& stored, const http::ResponseHead& update,
                      MergedHead& to) const;
 

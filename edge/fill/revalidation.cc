@@ -28,8 +28,8 @@ PurgeStatus Revalidation::record_purge_status() {
   return judged.status;
 }
 
-// The fill has noted which purges were applied when it began, before this looks: so the answer confirms
-// nothing that one of those has killed.
+// The fill recorded its purge sequence number before this check, so a 304 cannot revalidate a response that
+// one of those purges removed.
 void Revalidation::discard_if_purged() {
   FetchPlan& plan = scope_.plan;
   if (!plan.stale || record_purge_status() != PurgeStatus::kHardPurged) return;
@@ -37,12 +37,13 @@ void Revalidation::discard_if_purged() {
   plan.validate_range = false;
 }
 
-// A response that may have been killed by a purge which is forgotten here is only good while it is the very
-// same: a weak validator does not tell that.
+// If a purge that is no longer in the index may have matched the response, only a strong validator can
+// revalidate it.
 void Revalidation::append_validators(std::string& lines) {
   if (!scope_.plan.stale) return;
   const Object& stale = *scope_.plan.stale;
-  // An earlier release may have stored a part as the whole, and a 304 would keep it for ever.
+  // An earlier release may have cached a partial response as a complete one, and 304 responses would keep it
+  // forever.
   if (holds_mislabelled_part(stale, scope_.context.name())) return;
   http::FieldList stored;
   std::string text;
@@ -53,7 +54,8 @@ void Revalidation::append_validators(std::string& lines) {
                     http::append_validation_fields(http::validators_of(stale.meta().status, stored), lines);
 }
 
-// RFC 9111 section 4.3.3: the stored head is updated and answers everybody.
+// RFC 9111 section 4.3.3: the cached headers are updated, and the cached response serves all waiting
+// requests.
 Revalidation::NotModifiedResult Revalidation::apply_not_modified(const http::ResponseHead& head) {
   LoopContext& context = scope_.context;
   const Object& stale = *scope_.plan.stale;
@@ -75,8 +77,8 @@ Revalidation::NotModifiedResult Revalidation::apply_not_modified(const http::Res
   const std::string packed = encode_stored_head(now.lines, now.edge_fields, context.name(), meta);
   const Ref<const Object> fresh = make_freshened_object(meta, packed);
   if (!fresh) return {{}, false, "the stored header fields have grown too large with their updates"};
-  // Under another Vary it would have to stand under another key (RFC 9111 section 4.1): the next fetch puts
-  // it there.
+  // A changed Vary requires another cache key (RFC 9111 section 4.1). Remove the response; the next fetch
+  // stores it under the new key.
   const bool same_vary = rules_.canonical_vary(stored) == rules_.canonical_vary(now.head.fields);
   if (!same_vary) {
     context.store().remove_if_current(stale);
@@ -85,14 +87,14 @@ Revalidation::NotModifiedResult Revalidation::apply_not_modified(const http::Res
       context.store().replace(stale, fresh, [this] { return scope_.is_still_storable(); });
     if (!scope_.is_still_storable()) context.store().remove_if_current(*fresh);
   } else if (!is_caused_by_request(decision.reason)) {
-    // The 304 took back the permission to store.
+    // The 304's headers no longer allow storing the response.
     scope_.count_not_stored(decision.reason);
     context.store().remove_if_current(stale);
   }
   return {fresh, same_vary && decision.is_storable() && rules_.may_share(decision.times)};
 }
 
-// A response to HEAD says what a GET would (RFC 9111 section 4.3.5).
+// A response to HEAD has the headers that a GET would return (RFC 9111 section 4.3.5).
 void Revalidation::apply_head_response(const http::ResponseHead& head) {
   if (!scope_.plan.stale || head.status != 200) return;
   Store& store = scope_.context.store();
@@ -113,7 +115,7 @@ void Revalidation::apply_head_response(const http::ResponseHead& head) {
   // RFC 9111 section 4.3.5 allows this update, but without validators a changed body of the same length would
   // get the new header fields and a new lifetime.
   if (!stored.has(http::FieldId::kEtag) && !stored.has(http::FieldId::kLastModified)) return;
-  // It confirms no body: what a purge has made stale or doubtful stays so.
+  // A HEAD response does not validate the body, so it cannot refresh a response that is or may be purged.
   if (!store.check_purges(stale).is_unpurged()) return;
   ResponseRules::MergedHead now;
   rules_.merge_headers(stale, stored, head, now);
@@ -129,15 +131,16 @@ void Revalidation::apply_head_response(const http::ResponseHead& head) {
   if (fresh) store.replace(stale, fresh, [this] { return scope_.is_still_storable(); });
 }
 
-// The head is updated by what comes later of the same representation (RFC 9111 section 3.4), for all its
-// slices.
+// A later partial response for the same representation updates the headers of the whole sliced object (RFC
+// 9111 section 3.4).
 Revalidation::SliceSharing Revalidation::apply_slice_response(const http::ResponseHead& head,
                                                               const http::FieldList& stored) {
   const Object& known = *scope_.plan.stale;
   ResponseRules::MergedHead now;
   rules_.merge_headers(known, stored, head, now);
   scope_.edge_fields = now.edge_fields;
-  // The key's owner adds a Vary of its own if the site compresses. Its answer does not update the head.
+  // The key's owner adds its own Vary if the site compresses, so a hot copy skips this comparison and the
+  // header update.
   if (!scope_.is_hot_copy() && rules_.canonical_vary(stored) != rules_.canonical_vary(now.head.fields))
     return SliceSharing::kNone;
   if (!now.decision.is_storable())

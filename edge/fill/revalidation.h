@@ -10,40 +10,41 @@
 
 namespace meridian::edge {
 
-// Revalidates the stored response of a fetch's plan, and updates it by the answers. Without a stored
-// response, check_purges(), append_validators() and update_by_head() do nothing.
+// Revalidates the stale cached response of a fetch, and updates it from the upstream response. If there is no
+// cached response, check_purges(), append_validators() and update_by_head() do nothing.
 class Revalidation {
  public:
   Revalidation(FetchScope& scope, const ResponseRules& rules) : scope_(scope), rules_(rules) {}
   Revalidation(const Revalidation&) = delete;
   Revalidation& operator=(const Revalidation&) = delete;
 
-  // A purge may have come since the response was looked up. If one has made it stale, tells the purges that
-  // it is about to be renewed.
+  // Checks the cached response against purges that may have arrived since the lookup. If it is soft-purged,
+  // records in the purge index that it is being revalidated.
   PurgeStatus record_purge_status();
-  // The same. A response that a hard purge matches is not revalidated.
+  // Like note_purges(), but also discards the cached response from the plan if a hard purge matches it.
   void discard_if_purged();
   // Appends the stored response's validators, if they are sufficient.
   void append_validators(std::string& lines);
-  // Whether validators were appended.
+  // Returns true if append_validators() made the request conditional.
   bool is_conditional() const { return is_conditional_; }
 
   struct NotModifiedResult {
-    Ref<const Object> object;  // with its new head; empty: the 304 confirms nothing that could be used
-    bool shareable = false;    // requests that wait for the fetch may have it
-    const char* refusal = "";  // why there is no object
+    Ref<const Object> object;  // the response with updated headers; empty if the 304 cannot be used
+    bool shareable = false;    // true if the requests that wait for the fetch may use the response
+    const char* refusal = "";  // the reason if `object` is empty
   };
-  // The origin has answered 304.
+  // Updates the cached response after a 304 from the origin.
   NotModifiedResult apply_not_modified(const http::ResponseHead& head);
-  // The origin has answered a HEAD request.
+  // Updates or invalidates the cached response after the origin's response to a HEAD request.
   void apply_head_response(const http::ResponseHead& head);
 
   enum class SliceSharing : std::uint8_t {
     kForAll,
-    kForRequester,  // the slice answers its request and may not be stored
-    kNone,          // the response may not be stored any more, or is another variant now
+    kForRequester,  // the slice serves only its own request and may not be stored
+    kNone,          // the response may no longer be stored, or has become another Vary variant
   };
-  // The origin has sent a slice of the body. `stored`: the fields of the response, whole.
+  // Updates the cached headers from a response that carries one slice of the body. `stored` holds all header
+  // fields of the cached response.
   SliceSharing apply_slice_response(const http::ResponseHead& head, const http::FieldList& stored);
 
  private:

@@ -23,13 +23,13 @@ class RunningFetch {
  private:
   friend class RunningFetches;
   const std::uint64_t start_purge_seq_;
-  std::size_t index_ = 0;  // among those that run
+  std::size_t index_ = 0;  // index in RunningFetches::fetches_
 };
 
-// Owns the fetches that run on one loop. On that loop only.
+// Owns the fetches that run on one event loop. Used on that loop only.
 class RunningFetches {
  public:
-  // `ended` is called at the end of each turn in which a fetch has ended.
+  // `ended` is called at the end of each event loop iteration in which a fetch has ended.
   RunningFetches(EventLoop& loop, std::function<void()> ended);
   RunningFetches(const RunningFetches&) = delete;
   RunningFetches& operator=(const RunningFetches&) = delete;
@@ -40,12 +40,12 @@ class RunningFetches {
     add(std::move(fetch));
     return running;
   }
-  // The fetch is over; it is destroyed at the end of the turn.
+  // Removes a finished fetch. The fetch is destroyed at the end of the event loop iteration.
   void remove_finished(RunningFetch& fetch);
-  // The least began_seq() of those that run; UINT64_MAX: there is none.
+  // Returns the minimum began_seq() of the running fetches, or UINT64_MAX if there are none.
   std::uint64_t min_start_purge_seq() const;
   bool empty() const { return fetches_.empty(); }
-  // Ends all at once; with the loop stopped.
+  // Destroys all fetches. Call only when the event loop has stopped.
   void clear();
 
  private:
@@ -53,8 +53,9 @@ class RunningFetches {
 
   EventLoop& loop_;
   std::function<void()> on_ended_;
-  std::vector<std::unique_ptr<RunningFetch>> fetches_;  // each knows its place
-  std::vector<std::unique_ptr<RunningFetch>> ended_;    // until the end of the turn
+  std::vector<std::unique_ptr<RunningFetch>> fetches_;  // each fetch stores its own index in this vector
+  // Finished fetches, kept until the end of the event loop iteration.
+  std::vector<std::unique_ptr<RunningFetch>> ended_;
 };
 
 }  // namespace meridian::edge

@@ -27,7 +27,7 @@ SliceFetch::~SliceFetch() { scope_.context.fill_dispatcher().clear_producer(*sco
 
 void SliceFetch::start(ClientRequest&& request) {
   request_.set_background_request(std::move(request));
-  // Slices hold the plain body, and another edge would offer a compressed one.
+  // Slices hold the uncompressed body. With Accept-Encoding, a peer edge would send a compressed variant.
   if (scope_.site().compresses) request_.remove_header(http::FieldId::kAcceptEncoding);
   revalidation_.record_purge_status();
   std::string range;
@@ -42,7 +42,7 @@ void SliceFetch::append_range_headers(std::string& lines) const {
   append_slice_request(remaining_range(), strong_validator(stored, scope_.context.now_s()), lines);
 }
 
-// --- the answer
+// --- Response
 
 void SliceFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool) {
   scope_.peer = request_.peer_response();
@@ -117,7 +117,7 @@ void SliceFetch::on_body(SharedBytes bytes) {
                      "the origin sent more than the range that was asked for"});
   }
   append(std::move(bytes));
-  // Readers have run inside append(), and the last one may have gone.
+  // append() runs the readers' callbacks, so the last reader may have left and ended the fetch.
   if (ended_ || !fetch_) return;
   if (scope_.fill->body().should_pause()) {
     paused_ = true;
@@ -143,7 +143,7 @@ void SliceFetch::publish_buffered_body() {
 
 void SliceFetch::on_readers_changed() {
   if (ended_) return;
-  // A part that is whole ends in a moment, and leaves a connection that can be used again.
+  // Do not abort a fully received slice: the fetch ends shortly and leaves a reusable connection.
   const bool wanted = tee_ || !is_head_published_ || remaining_range().size() == 0;
   if (!wanted && scope_.fill->body().reader_count() == 0) {
     scope_.context.counters().add(stats::kFills, stats::FillEnd::kAbandoned);
@@ -157,7 +157,7 @@ void SliceFetch::on_readers_changed() {
   }
 }
 
-// --- how it ends
+// --- Completion
 
 void SliceFetch::on_done(const http::FieldList&) {
   if (!ended_ && unverified_ && unverified_->bytes == remaining_range().size()) publish_buffered_body();
@@ -172,7 +172,7 @@ void SliceFetch::on_done(const http::FieldList&) {
   tee_.reset();
   counters.add(stats::kSliceFetches, kept ? stats::SliceEnd::kKept : stats::SliceEnd::kNotKept);
   scope_.close_to_new_requests();
-  paused_ = false;  // nothing more comes
+  paused_ = false;  // no more data will arrive, so the fetch must not be resumed
   scope_.fill->finish({});
   end();
 }
@@ -183,7 +183,7 @@ void SliceFetch::on_error(const Error& error) {
   fail(error);
 }
 
-// Readers do not notice: they wait for the next byte.
+// Schedules a retry for the remaining bytes, with backoff. Readers just keep waiting for the next byte.
 bool SliceFetch::try_resume(const Error& error) {
   const upstream::GroupOptions& options = scope_.site().origin_options;
   LoopContext& context = scope_.context;
@@ -202,14 +202,14 @@ bool SliceFetch::try_resume(const Error& error) {
   return true;
 }
 
-// Of the origin itself, whoever was asked before.
+// The retry goes directly to the origin, even if the first attempt went to another edge.
 void SliceFetch::request_remaining_range() {
   std::string range;
   append_range_headers(range);
   fetch_ = request_.send_to_origin(range, *this);
 }
 
-// Nothing is taken of a body that is not what was asked for.
+// Fails the fetch without using any of the body, because the response is not the requested range.
 void SliceFetch::reject_response(SliceResponseKind answer) {
   stats::ThreadCounters& counters = scope_.context.counters();
   if (answer == SliceResponseKind::kFailed) {
@@ -233,7 +233,7 @@ void SliceFetch::fail(const Error& error) {
   end();
 }
 
-// The part is not stored; its readers get it none the less.
+// Stops storing the slice. Its readers still receive it.
 void SliceFetch::stop_storing(http::NotStoredReason reason) {
   stats::ThreadCounters& counters = scope_.context.counters();
   tee_.reset();
@@ -246,7 +246,7 @@ void SliceFetch::stop_storing(http::NotStoredReason reason) {
   scope_.fill->body().stop_retaining();
 }
 
-// Readers may have ended it already, inside the last call of the fill.
+// Idempotent, because a reader's callback may already have ended the fetch.
 void SliceFetch::end() {
   if (std::exchange(ended_, true)) return;
   memory_.release();

@@ -20,12 +20,14 @@
 
 namespace meridian::edge {
 
-// Fetches one slice that is missing from the body of a stored response (docs/tiers.md). All requests that
-// wait for the slice share the fetch. Every answer must have the validator of the stored response. A fetch
-// that breaks off asks for the rest. Owned by its loop, and continues without the request that started it.
+// Fetches one slice that is missing from the body of a cached response (docs/tiers.md). All requests that
+// wait for the slice share the fetch. Every response must have the cached response's validator. An
+// interrupted fetch resumes with the remaining range. Owned by its event loop; outlives the request that
+// started it.
 class SliceFetch final : public RunningFetch, public upstream::FetchHandler, public FillProducer {
  public:
-  // `plan.stale` is the stored response and `span` the part. `keep`: it may be stored.
+  // `plan.stale` is the cached response and `span` the byte range to fetch. `keep` is true if the slice may
+  // be stored.
   SliceFetch(LoopContext& context, std::shared_ptr<const SiteView> view, std::size_t site_index,
              FetchPlan&& plan, std::shared_ptr<Fill> fill, const ByteSpan& span, bool keep);
   ~SliceFetch() override;
@@ -44,7 +46,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   // FillProducer
   void on_readers_changed() override;
 
-  // The span that has not arrived yet.
+  // Returns the byte range that has not arrived yet.
   ByteSpan remaining_range() const { return {span_.begin + scope_.fill->body().size(), span_.end}; }
   void append_range_headers(std::string& lines) const;
   SliceResponseKind validate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length,
@@ -66,15 +68,15 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   const ResponseRules rules_;
   Revalidation revalidation_;
   FillMemoryReservation memory_;
-  std::optional<SliceTee> tee_;  // puts the part into the store; none: it is not stored
-  // An answer without Content-Length is held here until its end proves that it has the requested size.
+  std::optional<SliceTee> tee_;  // writes the slice to the cache; nullopt if the slice is not stored
+  // A response without Content-Length is buffered here until its end proves that it has the requested size.
   struct BufferedResponse {
     bool is_for_all = false;
     std::vector<SharedBytes> pieces = {};
     std::uint64_t bytes = 0;
   };
   std::optional<BufferedResponse> unverified_;
-  bool is_head_published_ = false;  // readers have the head
+  bool is_head_published_ = false;  // true once the response head has been published to readers
   bool paused_ = false;
   bool ended_ = false;
   unsigned resumes_ = 0;

@@ -39,8 +39,8 @@ Ref<const Object> begin_sliced_object(const FetchScope& scope, std::string_view 
       return fresh;
     }
   }
-  // With If-Range the origin may leave out what its client has already (RFC 9110 section 15.3.7), as the type
-  // of the content: that is no head for others.
+  // With If-Range the origin may omit headers that the client already has (RFC 9110 section 15.3.7), such as
+  // Content-Type. Such a head cannot serve other clients.
   if (asked.fields.has(http::FieldId::kIfRange) && !fields.has(http::FieldId::kContentType)) return {};
   for (const http::Field& field : fields) {
     if (field.id != http::FieldId::kContentRange) http::append_field(lines, field.name, field.value);

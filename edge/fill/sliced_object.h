@@ -10,9 +10,10 @@
 
 namespace meridian::edge {
 
-// Makes the object under `key` that holds a body of `length` bytes slice by slice, of which a 206 has brought
-// a part; or updates the head of the one that another part of the same version has made (RFC 9111 section
-// 3.4). `fields` are those of `head`, `asked` the request. Empty: no tier has room, or the head lacks fields.
+// Creates the cache object under `key` for a sliced body of `length` bytes, after a 206 has delivered a part
+// of it. If an object of the same version exists, updates its headers instead (RFC 9111 section 3.4).
+// `fields` are the header fields of `head`; `asked` is the request. Returns an empty Ref if no tier has space
+// or the head is incomplete.
 Ref<const Object> begin_sliced_object(const FetchScope& scope, std::string_view key, const FillHead& head,
                                       const http::FieldList& fields, const http::RequestHead& asked,
                                       std::uint64_t length);

@@ -12,10 +12,13 @@ namespace meridian::edge {
 class SlowReaderBudget {
  public:
   enum class Audience : std::uint8_t {
-    kAll,   // a reader that is too slow gets the rest from a fetch that such readers share
-    kSlow,  // this is such a fetch: it drops few readers, and only stalled ones
+    // The original fetch: a reader that is too slow gets the remainder from a second fetch, which slow
+    // readers share.
+    kAll,
+    kSlow,  // the second fetch, shared by slow readers: drops few readers, and only stalled ones
   };
-  // `total` counts the bytes of all such bodies. The budget is exhausted when it exceeds `max_bytes`.
+  // `total` counts the buffered bytes of all unstored bodies with slow readers. The budget is exhausted when
+  // it exceeds `max_bytes`.
   SlowReaderBudget(std::atomic<std::uint64_t>& total, std::uint64_t max_bytes,
                    Audience readers = Audience::kAll)
       : total_(total), max_bytes_(max_bytes), readers_(readers) {}
@@ -26,7 +29,7 @@ class SlowReaderBudget {
   // Slow readers may use 1/kShare of `cache.fills`.
   static constexpr std::uint64_t kShare = 2;
 
-  // Sets the memory that the body takes now.
+  // Sets the number of bytes that this body currently buffers.
   void set_held_bytes(std::uint64_t bytes) {
     total_.fetch_add(bytes - held_bytes_, std::memory_order_relaxed);
     held_bytes_ = bytes;

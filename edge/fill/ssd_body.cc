@@ -33,8 +33,8 @@ void SsdBodyWriter::wait_for_disk() {
   });
 }
 
-// A disk that moves, however slowly, is waited for. One that hangs is not: it would hold the connection to
-// the origin, and all who read, for as long as it likes.
+// Keeps waiting for a disk that makes progress, however slowly. Gives up on a hung disk, which would block
+// the origin connection and all readers indefinitely.
 void SsdBodyWriter::check_disk_progress() {
   if (!is_backlogged_) return;
   const std::int64_t waited_ms = scope_.context.loop().now_ms() - backlogged_since_ms_;

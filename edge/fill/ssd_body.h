@@ -13,33 +13,35 @@
 
 namespace meridian::edge {
 
-// A body that is too large for RAM, on its way from the origin to SSD. Memory holds a window of it. Readers
-// that are slower than the window read from the disk, so that no reader waits for another one.
+// Streams a body that is too large for RAM from the origin to SSD. Only a window of it stays in memory.
+// Readers that fall behind the window read from disk, so that no reader waits for another.
 class SsdBodyWriter {
  public:
-  // `moved` is called when a disk that lags has room again (true), or when it is waited for no longer
-  // (false).
+  // `moved` is called with true when a backlogged disk accepts writes again, and with false when the wait for
+  // the disk is abandoned.
   SsdBodyWriter(const FetchScope& scope, std::unique_ptr<SsdFill> ssd,
                 std::function<void(bool)> on_wait_ended)
       : scope_(scope), ssd_(std::move(ssd)), on_wait_ended_(std::move(on_wait_ended)) {}
   SsdBodyWriter(const SsdBodyWriter&) = delete;
   SsdBodyWriter& operator=(const SsdBodyWriter&) = delete;
 
-  // False: SSD does not take the body any more. An empty piece tries again what the disk had no room for.
+  // Returns false if the SSD tier no longer accepts the body. An empty piece retries the data that the disk
+  // could not accept before.
   bool append(SharedBytes bytes);
-  // The body is whole. kFull: to be called again when the disk has moved.
+  // Commits the complete body. If the result is kFull, call again once the disk accepts writes.
   SsdFill::WriteResult commit();
-  // commit() has failed because of a purge or an invalidation.
+  // Returns true if commit() failed because of a purge or an invalidation.
   bool was_purged_meanwhile() const { return ssd_->was_superseded(); }
-  // Makes the part received so far visible, although the rest will not come. Empty: not possible.
+  // Makes the part received so far available in the cache, although the rest will not arrive. Returns an
+  // empty Ref on failure.
   Ref<const DetachedBody> publish_partial() {
     return body_ && ssd_->publish() ? body_ : Ref<const DetachedBody>();
   }
-  // Drops the data that is not committed or published. Readers that have fallen behind have nothing left to
-  // read from, and are cut.
+  // Discards the data that is not committed or published. Readers that have fallen behind lose their data
+  // source and are aborted.
   void close();
   bool is_open() const { return ssd_ != nullptr; }
-  // The disk has no room yet: no more of the body should come.
+  // Returns true while disk writes are backlogged; the fetch should then pause.
   bool is_backlogged() const { return is_backlogged_; }
 
  private:
@@ -49,10 +51,11 @@ class SsdBodyWriter {
   const FetchScope& scope_;
   std::unique_ptr<SsdFill> ssd_;
   const std::function<void(bool)> on_wait_ended_;
-  Ref<const DetachedBody> body_;  // where readers that fall behind find it; from the first chunk on
+  // The on-disk body for readers that fall behind; set once the first chunk exists.
+  Ref<const DetachedBody> body_;
   bool is_backlogged_ = false;
   std::int64_t backlogged_since_ms_ = 0;
-  std::optional<Timer> timer_;  // from the first lag on
+  std::optional<Timer> timer_;  // created when disk writes first fall behind
 };
 
 }  // namespace meridian::edge

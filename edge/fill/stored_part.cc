@@ -10,7 +10,8 @@ namespace meridian::edge {
 
 namespace {
 
-// Appends the bytes from `begin` to `end` of the whole body, as far as `stored` has them from `at` on.
+// Appends the bytes from `begin` to `end` of the full body that `stored` contains. `at` is the offset of
+// `stored` in the full body.
 void append_bytes(const Object& stored, std::uint64_t at, std::uint64_t begin, std::uint64_t end,
                   std::vector<SharedBytes>& to) {
   for (std::size_t i = 0; i < stored.piece_count(); ++i) {

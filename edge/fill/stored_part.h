@@ -10,15 +10,15 @@
 
 namespace meridian::edge {
 
-// One range of a body, as a 206 has brought it.
+// One byte range of a body, as delivered by a 206 response.
 struct PartialBody {
   http::ContentRange range;
   std::vector<SharedBytes> body;
 };
 
-// Adds those bytes of the stored part `old` that `part` lacks, where both are of one representation and touch
-// (RFC 9111 section 3.4). `fields` came with `part`. False: they do not, or would be larger than `most_bytes`
-// together; `part` stays as it was.
+// Extends `part` with the bytes of the cached partial response `old`, if both belong to the same
+// representation and overlap or are adjacent (RFC 9111 section 3.4). `fields` are the headers of `part`.
+// Returns false, leaving `part` unchanged, if they cannot be combined or would exceed `most_bytes`.
 bool merge_partial_bodies(const Object& old, const http::FieldList& fields, std::uint64_t max_bytes,
                           PartialBody& part);
 

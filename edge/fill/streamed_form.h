@@ -18,36 +18,38 @@ namespace meridian::edge {
 class Fill;
 class StreamingVariant;
 
-// The forms that the requests of one loop share, by fill and coding.
+// The streaming encoded variants that the requests of one event loop share, by fill and content coding.
 using SharedVariantMap = std::map<std::pair<const Fill*, coding::Coding>, StreamingVariant*>;
 
-// A body in one coding, compressed piece by piece while it streams. Several requests may share it: the one
-// that is ahead supplies the plain bytes, and all send the same pieces. On one loop.
+// A body in one content coding, compressed piece by piece while it streams. Several requests may share it:
+// the request that is furthest ahead supplies the uncompressed bytes, and all send the same pieces. Used on
+// one event loop only.
 class StreamingVariant : public std::enable_shared_from_this<StreamingVariant> {
  public:
-  // `encoder` comes from `pool`, and goes back there.
+  // `encoder` must come from `pool`, and is returned to it afterwards.
   StreamingVariant(EncoderPool& pool, coding::Coding coding, EncoderPool::Encoder encoder)
       : pool_(pool), coding_(coding), encoder_(std::move(encoder)) {}
   ~StreamingVariant();
   StreamingVariant(const StreamingVariant&) = delete;
   StreamingVariant& operator=(const StreamingVariant&) = delete;
 
-  // Before the first piece: enters `table`, and keeps all pieces for readers that come later. `budget` holds
-  // the length of the plain body.
+  // Registers the variant in `table` and retains all pieces for later readers. Call before the first piece.
+  // `budget` accounts for the length of the uncompressed body.
   void enable_sharing(SharedVariantMap& table, const Fill& fill, std::unique_ptr<SlowReaderBudget> budget);
 
   struct Piece {
     std::size_t plain_bytes = 0;
-    std::optional<SharedBytes> coded;  // empty: memory lacked, and the form is broken
+    // The compressed bytes; nullopt if memory ran out, which breaks the stream.
+    std::optional<SharedBytes> coded;
     bool is_last = false;
   };
   bool has_piece(std::size_t number) const { return number < made_; }
-  // Needs has(number). A form that is not shared gives each piece once.
+  // Returns the piece with this index. Requires has(). An unshared variant returns each piece only once.
   Piece read_piece(std::size_t number);
   bool is_compressing() const { return is_compressing_; }
-  // Orders the next piece. Needs !is_making().
+  // Starts compressing the next piece. Must not be called while is_making() is true.
   void compress_next_piece(std::string plain, bool is_last);
-  // `made` is called when the piece that was ordered is there.
+  // Registers `made` to be called when the piece being compressed is ready.
   void wait_for_piece(std::function<void()> made) { waiters_.push_back(std::move(made)); }
 
  private:
@@ -55,12 +57,12 @@ class StreamingVariant : public std::enable_shared_from_this<StreamingVariant> {
 
   EncoderPool& pool_;
   const coding::Coding coding_;
-  EncoderPool::Encoder encoder_;       // nullptr behind the last piece
-  SharedVariantMap* table_ = nullptr;  // nullptr: the form has one reader
+  EncoderPool::Encoder encoder_;       // nullptr after the last piece
+  SharedVariantMap* table_ = nullptr;  // nullptr if the variant has a single reader
   const Fill* fill_ = nullptr;
-  std::weak_ptr<const Fill> fill_memory_;  // keeps the address, which is the key, from being reused
+  std::weak_ptr<const Fill> fill_memory_;  // prevents reuse of the fill's address, which is the table key
   std::unique_ptr<SlowReaderBudget> budget_;
-  std::vector<Piece> pieces_;  // that a reader may still take
+  std::vector<Piece> pieces_;  // pieces that a reader may still request
   std::size_t made_ = 0;
   bool is_compressing_ = false;
   std::vector<std::function<void()>> waiters_;

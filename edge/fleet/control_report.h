@@ -14,30 +14,30 @@
 
 namespace meridian::edge {
 
-// The name by which the control plane and other edges know this edge.
+// Returns the name by which the control plane and other edges know this edge.
 const std::string& edge_name(const config::EdgeConfig& config);
 
 // Returns the URL at which the control plane can scrape the admin listener, or "" if `port` is 0.
 std::string metrics_url(const config::AdminConfig& admin, std::uint16_t port);
 
-// Adds the workers' totals of requests, hits and errors to a report. Any thread.
+// Adds the workers' totals of requests, hits and errors to a report. Thread-safe.
 void add_request_totals(std::span<const stats::ThreadCounters* const> thread_counters,
                         wire::EdgeStatusReport& to);
 
-// Returns the total client traffic of each area that has any. Any thread.
+// Returns the total client traffic of each geographic area that has any. Thread-safe.
 std::vector<wire::AreaTraffic> traffic_by_area(const std::deque<ClientTrafficSampler>& traffic);
 
 // Returns the totals of each site that has its own metric series, and one entry for all other sites.
-// `span_ms` is 0. Any thread.
+// `span_ms` is 0. Thread-safe.
 std::vector<wire::SiteTraffic> site_totals(const SiteSeriesRegistry& book);
 
-// The totals of answered and failed origin requests. Any thread.
+// The totals of answered and failed origin requests.
 struct OriginCounts {
   std::uint64_t answers = 0;
   std::uint64_t failures = 0;
 };
 OriginCounts origin_counts(std::span<const stats::ThreadCounters* const> thread_counters);
-// Returns the total of failed requests to edges of other regions. Any thread.
+// Returns the total of failed requests to edges of other regions. Thread-safe.
 std::uint64_t failed_cross_region_requests(std::span<const stats::ThreadCounters* const> thread_counters);
 
 }  // namespace meridian::edge

@@ -23,8 +23,8 @@ namespace meridian::edge {
 // it, and the observer, which probes other regions for those reports. Main thread only.
 class FleetAgent {
  public:
-  using Say = std::function<void(const std::string&)>;  // any thread
-  // Everything referenced here outlives the agent.
+  using Say = std::function<void(const std::string&)>;  // may be called on any thread
+  // The agent's dependencies. Everything referenced here must outlive the agent.
   struct Dependencies {
     PurgeIndex& purges;
     FleetSubscriptions& subscriptions;

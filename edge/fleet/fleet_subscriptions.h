@@ -24,29 +24,29 @@ class FleetSubscriptions {
  public:
   // All are called on the main loop, and never after this object is destroyed.
   struct Callbacks {
-    std::function<void()> on_config;            // desired_config() has changed
-    std::function<void()> on_steering;          // steered_regions() may have changed
-    std::function<void()> on_fleet_update;      // news() has changed
-    std::function<void()> on_draining_regions;  // draining_regions() has changed
-    std::function<void()> on_credentials;       // the certificate for other edges was replaced
+    std::function<void()> on_config;            // called when desired_config() has changed
+    std::function<void()> on_steering;          // called when steered_regions() may have changed
+    std::function<void()> on_fleet_update;      // called when news() has changed
+    std::function<void()> on_draining_regions;  // called when draining_regions() has changed
+    std::function<void()> on_credentials;  // called when the certificate for peer connections was replaced
   };
   FleetSubscriptions(EventLoop& main_loop, const config::EdgeConfig& config, Callbacks callbacks);
   FleetSubscriptions(const FleetSubscriptions&) = delete;
   FleetSubscriptions& operator=(const FleetSubscriptions&) = delete;
 
-  // The subscribers to register with the control thread.
+  // Returns the subscribers to register with the control thread.
   std::vector<ControlSubscriber*> subscribers();
-  // Any thread.
+  // Schedules the `on_credentials` callback on the main loop. Thread-safe.
   void notify_credentials_changed() { post(callbacks_.on_credentials); }
 
-  // The fleet configuration that the control plane has assigned to this edge. Returns nullptr if none has
+  // Returns the fleet configuration that the control plane has assigned to this edge, or nullptr if none has
   // arrived.
   const std::shared_ptr<const FleetConfigOverlay>& desired_config() const { return desired_config_; }
   // Returns nullptr if there is no steering map.
   std::shared_ptr<const SteeredRegions> steered_regions() { return map_.regions(); }
-  // Any thread may read the flag.
+  // Returns a flag that is true while a steering map exists. Any thread may read the flag.
   const std::atomic<bool>& has_steering_map() const { return map_.has_map(); }
-  // Any thread may read it.
+  // Returns the fleet's health state, which any thread may read.
   const FleetHealth& health() const { return health_; }
   FleetAnnounceState fleet_update() const { return update_follower_.current_state(); }
   const std::set<std::string>& draining_regions() const { return draining_regions_; }

@@ -25,21 +25,21 @@ class ReportBuilder {
     const std::atomic<bool>& has_steering_map;
     std::function<bool()> is_draining;
   };
-  // The facts that stay the same for the life of the process.
+  // Properties that are constant for the lifetime of the process.
   struct ProcessInfo {
     std::string version;
     std::int64_t started_ms = 0;
     bool follows_crash = false;
   };
-  // `config` must have `control`.
+  // `config` must have a `control` section.
   ReportBuilder(const config::EdgeConfig& config, ProcessInfo process, Sources sources);
 
-  // Any thread. Later reports carry the URL of /metrics at this port.
+  // Sets the port of the /metrics URL in later reports. Thread-safe.
   void set_admin_port(std::uint16_t port) { admin_port_.store(port, std::memory_order_relaxed); }
   void populate(wire::EdgeStatusReport& report);
 
  private:
-  // The workers' CPU use since the previous measurement, in thousandths of one processor for each worker.
+  // Returns the CPU use per worker since the previous measurement, in thousandths of one processor.
   std::uint64_t measure_load();
   void add_observations(wire::EdgeStatusReport& report);
   void add_area_traffic(wire::EdgeStatusReport& report);
@@ -54,7 +54,7 @@ class ReportBuilder {
   OriginReachability origin_reachability_;
   std::int64_t areas_sent_ms_ = 0;
   std::int64_t measured_at_us_ = 0;
-  std::int64_t cpu_us_ = 0;  // at that time
+  std::int64_t cpu_us_ = 0;  // process CPU time at the last measurement
   std::uint64_t load_permille_ = 0;
 };
 

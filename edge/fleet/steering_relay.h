@@ -23,7 +23,7 @@ class SteeringRelay {
  private:
   FleetSubscriptions& subscriptions_;
   WorkerPool& workers_;
-  std::shared_ptr<const SteeredRegions> regions_;  // as last sent to the workers
+  std::shared_ptr<const SteeredRegions> regions_;  // the steering map last sent to the workers
 };
 
 }  // namespace meridian::edge

@@ -8,7 +8,8 @@
 
 namespace meridian::edge {
 
-// Whether the field, in a head or in trailers, is a digest of the plain bytes. No compressed form has it.
+// Returns true if the header or trailer field is a digest of the uncompressed body. Compressed variants omit
+// such fields.
 inline bool is_digest_field(const http::Field& field) {
   constexpr std::string_view kNames[] = {"Content-Digest", "Repr-Digest", "Digest", "Content-MD5"};
   return field.id == http::FieldId::kOther &&

@@ -7,7 +7,7 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::size_t kMaxIdleEncoders = 8;  // of each coding
+constexpr std::size_t kMaxIdleEncoders = 8;  // per content coding
 
 std::optional<SharedBytes> compress_piece(const EncoderPool::CompressJob& work) {
   std::string coded;
@@ -40,7 +40,7 @@ void EncoderPool::release(coding::Coding coding, Encoder encoder) {
   --in_use_;
   std::vector<Encoder>& idle = idle_[static_cast<std::size_t>(coding)];
   if (idle.size() < kMaxIdleEncoders) return idle.push_back(std::move(encoder));
-  // Returning a megabyte to the kernel takes its time too.
+  // Free the encoder off the event loop, because returning a megabyte to the kernel is slow too.
   thread().submit_job(
       [encoder = std::move(encoder)]() mutable { return std::exchange(encoder, nullptr) != nullptr; },
       [](bool) {});

@@ -18,9 +18,9 @@ class BlockingThread;
 
 namespace meridian::edge {
 
-// The encoders of the responses that one worker compresses while they stream, and the thread on which they
-// work: the pieces of a few responses would hold the loop for milliseconds. The thread starts with the first
-// piece. On that worker's loop only.
+// One worker's pool of streaming encoders, and the thread on which they run; compressing on the event loop
+// would block it for milliseconds. The thread starts with the first piece. Used on that worker's event loop
+// only.
 class EncoderPool {
  public:
   explicit EncoderPool(EventLoop& loop);
@@ -29,19 +29,20 @@ class EncoderPool {
   EncoderPool& operator=(const EncoderPool&) = delete;
 
   using Encoder = std::shared_ptr<coding::StreamEncoder>;
-  // Returns nullptr if `most` encoders are in use.
+  // Returns an encoder, or nullptr if `most` encoders are already in use.
   Encoder acquire(coding::Coding coding, std::size_t most);
-  // The encoder may still be at work: the thread takes pieces in their order.
+  // Returns an encoder to the pool. It may still be busy, which is safe because the thread processes pieces
+  // in order.
   void release(coding::Coding coding, Encoder encoder);
 
   struct CompressJob {
     Encoder encoder;
     std::string plain;
-    bool is_first = false;  // of its body
+    bool is_first = false;  // true for the first piece of a body
     bool is_last = false;
   };
-  // Compresses and flushes a piece, and calls `done` on the loop. The argument of `done` is empty if memory
-  // is short. Both steps are left out once `owner` is gone.
+  // Compresses and flushes a piece, and calls `done` on the event loop, with nullopt if memory ran out. Both
+  // steps are skipped once `owner` has expired.
   void compress(CompressJob work, const std::weak_ptr<void>& owner,
                 std::function<void(std::optional<SharedBytes>)> done);
 

@@ -10,7 +10,7 @@
 namespace meridian::edge {
 namespace {
 
-// Fields that are true of the plain bytes only.
+// Returns true for headers that are valid only for the uncompressed body.
 bool describes_plain_bytes(const http::Field& field) {
   return field.id == http::FieldId::kAcceptRanges || field.id == http::FieldId::kContentEncoding ||
          is_digest_field(field);
@@ -72,13 +72,13 @@ std::string_view VariantHeaders::serialize(const Changes& changes) {
     coding::append_use_as_dictionary(changes.deltas, changes.target, lines_);
   if (!is_coded) return lines_;
   http::append_field(lines_, "Content-Encoding", coding::name_of(changes.coding));
-  // Only a strong tag tells of which form a client wants the rest.
+  // Advertise ranges only with a strong ETag, which identifies the variant that a client wants to resume.
   const std::optional<http::EntityTag> tag = http::parse_etag(fields_.value(http::FieldId::kEtag));
   http::append_field(lines_, "Accept-Ranges", changes.mark && tag && !tag->weak ? "bytes" : "none");
   return lines_;
 }
 
-// In one line, because some caches read only the first.
+// Writes Vary as a single header line, because some caches read only the first.
 void VariantHeaders::append_vary(const Changes& changes) {
   lines_.append("Vary: ");
   const std::size_t begin = lines_.size();
@@ -107,7 +107,7 @@ void remove_accept_encoding(std::string& names) {
 
 void append_identity_request_fields(const http::FieldList& request, const config::HeaderValues::Value& own,
                                     http::FieldSet& without, std::string& lines) {
-  // If-Range stays: a range of the plain form must not continue a compressed one.
+  // Leave If-Range unchanged: a range of the uncompressed body must not continue a compressed download.
   for (const http::FieldId id : {http::FieldId::kIfMatch, http::FieldId::kIfNoneMatch}) {
     if (!request.has(id) || without.has(id)) continue;
     std::string joined;

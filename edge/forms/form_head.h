@@ -11,34 +11,37 @@
 
 namespace meridian::edge {
 
-// Whether the response names a content coding. Some origins answer with the "identity" that they were asked
-// for, which is none.
+// Returns true if the response has a content coding. "identity", which some origins echo from the request,
+// does not count.
 bool is_encoded(const http::FieldList& response);
 // Returns true if the response was compressed on the fly, as the owner of a key does for its peers. A second
 // fetch gives other bytes, even if the content is the same.
 bool is_unrepeatable_encoding(const http::FieldList& response);
 
-// The header fields of a response, and those of its forms. Uses its memory again, so a hit allocates nothing.
+// Parses a response's headers and rewrites them for its encoded variants. Reuses its buffers, so a cache hit
+// allocates nothing.
 class VariantHeaders {
  public:
-  // `block`, the response's field lines, must outlive the calls below.
+  // Parses the response's header lines. `block` must outlive all later calls.
   void parse(std::string_view block);
   const http::FieldList& fields() const { return fields_; }
-  // Whether the fields allow compression and promise a gain.
+  // Returns true if the headers allow compression and the content type is compressible.
   bool is_compressible() const;
-  // Whether Vary names a field by which the origin knows its visitors.
+  // Returns true if Vary names Cookie or Authorization.
   bool varies_by_credentials() const;
 
-  // How the fields of a form differ from those of the response.
+  // The differences between the headers of an encoded variant and those of the response.
   struct Changes {
-    bool varies = false;              // Vary gets Accept-Encoding
-    std::string_view deltas = {};     // the pattern of a dictionary; Vary gets Available-Dictionary
-    std::string_view target = {};     // path and query, for a dictionary's id
-    std::string_view known_tag = {};  // of a 304: the client's tag, in place of the response's
+    bool varies = false;  // if true, add Accept-Encoding to Vary
+    // URL pattern for Use-As-Dictionary; if set, Available-Dictionary is added to Vary.
+    std::string_view deltas = {};
+    std::string_view target = {};     // path and query, used for the dictionary's ID
+    std::string_view known_tag = {};  // for a 304: the client's ETag, which replaces the response's
     coding::Coding coding = coding::Coding::kPlain;
-    std::optional<std::uint64_t> mark = {};  // of a stored form; see coding::append_form_tag()
+    // Content hash of a stored variant; see coding::append_form_tag().
+    std::optional<std::uint64_t> mark = {};
   };
-  // The field lines; valid until the next call.
+  // Returns the rewritten header lines, which are valid until the next call.
   std::string_view serialize(const Changes& changes);
 
  private:
@@ -49,12 +52,12 @@ class VariantHeaders {
   std::string lines_;
 };
 
-// Takes Accept-Encoding out of a canonical list of Vary names; see http::parse_vary().
+// Removes Accept-Encoding from a canonical list of Vary names; see http::parse_vary().
 void remove_accept_encoding(std::string& names);
 
-// Appends the fields that an origin gets in place of the client's where the edge compresses: it accepts the
-// plain form only, and the tags of forms become the origin's own. Adds the fields that these replace to
-// `without`, and leaves out those that are there already. An Accept-Encoding in the site's `own` stays.
+// Appends the request headers for the origin of a site that the edge compresses: Accept-Encoding becomes
+// identity, and the ETags of encoded variants become the origin's ETags. Adds the replaced headers to
+// `without`, and skips those already in it. An Accept-Encoding in the site's `own` headers takes precedence.
 void append_identity_request_fields(const http::FieldList& request, const config::HeaderValues::Value& own,
                                     http::FieldSet& without, std::string& lines);
 

@@ -6,7 +6,7 @@
 namespace meridian::edge {
 namespace {
 
-// Each order with the best effort may take a second, and holds a body meanwhile.
+// Queue limit for maximum-compression jobs. Each may take a second, and holds a body in memory meanwhile.
 constexpr std::size_t kMaxBestJobs = 32;
 
 bool have_same_body(const Object& one, const Object& other) {
@@ -46,7 +46,7 @@ bool VariantEncoder::submit(EncodingJob order, const config::EdgeConfig& config,
     return each.order.name == order.name && have_same_body(*each.order.response, *order.response);
   });
   if (job == queue.jobs.end()) {
-    // A job holds its body even when RAM has let go of it, and its clients have left.
+    // A job holds its body in memory even after the RAM cache has evicted it and its clients have left.
     std::uint64_t held_bytes = order.response->body_size();
     for (const Job& each : queue.jobs) held_bytes += each.order.response->body_size();
     const bool is_full = queue.jobs.size() >= (is_best ? kMaxBestJobs : config.compression.queue) ||
@@ -95,7 +95,7 @@ void VariantEncoder::finish_job(const Job& job, const Ref<const Object>& form) {
     ended.splice(ended.end(), jobs,
                  std::find_if(jobs.begin(), jobs.end(), [&job](const Job& each) { return &each == &job; }));
   }
-  // Jobs for the same response may have waited for this one.
+  // Wake a thread, because other jobs for the same response may have waited for this job.
   changed_[static_cast<std::size_t>(job.order.effort)].notify_one();
   for (auto& [loop, done] : ended.front().waiters) loop->post([done = std::move(done), form] { done(form); });
 }

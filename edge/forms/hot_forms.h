@@ -6,11 +6,13 @@
 
 namespace meridian::edge {
 
-// Finds the forms that one worker sends often, in a table of fixed size. Forms that share a place take each
-// other's hits away, so a form counts as hot only if it is asked for more often than those others together.
+// Detects the encoded variants that one worker serves often, using a fixed-size table. Variants that collide
+// in a slot decrement each other's count, so a variant is hot only if it gets more hits than the others in
+// its slot together.
 class HotVariantCounter {
  public:
-  // Counts a hit of the form with this mark (BodyNote). Returns true at each `hot_after` hits.
+  // Counts a hit on the variant with this content hash (see BodyNote). Returns true once every `hot_after`
+  // hits.
   bool count_hit(std::uint64_t mark, std::uint64_t hot_after) {
     if (slots_.empty()) slots_.resize(kSlots);
     Slot& slot = slots_[mark % kSlots];

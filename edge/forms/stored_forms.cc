@@ -9,7 +9,7 @@
 namespace meridian::edge {
 namespace {
 
-// A compressed form must save one part in so many.
+// A compressed variant must save at least 1/N of the size.
 constexpr std::size_t kMinSavedShare = 20;
 
 std::vector<SharedBytes> pieces_of(const Object& object) {
@@ -21,7 +21,7 @@ std::vector<SharedBytes> pieces_of(const Object& object) {
 
 }  // namespace
 
-// Purges know the primary key in front of the first line feed; see also part_key().
+// Purges match the primary key, which precedes the first line feed; see also part_key().
 void encoded_variant_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
                          std::string& to) {
   to.assign(response.key()).append("\n\nform ").append(coding::name_of(name.coding));
@@ -31,7 +31,7 @@ void encoded_variant_key(const Object& response, const coding::Digest& body, con
 
 Ref<const Object> VariantWriter::create_variant(const EncodingJob& job) {
   const std::optional<BodyEncodingInfo> known = body_encoding_info(*job.response);
-  // Requests find a delta by the response's note, which comes with the first compressed form.
+  // Requests find a delta through the response's BodyNote, which is added with the first compressed variant.
   if (!known && job.name.coding == coding::Coding::kDelta)
     create_variant({job.response, {coding::Coding::kBrotli}});
   std::optional<std::string> plain;
@@ -72,7 +72,7 @@ std::optional<std::string> VariantWriter::encode(const EncodingJob& job, const s
   return coder_.encode_delta(job.effort, plain, *dictionary);
 }
 
-// Another order may have made the form since this one was given.
+// Another job may have created the variant since this job was submitted.
 Ref<const Object> VariantWriter::find_existing_variant(const EncodingJob& job, const coding::Digest& body) {
   const auto is_it = [&](const Ref<const Object>& object) {
     const std::optional<BodyEncodingInfo> note = object ? body_encoding_info(*object) : std::nullopt;
@@ -90,8 +90,8 @@ Ref<const Object> VariantWriter::find_existing_variant(const EncodingJob& job, c
   return is_it(variant) ? variant : Ref<const Object>();
 }
 
-// The response takes the form as its body only in place of this very object: a purge, a 304 or a newer
-// response that came meanwhile stays in force.
+// The variant becomes the response's body only if the cache still holds this exact object, so that a purge, a
+// 304 or a newer response that arrived meanwhile is not undone.
 Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const BodyEncodingInfo& note,
                                                std::vector<SharedBytes> body) {
   const Object& response = *job.response;
@@ -108,12 +108,13 @@ Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const Bod
       ram_.remove(key);
       return packed;
     }
-    // RAM has another object by now, which may hold this form already.
+    // RAM now holds another object under the key, which may already contain this variant.
     const Ref<const Object> now = ram_.find(response.key_hash(), response.key());
     const std::optional<BodyEncodingInfo> its = now ? body_encoding_info(*now) : std::nullopt;
     if (note.coding != job.name.coding || (its && its->stored_hash == note.stored_hash)) return packed;
   }
-  // Like a slice it has no status. Purges match it as they match the response, so they free its memory.
+  // Like a slice, a separate variant has no status code. Purges match it as they match the response, and so
+  // free its memory.
   ObjectMeta own;
   own.fill_seq = meta.fill_seq;
   own.site = meta.site;
@@ -124,10 +125,11 @@ Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const Bod
   set_body_encoding_info(note, head, own);
   Ref<Object> variant = Object::from_fill(key, own, head, body);
   if (!variant) return variant;
-  // Cold tiers take no hot copies. Making the form again costs less than their room.
+  // Mark the variant as a hot copy to keep it out of the cold tiers: recreating it is cheaper than storing it
+  // there.
   variant->mark_hot_copy();
   ram_.put_if(variant, [&] {
-    // A purge that is forgotten by now may have removed the response while the form was being made.
+    // A purge that has since been evicted from the index may have removed the response during encoding.
     const PurgeStatus verdict = check_purges(purges_, response).status;
     return verdict != PurgeStatus::kHardPurged &&
            (verdict != PurgeStatus::kUnknown || ram_.holds_instance(response));

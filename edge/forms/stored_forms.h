@@ -12,43 +12,46 @@
 #include "lib/base/page_file.h"
 #include "lib/coding/coder.h"
 
-// The forms of a stored response: plain, gzip, brotli, zstd, and deltas.
+// The encoded variants of a cached response: identity, gzip, brotli, zstd, and deltas.
 //
-// The response itself holds one form as its body: at first the plain one, then the first compressed one. That
-// form goes through all tiers with it, and every other form can be made from it. Other forms are objects of
-// their own in RAM, evicted by their own use. Their keys hold the SHA-256 of the plain body, which only the
-// response knows. So a form is found only through a response that purges have left alive, and only if it has
-// the bytes of that response.
+// The response holds one variant as its body: initially the uncompressed one, then the first compressed one.
+// That variant moves through all tiers with the response, and every other variant can be derived from it.
+// Other variants are separate objects in RAM and are evicted independently. Their keys contain the SHA-256 of
+// the uncompressed body, which only the response records. So a variant is reachable only through an unpurged
+// response with the same content.
 namespace meridian::edge {
 
-// Which form of a body is meant.
+// Identifies one encoded variant of a body.
 struct EncodedVariantId {
   coding::Coding coding = coding::Coding::kPlain;
-  coding::Digest dictionary = {};  // of a delta; else all zero
+  coding::Digest dictionary = {};  // digest of a delta's dictionary; all zero for other codings
   bool operator==(const EncodedVariantId&) const = default;
 };
 
-// The key of a form that the response does not hold itself. `body` is the digest in the response's note.
+// Writes the cache key of a variant that is stored separately from the response. `body` is the digest in the
+// response's BodyNote.
 void encoded_variant_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
                          std::string& to);
 
 struct EncodingJob {
-  Ref<const Object> response;  // with its whole body in memory
+  Ref<const Object> response;  // the cached response; its whole body must be in memory
   EncodedVariantId name;
   coding::CompressionEffort effort = coding::CompressionEffort::kFast;
-  Ref<const Object> dictionary_source = {};  // for a delta: a response whose body may be the dictionary
+  // For a delta: a cached response whose body may be the dictionary.
+  Ref<const Object> dictionary_source = {};
 };
 
-// Makes forms and stores them. Calls take too long for an event loop. On one thread.
+// Creates encoded variants and stores them. Calls block too long for an event loop. Used on one thread only.
 class VariantWriter {
  public:
-  // `pages` may be nullptr. `count` is called for each form that is encoded or decoded.
+  // `pages` may be nullptr. `count` is called for each variant that is encoded or decoded.
   using Count = std::function<void(coding::Coding, coding::CompressionEffort)>;
   VariantWriter(RamTier& ram, const PurgeIndex& purges, std::shared_ptr<PageFile> pages, Count count)
       : ram_(ram), purges_(purges), pages_(std::move(pages)), count_(std::move(count)) {}
 
-  // Returns an object with a body note, whose body is the form; the plain form if the body does not shrink.
-  // Makes nothing that RAM has already. Empty: the old copy is not the dictionary, or a coder has failed.
+  // Returns an object with a BodyNote whose body is the requested variant, or the uncompressed body if
+  // compression saves too little. Reuses a variant that is already in RAM. Returns an empty Ref if `old_copy`
+  // is not the dictionary or the codec fails.
   Ref<const Object> create_variant(const EncodingJob& job);
 
  private:

@@ -6,13 +6,13 @@
 
 namespace meridian::edge {
 
-// Returns true for the request of an observer.
+// Returns true if the request is a health probe from an observer.
 inline bool is_probe(const http::RequestHead& request) {
   return request.authority == probe::kHealthProbeHost &&
          (request.method == http::Method::kGet || request.method == http::Method::kHead);
 }
 
-// Answers such a request from memory.
+// Responds to a health probe from memory.
 void answer_probe(http::Exchange& exchange, const wire::EdgeCondition& condition);
 
 }  // namespace meridian::edge

@@ -9,16 +9,16 @@
 
 namespace meridian::edge {
 
-// Notices when this edge reaches other regions again after it was cut off, by what it observes. An edge that
-// observes none never does. On one thread.
+// Detects from probe results when this edge reaches other regions again after a network partition. Never
+// fires on an edge that probes no region. Used on one thread only.
 class PartitionDetector {
  public:
-  // Takes the regions after each look at them. As in the count of votes, an edge that reaches fewer than half
-  // of the others takes itself for the one that is cut off.
+  // Call after each round of probes. Returns true if a partition has just ended. As in vote counting, an edge
+  // that reaches fewer than half of the other regions considers itself partitioned.
   bool check_partition_ended(const std::vector<probe::RegionObserver::RegionStatus>& seen) {
     const auto answer = static_cast<std::size_t>(
         std::count_if(seen.begin(), seen.end(), [](const probe::RegionObserver::RegionStatus& region) {
-          // In doubt: the last answer contradicts the state.
+          // `is_in_doubt` means that the latest probe result contradicts the region's state.
           return region.observation.state != wire::RegionState::kDead || region.is_in_doubt;
         }));
     const bool is_cut_off = 2 * answer < seen.size();

@@ -21,7 +21,7 @@ struct FleetState {
     bool is_drained = false;
     wire::Verdict verdict;
   };
-  std::map<std::string, bool, std::less<>> edge_drains;  // by edge name
+  std::map<std::string, bool, std::less<>> edge_drains;  // whether each edge is draining, by edge name
   std::map<std::string, Region, std::less<>> regions;
 };
 
@@ -29,7 +29,7 @@ struct FleetState {
 // read the result.
 class FleetHealth final : public ControlSubscriber {
  public:
-  // Never nullptr.
+  // Returns the current state; never nullptr.
   std::shared_ptr<const FleetState> state() const EXCLUDES(mutex_);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
@@ -42,7 +42,7 @@ class FleetHealth final : public ControlSubscriber {
   std::map<std::string, wire::EdgeRecordView> edges_;
   std::map<std::string, wire::Verdict> verdicts_;
   steering::DrainingRegions draining_;
-  // Guards the pointer. Held only to copy or replace it.
+  // Guards `state_`. Held only to copy or replace the pointer.
   mutable Mutex mutex_;
   std::shared_ptr<const FleetState> state_ GUARDED_BY(mutex_) = std::make_shared<const FleetState>();
 };

@@ -14,7 +14,7 @@ bool may_serve_site(const config::SiteConfig* site, std::string_view region, geo
                                                                                                    country);
 }
 
-// The addresses that observers probe, and that faults therefore name.
+// Returns the region's addresses that observers probe, which are the addresses that faults refer to.
 std::vector<std::string> probed_hosts(const config::EdgeConfig& config, const std::string& name,
                                       const FleetState::Region& region) {
   std::vector<std::string> hosts;
@@ -26,7 +26,7 @@ std::vector<std::string> probed_hosts(const config::EdgeConfig& config, const st
   return hosts.empty() ? region.edge_hosts : hosts;
 }
 
-// Faults count only if they leave none of the hosts.
+// Returns a failure only if every host has a fault.
 HealthStatus status_of_hosts(const std::vector<std::string>& hosts, const wire::Verdict& verdict,
                              const config::SiteConfig* site) {
   HealthStatus status = HealthStatus::kServing;
@@ -46,7 +46,7 @@ HealthStatus status_of_region(const config::EdgeConfig& config, const FleetState
   if (found == fleet.regions.end()) return HealthStatus::kServing;
   const FleetState::Region& region = found->second;
   if (region.is_drained) return HealthStatus::kRegionDrained;
-  // The last verdicts stay in the log after `health` has been removed.
+  // Ignore verdicts if `health` is not configured: the last ones stay in the log after it has been removed.
   if (!config.health || query.are_verdicts_stale) return HealthStatus::kServing;
   if (region.verdict.state == wire::RegionState::kDead) return HealthStatus::kRegionDead;
   if (region.verdict.state == wire::RegionState::kIll) return HealthStatus::kRegionIll;

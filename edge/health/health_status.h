@@ -8,12 +8,13 @@
 #include "config/edge_config.h"
 #include "edge/health/fleet_health.h"
 
-// Decides whether a DNS provider should send clients to this edge's region. Pure functions.
+// Whether a DNS provider should send clients to this edge's region and, if not, why. This header has only
+// pure functions.
 namespace meridian::edge {
 
 enum class HealthStatus : std::uint8_t {
   kServing,
-  kLastResort,  // the region should get no clients, but neither should any other
+  kLastResort,  // the region is unhealthy, but so are all others, so it fails open
   kNoSites,
   kEdgeDraining,
   kRegionDrained,
@@ -24,12 +25,12 @@ enum class HealthStatus : std::uint8_t {
   kSiteNotAllowed,
 };
 inline bool is_healthy(HealthStatus status) { return status <= HealthStatus::kLastResort; }
-// The text is public, so it names no region, edge or address.
+// Returns the response text for a status. The text is public, so it names no region, edge or address.
 std::string_view health_status_text(HealthStatus status);
 
 struct HealthQuery {
-  const config::SiteConfig* site = nullptr;  // nullptr: the region as a whole
-  bool is_edge_only = false;                 // the state of the region is ignored
+  const config::SiteConfig* site = nullptr;  // nullptr to query the region as a whole
+  bool is_edge_only = false;                 // if true, the state of the region is ignored
   // Candidates for the address that the checker used: the Host header and the local address.
   std::vector<std::string> checked_addresses = {};
   bool is_stopping = false;

@@ -10,8 +10,9 @@
 namespace meridian::edge {
 namespace {
 
-// An edge that is cut off would never hear that its region has recovered. The limit outlasts a restart or an
-// election of the control plane.
+// Verdicts are ignored after this long without contact to the control plane, because a partitioned edge would
+// never learn that its region has recovered. The limit outlasts a restart or an election of the control
+// plane.
 constexpr std::int64_t kStaleVerdictMs = 60'000;
 
 bool are_verdicts_stale(const ControlThread* control) {
@@ -20,7 +21,7 @@ bool are_verdicts_stale(const ControlThread* control) {
   return silent_ms < 0 || silent_ms > kStaleVerdictMs;
 }
 
-// Checkers may add parameters of their own.
+// Returns true if the query has scope=edge. Health checkers may add other parameters.
 bool asks_for_edge_only(std::string_view query) {
   return ("&" + std::string(query) + "&").find("&scope=edge&") != std::string::npos;
 }

@@ -13,7 +13,7 @@ namespace meridian::edge {
 class ControlThread;
 class FleetHealth;
 
-// Every request runs through this function.
+// Returns true for a GET or HEAD of the health URL. Hot path: called for every request.
 inline bool is_health_url(const http::RequestHead& request) {
   if (!request.path.starts_with(wire::kHealthPath)) [[likely]]
     return false;

@@ -6,16 +6,18 @@
 
 namespace meridian::edge {
 
-// Whether this edge reaches any origin, by the requests of the last seconds. If all of them have failed, it
-// reaches none until one answers again: a region that is cut off soon has no clients that ask. On one thread.
+// Tracks whether this edge can reach any origin, based on the requests of the last few seconds. If all of
+// them failed, origins count as unreachable until one responds again, because a partitioned region soon gets
+// no more requests. Used on one thread only.
 class OriginReachability {
  public:
-  // Shorter than the time in which an edge that is cut off finds other regions dead.
+  // The sampling window. Shorter than the time that a partitioned edge needs to declare other regions dead.
   static constexpr std::int64_t kWindowMs = 3000;
 
-  // Both count from the start of the program. Returns nullopt if no origin was asked lately.
+  // Records a sample and returns whether an origin is reachable, or nullopt if none was contacted recently.
+  // `answers` and `failures` are totals since the process started.
   std::optional<bool> update(std::int64_t now_ms, std::uint64_t answers, std::uint64_t failures) {
-    // Reports of several nodes come close together.
+    // Reports for several control nodes are built in quick succession, so limit the sampling rate.
     if (samples_.empty() || now_ms - samples_.back().now_ms >= kWindowMs / 20)
       samples_.push_back({now_ms, answers, failures});
     while (samples_.size() > 1 && samples_[1].now_ms <= now_ms - kWindowMs) samples_.pop_front();

@@ -9,7 +9,7 @@
 
 namespace meridian::edge {
 
-// Follows at the control plane which edges take part in observing. On the thread of the control state.
+// Tracks, from control plane events, which edges take part in health probing. Runs on the control thread.
 class ObservedEdgeTracker final : public ControlSubscriber {
  public:
   using Changed = std::function<void(std::vector<probe::ObservedEdge>)>;

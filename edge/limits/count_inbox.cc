@@ -10,7 +10,7 @@ bool RateCountReceiver::try_handle(http::Exchange& exchange) {
     return false;
   std::optional<wire::PeerRequestHeader> hop =
       wire::parse_peer_request_header(request.fields.value(http::FieldId::kMeridianHop));
-  // What an edge passes on for a client has that client's scheme.
+  // A non-empty scheme marks a client request that an edge has forwarded, not a message from the edge itself.
   if (!hop || !hop->scheme.empty() || !exchange.has_request_body()) return false;
   messages_.emplace_back(*this, exchange, std::move(hop->edge)).start_reading();
   return true;

@@ -8,13 +8,15 @@
 
 namespace meridian::edge::limits {
 
-// Reads the messages in which other edges tell their counts. These are not requests to a site: they are
-// neither logged nor counted, and never refused for overload. One per worker; outlives its connections.
+// Receives the messages in which other edges report their rate limit counts. These are not site requests:
+// they are neither logged nor counted, and never shed under overload. One instance per worker; outlives its
+// connections.
 class RateCountReceiver {
  public:
   explicit RateCountReceiver(RateLimitCounters& counts) : counts_(counts) {}
 
-  // Answers the exchange if it is such a message. The caller knows that an edge has sent it.
+  // Handles the exchange and returns true if it is a rate limit count message. The caller must have verified
+  // that an edge sent it.
   bool try_handle(http::Exchange& exchange);
 
  private:

@@ -22,7 +22,7 @@ void RateCountSender::configure(http::ServerEndpoint server, std::string hop) {
   };
   hop_ = std::move(hop);
   max_counts_ = wire::RateLimitUsageMessage::kMaxCounts;
-  // An edge that is full would not take a new connection.
+  // Keep the existing connection if possible, because an edge at its connection limit would refuse a new one.
   if (client_ && endpoint(client_->server()) == endpoint(server)) return;
   running_.reset();
   client_ = std::make_unique<http::Client>(loop_, resolver_, std::move(server));
@@ -70,13 +70,13 @@ void RateCountSender::send_if_due() {
   });
 }
 
-// 0: no answer came.
+// `status` is 0 if no response arrived.
 void RateCountSender::on_response(int status) {
   if (status == 404) {
     peers_.mark_exempt(edge_, loop_.now_ms());
     waiting_.clear();
   }
-  // `limits.body` of the other edge holds for these messages too.
+  // The peer's `limits.body` applies to these messages too, so halve the batch after a 413.
   const bool is_too_large = status == 413 && message_.size() > 1;
   if (is_too_large) {
     max_counts_ = message_.size() / 2;

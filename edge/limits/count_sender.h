@@ -13,8 +13,9 @@
 
 namespace meridian::edge::limits {
 
-// Sends this edge's counts to one other edge, one message at a time. A message is sent again until it is
-// answered. Without counts an empty one goes as a sign of life. On one loop.
+// Sends this edge's rate limit counts to one other edge, one message at a time. A message is retried until it
+// is acknowledged. If there are no counts, an empty message serves as a heartbeat. Used on one event loop
+// only.
 class RateCountSender {
  public:
   static constexpr std::size_t kMaxWaiting = 65'536;
@@ -22,9 +23,10 @@ class RateCountSender {
   RateCountSender(EventLoop& loop, Resolver& resolver, RateLimitPeers& roll, std::string edge)
       : loop_(loop), resolver_(resolver), peers_(roll), edge_(std::move(edge)) {}
 
-  // Where the edge is, and the Meridian-Hop by which this one names itself. Before the first send().
+  // Sets the peer's address, and the Meridian-Hop header value that identifies this edge. Call before the
+  // first send().
   void configure(http::ServerEndpoint server, std::string hop);
-  // Returns how many of the oldest counts that wait were dropped for these.
+  // Queues counts for sending. Returns the number of old counts dropped because the queue was full.
   std::size_t enqueue(std::span<const wire::RateLimitUsage> counts);
   // Sends a message if one is due.
   void send_if_due();
@@ -45,8 +47,8 @@ class RateCountSender {
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<Operation> running_;
   std::deque<QueuedCount> waiting_;
-  std::vector<QueuedCount> message_;  // not answered yet
-  std::uint64_t id_ = 0;              // of that message; 0: there is none
+  std::vector<QueuedCount> message_;  // the counts in the unacknowledged message
+  std::uint64_t id_ = 0;              // ID of the unacknowledged message; 0 if there is none
   std::size_t max_counts_ = wire::RateLimitUsageMessage::kMaxCounts;
   std::int64_t sent_ms_ = INT64_MIN / 2;
 };

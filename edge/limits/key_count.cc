@@ -6,15 +6,15 @@
 namespace meridian::edge::limits {
 namespace {
 
-// Far more than rounding takes from a bucket, and far less than a request.
+// Floating-point tolerance: far above the token bucket's rounding error, and far below one request.
 constexpr double kRounding = 1e-6;
-// Counts of other edges are older than this only after a cut.
+// Counts from other edges are older than this only after a network partition.
 constexpr std::int64_t kLateMs = 1000;
 
 }  // namespace
 
 void KeyRateCounter::advance(const wire::RateLimitQuota& quota, double share, std::int64_t now_ms) {
-  // Workers read the clock once a turn, so one may be behind another.
+  // Workers read the clock once per event loop iteration, so one worker's time may lag another's.
   now_ms = std::max(now_ms, now_ms_);
   if (quota_.burst > 0)
     used_ = std::max(0.0, used_ - static_cast<double>(now_ms - now_ms_) * refill_per_ms());
@@ -37,7 +37,8 @@ void KeyRateCounter::add(std::int32_t passed, std::int64_t age_ms) {
     if (age_ms >= period_ms() || passed == 0) return;
     return passed > 0 ? add_to_window(passed, now_ms_ - age_ms) : remove_from_window(-passed);
   }
-  // What passed elsewhere at the same moment is a debt. What passed long ago has drained in the meantime.
+  // Recent requests on other edges may overdraw the bucket. For older requests, allow for the refill since
+  // then.
   if (age_ms < kLateMs || passed < 0)
     used_ = std::max(0.0, used_ + passed);
   else
@@ -46,7 +47,7 @@ void KeyRateCounter::add(std::int32_t passed, std::int64_t age_ms) {
 }
 
 void KeyRateCounter::add_to_window(std::int32_t passed, std::int64_t at_ms) {
-  // No group may overflow, whatever another edge says.
+  // Guard against overflow, whatever count another edge reports.
   if (used_ + passed > INT32_MAX) return;
   used_ += static_cast<double>(passed);
   const auto later = std::partition_point(groups_.begin(), groups_.end(),
@@ -69,7 +70,7 @@ void KeyRateCounter::remove_from_window(std::int32_t passed) {
   }
 }
 
-// Joins the two neighbours that span the least time, which is at most a fifteenth of the period.
+// Merges the two adjacent groups that span the least time, which is at most a fifteenth of the period.
 void KeyRateCounter::merge_closest_groups() {
   const auto span_ms = [this](std::size_t i) {
     const Group& later = groups_[i + 1];

@@ -16,13 +16,13 @@ namespace meridian::edge::limits {
 namespace {
 
 constexpr std::int64_t kMeasureMs = 200;
-// A lack of descriptors counts when so many looks in a row have found it.
+// A descriptor shortage counts only after this many consecutive samples show it.
 constexpr std::size_t kDescriptorSamples = 5;
 constexpr double kShrinkFrom = 0.92, kGrowBelow = 0.85;
 constexpr std::uint64_t kMinCacheBytes = 16 * config::kMiB;
 constexpr std::int64_t kTrimMs = 2000;
 #ifdef MERIDIAN_SANITIZED
-// Sanitizers make the same queue so much longer.
+// Sanitizers slow the process down by about this factor, so the lag threshold is scaled.
 constexpr std::int64_t kSlowness = 20;
 #else
 constexpr std::int64_t kSlowness = 1;
@@ -49,7 +49,7 @@ void ResourceMonitor::configure(const config::EdgeConfig& config) {
   memory_bytes_ = overload.memory_bytes != 0 ? overload.memory_bytes : config::available_memory();
   descriptor_limit_ = descriptor_limit();
   clients_descriptors_ = 1 - config.reserve_share / 2;
-  // A reload has given the cache all of `cache.ram`.
+  // A reload resets the cache limit to `cache.ram`, so apply the reduced limit again.
   if (cache_bytes_ != UINT64_MAX) cache_.bound(cache_bytes_);
   sample_usage();
 }
@@ -64,8 +64,8 @@ void ResourceMonitor::sample_usage() {
   descriptor_pressure_ = descriptors_ >= clients_descriptors_ ? descriptors_.load() : 0;
 }
 
-// An edge whose cache has filled its memory would refuse misses for ever, as only misses evict. What is freed
-// stays with the allocator until that is trimmed.
+// Shrinks the cache when memory is low; otherwise a full edge would shed misses forever, because only misses
+// cause eviction. Freed memory stays with the allocator until malloc_trim().
 void ResourceMonitor::adjust_cache_limit() {
   const bool is_short = is_enabled_ && memory_usage_ >= kShrinkFrom;
   const bool may_grow = cache_bytes_ != UINT64_MAX && (!is_enabled_ || memory_usage_ < kGrowBelow);
@@ -82,7 +82,8 @@ void ResourceMonitor::adjust_cache_limit() {
   if (is_short) ::malloc_trim(0);
 }
 
-// proc(5): the second number is the resident pages, with those of the file that holds large bodies.
+// proc(5): the second number in statm is the count of resident pages, including those of the file that holds
+// large bodies.
 double ResourceMonitor::measure_memory() const {
   std::array<char, 128> buffer{};
   const ssize_t size = ::pread(statm_fd_, buffer.data(), buffer.size(), 0);
@@ -95,7 +96,7 @@ double ResourceMonitor::measure_memory() const {
          static_cast<double>(memory_bytes_);
 }
 
-// By the number that the next connection would get; see lib/net/descriptors.h.
+// Estimates descriptor usage from the lowest free descriptor number; see lib/net/descriptors.h.
 double ResourceMonitor::measure_descriptors() const {
   if (statm_fd_ < 0) return 0;
   const int next = ::fcntl(statm_fd_, F_DUPFD_CLOEXEC, 0);

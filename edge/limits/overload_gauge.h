@@ -14,15 +14,16 @@
 
 namespace meridian::edge::limits {
 
-// The overload state that all workers share: the settings, and how much of its memory and descriptors the
-// process uses. Measures on the main thread's loop.
+// The overload state that all workers share: the settings, and the process's memory and file descriptor
+// usage. Measures on the main thread's event loop.
 class ResourceMonitor {
  public:
-  using Say = std::function<void(const std::string&)>;  // any thread
-  // The cache in RAM, which shrinks when memory is short.
+  using Say = std::function<void(const std::string&)>;  // may be called on any thread
+  // Callbacks for shrinking the RAM cache when memory is low.
   struct CacheControls {
     std::function<std::uint64_t()> held_bytes;
-    std::function<void(std::uint64_t)> bound;  // to so many bytes, or to `cache.ram` if that is less
+    // Limits the cache to this many bytes, or to `cache.ram` if that is less.
+    std::function<void(std::uint64_t)> bound;
   };
   ResourceMonitor(EventLoop& loop, Say say, CacheControls cache);
   ~ResourceMonitor();
@@ -30,17 +31,18 @@ class ResourceMonitor {
   ResourceMonitor& operator=(const ResourceMonitor&) = delete;
 
   void configure(const config::EdgeConfig& config);
-  // Where one more worker writes its lag, in microseconds.
+  // Registers a worker. Returns the variable to which it writes its event loop lag, in microseconds.
   std::atomic<std::int64_t>& add_worker() { return lags_us_.emplace_back(0); }
   void report_metrics(stats::MetricSink& to) const;
 
-  // --- any thread ---
+  // --- Thread-safe methods ---
   bool is_enabled() const { return is_enabled_; }
   LoadShedPolicy::Thresholds bounds() const { return {lag_us_, queue_}; }
   double memory_usage() const { return memory_usage_; }
-  // 0 as long as closing idle connections frees enough descriptors; see `reserve`.
+  // Returns the fraction of file descriptors in use, or 0 while closing idle connections frees enough of
+  // them; see `reserve`.
   double descriptor_pressure() const { return descriptor_pressure_; }
-  // Tells operators, now and then, that requests are refused.
+  // Logs, with rate limiting, that requests are being shed.
   void log_shedding(ShedReason cause, std::int64_t now_ms);
 
  private:
@@ -53,10 +55,11 @@ class ResourceMonitor {
   const Say say_;
   const CacheControls cache_;
   std::uint64_t cache_bytes_ = UINT64_MAX;
-  const int statm_fd_;  // stays open, as no descriptor may be free when it is needed
+  const int statm_fd_;  // /proc/self/statm; kept open because no descriptor may be free when it is needed
   std::uint64_t memory_bytes_ = UINT64_MAX;
   int descriptor_limit_ = 0;
-  double clients_descriptors_ = 0;  // the share that idle clients, and half of the reserve, may take
+  // Fraction of descriptors available to idle clients, including half of the reserve.
+  double clients_descriptors_ = 0;
   std::deque<double> last_descriptors_;
   std::int64_t next_trim_ms_ = 0;
   std::deque<std::atomic<std::int64_t>> lags_us_;

@@ -6,11 +6,13 @@
 namespace meridian::edge::limits {
 namespace {
 
-// In multiples of the bound on lag: how long a queue must stand, and where each step begins and is whole.
+// Thresholds, as multiples of the lag limit: how long a queue must persist, and where each shedding step
+// starts and reaches 100%.
 constexpr std::int64_t kStandingLags = 20, kSevereLags = 40;
 constexpr double kFirstMiss = 2, kAllMisses = 6, kFirstHit = 8, kAllHits = 16;
 constexpr unsigned kStandingRounds = 4;
-// A quarter of the streams make a quarter of the queue: that must not look like the end of the overload.
+// Reducing the streams to a quarter also reduces the queue to a quarter, which must not be mistaken for the
+// end of the overload.
 constexpr std::int64_t kCalmFraction = 4;
 constexpr std::int64_t kCalmMs = 10'000;
 
@@ -42,7 +44,7 @@ bool LoadShedPolicy::record_sample(const LoopRoundSample& round, const Threshold
   severe_us_ = lags_ >= kAllMisses ? severe_us_ + lag_us : 0;
   const bool is_severe = severe_us_ >= kSevereLags * bounds.lag_us;
   lag_.hits = is_severe ? ShedLevel::kMaxHits * ramp(lags_, kFirstHit, kAllHits) : 0;
-  // The steps end in reverse order: a queue that is short only because hits are refused has no room for
+  // Shedding steps end in reverse order: a queue that is short only because hits are shed has no capacity for
   // misses.
   if (lag_.hits > 0) no_misses_until_ms_ = now_ms + kSevereLags * bounds.lag_us / 1000;
   lag_.misses = now_ms < no_misses_until_ms_ ? 1 : ramp(lags_, kFirstMiss, kAllMisses);
@@ -68,7 +70,8 @@ void LoadShedPolicy::detect_standing_queue(std::int64_t lag_us, const Thresholds
 void LoadShedPolicy::record_sample(double memory, double descriptors) {
   apply_resource_usage(memory, ShedReason::kMemory, memory_);
   memory_.hits = ShedLevel::kMaxHits * ramp(memory, kFullMemory, 1);
-  // A hit needs no descriptor, and neither does a miss that finds an idle connection to its origin.
+  // Shed at most half of the misses: a hit needs no descriptor, and neither does a miss that reuses an idle
+  // origin connection.
   apply_resource_usage(descriptors, ShedReason::kDescriptors, descriptors_);
   descriptors_.misses /= 2;
 }

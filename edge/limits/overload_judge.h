@@ -6,27 +6,28 @@
 
 namespace meridian::edge::limits {
 
-// Decides from one worker's measurements how much load it sheds. Knows neither clock nor loop.
+// Decides from one worker's measurements how much load it sheds. Uses no clock or event loop.
 //
-// Lag is the processor time of one round through all waiting work. A process that is stopped, or gets no
-// processor, has none. Only a persistent queue counts: a burst is worked off. The shares that are refused
-// grow with the lag, so the queue settles where the worker is just able to serve the rest.
+// Lag is the CPU time of one round through all pending work, so a process that is stopped or starved of CPU
+// has none. Only a standing queue counts; bursts are absorbed. The shed fractions grow with the lag, so the
+// queue settles where the worker can just serve the rest.
 class LoadShedPolicy {
  public:
   struct LoopRoundSample {
     std::int64_t work_us = 0;
-    std::uint64_t requests = 0;  // that ended in it
+    std::uint64_t requests = 0;  // number of requests completed in the round
   };
   struct Thresholds {
-    std::int64_t lag_us = 0;  // 0: lag does not count
+    std::int64_t lag_us = 0;  // lag threshold; 0 disables shedding by lag
     std::uint64_t queue = 0;
   };
-  // From this share of its memory on, the process is about to be killed.
+  // At this fraction of its memory limit, the process is about to be OOM-killed.
   static constexpr double kFullMemory = 0.99;
 
-  // Returns whether the queue is long enough that the next round should be measured too.
+  // Records a measured round. Returns true if the queue is long enough that the next round should be measured
+  // too.
   bool record_sample(const LoopRoundSample& round, const Thresholds& bounds, std::int64_t now_ms);
-  // The shares of memory and descriptors that are in use.
+  // Records the fractions of memory and file descriptors in use.
   void record_sample(double memory, double descriptors);
   ShedLevel shed_level() const;
 
@@ -34,11 +35,11 @@ class LoadShedPolicy {
   void detect_standing_queue(std::int64_t lag_us, const Thresholds& bounds, std::int64_t now_ms);
 
   ShedLevel lag_, memory_, descriptors_;
-  std::int64_t standing_us_ = 0;  // work since the queue was last short
+  std::int64_t standing_us_ = 0;  // CPU time since the queue was last short
   unsigned standing_rounds_ = 0;
-  double lags_ = 0;             // smoothed, in multiples of the bound
-  std::int64_t severe_us_ = 0;  // work since refusing all misses was last enough
-  std::int64_t busy_ms_ = 0;    // when the queue was last worth noticing
+  double lags_ = 0;             // smoothed lag, as a multiple of the threshold
+  std::int64_t severe_us_ = 0;  // CPU time since shedding all misses was last sufficient
+  std::int64_t busy_ms_ = 0;    // the last time at which the queue was significant
   std::int64_t no_misses_until_ms_ = 0;
 };
 

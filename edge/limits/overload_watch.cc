@@ -18,8 +18,8 @@ std::uint64_t sum_of(const stats::ThreadCounters& counters, stats::Counter<Label
 
 }  // namespace
 
-// A first post may keep the place in the kernel's list that an earlier one had. A whole round lies between
-// that and a second one.
+// Posts twice: the first post may inherit an earlier post's position in the kernel's ready list, but a full
+// round lies between it and the second.
 WorkerLagMonitor::WorkerLagMonitor(EventLoop& loop, ResourceMonitor& gauge, stats::ThreadCounters& counters,
                                    ShedLevel& pressure, std::function<void()> out_of_memory)
     : loop_(loop),

@@ -11,12 +11,12 @@
 
 namespace meridian::edge::limits {
 
-// Measures the lag of one worker, and keeps its pressure up to date. Requests pay nothing for that: now and
-// then the watch posts work to its own loop, which waits behind every connection that is ready. On the
-// worker's loop; destroyed only while that does not run.
+// Measures one worker's event loop lag and updates its load shedding level. Adds no cost per request: it
+// periodically posts a task to its own loop, which runs after all ready connections. Used on the worker's
+// loop; destroy it only while that loop is stopped.
 class WorkerLagMonitor {
  public:
-  // `out_of_memory` is called at each look while the process is about to be killed.
+  // `out_of_memory` is called at each measurement while the process is about to be OOM-killed.
   WorkerLagMonitor(EventLoop& loop, ResourceMonitor& gauge, stats::ThreadCounters& counters,
                    ShedLevel& pressure, std::function<void()> out_of_memory);
 

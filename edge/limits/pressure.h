@@ -4,13 +4,13 @@
 
 namespace meridian::edge::limits {
 
-// A worker's current steps against overload. Each step begins only when the one before it is taken in full.
+// A worker's current load shedding steps. Each step begins only when the previous step is fully applied.
 struct ShedLevel {
-  // Refusing a hit saves little, so some are always served.
+  // Maximum fraction of cache hits to shed. Shedding a hit saves little, so some are always served.
   static constexpr double kMaxHits = 0.9;
 
   bool fewer_streams = false;
-  double misses = 0;  // the share that is refused
+  double misses = 0;  // fraction of cache misses that are shed
   double hits = 0;
   ShedReason cause = ShedReason::kLag;
 };

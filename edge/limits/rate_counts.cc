@@ -5,7 +5,8 @@
 namespace meridian::edge::limits {
 namespace {
 
-// For so long, and the way there, the other edges do not know of a request.
+// Interval between count messages. Other edges learn of a request after at most this time plus the network
+// delay.
 constexpr std::int64_t kSendIntervalMs = 20;
 constexpr std::int64_t kPausedMs = 500;
 
@@ -41,7 +42,7 @@ Result<void> RateLimitCounters::set_peers(std::vector<Peer> peers, std::string h
   return {};
 }
 
-// What waits for an edge that stays is still sent to it.
+// Reuses the sender of each edge that remains, so that its queued counts are still sent.
 void RateLimitCounters::update_senders(const std::vector<Peer>& peers, const std::string& hop) {
   std::map<std::string, std::unique_ptr<RateCountSender>> senders;
   for (const Peer& peer : peers) {
@@ -72,7 +73,7 @@ int RateLimitCounters::receive_counts(std::string_view edge, std::string_view te
   const std::optional<wire::RateLimitUsageMessage> message = wire::parse_rate_limit_usage(text);
   if (!message) return 400;
   const RateLimitPeers::MessageStatus heard = peer_tracker_.record_message(edge, message->id, now_ms);
-  // This edge has not heard of the other one yet, and so tells it nothing.
+  // The sender is not yet a known peer, so this edge sends it no counts either.
   if (heard == RateLimitPeers::MessageStatus::kUnknownSender) return 409;
   if (heard == RateLimitPeers::MessageStatus::kNew) {
     for (const wire::RateLimitUsage& count : message->counts)

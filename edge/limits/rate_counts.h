@@ -17,9 +17,9 @@
 
 namespace meridian::edge::limits {
 
-// The counts of an edge's rate limits, here and in its region. A thread of its own tells the other
-// edges, so that neither a request nor a reload delays that. The thread begins with the first limit across a
-// region. Created, configured and destroyed on the main thread.
+// The rate limit counters of this edge, synchronized with the other edges of its region. A dedicated thread
+// sends the counts, so that neither requests nor reloads delay them. The thread starts with the first
+// region-wide limit. Created, configured and destroyed on the main thread.
 class RateLimitCounters {
  public:
   explicit RateLimitCounters(std::size_t max_keys) : table_(max_keys, system_random().u64()) {}
@@ -31,15 +31,16 @@ class RateLimitCounters {
     RateLimitPeers::Member member;
     http::ServerEndpoint server;
   };
-  // The other edges of the region; none where no limit holds across it. `hop`: see CountSender::use().
+  // Sets the other edges of the region; pass none if there is no region-wide limit. For `hop`, see
+  // CountSender::use().
   [[nodiscard]] Result<void> set_peers(std::vector<Peer> peers, std::string hop);
   void report_metrics(stats::MetricSink& to) const;
 
-  // --- any thread ---
+  // --- Thread-safe methods ---
   RateLimitTable& table() { return table_; }
   bool has_peers() const { return has_peers_.load(std::memory_order_relaxed); }
   double quota_share() const { return peer_tracker_.quota_share(); }
-  // Takes the message of another edge. Returns the status of the answer.
+  // Processes a count message from another edge. Returns the HTTP status for the response.
   int receive_counts(std::string_view edge, std::string_view text, std::int64_t now_ms);
 
  private:
@@ -51,7 +52,7 @@ class RateLimitCounters {
   RateLimitPeers peer_tracker_;
   std::atomic<bool> has_peers_{false};
   std::atomic<std::uint64_t> dropped_{0};
-  // Used by the thread.
+  // The following members are used by the sender thread.
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
   std::map<std::string, std::unique_ptr<RateCountSender>> senders_;

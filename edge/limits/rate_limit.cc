@@ -10,8 +10,8 @@
 namespace meridian::edge::limits {
 namespace {
 
-// One subscriber has a whole /64 of IPv6. Those behind a translator share its prefix, and count as the IPv4
-// clients that they are.
+// IPv6 clients are keyed by /64, since one subscriber has a whole /64. Clients behind an IPv4-to-IPv6
+// translator share its prefix, so they are keyed by their embedded IPv4 address.
 void append_client(const SocketAddress& client, std::string& to) {
   const SocketAddress address = embedded_v4(client);
   if (address.family() == AF_INET) {
@@ -23,14 +23,14 @@ void append_client(const SocketAddress& client, std::string& to) {
   }
 }
 
-// Tells a rule from the others of its site, wherever it stands among them.
+// Returns a string that identifies a rule within its site, independent of the rule's position.
 std::string scope_of(const config::RuleConfig& rule) {
   std::string scope = "rule";
   for (const std::string& path : rule.paths) scope.append(" ").append(path);
   for (const config::RuleConditionConfig* const condition : {&rule.when, &rule.unless}) {
     const config::FlatConfig unset = config::flatten_config(config::RuleConditionConfig());
     scope += '\n';
-    // Only what is set: a later release may know more conditions.
+    // Include only conditions that are set, so that the ID stays stable if a later release adds conditions.
     for (const auto& [key, value] : config::flatten_config(*condition)) {
       const auto usual = unset.find(key);
       if (usual == unset.end() || usual->second != value) scope.append(key).append("=").append(value) += ' ';
@@ -41,7 +41,7 @@ std::string scope_of(const config::RuleConfig& rule) {
 
 }  // namespace
 
-// A limit keeps its counts when its number of requests changes.
+// The ID excludes the number of requests, so a limit keeps its counts when that number changes.
 std::vector<RateLimit> RateLimit::build_for_site(const config::SiteConfig& site,
                                                  const config::RuleConfig* rule) {
   std::vector<RateLimit> limits;
@@ -98,7 +98,7 @@ std::uint64_t RateLimit::compute_key(const RequestAttributes& subject, std::stri
   for (const KeyPart& part : parts_) {
     std::string_view text;
     if (part.by == KeySource::kPath) text = subject.path;
-    // The first line alone, or a client would get a new key with each line that it adds.
+    // Use only the first header line; otherwise a client could get a new key by adding lines.
     const http::Field* const field = part.by == KeySource::kHeader ? subject.fields.find(part.name) : nullptr;
     if (field != nullptr) text = field->value;
     const wire::Json* const claim = part.by == KeySource::kClaim && subject.claims != nullptr
@@ -112,7 +112,7 @@ std::uint64_t RateLimit::compute_key(const RequestAttributes& subject, std::stri
       has_text = true;
     }
   }
-  // A client that chooses a text could otherwise make its hash that of somebody else.
+  // Use SHA-256 for client-chosen text, so that a client cannot craft a collision with another client's key.
   return has_text ? hash_bytes(sha256(scratch), id_) : hash_bytes(scratch, id_);
 }
 

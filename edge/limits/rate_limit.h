@@ -13,39 +13,42 @@
 
 namespace meridian::edge::limits {
 
-// One `limit` of a site, in the form that requests need. Immutable once its site is made.
+// One `limit` of a site, compiled for use by requests. Immutable once its site is built.
 class RateLimit {
  public:
-  // The limits of a site. `rule`: the one that has set them; nullptr: the site itself has.
+  // Builds the rate limits of a site. `rule` is the rule that defines them, or nullptr if the site itself
+  // does.
   static std::vector<RateLimit> build_for_site(const config::SiteConfig& site,
                                                const config::RuleConfig* rule);
 
-  // When a request meets the limit: at once, when its claims are verified, or before the origin is asked.
+  // When a limit is checked: on arrival of the request, after its token claims are verified, or before the
+  // origin fetch.
   enum class Stage : std::uint8_t { kRequest, kVerified, kFetch };
-  // The facts about a request that a limit can use.
+  // The request attributes from which a limit's key is built.
   struct RequestAttributes {
     const SocketAddress& client;
     const http::FieldList& fields;
-    std::string_view path;     // in normal form, without the query; only needed if needs_path()
-    const wire::Json* claims;  // nullptr: none were verified
+    std::string_view path;     // normalised, without the query; required only if needs_path()
+    const wire::Json* claims;  // verified token claims; nullptr if there are none
   };
 
   // Limits with the same id share their counts.
   std::uint64_t id() const { return id_; }
-  // The path patterns of the limit's rule, in the form that matches normalised paths. Empty: all paths.
+  // Returns the normalised path patterns of the limit's rule. Empty means all paths.
   const std::vector<std::string>& paths() const { return paths_; }
   void set_paths(const std::vector<std::string>& paths) { paths_ = paths; }
   Stage stage() const { return stage_; }
   bool needs_path() const;
   bool exempts(const SocketAddress& client) const;
-  // The same in every edge, and after a reload. Uses the memory of `scratch`.
+  // Returns the request's rate limit key, which is the same on every edge and across reloads. `scratch` is a
+  // temporary buffer.
   std::uint64_t compute_key(const RequestAttributes& subject, std::string& scratch) const;
 
   const std::string& name() const { return name_; }
   const wire::RateLimitQuota& quota() const { return quota_; }
   bool is_regional() const { return config_.across == config::RateLimitScope::kRegion; }
   bool is_enforced() const { return config_.enforce; }
-  // Appends the field lines that tell a client of this limit, unless it is hidden
+  // Appends the RateLimit and RateLimit-Policy headers, unless the limit is hidden
   // (draft-ietf-httpapi-ratelimit-headers).
   void append_headers(const QuotaStatus& standing, std::string& lines) const;
 
@@ -53,7 +56,7 @@ class RateLimit {
   enum class KeySource : std::uint8_t { kClient, kHeader, kClaim, kPath };
   struct KeyPart {
     KeySource by;
-    std::string name;  // of the header or claim
+    std::string name;  // name of the header or claim
   };
   RateLimit(const config::LimitConfig& config, std::string_view identity);
 
@@ -67,10 +70,10 @@ class RateLimit {
   std::string policy_line_;
 };
 
-// Whether the edges of a region must tell each other what they count.
+// Returns true if any rate limit is region-wide, so that the region's edges must exchange their counts.
 bool has_regional_limits(const config::EdgeConfig& config);
 
-// Whole seconds, as header fields have them: a client that waits so long has waited long enough.
+// Converts a wait time to whole seconds for a header, rounding up so that the client waits long enough.
 constexpr std::int64_t ceil_to_seconds(std::int64_t wait_ms) { return (wait_ms + 999) / 1000; }
 
 }  // namespace meridian::edge::limits

@@ -24,7 +24,7 @@ KeyRateCounter* RateLimitTable::find(Shard& shard, std::size_t set, const Query&
   return nullptr;
 }
 
-// Nullptr: there is no place.
+// Returns nullptr if the set is full of keys that are being limited.
 KeyRateCounter* RateLimitTable::insert(Set& set, const Query& query, std::int64_t now_ms, bool& is_crowded) {
   for (Entry& entry : set) entry.count.advance(now_ms);
   std::erase_if(set, [](const Entry& entry) { return entry.count.used_fraction() <= 0; });
@@ -41,7 +41,7 @@ KeyRateCounter* RateLimitTable::insert(Set& set, const Query& query, std::int64_
   return &set.back().count;
 }
 
-// False: there is no room to note it.
+// Returns false if the shard has too many unsent counts to record this one.
 bool RateLimitTable::record_unsent(Shard& shard, const Query& query, std::int32_t passed) {
   if (!query.is_shared) return true;
   if (shard.unsent.size() >= kMaxUnsent && !shard.unsent.contains(query.key)) return false;

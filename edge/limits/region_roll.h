@@ -12,34 +12,36 @@
 
 namespace meridian::edge::limits {
 
-// Tracks which other edges of the region send their counts to this one. A silent edge may still serve
-// clients, so its share of every limit is left to it. Times are monotonic. Any thread.
+// Tracks which other edges of the region send their rate limit counts to this edge. A silent edge may still
+// serve clients, so its share of every limit stays reserved for it. Times are monotonic. Thread-safe.
 class RateLimitPeers {
  public:
   static constexpr std::int64_t kSilentMs = 3000;
-  // An edge that has said that it counts nothing is asked again long before this has passed.
+  // How long an edge's report that it has no region-wide limit stays valid. The edge is polled again well
+  // before that.
   static constexpr std::int64_t kExemptMs = 30'000;
 
   struct Member {
     std::string name;
-    bool is_leaving = false;  // the edge drains, and no longer has a share
+    bool is_leaving = false;  // true if the edge is draining and no longer has a share of the quota
   };
-  // The other edges. New ones count as heard now.
+  // Sets the other edges of the region. New edges are treated as if they had just sent a message.
   void set_members(const std::vector<Member>& members, std::int64_t now_ms) EXCLUDES(mutex_);
 
   enum class MessageStatus : std::uint8_t { kNew, kRepeated, kUnknownSender };
-  // A message with this id has come.
+  // Records a message from `edge`. Returns whether it is new, a duplicate, or from an unknown edge.
   MessageStatus record_message(std::string_view edge, std::uint64_t id, std::int64_t now_ms) EXCLUDES(mutex_);
-  // The edge has no limit across the region, and so needs no share.
+  // Records that the edge has no region-wide limit, and so needs no share of the quota.
   void mark_exempt(std::string_view edge, std::int64_t now_ms) EXCLUDES(mutex_);
-  // Whether the edge's last known state is that it needs no share.
+  // Returns true if the edge last reported that it needs no share of the quota.
   bool is_exempt(std::string_view edge) const EXCLUDES(mutex_);
 
-  // Notes that this process has not run for this long. The pause does not count as silence of the others.
+  // Records that this process was suspended for `paused_ms`. That time does not count as silence of the other
+  // edges.
   void record_process_pause(std::int64_t paused_ms, std::int64_t now_ms) EXCLUDES(mutex_);
   // Updates share() for the current time.
   void update_quota_share(std::int64_t now_ms) EXCLUDES(mutex_);
-  // The part of a limit that this edge and those that report to it may use together.
+  // Returns the fraction of a limit that this edge and the edges that report to it may use together.
   double quota_share() const { return quota_share_.load(std::memory_order_relaxed); }
 
  private:
@@ -47,11 +49,11 @@ class RateLimitPeers {
     std::int64_t silent_from_ms = 0;
     bool is_leaving = false;
     bool is_exempt = false;
-    // The ids of the last messages. During an upgrade two processes send under one name.
+    // IDs of the latest messages, for deduplication. During an upgrade, two processes send under one name.
     std::array<std::uint64_t, 16> ids = {};
     std::size_t messages = 0;
   };
-  // Guards what is known of the edges. Held for one message, or for one pass over the region.
+  // Guards `edges_`. Held for one message, or for one pass over the region.
   mutable Mutex mutex_;
   std::map<std::string, PeerState, std::less<>> edges_ GUARDED_BY(mutex_);
   std::atomic<double> quota_share_{1};

@@ -79,7 +79,7 @@ Result<std::shared_ptr<const SniSettings>> build_sni_config(const config::Listen
   if (!tls.folder.empty()) {
     const auto found = certificates_in_folder(tls.folder);
     if (!found) return Failure(found.error());
-    // The usual causes are a copy in progress and a missing mount.
+    // Reject a folder that has become empty: the usual causes are a copy in progress or a missing mount.
     if (found->empty() && previous != nullptr && had_files_in(tls.folder, *previous->files)) {
       return fail(
           ErrorCode::kNotFound, ErrorSource::kOperator,

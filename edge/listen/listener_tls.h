@@ -19,18 +19,18 @@ namespace meridian::edge {
 std::optional<config::ListenConfig> peer_listener_config(const config::EdgeConfig& config,
                                                          bool has_credentials);
 
-// Creates the TLS context of that listener from certificate files.
+// Creates the TLS context of the listener for other edges from certificate files.
 [[nodiscard]] Result<std::shared_ptr<TlsServerContext>> make_peer_listener_tls(
     const config::ListenConfig& listen, const std::string& client_ca_file);
 
 SniContext::Options sni_options(const config::ListenTlsConfig& tls);
 
-// The TLS settings that a listener for clients offers for these sites. `previous` may be nullptr. Fails for a
-// default certificate that cannot be used; other files may be broken.
+// Builds the certificates and TLS settings that a client listener offers for these sites. `previous` may be
+// nullptr. Fails if the default certificate is unusable; other broken files are tolerated.
 [[nodiscard]] Result<std::shared_ptr<const SniSettings>> build_sni_config(
     const config::ListenTlsConfig& tls, std::shared_ptr<const SiteTable> sites, const SniSettings* previous);
 
-// Returns "" if the configuration names no file.
+// Reads the TLS session ticket secret. Returns "" if the configuration names no file.
 [[nodiscard]] Result<std::string> read_ticket_secret(const config::EdgeConfig& config);
 
 // Returns the usable certificate that expires first, or nullptr if there is none.

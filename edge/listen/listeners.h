@@ -21,13 +21,13 @@ namespace meridian::edge {
 
 // An address that the edge listens on.
 struct BoundListener {
-  SocketAddress configured_address;  // as configured: the port may be 0
+  SocketAddress configured_address;  // the configured address; the port may be 0
   config::ListenConfig config;
-  std::shared_ptr<const std::vector<ListenSocket>> sockets;  // one for each worker
-  // Set for a client listener that has TLS.
+  std::shared_ptr<const std::vector<ListenSocket>> sockets;  // one socket per worker
+  // SNI state; set only for a client listener with TLS.
   std::shared_ptr<SniContext> sni;
   std::shared_ptr<const SniSettings> offer;
-  // Set for the listener for other edges.
+  // TLS context; set only for the listener for other edges.
   std::shared_ptr<TlsServerContext> edge_tls;
   std::string client_ca_file;
 
@@ -42,8 +42,8 @@ struct BoundListener {
   Expiry first_expiry() const;
 };
 
-// The listening sockets of an edge: of its configuration's listeners, and of the one for other edges. On the
-// main thread; a set is immutable once it is in use, and its sockets close when nobody holds it any more.
+// The listening sockets of an edge: the configured listeners and the listener for other edges. Main thread
+// only. A set is immutable once in use, and its sockets close when the last reference is released.
 class Listeners {
  public:
   using Set = std::shared_ptr<std::vector<BoundListener>>;
@@ -68,7 +68,7 @@ class Listeners {
   const Set& current() const { return current_; }
   std::vector<const ListenSocket*> sockets() const;
   std::vector<SocketAddress> addresses() const;
-  // Reports TLS handshakes and the state of the certificate files.
+  // Reports metrics on TLS handshakes and on the state of the certificate files.
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
 
  private:

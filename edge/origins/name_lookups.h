@@ -16,8 +16,8 @@
 
 namespace meridian::edge {
 
-// Logs and counts failed DNS lookups: the edge keeps using the old addresses, so the failure
-// would otherwise go unnoticed. Any thread.
+// Logs and counts failed DNS lookups. The edge keeps using the old addresses, so the failures would otherwise
+// go unnoticed. Thread-safe.
 class DnsFailureTracker {
  public:
   using Say = std::function<void(const std::string&)>;
@@ -28,13 +28,14 @@ class DnsFailureTracker {
   struct FailingName {
     std::string name;
     std::string why;
-    std::optional<std::int64_t> out_of_date_ms;  // of the stale addresses in use; empty: there are none
+    // How long the addresses in use have been stale; nullopt if there are none.
+    std::optional<std::int64_t> out_of_date_ms;
   };
-  // The names that were needed recently and whose last lookup has failed.
+  // Returns the recently used names whose last lookup failed.
   std::vector<FailingName> failing_names(std::int64_t now_ms) const EXCLUDES(mutex_);
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
 
-  // The limit of remembered names. Failures of further names are only counted.
+  // Maximum number of failing names to track. Failures of further names are only counted.
   static constexpr std::size_t kMaxNames = 100;
   static constexpr std::int64_t kRememberMs = 300'000;
 
@@ -47,8 +48,9 @@ class DnsFailureTracker {
 
   const Say say_;
   LogRateLimiter pacer_;
-  std::array<std::atomic<std::uint64_t>, 3> counts_{};  // by Resolver::Lookup::End, without kFound
-  // Guards the last failure of each name. Held to note a lookup, or to copy the list.
+  // Failure counts, indexed by Resolver::Lookup::End without kFound.
+  std::array<std::atomic<std::uint64_t>, 3> counts_{};
+  // Guards the last failure of each name. Held to record a lookup or to copy the list.
   mutable Mutex mutex_;
   std::map<std::string, LastFailure, std::less<>> failures_ GUARDED_BY(mutex_);
 };

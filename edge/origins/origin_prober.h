@@ -14,21 +14,21 @@
 
 namespace meridian::edge {
 
-// Probes the origins of all sites with `health_check`, on a thread of its own, so that a busy worker or a
-// reload is not taken for a slow origin. The thread begins with the first such site. Created, used and
-// destroyed on the main thread.
+// Probes the origins of all sites that have `health_check`. Runs on a dedicated thread, so that a busy worker
+// or a reload is not mistaken for a slow origin. The thread starts with the first such site. Created, used
+// and destroyed on the main thread.
 class OriginProber {
  public:
-  using Say = std::function<void(const std::string&)>;  // any thread
+  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   // `lookups` must outlive the prober.
   OriginProber(DnsFailureTracker& lookups, Say say) : lookups_(lookups), say_(std::move(say)) {}
   ~OriginProber() { stop(); }
   OriginProber(const OriginProber&) = delete;
   OriginProber& operator=(const OriginProber&) = delete;
 
-  // The results of the probes, for the sites' groups of origins.
+  // Returns the registry of probe results, which the sites' origin groups read.
   const std::shared_ptr<upstream::ServerHealthRegistry>& health_registry() const { return health_registry_; }
-  // Call it after the site table of this configuration has been built.
+  // Applies a configuration. Call after its site table has been built.
   void configure(const config::EdgeConfig& config);
   void stop();
 

@@ -35,7 +35,8 @@ void DigestSender::send_head(const http::ResponseStart& start) {
   http::FieldList fields;
   http::parse_header_block(lines, fields);
   const std::string_view value = fields.value(http::FieldId::kMeridianFill);
-  // The requesting edge does not read the body of a refusal.
+  // A response without a valid Meridian-Fill header is a refusal, whose body the requesting edge does not
+  // read.
   std::optional<wire::PeerResponseHeader> fill = wire::parse_peer_response_header(value);
   if (!fill) return inner_->send_head(start);
 

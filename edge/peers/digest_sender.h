@@ -13,13 +13,13 @@
 
 namespace meridian::edge {
 
-// Stands between a request and the exchange of an edge that has asked for digests, and sends the response's
-// body as records (lib/wire/body_records.h). The request sees an ordinary exchange.
+// Wraps the exchange of a peer edge that has requested body digests, and sends the response body as
+// checksummed records (lib/wire/body_records.h). The request handler sees an ordinary exchange.
 //
-// Records need chunked framing, and chunks cannot be taken back from a stalled connection. So the body waits
-// in this class, where take_back() can reach it, and the connection holds only the next records.
+// Records need chunked framing, and chunks cannot be reclaimed from a stalled connection. So the body is
+// buffered in this class, where take_back() can reach it, and the connection holds only the next records.
 //
-// On the exchange's loop. Serves one exchange after another.
+// Used on the exchange's event loop. Reusable for successive exchanges.
 class DigestSender final : public http::Exchange, private http::ExchangeHandler {
  public:
   DigestSender() = default;
@@ -74,10 +74,10 @@ class DigestSender final : public http::Exchange, private http::ExchangeHandler 
   http::Exchange* inner_ = nullptr;
   http::ExchangeHandler* handler_ = nullptr;
   std::optional<wire::RecordEncoder> encoder_;  // set while the body is sent as records
-  std::deque<SharedBytes> pending_;             // body bytes that are in no record yet
+  std::deque<SharedBytes> pending_;             // body bytes not yet put into a record
   std::size_t pending_bytes_ = 0;
   bool can_take_back_ = false;
-  std::optional<std::size_t> low_water_;  // the handler waits until at most so many bytes are queued
+  std::optional<std::size_t> low_water_;  // the handler waits until at most this many bytes are queued
   std::optional<std::string> trailers_;   // set from finish() until the final record is sent
 };
 

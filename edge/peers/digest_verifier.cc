@@ -15,7 +15,7 @@ DigestVerifier::DigestVerifier(EventLoop& loop, upstream::Fetch& fetch, upstream
       decoder_(length),
       resumed_(loop, [this] { deliver(); }) {}
 
-// The handler gets the framing of the body, not that of the records.
+// Passes the handler the length of the decoded body, not the chunked framing of the records.
 void DigestVerifier::on_head(const http::ResponseHead& head, std::optional<std::uint64_t>, bool) {
   if (!length_) return handler_.on_head(head, std::nullopt, false);
   const std::string length = std::to_string(*length_);
@@ -75,7 +75,7 @@ void DigestVerifier::pause() {
   if (!trailers_ && !std::exchange(is_fetch_paused_, true)) fetch_.pause();
 }
 
-// The handler expects no events inside this call.
+// Defers delivery, because the handler expects no callbacks from inside this call.
 void DigestVerifier::resume() {
   if (std::exchange(is_paused_, false)) resumed_.schedule();
 }

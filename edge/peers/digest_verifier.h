@@ -13,21 +13,22 @@
 
 namespace meridian::edge {
 
-// Stands between the fetch from an edge that has announced digests and that fetch's handler. The handler sees
-// an ordinary response, and gets only verified bytes: so nothing unverified reaches a client or a tier. A
-// body that fails the check ends with on_error(), like one that breaks off.
+// Verifies the body digests of a peer edge's response, between the fetch and its handler. The handler sees an
+// ordinary response and receives only verified bytes, so nothing unverified reaches a client or the cache. A
+// failed check ends the body with on_error(), like a truncated body.
 //
-// On the fetch's loop. The handler may destroy this object inside any call.
+// Used on the fetch's event loop. The handler may destroy this object inside any callback.
 class DigestVerifier final : public upstream::FetchHandler {
  public:
-  // Reports a failed check, given the reason and the number of good bytes. Returns the handler's error.
+  // Called when verification fails, with the reason and the number of verified bytes. Returns the error to
+  // pass to the handler.
   using OnFailure = std::function<Error(wire::RecordError error, std::uint64_t verified_bytes)>;
 
-  // `length`: of the body, if the other edge has announced it.
+  // `length` is the body length, if the other edge has announced it.
   DigestVerifier(EventLoop& loop, upstream::Fetch& fetch, upstream::FetchHandler& handler,
                  std::optional<std::uint64_t> length, OnFailure on_failure);
 
-  // These replace pause() and resume() of the fetch.
+  // Call these instead of the fetch's own pause() and resume().
   void pause();
   void resume();
 
@@ -48,11 +49,11 @@ class DigestVerifier final : public upstream::FetchHandler {
   const std::optional<std::uint64_t> length_;
   const OnFailure on_failure_;
   wire::RecordDecoder decoder_;
-  std::deque<SharedBytes> verified_;     // not delivered yet, because the handler has paused
+  std::deque<SharedBytes> verified_;     // verified bytes not yet delivered because the handler has paused
   std::optional<std::string> trailers_;  // set once the whole body is verified
   bool is_paused_ = false;
   bool is_fetch_paused_ = false;
-  bool has_ended_ = false;  // the handler has had on_done() or on_error()
+  bool has_ended_ = false;  // true once the handler has received on_done() or on_error()
   DeferredCall resumed_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

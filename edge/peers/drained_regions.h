@@ -10,11 +10,11 @@
 
 namespace meridian::edge {
 
-// Follows in the control plane's stream which regions drain (`meridian region drain`). On the thread of the
-// control state.
+// Tracks, from control plane events, which regions are draining (`meridian region drain`). Runs on the
+// control thread.
 class RegionDrainTracker final : public ControlSubscriber {
  public:
-  // Takes the names of all that drain, whenever that changes.
+  // Called with the names of all draining regions whenever that set changes.
   using Changed = std::function<void(const std::set<std::string>&)>;
   explicit RegionDrainTracker(Changed changed) : changed_(std::move(changed)) {}
 

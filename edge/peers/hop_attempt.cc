@@ -47,7 +47,8 @@ bool PeerRequestAttempt::record_peer_activity() {
   return false;
 }
 
-// 102 is the sign of an edge that has to wait itself, and for us alone; all else is the origin's.
+// A 102 from a peer is a heartbeat and is consumed here. All other 1xx responses come from the origin and are
+// forwarded.
 void PeerRequestAttempt::on_informational(const http::ResponseHead& head) {
   if (!record_peer_activity()) return;
   if (is_origin() || head.status != wire::kPeerProgressStatus)

@@ -14,12 +14,13 @@ namespace meridian::edge {
 class PeerFetch;
 class WorkerPeers;
 
-// One request of a HopFetch, to an edge or to the origin. An attempt that has lost may live on until its edge
-// answers or times out, so that the edge's health is known: a frozen edge would otherwise never count as
-// failed, as another one is always faster. Owned by its HopFetch and then by the PeerView; on one loop.
+// One attempt of a HopFetch: a request to an edge or to the origin. An attempt that loses a hedged race may
+// continue until its edge responds or times out, to learn that edge's health; otherwise a frozen edge would
+// never count as failed, because another is always faster. Owned by its HopFetch and then by the PeerView.
+// Used on one event loop only.
 class PeerRequestAttempt final : public upstream::FetchHandler {
  public:
-  // The origin: `step.role` is kNone.
+  // For an attempt to the origin, `step.role` is kNone.
   PeerRequestAttempt(PeerFetch& fetch, WorkerPeers& peers, stats::ThreadCounters& counters,
                      const PeerRouteStep& step, bool is_hedge);
   PeerRequestAttempt(const PeerRequestAttempt&) = delete;
@@ -32,14 +33,14 @@ class PeerRequestAttempt final : public upstream::FetchHandler {
   bool is_origin() const { return step_.role == wire::PeerRequestRole::kNone; }
   bool is_hedge() const { return is_hedge_; }
   bool has_responded() const { return has_responded_; }
-  // Whether the edge has sent a heartbeat, which it does not when it answers from its cache.
+  // Returns true if the edge has sent a heartbeat (102), which it does not do when it serves from its cache.
   bool has_sent_heartbeat() const { return has_sent_heartbeat_; }
-  // How long the edge had been silent when its last sign of life came.
+  // Returns how long the edge had been silent before its latest heartbeat or response.
   std::int64_t silent_ms() const { return silent_ns_ / 1'000'000; }
-  // Counts how the attempt has ended; only the first call counts.
+  // Records the outcome of the attempt in the metrics. Only the first call has an effect.
   void record_outcome(stats::HopEnd end);
-  // The HopFetch no longer waits: the edge's first sign of life, or the deadline for that, ends the attempt;
-  // or the end of the answer, if that has begun.
+  // Detaches the attempt from its HopFetch. The attempt then ends at the edge's first heartbeat or response,
+  // at the timeout for that, or at the end of a response that has begun.
   void detach() { parent_ = nullptr; }
 
  private:
@@ -52,7 +53,8 @@ class PeerRequestAttempt final : public upstream::FetchHandler {
   void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
                    SharedBytes early) override;
 
-  // The edge has given a sign of life. False: no HopFetch waits, and the attempt is destroyed.
+  // Records a heartbeat or response from the edge. Returns false if the attempt was detached and has now been
+  // destroyed.
   bool record_peer_activity();
 
   PeerFetch* parent_;
@@ -60,7 +62,8 @@ class PeerRequestAttempt final : public upstream::FetchHandler {
   stats::ThreadCounters& counters_;
   const PeerRouteStep step_;
   const bool is_hedge_;
-  std::int64_t last_activity_ns_;  // at first, when it was asked
+  // Time of the latest heartbeat or response; initially the time of the request.
+  std::int64_t last_activity_ns_;
   std::int64_t silent_ns_ = 0;
   bool has_responded_ = false;
   bool has_sent_heartbeat_ = false;

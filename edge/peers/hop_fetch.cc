@@ -13,8 +13,8 @@ namespace {
 
 constexpr int kGatewayTimeout = 504;
 
-// Whether an edge that has asked the origin answers with an old response, as stale-if-error allows. A
-// response without a lifetime can be a second or two old when it is new.
+// Returns true if an edge that contacted the origin has responded with a stale response under stale-if-error.
+// A new response without a freshness lifetime can already be a second or two old.
 bool is_stale_answer(const wire::PeerResponseHeader& fill) {
   return fill.lifetime_s > 0 ? fill.age_s >= fill.lifetime_s : fill.stale_error_s > 0 && fill.age_s > 2;
 }
@@ -56,7 +56,7 @@ PeerFetch::~PeerFetch() {
   while (!attempts_.empty()) drop_attempt(*attempts_.back());
 }
 
-// --- who is asked
+// --- Starting attempts
 
 void PeerFetch::try_next_step() {
   if (next_ >= route_.size) return send_to_origin();
@@ -67,7 +67,7 @@ void PeerFetch::send_to_peer(const PeerRouteStep& step) {
   wire::PeerRequestHeader hop = spec_.hop;
   hop.role = step.role;
   const std::optional<std::string> value = wire::serialize(hop);
-  // A text of the client's that cannot be said is not worth saying.
+  // If the client address or request ID cannot be serialized, omit both.
   if (!value) {
     spec_.hop.client.clear();
     spec_.hop.request_id.clear();
@@ -75,8 +75,8 @@ void PeerFetch::send_to_peer(const PeerRouteStep& step) {
     hop.role = step.role;
   }
   std::string lines;
-  // This stands before what the client says, as the first of two equal directives counts. An answer that is
-  // stale would make the other edge ask the origin behind it.
+  // This header precedes the client's, because the first duplicate directive wins. min-fresh excludes stale
+  // responses, which would make the other edge revalidate with the origin.
   if (step.is_cache_only) http::append_field(lines, "Cache-Control", "only-if-cached, min-fresh=1");
   lines += spec_.edge_lines;
   http::append_field(lines, wire::PeerRequestHeader::kField,
@@ -116,7 +116,7 @@ void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::Request& requ
                                     : peers_->group(step.edge).start(request, added));
 }
 
-// --- two at once
+// --- Hedging
 
 void PeerFetch::arm_hedge_timer(const PeerRequestAttempt& attempt) {
   hedge_timer_.cancel();
@@ -134,10 +134,10 @@ void PeerFetch::send_hedged_request() {
   try_next_step();
 }
 
-// It is at it: what it waits for, another would have to wait for too.
+// The edge is working on the request, so do not hedge: another edge would have to wait for the same upstream.
 void PeerFetch::on_attempt_activity(PeerRequestAttempt&) { hedge_timer_.cancel(); }
 
-// --- how an attempt ends
+// --- Attempt completion
 
 void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::ResponseHead& head,
                                 std::optional<std::uint64_t> length, bool no_body) {
@@ -146,15 +146,16 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
     const std::string_view fill_header = head.fields.value(http::FieldId::kMeridianFill);
     const std::optional<wire::PeerResponseHeader> fill =
         has_one_fill_header ? wire::parse_peer_response_header(fill_header) : std::nullopt;
-    // A passed request has no key that both edges must agree on.
+    // A relayed request that bypasses the cache has no key that both edges must agree on.
     const bool is_pass = spec_.hop.relay == wire::PeerRelayMode::kPass;
     if (!fill || (!is_pass && fill->key_hash != spec_.key_hash)) {
       record_rejection(head, has_one_fill_header && head.status >= 400 ? wire::parse_peer_refusal(fill_header)
                                                                        : std::nullopt);
       const bool refused = refusal_.has_value();
-      // An edge does not answer like this; but one that refuses a request as too long or malformed has only
-      // stricter limits, and what a client can say must not make it look broken. Where this was a trial, it
-      // has ended well for whoever knows no more than that there was an answer.
+      // A healthy edge does not respond like this, so count a failure. Exempt 4xx: an edge that rejects a
+      // request as too long or malformed just has stricter limits, and a client must not be able to make it
+      // look broken. A circuit breaker trial has so far been counted as a success, because a response
+      // arrived.
       const auto pass = attempt.fetch().info().trial ? CircuitBreaker::Admission::kTrial
                                                      : CircuitBreaker::Admission::kNormal;
       if (!refused && head.status / 100 != 4)
@@ -164,7 +165,7 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
                                {ErrorCode::kInvalid, ErrorSource::kOrigin, true,
                                 "the other edge refused, or answered for another key"});
     }
-    // It does not know these rules, or not this field.
+    // The peer has different rules for the site, or runs a release without this field.
     if (fill->rules != spec_.hop.rules)
       return on_attempt_failed(
           attempt, HopEnd::kRefused,
@@ -182,14 +183,15 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
       return on_attempt_failed(
           attempt, HopEnd::kFailed,
           {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the origin fails for the shield"});
-    // A cached response says nothing about the origin.
+    // Only a response that the edge had to fetch shows the origin's state; a cache hit does not.
     if (attempt.has_sent_heartbeat() && !is_shield(attempt.step()))
       finish_shield_comparison(head.status < 500 && !is_stale_answer(*fill));
     const PeerTable& table = peers_->table();
     const bool is_from_here = table.edges()[attempt.step().edge].region == table.region();
     peer_response_ = PeerResponseInfo{*fill, is_from_here, is_from_here && attempt.step().is_cache_only,
                                       attempt.silent_ms()};
-  } else if (!head.fields.has(http::FieldId::kMeridianFill)) {  // not from a relay's cache
+    // The origin itself responded, not a relay's cache.
+  } else if (!head.fields.has(http::FieldId::kMeridianFill)) {
     finish_shield_comparison(head.status < 500);
   }
   select_winner(attempt);
@@ -203,7 +205,8 @@ bool PeerFetch::is_shield(const PeerRouteStep& step) const {
          peers_->table().edges()[step.edge].region == spec_.shield.region;
 }
 
-// Reports the shield's answer to its monitor. Returns false if the next path should answer instead.
+// Reports the shield's response to its monitor. Returns false if the request should be repeated on the next
+// path.
 bool PeerFetch::check_shield(const PeerRequestAttempt& attempt, int status,
                              const wire::PeerResponseHeader& fill) {
   ShieldMonitor& monitor = *spec_.shield.monitor;
@@ -218,7 +221,7 @@ bool PeerFetch::check_shield(const PeerRequestAttempt& attempt, int status,
   if (is_route_exhausted() || !monitor.record_failure(status < 500, spec_.key_hash, peers_->loop().now_ms()))
     return true;
   is_comparing_ = true;
-  // The edges of a region share their path to the origin.
+  // Skip the shield's other edges, because the edges of a region share their path to the origin.
   while (next_ < route_.size && is_shield(route_.steps[next_])) ++next_;
   return false;
 }
@@ -228,8 +231,8 @@ void PeerFetch::finish_shield_comparison(bool has_succeeded) {
     spec_.shield.on_change(true);
 }
 
-// An earlier release rejects the role of a passed request with 400, before it forwards anything. A 400
-// of the origin has Via, also from an edge that does not trust this one.
+// An earlier release rejects the role of a cache-bypassing relayed request with 400, before it forwards
+// anything. A 400 from the origin has a Via header, even through an edge that does not trust this edge.
 void PeerFetch::record_rejection(const http::ResponseHead& head,
                                  std::optional<wire::PeerRefusalReason> refusal) {
   refusal_ = refusal;
@@ -244,8 +247,8 @@ void PeerFetch::verify_body(std::optional<std::uint64_t> length) {
       [this](wire::RecordError error, std::uint64_t bytes) { return report_bad_body(error, bytes); });
 }
 
-// The edge is not asked for a while, so that the client's next request takes another path. Its breaker would
-// not open: it has counted the response's head as a success.
+// Suspends the edge for a while, so that the client's next request takes another path. Its circuit breaker
+// would not open, because it has counted the response head as a success.
 Error PeerFetch::report_bad_body(wire::RecordError error, std::uint64_t verified_bytes) {
   const PeerTable& table = peers_->table();
   const std::uint16_t edge = winner_->step().edge;
@@ -290,21 +293,21 @@ void PeerFetch::on_attempt_failed(PeerRequestAttempt& attempt, HopEnd end, const
   }
   const bool was_last = attempt.is_origin();
   const Error kept = error;
-  // It is over, so there is nothing that it could still show. The connection can be used again behind an
-  // answer that is read to its end.
+  // The attempt has ended, so it yields no further health information. After a cache miss, keep it until its
+  // response is read to the end, so that the connection can be reused.
   const auto found = std::find_if(attempts_.begin(), attempts_.end(),
                                   [&](const auto& one) { return one.get() == &attempt; });
   std::unique_ptr<PeerRequestAttempt> over = std::move(*found);
   attempts_.erase(found);
   if (end == HopEnd::kAbsent) peers_->adopt_detached_attempt(std::move(over));
   peer_response_.reset();
-  // Another one is still at it.
+  // Another attempt is still running.
   if (!attempts_.empty()) return;
   if (was_last || is_route_exhausted()) return handler_.on_error(kept);
   try_next_step();
 }
 
-// --- what the asker does
+// --- upstream::Fetch interface
 
 void PeerFetch::send_body(std::string_view bytes) {
   if (!attempts_.empty()) attempts_.back()->fetch().send_body(bytes);

@@ -26,56 +26,58 @@ struct PeerRequestSpec {
   http::Method method;
   std::string method_name;
   std::string path;
-  std::string origin_authority;  // empty: the origin's own
-  std::string origin_lines;      // header fields for the origin
+  std::string origin_authority;  // Host for the origin; empty to use the origin's own name
+  std::string origin_lines;      // serialized headers for the origin
   std::uint64_t origin_hash;
   std::string edge_authority;
-  std::string edge_lines;                            // header fields for edges, without Meridian-Hop
-  wire::PeerRequestHeader hop;                       // the role is set for each edge that is asked
+  std::string edge_lines;       // serialized headers for edges, without Meridian-Hop
+  wire::PeerRequestHeader hop;  // the Meridian-Hop value; its role is set separately for each edge
   std::shared_ptr<upstream::AttemptTracer> watcher;  // see upstream::Request
   std::uint64_t key_hash = 0;
   // Only a request to a relay can have a body or be an upgrade.
   bool has_body;
   std::optional<std::uint64_t> body_length;
   bool upgrade;
-  // Whether the purges that this edge knows allow the use of another edge's answer.
+  // Returns true if the purges known to this edge allow using another edge's response.
   std::function<bool(const http::ResponseHead& head, const wire::PeerResponseHeader& fill)> is_usable = {};
-  // The site's shield, if the route may lead there.
+  // The site's shield region, if the route may include it.
   struct Shield {
     std::string_view region;
-    ShieldMonitor* monitor = nullptr;  // nullptr: there is no shield
+    ShieldMonitor* monitor = nullptr;  // nullptr if the site has no shield
     std::function<void(bool is_bypassed)> on_change = {};
   };
   Shield shield = {};
 };
 
-// A fetch that asks other edges before the origin. The edges of the route are asked one after the other: the
-// next one when one fails, or in addition when one is slow (a hedge). The first usable head wins, and other
-// attempts are dropped. The handler sees a fetch like any other.
-// Owned by the caller that started the fetch; on one loop.
+// A fetch that tries other edges before the origin. The edges of the route are tried in order: the next one
+// when an edge fails, or in parallel when an edge is slow (a hedged request). The first usable response head
+// wins, and other attempts are dropped. The handler sees an ordinary fetch. Owned by the caller that started
+// it; used on one event loop only.
 class PeerFetch final : public upstream::Fetch {
  public:
   // Starts the request to the origin.
   using StartOrigin = std::function<std::unique_ptr<upstream::Fetch>(const upstream::Request& request,
                                                                      upstream::FetchHandler& handler)>;
 
-  // The handler must outlive the fetch, or drop it. The constructor does not call the handler. Without an
-  // `origin` the route must have an edge, and the fetch fails when none of its edges gives a usable answer.
+  // The handler must outlive the fetch or destroy it. The constructor does not call the handler. If `origin`
+  // is empty, the route must contain an edge, and the fetch fails if no edge returns a usable response.
   PeerFetch(stats::ThreadCounters& counters, std::shared_ptr<WorkerPeers> peers, const PeerRoute& route,
             PeerRequestSpec spec, StartOrigin origin, upstream::FetchHandler& handler);
   ~PeerFetch() override;
 
-  // From on_head() on: the answering edge's statement about its answer; nullptr if the origin answered.
+  // Metadata of a response from another edge. answer() returns it from on_head() on, or nullptr if the origin
+  // responded.
   struct PeerResponseInfo {
     wire::PeerResponseHeader fill;
-    bool is_same_region = false;          // from an edge of this region
-    bool is_from_previous_owner = false;  // from the key's previous owner
-    std::int64_t delay_ms = 0;            // since its last sign of life: the answer may be so old
+    bool is_same_region = false;          // true if the response came from an edge of this region
+    bool is_from_previous_owner = false;  // true if the response came from the key's previous owner
+    // Time between the edge's last heartbeat and its response; added to the response's age.
+    std::int64_t delay_ms = 0;
   };
   const PeerResponseInfo* peer_response() const { return peer_response_ ? &*peer_response_ : nullptr; }
 
-  // From on_error() on, about the last edge that was asked: its reason if it has refused, and whether the
-  // request has certainly had no effect at the origin.
+  // Valid from on_error() on, for the last edge tried: refusal() returns its reason if it refused the
+  // request; is_unprocessed() returns true if the request certainly had no effect at the origin.
   std::optional<wire::PeerRefusalReason> refusal() const { return refusal_; }
   bool is_unprocessed() const { return is_unprocessed_; }
 
@@ -89,7 +91,7 @@ class PeerFetch final : public upstream::Fetch {
 
  private:
   friend class PeerRequestAttempt;
-  // The events of one attempt.
+  // Callbacks from the attempts.
   void on_attempt_activity(PeerRequestAttempt& attempt);
   void on_attempt_head(PeerRequestAttempt& attempt, const http::ResponseHead& head,
                        std::optional<std::uint64_t> length, bool no_body);
@@ -104,7 +106,7 @@ class PeerFetch final : public upstream::Fetch {
   bool is_shield(const PeerRouteStep& step) const;
   bool check_shield(const PeerRequestAttempt& attempt, int status, const wire::PeerResponseHeader& fill);
   void finish_shield_comparison(bool has_succeeded);
-  // Whether no edge or origin is left to ask.
+  // Returns true if no edge or origin is left to try.
   bool is_route_exhausted() const { return next_ >= route_.size + (origin_ ? 1 : 0); }
   void arm_hedge_timer(const PeerRequestAttempt& attempt);
   void send_hedged_request();
@@ -119,14 +121,16 @@ class PeerFetch final : public upstream::Fetch {
   PeerRequestSpec spec_;
   const StartOrigin origin_;
   upstream::FetchHandler& handler_;
-  std::size_t next_ = 0;  // of the route; one more when the origin was asked
-  std::vector<std::unique_ptr<PeerRequestAttempt>> attempts_;  // two at most
+  std::size_t next_ = 0;  // index of the next step of the route; one past the end once the origin was tried
+  std::vector<std::unique_ptr<PeerRequestAttempt>> attempts_;  // the running attempts; at most two
   PeerRequestAttempt* winner_ = nullptr;
   std::optional<PeerResponseInfo> peer_response_;
-  std::unique_ptr<DigestVerifier> verifier_;  // of the winner's body; nullptr if that has no digests
+  // Verifies the winning attempt's body; nullptr if the body has no digests.
+  std::unique_ptr<DigestVerifier> verifier_;
   std::optional<wire::PeerRefusalReason> refusal_;
   bool is_unprocessed_ = false;
-  bool is_comparing_ = false;  // the shield has failed, and the request is repeated on the next path
+  // True if the shield has failed and the request is being repeated on the next path.
+  bool is_comparing_ = false;
   Timer hedge_timer_;
   upstream::FetchInfo no_info_;
 };

@@ -9,8 +9,7 @@ using wire::PeerRequestRole;
 using wire::RendezvousHash;
 using StateOf = std::function<EdgeState(std::uint16_t)>;
 
-// The sum over a region of what is running there; as far as this edge knows, it has nothing running at
-// itself.
+// Returns the number of in-flight requests from this edge to a region's other edges.
 std::uint64_t running_in(const RegionRing& region, const StateOf& state_of) {
   std::uint64_t total = 0;
   for (const std::uint16_t edge : region.edges) {
@@ -19,9 +18,9 @@ std::uint64_t running_in(const RegionRing& region, const StateOf& state_of) {
   return total;
 }
 
-// The key's choices in a region, down to this edge itself: what comes behind it in the order has no better
-// claim to the key than this one. An edge that is broken is left out; one with too much running is asked only
-// when there is nobody else, not even ourselves.
+// Adds a region's edges in the key's ring order, stopping at this edge, because later edges have a weaker
+// claim to the key. Unusable edges are skipped. An overloaded edge is used only if there is no alternative,
+// not even this edge.
 void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery& query,
                 const StateOf& state_of, PeerRoute& to) {
   if (region.edges.empty()) return;
@@ -58,9 +57,9 @@ void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery
   }
 }
 
-// This edge answers for the key: whoever had the key before it may have a fresh response, also where this
-// edge has a hot copy that has expired. None of them asks any further, so that this makes no loop, whatever
-// lists they have.
+// If this edge is responsible for the key, adds the key's previous owners, which may have a fresh response
+// even if this edge's hot copy has expired. They respond only from their cache, so no loop arises even if
+// their member lists differ.
 void add_previous_owners(const RouteQuery& query, const StateOf& state_of, PeerRoute& to) {
   const bool is_asked = query.own != nullptr && query.own->self &&
                         wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShieldPeer);
@@ -74,7 +73,7 @@ void add_previous_owners(const RouteQuery& query, const StateOf& state_of, PeerR
   }
 }
 
-// The same for a key at every edge, and independent of the order of owners.
+// Maps a key to a number in [0, 1) that is the same on every edge and independent of the ring order.
 double key_fraction(std::uint64_t hash) {
   return static_cast<double>((hash * 0x9e3779b97f4a7c15U) >> 11U) * 0x1.0p-53;
 }
@@ -83,8 +82,8 @@ bool is_allowed(const RegionRing& region, const RouteQuery& query) {
   return !query.may_serve || query.may_serve(region);
 }
 
-// The region that stands in for `lost`, which is nullptr for this edge's own region. Where this region stands
-// in for another one, the origin is next.
+// Adds the fallback region for `lost`, which is nullptr for this edge's own region. Adds nothing if this
+// region is itself the fallback; the origin is then next.
 void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const RouteQuery& query,
                          const StateOf& state_of, PeerRoute& to) {
   std::array<RendezvousHash::Index, PeerRoute::kMaxChoices> buffer;
@@ -99,8 +98,8 @@ void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const Rou
   }
 }
 
-// The caches of a region that has returned are old or empty, and those of the region that stood in for it are
-// not. In the last role: what a client asks for, and what another region asks its shield for, is one fetch.
+// A recovered region has stale or empty caches, so it refills from its former fallback regions. Uses the last
+// role, so that a client's request and another region's shield request can share one fetch.
 void add_refill(const RouteQuery& query, const StateOf& state_of, PeerRoute& to) {
   if (query.fallbacks == nullptr || key_fraction(query.hash) < query.own_share) return;
   const PeerRequestRole role = PeerRequestRole::kShieldPeer;
@@ -112,8 +111,8 @@ void add_refill(const RouteQuery& query, const StateOf& state_of, PeerRoute& to)
 
 PeerRoute choose_route(const RouteQuery& query, const StateOf& state_of) {
   PeerRoute route;
-  // Within the region: for a client to the owner, and in the shield region for whom another region has asked
-  // by a list that is not ours. Nobody is asked twice in one region.
+  // Within the region, a client's request goes to the key's owner. So does a shield request from a region
+  // whose member list differs from ours. A request is forwarded at most once per region.
   const PeerRequestRole inside = query.incoming_role == PeerRequestRole::kNone ? PeerRequestRole::kPeer
                                  : query.incoming_role == PeerRequestRole::kShield
                                      ? PeerRequestRole::kShieldPeer
@@ -129,7 +128,8 @@ PeerRoute choose_route(const RouteQuery& query, const StateOf& state_of) {
   if (!wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShield)) return route;
   if (query.shield_share >= 1 || key_fraction(query.hash) < query.shield_share)
     add_region(*query.shield, PeerRequestRole::kShield, query, state_of, route);
-  // Behind the shield, for when it does not answer, and in place of it for keys that it does not get.
+  // The fallback region follows the shield in case that fails, and replaces it for keys that the shield does
+  // not get.
   if (query.fallbacks != nullptr)
     add_fallback_region(query.shield, PeerRequestRole::kShield, query, state_of, route);
   return route;

@@ -21,7 +21,8 @@ class LatencySketch {
     counts_[bucket_index(took_us)].fetch_add(1, std::memory_order_relaxed);
     if (samples_.fetch_add(1, std::memory_order_relaxed) + 1 >= kMaxSamples) halve_counts();
   }
-  // The latency that `share` of them did not exceed, rounded up to a step; nothing while they are too few.
+  // Returns the latency at quantile `share`, rounded up to a bucket boundary, or nullopt if there are too few
+  // samples.
   std::optional<std::int64_t> percentile_us(double share) const {
     std::uint64_t total = 0;
     for (const auto& count : counts_) total += count.load(std::memory_order_relaxed);
@@ -36,7 +37,7 @@ class LatencySketch {
   }
 
  private:
-  static constexpr unsigned kFirstBit = 6;  // 64 us
+  static constexpr unsigned kFirstBit = 6;  // the first bucket ends at 2^6 = 64 microseconds
   static constexpr std::size_t kBuckets = 80;
 
   static std::size_t bucket_index(std::int64_t took_us) {
@@ -46,7 +47,7 @@ class LatencySketch {
     const std::uint64_t quarter = (us >> (bit - 2)) & 3U;
     return std::min<std::size_t>((bit - kFirstBit) * 4 + quarter + 1, kBuckets - 1);
   }
-  // The first microsecond that is beyond the step.
+  // Returns the exclusive upper bound of a bucket, in microseconds.
   static std::int64_t bucket_upper_bound_us(std::size_t bucket) {
     const std::size_t power = kFirstBit + bucket / 4;
     return static_cast<std::int64_t>((std::uint64_t{4} + bucket % 4) << (power - 2));

@@ -29,7 +29,7 @@ void RegionOutageTracker::set_drained(const std::set<std::string>& regions) {
   }
 }
 
-// Whichever of the regions this edge is in: only its own one is asked for own_share().
+// Marks all regions, which is harmless: own_share() is called only for this edge's own region.
 void RegionOutageTracker::mark_verdicts_uncertain() {
   const MutexLock lock(mutex_);
   for (const auto& [name, availability] : regions_) availability->mark_uncertain(clock_.mono_ms());
@@ -42,14 +42,14 @@ void RegionOutageTracker::confirm_verdicts(std::int64_t heard_ms) {
 
 void RegionOutageTracker::apply_verdict(const wire::Json& json, std::int64_t since_ms, bool is_last) {
   const Result<wire::Verdict> verdict = wire::parse_verdict(json);
-  // One that cannot be read was written by a later version of the control plane.
+  // Ignore a verdict that cannot be parsed: a later version of the control plane wrote it.
   if (!verdict) return;
   const bool is_changed = std::exchange(verdict_since_ms_[verdict->region], since_ms) != since_ms;
   const std::shared_ptr<RegionAvailability> availability = find_or_create(verdict->region);
   if (verdict->state == wire::RegionState::kDead) return availability->mark_unavailable(clock_.mono_ms());
-  // A region that was always well has no verdict: whoever hears only the last one has missed what was before.
+  // A region that was always healthy has no verdict, so a new verdict in a snapshot implies a missed outage.
   if (!availability->is_unavailable() && !(is_last && is_changed)) return;
-  // The journal tells again at each start what may have happened long ago.
+  // Backdate the recovery, because the journal replays old verdicts at each start.
   availability->mark_recovered(clock_.mono_ms() - std::max<std::int64_t>(clock_.wall_ms() - since_ms, 0));
 }
 

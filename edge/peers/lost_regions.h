@@ -15,24 +15,29 @@
 
 namespace meridian::edge {
 
-// The fleet's verdict on a region, for callers that ask its edges. Any thread.
+// Whether a region is available for peer requests, according to the fleet's verdict, and its ramp-up after
+// recovery. Thread-safe.
 class RegionAvailability {
  public:
-  // How long a region that is back takes to get all of its keys again: its caches are old or empty.
+  // Ramp-up time until a recovered region gets all of its keys again, because its caches are stale or empty.
   static constexpr std::int64_t kRampUpMs = 60'000;
-  // How long it fills its caches from the regions that stood in for it. Most of its clients return meanwhile.
+  // How long a recovered region refills its caches from its fallback regions. Most of its clients return
+  // within this time.
   static constexpr std::int64_t kRefillMs = 600'000;
-  // How long an edge that was away treats its region as returning, unless it gets the fleet's verdict sooner.
+  // How long an edge that was offline assumes that its region is recovering, unless the fleet's verdict
+  // arrives sooner.
   static constexpr std::int64_t kUncertainMs = 30'000;
 
   bool is_unavailable() const { return is_unavailable_.load(std::memory_order_relaxed); }
-  // The part of its keys for which others ask the region: a tenth when it has just come back, and more from
-  // then on.
+  // Returns the fraction of the region's keys that other regions send to it: a tenth right after recovery,
+  // then rising linearly.
   double traffic_share(std::int64_t now_ms) const { return ramp_up_share(kRampUpMs, now_ms); }
-  // The part of the keys for which the region itself asks the origin, and no other region.
+  // Returns the fraction of keys that the region fetches directly from the origin instead of from a fallback
+  // region.
   double direct_origin_share(std::int64_t now_ms) const {
     if (now_ms - doubted_ms_.load(std::memory_order_relaxed) < kUncertainMs) return 0;
-    // Without a leader nobody takes the verdict back, and by then the caches are filled.
+    // Without a control plane leader the verdict is never revoked, so stop refilling after kRefillMs; the
+    // caches are full by then.
     if (is_unavailable()) return now_ms - lost_ms_.load(std::memory_order_relaxed) < kRefillMs ? 0 : 1;
     return ramp_up_share(kRefillMs, now_ms);
   }
@@ -46,7 +51,7 @@ class RegionAvailability {
     is_unavailable_.store(false, std::memory_order_relaxed);
   }
   void mark_uncertain(std::int64_t now_ms) { doubted_ms_.store(now_ms, std::memory_order_relaxed); }
-  // Ends a doubt that began before this time.
+  // Ends a period of assumed recovery that began before `heard_ms`.
   void clear_uncertainty(std::int64_t heard_ms) {
     std::int64_t doubted_ms = doubted_ms_.load(std::memory_order_relaxed);
     if (doubted_ms < heard_ms)
@@ -69,25 +74,26 @@ class RegionAvailability {
   std::atomic<std::int64_t> doubted_ms_{kNever};
 };
 
-// Follows the verdicts in the control plane's stream. Only a dead region is lost: one that is ill still
-// answers, and taking its work away could make the next one ill too. An edge that is cut off uses the last
-// verdicts. Written on the thread of the control state.
+// Tracks the regions' health verdicts from control plane events. Only a dead region counts as unavailable: an
+// ill region still responds, and moving its load could overload the next region. A partitioned edge uses the
+// last known verdicts. Updated on the control thread.
 class RegionOutageTracker final : public ControlSubscriber {
  public:
   explicit RegionOutageTracker(const Clock& clock)
       : clock_(clock), drains_([this](const std::set<std::string>& regions) { set_drained(regions); }) {}
 
-  // Any thread. The same object for as long as this lives.
+  // Returns the region's availability. The same object is returned for the lifetime of this tracker.
+  // Thread-safe.
   std::shared_ptr<const RegionAvailability> find(const std::string& region) EXCLUDES(mutex_) {
     return find_or_create(region);
   }
 
-  // The same for drains: a region counts as lost while an operator drains it.
+  // Like find(), but the returned object reports the region as unavailable while an operator drains it.
   std::shared_ptr<const RegionAvailability> find_drain(const std::string& region) EXCLUDES(mutex_);
 
-  // This edge was away, and its region may have been dead meanwhile. Any thread.
+  // Records that this edge was offline, so its region may have been declared dead meanwhile. Thread-safe.
   void mark_verdicts_uncertain() EXCLUDES(mutex_);
-  // Notes that this edge had all of the fleet's verdicts at this time. Any thread.
+  // Records that this edge had all of the fleet's verdicts at `heard_ms`. Thread-safe.
   void confirm_verdicts(std::int64_t heard_ms) EXCLUDES(mutex_);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
@@ -95,15 +101,16 @@ class RegionOutageTracker final : public ControlSubscriber {
 
  private:
   std::shared_ptr<RegionAvailability> find_or_create(const std::string& region) EXCLUDES(mutex_);
-  // `since_ms`: since when the verdict holds, by the Unix epoch. `is_last`: there may have been others
-  // before.
+  // Applies a verdict. `since_ms` is the Unix time from which it holds. `is_last` is true if earlier verdicts
+  // may have been missed.
   void apply_verdict(const wire::Json& json, std::int64_t since_ms, bool is_last);
   void set_drained(const std::set<std::string>& regions) EXCLUDES(mutex_);
 
   const Clock& clock_;
   RegionDrainTracker drains_;
-  std::map<std::string, std::int64_t> verdict_since_ms_;  // `since_ms` of the last verdict, by region
-  // Guards the maps of sights. Held while one is looked up or added, and while all are told of a doubt.
+  std::map<std::string, std::int64_t> verdict_since_ms_;  // `since_ms` of the latest verdict, by region
+  // Guards `regions_` and `drained_`. Held while an entry is looked up or added, and while all entries are
+  // updated.
   Mutex mutex_;
   std::map<std::string, std::shared_ptr<RegionAvailability>> regions_ GUARDED_BY(mutex_);
   std::map<std::string, std::shared_ptr<RegionAvailability>> drained_ GUARDED_BY(mutex_);

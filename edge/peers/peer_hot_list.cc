@@ -10,7 +10,7 @@ namespace meridian::edge {
 namespace {
 
 constexpr unsigned kMaxTries = 5;
-// An edge makes its list once for all who ask: by then it may be ready.
+// Retry delay. An edge builds its list once for all requesters, so it may be ready by then.
 constexpr std::int64_t kListRetryMs = 1000;
 
 }  // namespace
@@ -52,7 +52,7 @@ void PeerHotListFetch::on_body(SharedBytes bytes) {
   if (text_.size() >= max_bytes_) end();
 }
 
-// One that has too much to do says 503, and an older one 404.
+// A busy edge responds with 503, which is retried; an older release responds with 404, which is not.
 void PeerHotListFetch::on_done(const http::FieldList&) { status_ / 100 == 5 ? retry_or_give_up() : end(); }
 
 void PeerHotListFetch::on_error(const Error&) { retry_or_give_up(); }
@@ -71,7 +71,7 @@ void PeerHotListFetch::end() {
   done_();
 }
 
-// Behind the last line feed there may be the beginning of a line.
+// Text after the last line feed may be a truncated line, and is ignored.
 std::optional<std::string_view> PeerHotListFetch::next_line() {
   const std::size_t end = text_.find('\n', next_);
   if (end == std::string::npos) return std::nullopt;

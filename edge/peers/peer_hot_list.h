@@ -15,19 +15,19 @@
 
 namespace meridian::edge {
 
-// The responses that the clients of another edge request most, as that edge lists them when it is asked
-// (wire::HotObject). An edge that does not answer is asked again a few times. On one loop.
+// Fetches another edge's list of its most requested responses (wire::HotObject). Retries a few times if the
+// edge does not respond. Used on one event loop only.
 class PeerHotListFetch final : private upstream::FetchHandler {
  public:
   // Reads at most the first `most_bytes` of the list. `done` is called once, never inside the constructor,
-  // and must not destroy this.
+  // and must not destroy this object.
   PeerHotListFetch(std::shared_ptr<WorkerPeers> peers, std::uint16_t edge, std::size_t max_bytes,
                    std::function<void()> done);
 
   const std::string& edge() const { return peers_->table().edges()[edge_].name; }
-  // False: the edge has not answered, or does not know the question.
+  // Returns false if the edge did not respond or does not support the request.
   bool has_list() const { return has_list_; }
-  // From `done` on: the lines one after the other; nothing after the last one.
+  // Returns the next line of the list, or nullopt after the last. Call only after `done`.
   std::optional<std::string_view> next_line();
 
  private:
@@ -50,7 +50,7 @@ class PeerHotListFetch final : private upstream::FetchHandler {
   int status_ = 0;
   bool has_list_ = false;
   std::string text_;
-  std::size_t next_ = 0;  // of the text
+  std::size_t next_ = 0;  // offset of the next line in `text_`
   std::unique_ptr<upstream::Fetch> fetch_;
   Timer retry_timer_;
 };

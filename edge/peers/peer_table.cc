@@ -11,7 +11,7 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::size_t kMaxEdges = RegionRing::kSelf;
-// How often an edge may say that it is at it, before it must have been at it for too long.
+// Maximum number of 102 heartbeats that an edge may send for one request.
 constexpr unsigned kMaxHeartbeats = 100'000;
 constexpr std::size_t kLineBytes = std::size_t{256} << 10U;
 constexpr std::size_t kHeaderBytes = (std::size_t{1} << 20U) + (std::size_t{64} << 10U);
@@ -22,14 +22,14 @@ upstream::GroupOptions group_options(const config::PeersConfig& peers, const con
   upstream::GroupOptions to;
   to.name = edge.name;
   upstream::TargetOptions target;
-  // What the origin said is within its site's limits already, and edges add little to it.
+  // Generous header limits: the origin's response already met its site's limits, and edges add little to it.
   target.limits = {kLineBytes, kHeaderBytes, kHeaderCount};
   target.url = (peers.tls || credentials ? "https://" : "http://") + edge.address.to_string();
   to.targets.push_back(std::move(target));
   to.connect_timeout_ms = peers.connect_timeout_ms;
   to.first_byte_timeout_ms = peers.first_byte_timeout_ms;
   to.between_bytes_timeout_ms = peers.between_bytes_timeout_ms;
-  // Who is asked next is decided here, key by key.
+  // Disable retries in the group, because the route chooses the next edge per key.
   to.retries = 0;
   to.connections = peers.connections;
   to.queue = 0;
@@ -95,14 +95,14 @@ Result<std::shared_ptr<const PeerTable>> PeerTable::make(const config::EdgeConfi
     table->own_ring_ = *std::move(ring);
   }
   for (const config::RegionConfig& region : config.regions) {
-    // The own one is what `peers` says.
+    // This edge's own region is configured by `peers`.
     if (region.name == config.region) continue;
     auto ring = table->make_ring(region.name, region.edges, false, previous);
     if (!ring) return Failure(std::move(ring.error()));
     table->regions_.push_back(*std::move(ring));
   }
-  // Without `health` earlier verdicts no longer count. Nor does one on this region for those within it: when
-  // it returns, each of its edges would ask the origin by itself.
+  // Without `health`, earlier verdicts no longer apply. Nor does a verdict on this region apply between its
+  // own edges: on recovery, each of them would contact the origin separately.
   if (lost != nullptr && config.health) {
     table->availability_ = lost->find(config.region);
     for (PeerEdge& edge : table->edges_) {
@@ -158,7 +158,7 @@ Result<void> PeerTable::add_edge(const config::PeerConfig& from, const std::stri
     if (old.name != from.name || old.region != region) continue;
     edge.latency = old.latency;
     edge.suspended_until_ms = old.suspended_until_ms;
-    // With certificates of files everything begins anew: they may have been replaced.
+    // Do not reuse the group if certificates come from files, which may have been replaced.
     if (!config_.tls && !previous->config_.tls && same_link(old.group->options(), options))
       edge.group = old.group;
   }
@@ -174,8 +174,8 @@ Result<void> PeerTable::add_edge(const config::PeerConfig& from, const std::stri
   return {};
 }
 
-// By the number of their edges, so that a small region does not get the work of a large one. All edges count
-// alike, or they would not think of the same region.
+// Weights regions by their number of edges, so that a small region does not get the load of a large one. All
+// edges must compute the same weights to choose the same region.
 void PeerTable::build_fallback_ring() {
   const auto member = [](const std::string& name, std::size_t edges) {
     return wire::RendezvousMember{name, static_cast<unsigned>(std::clamp<std::size_t>(edges, 1, 1000))};
@@ -274,7 +274,7 @@ std::optional<std::int64_t> PeerTable::hedge_after_ms(std::uint16_t edge) const 
   return std::max(config_.hedge_least_ms, (*usual_us + 999) / 1000);
 }
 
-// The origin may be a cache too, with a member of its own.
+// Match by edge name, because the origin may be a cache that adds its own Cache-Status member.
 bool PeerTable::was_cached_by_peer(const http::FieldList& response) const {
   std::string joined;
   bool found = false;

@@ -24,38 +24,39 @@ namespace meridian::edge {
 
 class ShieldMonitor;
 
-// Another edge, as all workers see it.
+// The state of a peer edge that all workers share.
 struct PeerEdge {
   std::string name;
   std::string region;
   SocketAddress address;
-  std::shared_ptr<upstream::SharedGroup> group;  // of one target: breaker, slots
-  std::shared_ptr<LatencySketch> latency;        // until its first sign of life
-  // The verdict on the peer's region, if that is another one; nullptr: there are no verdicts.
+  // Upstream group with this edge as its only target; holds the circuit breaker and connection slots.
+  std::shared_ptr<upstream::SharedGroup> group;
+  std::shared_ptr<LatencySketch> latency;  // time from a request to the edge's first heartbeat or response
+  // Availability of the peer's region; nullptr if that is this edge's region or there are no health verdicts.
   std::shared_ptr<const RegionAvailability> availability = {};
-  // When the edge gave up its keys because it drains; see wire::RingMember.
+  // The time at which the edge gave up its keys because it is draining; see wire::RingMember.
   std::int64_t until_ms = 0;
-  // Monotonic time; see PeerTable::suspend().
+  // Monotonic time until which the edge gets no requests; see PeerTable::suspend().
   std::shared_ptr<std::atomic<std::int64_t>> suspended_until_ms = {};
-  // Whether an operator drains the peer's region, if that is another one; nullptr: this is never known.
+  // Drain state of the peer's region; nullptr if that is this edge's region or drains are not tracked.
   std::shared_ptr<const RegionAvailability> drain = {};
 };
 
-// Counts of running requests between edges, which outlive a reload.
+// Counters of in-flight peer requests, which survive a reload.
 struct PeerRequestCounts {
   explicit PeerRequestCounts(double hedge_budget) : hedges(hedge_budget) {}
-  std::atomic<std::uint32_t> serving{0};  // requests of other edges that are under way here
+  std::atomic<std::uint32_t> serving{0};  // number of requests from other edges in progress on this edge
   upstream::RetryBudget hedges;
 };
 
 // The other edges: their names and addresses, which of them owns a key, and whether a client is one of them.
-// Immutable except for the counts; a reload makes a new table and swaps it in. Any thread.
+// Immutable except for the counters; a reload builds a new table and swaps it in. Thread-safe.
 class PeerTable {
  public:
-  // Nullptr when the configuration names no other edges. Edges whose address and options did not change keep
-  // their state from `previous`, which may be nullptr. `credentials` are those of an edge that has joined a
-  // control plane; certificates that `peers.tls` names are used in place of them. `lost`: the verdicts on
-  // regions; nullptr: there are none.
+  // Returns nullptr if the configuration names no other edges. Edges whose address and options are unchanged
+  // keep their state from `previous`, which may be nullptr. `credentials` are those issued by the control
+  // plane; certificates in `peers.tls` take precedence. `lost` supplies the regions' health verdicts and may
+  // be nullptr.
   [[nodiscard]] static Result<std::shared_ptr<const PeerTable>> make(
       const config::EdgeConfig& config, const PeerTable* previous,
       std::shared_ptr<const PeerCredentials> credentials = nullptr, RegionOutageTracker* lost = nullptr);
@@ -68,35 +69,37 @@ class PeerTable {
 
   const RegionRing* own_ring() const { return own_ring_.get(); }
   bool has_other_regions() const { return fallbacks_ != nullptr; }
-  // Another region; nullptr: there is none of this name with edges that can be asked.
+  // Returns the ring of another region, or nullptr if it is unknown or has no edges.
   const RegionRing* other_region(std::string_view name) const;
-  // The number of an edge there; nothing: it is not known any more.
+  // Returns the number of the named edge, or nullopt if it is no longer known.
   std::optional<std::uint16_t> find_edge(std::string_view region, std::string_view name) const;
-  // Whether this edge is the one of its region that keeps the key with this hash (Ring::hash_of()).
+  // Returns true if this edge owns, within its region, the key with this hash (Ring::hash_of()).
   bool owns_key(std::uint64_t hash, std::int64_t wall_ms) const {
     return !own_ring_ || (own_ring_->self && own_ring_->ring.owner(hash, wall_ms) == *own_ring_->self);
   }
-  // The edges of this region that have begun to drain a short time ago.
+  // Returns the names of the edges that recently began to drain.
   std::vector<std::string> draining_edges(std::int64_t wall_ms) const;
-  // The ring of a site's shield; nullptr: it has none, or this region is the shield.
+  // Returns the ring of a site's shield, or nullptr if the site has none or this region is the shield.
   const RegionRing* shield_ring(const config::SiteConfig& site) const;
   // Returns nullptr if the site has no shield in another region.
   ShieldMonitor* shield_monitor(const config::SiteConfig& site) const;
-  // Adds a site's shield and its stand-ins. `may_refill`: without a shield, other regions are asked for what
-  // this one has missed while it was lost.
+  // Adds a site's shield and the fallback regions to a route query. If `may_refill` is true and there is no
+  // shield, a recovering region refills its cache from other regions.
   void add_shield_to_query(const RegionRing* shield, bool may_refill, std::int64_t now_ms,
                            RouteQuery& to) const;
   EdgeState state_of(std::uint16_t edge, std::int64_t now_ms) const;
   // Makes the edge unusable for `peers.breaker_open`. Returns false if it was already suspended.
   bool suspend(std::uint16_t edge, std::int64_t now_ms) const;
-  // How long to wait for the edge's first sign of life before another edge is asked too; nothing: no other
-  // edge is asked.
+  // Returns how long to wait for the edge's first heartbeat or response before sending a hedged request, or
+  // nullopt if there is no hedging.
   std::optional<std::int64_t> hedge_after_ms(std::uint16_t edge) const;
-  // Whether the Cache-Status of a response says that one of these edges had it, or shared a fetch for it.
+  // Returns true if the response's Cache-Status shows a hit or a collapsed request on one of these edges.
   bool was_cached_by_peer(const http::FieldList& response) const;
-  // Whether the client has shown a certificate that its listener has verified: only edges are asked for one.
+  // Returns true if the client presented a certificate that the listener verified. Only edges are asked for
+  // one.
   static bool has_verified_certificate(const http::Exchange& exchange);
-  // Whether the client counts as an edge: by its certificate, or by its address where there are none.
+  // Returns true if the client is authenticated as an edge: by its certificate, or by its address if
+  // certificates are not used.
   bool is_authenticated_peer(const http::Exchange& exchange, std::int64_t wall_ms) const;
 
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
@@ -114,16 +117,18 @@ class PeerTable {
 
   config::PeersConfig config_;
   std::string region_;
-  std::shared_ptr<const PeerCredentials> credentials_;  // nullptr: certificates of files, or none
+  // Nullptr if certificates come from files or are not used.
+  std::shared_ptr<const PeerCredentials> credentials_;
   std::vector<PeerEdge> edges_;
-  std::vector<Cidr> trusted_networks_;  // by address; empty with certificates
+  // Networks whose clients are trusted as edges; empty if certificates are used.
+  std::vector<Cidr> trusted_networks_;
   std::unique_ptr<RegionRing> own_ring_;
   std::vector<std::unique_ptr<RegionRing>> regions_;
-  std::unique_ptr<const FallbackRegions> fallbacks_;  // nullptr: there is one region
+  std::unique_ptr<const FallbackRegions> fallbacks_;  // nullptr if the fleet has only one region
   std::shared_ptr<const RegionAvailability>
-      availability_;  // of this edge's region; nullptr: there are no verdicts
+      availability_;  // availability of this edge's region; nullptr if there are no health verdicts
   std::shared_ptr<PeerRequestCounts> counts_;
-  // By the names of site and shield. Monitors outlive a reload.
+  // Shield monitors by site name and shield name. They survive a reload.
   std::map<std::pair<std::string, std::string>, std::shared_ptr<ShieldMonitor>> shield_monitors_;
 };
 

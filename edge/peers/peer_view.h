@@ -11,8 +11,8 @@
 
 namespace meridian::edge {
 
-// The other edges as one worker uses them: its pools of connections to each, and the attempts that no fetch
-// waits for any more. On the worker's loop.
+// One worker's view of the other edges: its connection pools to each, and the attempts that no fetch waits
+// for any more. Used on the worker's event loop only.
 class WorkerPeers {
  public:
   // Pools of edges that did not change are taken over from `previous`, which may be nullptr.
@@ -28,17 +28,17 @@ class WorkerPeers {
   upstream::UpstreamGroup& group(std::uint16_t edge) { return *groups_[edge]; }
   EdgeState state_of(std::uint16_t edge) const { return table_->state_of(edge, loop_.now_ms()); }
 
-  // Keeps an attempt until its edge responds, or the time for that has passed.
+  // Takes ownership of a detached attempt until its edge responds or times out.
   void adopt_detached_attempt(std::unique_ptr<PeerRequestAttempt> attempt);
-  // Destroys such an attempt, whose edge has shown itself or failed.
+  // Destroys a detached attempt whose edge has responded or failed.
   void destroy_detached_attempt(PeerRequestAttempt& attempt);
 
  private:
   EventLoop& loop_;
   const std::shared_ptr<const PeerTable> table_;
-  std::vector<std::shared_ptr<upstream::UpstreamGroup>> groups_;  // by edge
+  std::vector<std::shared_ptr<upstream::UpstreamGroup>> groups_;  // connection pools, indexed by edge number
   std::vector<std::unique_ptr<PeerRequestAttempt>>
-      detached_attempts_;  // each holds one of its edge's `connections`
+      detached_attempts_;  // detached attempts; each occupies one of its edge's `connections`
 };
 
 }  // namespace meridian::edge

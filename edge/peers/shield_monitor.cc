@@ -17,7 +17,7 @@ bool ShieldMonitor::record_failure(bool is_stale, std::uint64_t key_hash, std::i
   const MutexLock lock(mutex_);
   if (is_bypassed_) return true;
   if (failures_ < kFailuresToCompare) ++failures_;
-  // A stale response is better than the error that the next path may bring.
+  // Do not repeat after a stale response, which is better than the error that the next path may return.
   return failures_ == kFailuresToCompare && !is_stale && claim_trial(key_hash, now_ms);
 }
 

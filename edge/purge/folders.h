@@ -10,14 +10,15 @@
 #include <emmintrin.h>
 #endif
 
-// A key's folders are its beginnings that end with "/".
+// Bit operations for finding a key's folders: its prefixes that end with "/".
 namespace meridian::edge {
 
-// Sets of lengths, modulo 64: bit i is of those whose last byte is at i.
+// Returns the bit for `length` in a set of lengths modulo 64. Bit i stands for the lengths whose last byte is
+// at index i.
 constexpr std::uint64_t length_bit(std::size_t length) { return std::uint64_t{1} << ((length - 1) % 64); }
 
-// The smallest length in such a set that is greater than `length`. For an empty set, some length that is
-// greater.
+// Returns the smallest length in the set `lengths` that is greater than `length`. For an empty set, returns
+// an arbitrary greater length.
 constexpr std::size_t next_length_in_set(std::uint64_t lengths, std::size_t length) {
   return length + 1 +
          static_cast<std::size_t>(std::countr_zero(std::rotr(lengths, static_cast<int>(length % 64))));
@@ -25,7 +26,7 @@ constexpr std::size_t next_length_in_set(std::uint64_t lengths, std::size_t leng
 
 inline constexpr std::size_t kSlashBlock = 64;
 
-// The positions of "/" among the kSlashBlock bytes from `at` on, or fewer at the end; the lowest bit stands
+// Returns a bit mask of the "/" characters in up to kSlashBlock bytes starting at `at`. The lowest bit stands
 // for the first byte.
 inline std::uint64_t slash_mask_at(std::string_view key, std::size_t at) {
   std::uint64_t found = 0;
@@ -39,7 +40,7 @@ inline std::uint64_t slash_mask_at(std::string_view key, std::size_t at) {
         static_cast<std::uint32_t>(_mm_movemask_epi8(_mm_cmpeq_epi8(bytes, _mm_set1_epi8('/'))))};
   };
   for (; i + kStep <= end; i += kStep) found |= found_at(i) << (i - at);
-  // The last step begins earlier, so that it ends where the key does.
+  // The last load overlaps the previous one, so that it ends exactly at the end of the key.
   if (i < end && end >= kStep) return found | found_at(end - kStep) >> (i + kStep - end) << (i - at);
 #endif
   for (; i < end; ++i) found |= std::uint64_t{key[i] == '/'} << (i - at);

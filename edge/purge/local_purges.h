@@ -7,12 +7,13 @@
 
 namespace meridian::edge {
 
-// Purges of an edge without `control`, whose stored responses all end with the process. They take effect at
-// once, at this edge alone, and are not saved. Any thread.
+// Purges of an edge without `control`, whose cache does not outlive the process. They take effect at once, on
+// this edge only, and are not persisted. Thread-safe.
 class LocalPurges {
  public:
   explicit LocalPurges(PurgeIndex& index) : index_(index) {}
-  // Returns its number; 0: it is not taken, as another process of this edge would not know of it.
+  // Applies the purge and returns its sequence number. Returns 0, rejecting it, if another process of this
+  // edge runs and would miss it.
   std::uint64_t apply(const wire::Purge& purge, std::int64_t time_s) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     if (has_other_process_) return 0;
@@ -21,8 +22,8 @@ class LocalPurges {
     index_.set_applied_seq(seq);
     return seq;
   }
-  // Whether another process of this edge may serve as well. That process's purges are not known here, so
-  // every stored response is revalidated before use.
+  // Sets whether another process of this edge may be serving too. That process's purges are unknown here, so
+  // every cached response is then revalidated before use.
   void set_other_process_running(bool on) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     has_other_process_ = on;
@@ -31,8 +32,8 @@ class LocalPurges {
 
  private:
   PurgeIndex& index_;
-  // Guards the number of the next purge at an edge without `control`. Held while one purge is applied.
-  // Taken before the writers' lock of the index.
+  // Guards the next purge's sequence number on an edge without `control`. Held while one purge is applied.
+  // Lock order: before PurgeIndex's writer lock.
   Mutex mutex_;
   bool has_other_process_ GUARDED_BY(mutex_) = false;
 };

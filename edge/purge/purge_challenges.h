@@ -9,20 +9,20 @@
 
 namespace meridian::edge {
 
-// Decides which clients may learn whether a response is older than a purge: those that send the secret behind
-// the challenge of one of the newest purges with a challenge (wire::Purge). Any thread.
+// Decides which clients may learn whether a response predates a purge: those that send the SHA-256 preimage
+// of a recent purge's challenge (wire::Purge). Thread-safe.
 class PurgeChallenges {
  public:
-  // A verification follows its purge within moments.
+  // Number of challenges kept. A few suffice, because a verification follows its purge within moments.
   static constexpr std::size_t kMax = 256;
 
-  // A known challenge keeps its place.
+  // Adds a challenge. A duplicate keeps its position in the eviction order.
   void add(std::string_view challenge) EXCLUDES(mutex_);
   bool accepts_verifier(std::string_view verifier) const EXCLUDES(mutex_);
 
  private:
-  // Guards the challenges of the newest purges. Held while one is added or compared. Taken after the
-  // writers' lock of the index.
+  // Guards the challenges of the newest purges. Held while one is added or compared. Lock order: after
+  // PurgeIndex's writer lock.
   mutable Mutex mutex_;
   std::deque<std::string> newest_ GUARDED_BY(mutex_);
 };

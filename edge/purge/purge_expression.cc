@@ -9,7 +9,7 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-// Parts of an expression that stand for no character of their own, within the texts that it stands for.
+// Marker bytes that represent anchors and wildcards within the expanded strings.
 constexpr char kBegin = 1;
 constexpr char kEnd = 2;
 constexpr char kAnyText = 3;
@@ -17,7 +17,7 @@ constexpr char kAnyCharacter = 4;
 constexpr std::string_view kAny = "\3\4";
 
 constexpr std::size_t kMaxDepth = 16;
-// Alternatives within one another multiply: that much may be written while an expression is read.
+// Limit on the bytes written while expanding an expression, because nested alternatives multiply.
 constexpr std::size_t kMaxBytes = 4 * 1024 * 1024;
 
 bool is_word(char c) {
@@ -26,7 +26,8 @@ bool is_word(char c) {
 
 bool is_mark(char c) { return c >= kBegin && c <= kAnyCharacter; }
 
-// Writes out the texts that an expression stands for: of "^a(b|c)", "ab" and "ac" with a beginning each.
+// Expands an expression into the strings that it matches: "^a(b|c)" yields "ab" and "ac", each preceded by
+// kBegin.
 class ExpressionReader {
  public:
   explicit ExpressionReader(std::string_view expression) : rest_(expression) {}
@@ -41,7 +42,7 @@ class ExpressionReader {
 
  private:
   struct Group {
-    Texts finished;  // by alternatives before the current one
+    Texts finished;  // strings from the alternatives before the current one
     Texts current = {""};
   };
 
@@ -117,7 +118,8 @@ class ExpressionReader {
     return true;
   }
 
-  // What a "?" follows may lack. Before a word, the "?" is that of a URL, and means something else here.
+  // A "?" makes the preceding item optional. Before a word character it starts a URL query instead, and the
+  // expression is rejected.
   bool append(Texts items) {
     if (rest_.starts_with('?')) {
       rest_.remove_prefix(1);
@@ -140,14 +142,14 @@ class ExpressionReader {
   std::string_view rest_;
   std::vector<Group> groups_ = std::vector<Group>(1);
   std::size_t written_ = 0;
-  bool is_letter_ = false;  // what was taken last stands for itself, without an escape
+  bool is_letter_ = false;  // true if the last token was an unescaped literal character
 };
 
 bool is_any(std::string_view text) {
   return !text.empty() && text.find_first_not_of(kAny) == std::string_view::npos;
 }
 
-// The name that a text is; "": it is none.
+// Converts an expanded string to a literal name. Returns "" if it contains anchors or wildcards.
 std::string name_of_text(std::string_view text) {
   std::string name(text);
   std::replace(name.begin(), name.end(), kAnyCharacter, '.');
@@ -167,7 +169,7 @@ void sort_unique(std::vector<Item>& items) {
   items.erase(std::unique(items.begin(), items.end()), items.end());
 }
 
-// Adds the tags between the separators of a list, whose ends separate too.
+// Splits `text` at commas, whitespace and anchors, and adds the resulting tags.
 bool add_tags(std::string_view text, SelectedNames& to) {
   bool has_any = false;
   bool has_name = false;

@@ -6,14 +6,14 @@
 #include <tuple>
 #include <vector>
 
-// Regular expressions by which cache plugins select what to purge, for caches that compare them with
-// everything stored. An edge does not: it reads which texts an expression stands for, as its sender means it.
-// A dot without an escape is a dot, as plugins insert names as they are, and a "*" at the end stands for
-// anything. Pure functions; none returns a value for an expression that selects anything else, such as an
-// ending.
+// Parses the regular expressions that CMS cache plugins send to select what to purge. Other caches match
+// these against every stored object; the edge instead expands an expression into the literal strings that its
+// sender means. An unescaped dot is a literal dot, because plugins do not escape names, and a trailing "*"
+// matches anything. Pure functions; all return nullopt for an expression that selects anything else, such as
+// a suffix.
 namespace meridian::edge {
 
-// A path with its query, or the beginning of such.
+// A path with its query, or a prefix of one.
 struct SelectedPath {
   std::string text;
   bool is_prefix = false;
@@ -22,18 +22,18 @@ struct SelectedPath {
     return std::tie(text, is_prefix) < std::tie(other.text, other.is_prefix);
   }
 };
-// "/blog/.*", "^/(a|b)$", ".*". Without "$", the path is a prefix.
+// Expands a path expression such as "/blog/.*", "^/(a|b)$" or ".*". Without "$", the path is a prefix.
 std::optional<std::vector<SelectedPath>> parse_path_expression(std::string_view expression);
 
-// Whole names, in order; `all`: everything that has any.
+// A sorted list of exact names. If `all` is true, every object that has any such name is selected.
 struct SelectedNames {
   bool all = false;
   std::vector<std::string> names;
   bool operator==(const SelectedNames&) const = default;
 };
-// Reads an expression for a list of tags: "((^|,)a(,|$))|((^|,)b(,|$))", "a|b", "a b", ".*".
+// Expands a tag expression such as "((^|,)a(,|$))|((^|,)b(,|$))", "a|b", "a b" or ".*".
 std::optional<SelectedNames> parse_tag_expression(std::string_view expression);
-// "^(www\.example\.test|example\.test)$", ".*".
+// Expands a host expression such as "^(www\.example\.test|example\.test)$" or ".*".
 std::optional<SelectedNames> parse_host_expression(std::string_view expression);
 
 }  // namespace meridian::edge

@@ -10,25 +10,26 @@
 // and nothing worse happens: objects that match a purge are always found.
 namespace meridian::edge {
 
-// The number of a site in ObjectMeta: a hash of its name, so that it is the same after every reload and
-// restart and on every edge.
+// Returns a site's number in ObjectMeta: a hash of its name, so that it is the same on every edge and across
+// reloads and restarts.
 inline std::uint32_t site_number(std::string_view name) {
   return static_cast<std::uint32_t>(hash_bytes(name));
 }
 
-// A product of 128 bits folded: both factors move all bits of it (wyhash, by Wang Yi).
+// Multiplies to 128 bits and XORs the halves, so that both factors affect all bits of the result (wyhash, by
+// Wang Yi).
 inline std::uint64_t multiply_mix(std::uint64_t a, std::uint64_t b) {
   const auto product = static_cast<unsigned __int128>(a) * b;
   return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64U);
 }
 
-// The hashes of a text's beginnings, all in one pass over it: whole words go into a state, and the bytes
-// after the last whole word are added for each beginning.
+// Computes the hashes of a string's prefixes in one pass. Whole 8-byte words are mixed into a running state;
+// the remaining bytes are added for each prefix.
 class PrefixHash {
  public:
   PrefixHash(std::string_view text, std::uint64_t seed) : text_(text), state_(seed ^ kStart) {}
   std::string_view text() const { return text_; }
-  // The hash of the first `length` bytes; lengths must not shrink from one call to the next.
+  // Returns the hash of the first `length` bytes. `length` must not decrease between calls.
   std::uint64_t hash_of_prefix(std::size_t length) {
     for (; at_ + 8 <= length; at_ += 8) state_ = multiply_mix(state_ ^ word(8), kFactor) + kStart;
     return multiply_mix(state_ ^ word(length - at_), kFactor ^ (length + 1));

@@ -27,10 +27,10 @@ bool raise(std::atomic<std::uint64_t>& to, std::uint64_t seq) {
   return true;
 }
 
-// The hash of what has no name.
+// The hash used for record kinds that have no name.
 constexpr std::uint64_t kNameless = 0x9E3779B97F4A7C15ULL;
 
-// The hash under which the table notes that some prefix ends inside a folder, not at its end.
+// Returns the hash of the record which shows that some purged prefix ends inside this folder, not at its "/".
 std::uint64_t within(std::uint64_t folder_hash) { return ~folder_hash; }
 
 std::uint64_t newest_in(const PurgeTable::RecordValue& words) { return std::max(words.a, words.b); }
@@ -49,7 +49,7 @@ std::int64_t record_time_s(const PurgeTable::RecordValue& words) {
 
 }  // namespace
 
-// Combines the purges that match one object into a judgement.
+// Combines the purges that match one object into a single result.
 class PurgeIndex::MatchAccumulator {
  public:
   explicit MatchAccumulator(PurgeLogPosition age) : age_(age) {}
@@ -79,12 +79,12 @@ class PurgeIndex::MatchAccumulator {
   std::uint64_t hard_ = 0;
   std::uint64_t mark_ = 0;
   std::uint64_t site_floor_ = 0;
-  std::uint64_t soft_ = 0;  // of those that are newer than the object
+  std::uint64_t soft_ = 0;  // newest matching soft purge that is newer than the object
   std::int64_t since_s_ = 0;
 };
 
-// The names that a purge could know one object by, as far as there are purges newer than it. `look(kind,
-// hash)` is asked for each of them, until it says true: then this does.
+// Calls `look` with the kind and hash of each name by which a newer purge could match the object. Stops and
+// returns true as soon as `look` returns true.
 template <class Look>
 bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const PurgeSubject& subject,
                                         std::uint64_t fill_seq, const Look& visit) const {
@@ -110,8 +110,8 @@ bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const PurgeSub
   return false;
 }
 
-// Of folders that end at these places behind `at`: these themselves, and prefixes that end behind their "/"
-// and not with one.
+// Visits the folders whose "/" positions, relative to `at`, are set in `ends`, and the purged prefixes that
+// extend beyond such a "/" without ending in one.
 template <class Look>
 bool PurgeIndex::visit_prefix_hashes(PurgeTable::View records, std::size_t at, std::uint64_t ends,
                                      PrefixHash& hashes, const Look& visit) const {
@@ -132,7 +132,7 @@ bool PurgeIndex::visit_prefix_hashes(PurgeTable::View records, std::size_t at, s
 PurgeIndex::PurgeIndex(Options options)
     : options_(options), seed_(options.seed == 0 ? random_seed() : options.seed) {}
 
-// The lowest bit of a tag's word tells its field, and means nothing here.
+// The lowest bit of a tag hash encodes its header field, and is ignored here.
 PurgeTable::Key PurgeIndex::key_of(Kind kind, std::uint64_t hash, std::uint32_t site) const {
   hash |= 1U;
   const std::uint64_t what = std::uint64_t{site} << 8U | static_cast<std::uint64_t>(kind);
@@ -141,9 +141,9 @@ PurgeTable::Key PurgeIndex::key_of(Kind kind, std::uint64_t hash, std::uint32_t 
   return spread << 32U | (hash & 0xFFFFFFFFU);
 }
 
-// --- judging
+// --- Checking objects
 
-// Nearly always there is no purge of any of its names.
+// Check the filter first, because usually no purge matches any of the object's names.
 PurgeCheckResult PurgeIndex::check_older_object(const PurgeSubject& subject, PurgeLogPosition age) const {
   const bool may_concern = records_.read([&](PurgeTable::View records) {
     return visit_candidate_hashes(records, subject, age.fill_seq,
@@ -181,7 +181,7 @@ std::uint64_t PurgeIndex::find_newest_match(const PurgeSubject& subject, std::ui
   return newest > began_seq ? newest : 0;
 }
 
-// --- what it has led to
+// --- Statistics
 
 void PurgeIndex::count_hit(std::uint64_t seq) {
   HitCount& hits = hits_[seq % kRecent];
@@ -208,13 +208,13 @@ std::vector<PurgeIndex::PurgeHitCount> PurgeIndex::hits() const {
   return all;
 }
 
-// --- applying
+// --- Applying purges
 
 void PurgeIndex::apply(std::span<const SequencedPurge> purges) {
   MutexLock lock(writers_);
   for (const SequencedPurge& each : purges) {
     challenges_.add(each.purge.challenge);
-    // Purges below the floor are covered by the floor.
+    // Skip purges at or below the floor: all objects that old are revalidated anyway.
     if (each.seq <= floor_.load(std::memory_order_relaxed)) continue;
     const PurgeStamp mark{each.seq, each.purge.mode == PurgeMode::kHard, each.time_s};
     for (const wire::PurgeTarget& target : each.purge.targets) {
@@ -256,7 +256,7 @@ void PurgeIndex::add(const wire::PurgeTarget& target, const PurgeStamp& mark) {
       break;
   }
   add_url_or_prefix(target, rules_.get(), mark);
-  // Requests that began before the last reload look things up by what was in force then.
+  // Requests that began before the last reload still use cache keys made by the previous rules.
   if (earlier_rules_) add_url_or_prefix(target, earlier_rules_.get(), mark);
 }
 
@@ -276,7 +276,7 @@ void PurgeIndex::add_url_or_prefix(const wire::PurgeTarget& target, const CacheK
   add_prefix(url.substr(0, query + 1), site, mark);
 }
 
-// The names first: who sees that there are some of a length finds them.
+// Stores the records before their lengths, so that a reader that sees a length also finds its records.
 void PurgeIndex::add_prefix(std::string_view prefix, std::uint32_t site, const PurgeStamp& mark) {
   PrefixHash hashes(prefix, seed_);
   const std::size_t folder = prefix.rfind('/') + 1;
@@ -304,7 +304,8 @@ void PurgeIndex::PrefixLengthSet::evict_up_to(std::uint64_t floor) {
 
 void PurgeIndex::put_record(Kind kind, std::uint64_t hash, std::uint32_t site, const PurgeStamp& mark) {
   records_.update(key_of(kind, hash, site), [&](PurgeTable::RecordValue& words) {
-    // If the keys of two sites collide, neither site may discard the record.
+    // If the keys of two sites collide, assign the record to no site, so that trimming either site cannot
+    // evict it.
     const std::uint32_t owner = newest_in(words) == 0 || record_site(words) == site ? site : kAnySite;
     std::int64_t time_s = record_time_s(words);
     if (mark.hard) {
@@ -364,9 +365,9 @@ void PurgeIndex::evict_up_to(std::uint64_t floor) {
   other_lengths_.evict_up_to(floor);
 }
 
-// Drops half of the site-restricted records: the oldest ones of the sites that have the most, so that a flood
-// of purges for one site does not affect the others. These sites get a floor of their own. Returns false, and
-// changes nothing, if that would make too little room.
+// Evicts half of the site-restricted records: the oldest ones of the sites that have the most, so that a
+// flood of purges for one site does not affect the others. These sites get their own floor. Returns false,
+// and changes nothing, if that would free too few records.
 bool PurgeIndex::trim_heaviest_sites() {
   std::unordered_map<std::uint32_t, std::vector<std::uint64_t>> seqs_by_site;
   records_.for_each([&](const PurgeTable::RecordValue& words) {
@@ -389,10 +390,10 @@ bool PurgeIndex::trim_heaviest_sites() {
     const auto newest_dropped = seqs.begin() + static_cast<std::ptrdiff_t>(share);
     std::nth_element(seqs.begin(), newest_dropped, seqs.end(), std::greater<>());
     floors[site] = *newest_dropped;
-    freed += seqs.size() - share - 1;  // the floor takes one record
+    freed += seqs.size() - share - 1;  // the site's floor itself needs one record
   }
   if (freed <= options_.max_records / 16) return false;
-  // The floors come first, so that no reader misses the purges that are dropped afterwards.
+  // Store the floors first, so that no reader misses the purges that are evicted afterwards.
   for (const auto& [site, seq] : floors)
     put_record(Kind::kSiteFloor, site, kAnySite, PurgeStamp{seq, true, 0});
   records_.retain_if([&](const PurgeTable::RecordValue& words) {
@@ -402,7 +403,7 @@ bool PurgeIndex::trim_heaviest_sites() {
   return true;
 }
 
-// When there are too many records, and not because of some sites' purges, drops the older half.
+// If there are too many records, trims the heaviest sites and, if that is not enough, evicts the older half.
 void PurgeIndex::enforce_record_limit() {
   if (record_count() <= options_.max_records) return;
   overflows_.fetch_add(1, std::memory_order_relaxed);

@@ -23,124 +23,126 @@ namespace meridian::edge {
 // The effect of purges on a stored object.
 enum class PurgeStatus : std::uint8_t {
   kUnpurged,
-  // A soft purge: the object is stale since then, and served as far as the site allows stale responses.
+  // Soft-purged: the object is stale from the time of the purge, and is served only if the site allows stale
+  // responses.
   kSoftPurged,
-  kUnknown,     // older than the remembered purges: the object is revalidated before it is used
-  kHardPurged,  // a hard purge: the object counts as missing
+  kUnknown,     // older than the purges still in the index; must be revalidated before use
+  kHardPurged,  // hard-purged; treated as a cache miss
 };
 
 struct PurgeCheckResult {
   PurgeStatus status = PurgeStatus::kUnpurged;
-  std::int64_t stale_since_s = 0;  // of kStale
-  std::uint64_t seq = 0;           // the newest purge that led to it
+  std::int64_t stale_since_s = 0;  // time of the soft purge; valid for kStale
+  std::uint64_t seq = 0;           // sequence number of the newest purge that caused this status
   bool is_unpurged() const { return status == PurgeStatus::kUnpurged; }
 };
 
-// The properties of an object that purges refer to: views that live as long as the call.
+// The properties of an object that purges match against. The views need only be valid during the call.
 struct PurgeSubject {
-  std::string_view key;        // the primary one: "scheme://host[:port]/path[?query]"
-  std::uint64_t key_hash = 0;  // hash_of_key(key)
-  std::uint32_t site = 0;      // site_number()
+  std::string_view key;        // the primary cache key: "scheme://host[:port]/path[?query]"
+  std::uint64_t key_hash = 0;  // hash_of_key() of `key`
+  std::uint32_t site = 0;      // see site_number()
   TagHashes tags = {};
 };
 
-// The age of an object relative to purges.
+// An object's position in the purge log, which determines the purges that can affect it.
 struct PurgeLogPosition {
   std::uint64_t fill_seq = 0;
-  // For an object from another edge: the purges that the other edge had applied when it checked the object.
-  // Otherwise fill_seq. Used only for purges that are no longer remembered.
+  // For an object from another edge, the last purge that the other edge had applied when it checked the
+  // object; otherwise `fill_seq`. Used only for purges that have been evicted from the index.
   std::uint64_t peer_checked_seq = 0;
 };
 
 struct SequencedPurge {
   std::uint64_t seq = 0;
   wire::Purge purge;
-  // When the purge was requested, wall clock: a soft purge makes objects stale from then on.
+  // Wall-clock time at which the purge was requested. A soft purge makes objects stale from then on.
   std::int64_t time_s = 0;
-  // Stands for discarded purges of the sites that it names (wire::is_purge_summary).
+  // True if this entry replaces discarded purges of the sites that it names (wire::is_purge_summary).
   bool is_summary = false;
 };
 
-// A site, and a purge number up to which something applies to it.
+// A site and a purge sequence number; see PurgeIndex::forget_sites().
 struct SitePurgeCutoff {
   std::uint32_t site = 0;
   std::uint64_t seq = 0;
 };
 
-// The rules by which sites form cache keys from URLs. Any thread.
+// The rules by which sites derive cache keys from URLs. Thread-safe.
 class CacheKeyRules {
  public:
   virtual ~CacheKeyRules() = default;
-  // Whether the URL has a query, and the site of its host drops or sorts query parameters. If so, sets `key`
-  // to the resulting key.
+  // Returns true if the URL has a query and its site drops or sorts query parameters. In that case sets `key`
+  // to the resulting cache key.
   virtual bool rewrites_query(std::string_view url, std::string& key) const = 0;
-  // The URL at the site's own host, under which responses are stored, if this one has another name of the
-  // site; else "".
+  // If the URL uses an alias of a site, returns the URL with the site's canonical host, under which responses
+  // are cached. Otherwise returns "".
   virtual std::string canonical_host_url(std::string_view url) const = 0;
 };
 
 // All purges that may still affect an object, indexed by target. An object is checked when it is looked up,
-// with a few probes: for its URL, the folders of the URL, its site and its tags. Applying a purge costs the
-// same however many objects are stored. The result equals wire::matches(), except that it may match more:
-// when two names share a hash, or when a prefix ends within a query that the site changes.
+// with a few probes: for its URL, the folders of the URL, its site and its tags. The cost of applying a purge
+// is independent of the number of cached objects. The result equals wire::matches(), except that it may match
+// more: when two names share a hash, or when a prefix ends within a query that the site rewrites.
 //
-// Readers: any thread, without locks, allocation or writing. Writers take turns. Purges are visible to all
-// readers once apply() has returned. Purges may come in any order, and more than once.
+// Reads are thread-safe, without locks, allocation or writes. Writers are serialized. Purges are visible to
+// all readers once apply() has returned. Purges may arrive in any order, and more than once.
 class PurgeIndex {
  public:
   struct Options {
     std::size_t max_records = 200'000;
-    std::uint64_t seed = 0;  // 0: a random one, so that an attacker cannot construct names that share a hash
+    // Hash seed; 0 selects a random seed, so that an attacker cannot construct hash collisions.
+    std::uint64_t seed = 0;
   };
   explicit PurgeIndex(Options options);
   PurgeIndex() : PurgeIndex(Options()) {}
   PurgeIndex(const PurgeIndex&) = delete;
   PurgeIndex& operator=(const PurgeIndex&) = delete;
 
-  // --- for the code that follows the log
-  // Puts the purges in force, but does not report them as applied yet.
+  // --- Writer interface, for the follower of the purge log
+  // Puts the purges into effect, but does not yet report them as applied.
   void apply(std::span<const SequencedPurge> purges) EXCLUDES(writers_);
   void apply(std::uint64_t seq, const wire::Purge& purge, std::int64_t time_s) EXCLUDES(writers_);
-  // Applies a purge that cannot be read: it counts as a hard purge of everything.
+  // Applies a purge that cannot be parsed, as a hard purge of everything.
   void apply_unparsable_purge(std::uint64_t seq) EXCLUDES(writers_);
-  // Everything up to `seq` is in force and durable. The number never decreases.
+  // Records that all purges up to `seq` are in effect and durable. The number never decreases.
   void set_applied_seq(std::uint64_t seq) EXCLUDES(watchers_mutex_);
-  // Purges up to `seq` are unknown, so older objects are revalidated before they are used.
+  // Declares purges up to `seq` unknown, so that older objects are revalidated before use.
   void mark_unknown_up_to(std::uint64_t seq) EXCLUDES(writers_);
-  // While this is set, purges are missing and it is unknown which, so every stored object is revalidated
-  // before it is used.
+  // Sets whether an unknown set of purges is missing. While it is, every cached object is revalidated before
+  // use.
   void set_purges_missing(bool on) EXCLUDES(writers_);
   bool has_missing_purges() const { return has_missing_purges_.load(std::memory_order_acquire); }
-  // Sets the rules by which sites form cache keys.
+  // Sets the rules by which sites derive cache keys from URLs.
   void set_key_rules(std::shared_ptr<const CacheKeyRules> rules) EXCLUDES(writers_);
-  // Removes the objects of these sites that are older than the marks, because purges may no longer find them.
-  // Objects that another edge has checked against the marks remain.
+  // Invalidates these sites' objects that are older than the marks, because purges may no longer match them.
+  // Objects that another edge has checked against the marks remain valid.
   void invalidate_sites(std::span<const SitePurgeCutoff> marks) EXCLUDES(writers_);
 
-  // --- for lookups
+  // --- Reader interface
   std::uint64_t applied_seq() const { return applied_.load(std::memory_order_acquire); }
   PurgeCheckResult check_object(const PurgeSubject& subject, PurgeLogPosition age) const {
     if (age.fill_seq >= newest_.load(std::memory_order_acquire)) return {};
     return check_older_object(subject, age);
   }
-  // Whether an object with this fill_seq is newer than every purge, so that no check is needed.
+  // Returns true if an object with this `fill_seq` is newer than every purge, so that no check is needed.
   bool is_newer_than_all_purges(std::uint64_t fill_seq) const {
     return fill_seq >= newest_.load(std::memory_order_acquire);
   }
 
-  // A counter, from 1 on, that increases whenever earlier results may change. Code that reads it first, and
-  // then finds an object alive, need not check again until it has changed.
+  // Returns a counter, starting at 1, that increases whenever earlier check results may have changed. A
+  // caller that reads it and then finds an object unpurged need not check again until it changes.
   std::uint64_t change_count() const { return changes_.load(std::memory_order_acquire); }
 
-  // The newest purge after `began_seq` that matches the object, or is no longer remembered; 0 if there is
-  // none. For an object that is being fetched since then.
+  // Returns the newest purge after `began_seq` that matches the object or has been evicted from the index, or
+  // 0 if there is none. Used for an object whose fetch began at `began_seq`.
   std::uint64_t newest_match(const PurgeSubject& subject, std::uint64_t began_seq) const {
     return is_newer_than_all_purges(began_seq) ? 0 : find_newest_match(subject, began_seq);
   }
 
   const PurgeChallenges& challenges() const { return challenges_; }
 
-  // Called on the writer's thread, under a lock, whenever note_applied() has increased.
+  // Notified on the writer's thread, under a lock, whenever applied_seq() has increased.
   class Watcher {
    public:
     virtual void on_applied() = 0;
@@ -151,12 +153,13 @@ class PurgeIndex {
   void add_watcher(Watcher& watcher) EXCLUDES(watchers_mutex_);
   void remove_watcher(Watcher& watcher) EXCLUDES(watchers_mutex_);
 
-  // Counts an object of this size that was dropped or is revalidated because of this purge.
+  // Count an object that was dropped, or is being revalidated, because of purge `seq`.
   void record_dropped_object(std::uint64_t seq, std::uint64_t bytes);
   void record_revalidation(std::uint64_t seq) { count_hit(seq); }
 
-  // --- for reports
-  // The number of objects hit so far by each of the last kRecent purges that hit any, in no order.
+  // --- Statistics
+  // The number of objects that a purge has affected so far. hits() returns these, unordered, for the last
+  // kRecent purges that affected any.
   struct PurgeHitCount {
     std::uint64_t seq = 0;
     std::uint64_t objects = 0;
@@ -170,37 +173,38 @@ class PurgeIndex {
   std::size_t record_count() const { return records_.size(); }
   std::size_t footprint_bytes() const EXCLUDES(writers_);
   std::uint64_t applied_purges() const { return applied_purges_.load(std::memory_order_relaxed); }
-  // How often there were too many records, so that the floor, or that of some sites, was raised.
+  // Returns how often the record limit was exceeded, which raised the purge floor globally or for some sites.
   std::uint64_t overflow_count() const { return overflows_.load(std::memory_order_relaxed); }
 
  private:
   using Seq = std::atomic<std::uint64_t>;
-  // The kind of a name in the index. Each may be restricted to one site.
+  // The type of a record in the index. Each record may be restricted to one site.
   enum class Kind : std::uint8_t {
     kUrl,
     kPrefix,
-    kWithin,  // a folder that contains the end of a longer prefix
+    kWithin,  // a folder that contains the end of a longer purged prefix
     kTag,
-    kAnyTag,     // without a name: the newest purges of a tag
-    kSite,       // without a name
-    kMark,       // without a name: see forget_sites()
-    kAll,        // without a name
-    kSiteFloor,  // without a name: purges of the site up to this one are no longer remembered
+    kAnyTag,     // has no name; records the newest purges of any tag
+    kSite,       // purge of a whole site; has no name
+    kMark,       // has no name; see forget_sites()
+    kAll,        // purge of everything; has no name
+    kSiteFloor,  // has no name; the site's purges up to this one have been evicted from the index
     kCount,
   };
   static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kCount);
   static constexpr std::uint32_t kAnySite = 0;
-  // A purge's part in the table: hard, soft, and site with time, as PurgeTable::Words.
+  // The data of one purge that is merged into a record. PurgeTable::Words holds the newest hard purge, the
+  // newest soft purge, and the site with the time.
   struct PurgeStamp {
     std::uint64_t seq;
     bool hard;
     std::int64_t time_s;
   };
   class MatchAccumulator;
-  // The lengths of prefixes, modulo 64.
+  // The set of lengths of purged prefixes, modulo 64.
   struct PrefixLengthSet {
     std::atomic<std::uint64_t> in_use{0};
-    std::array<std::uint64_t, 64> newest = {};  // used by writers only
+    std::array<std::uint64_t, 64> newest = {};  // newest purge for each length; used by writers only
     void add_length(std::size_t length, std::uint64_t seq);
     void evict_up_to(std::uint64_t floor);
   };
@@ -233,7 +237,7 @@ class PurgeIndex {
 
   const Options options_;
   const std::uint64_t seed_;
-  // The newest purge of all, and of each kind. Newer objects need no lookup.
+  // Sequence numbers of the newest purge overall and of each kind. Newer objects need no lookup.
   Seq newest_{0};
   std::array<Seq, kKinds> newest_of_ = {};
   Seq floor_{0};
@@ -242,8 +246,9 @@ class PurgeIndex {
   Seq applied_{0};
   PurgeTable records_;
   PrefixLengthSet
-      folder_lengths_;             // of prefixes that end with "/", and of the folders that others end within
-  PrefixLengthSet other_lengths_;  // of those others
+      // Lengths of prefixes that end with "/", and of the enclosing folders of other prefixes.
+      folder_lengths_;
+  PrefixLengthSet other_lengths_;  // lengths of prefixes that do not end with "/"
   PurgeChallenges challenges_;
   Seq newest_purge_{0};
   Seq applied_purges_{0};
@@ -253,17 +258,18 @@ class PurgeIndex {
   struct HitCount {
     Seq seq{0}, objects{0};
   };
-  // By seq; a later purge takes an older one's place. Two that meet there at once may lose a count.
+  // Hit counts, indexed by sequence number modulo kRecent; a later purge replaces an older one. A race
+  // between the two may lose a count.
   const std::unique_ptr<HitCount[]> hits_ = std::make_unique<HitCount[]>(kRecent);
-  // Guards the loops that wait for purges. Held while each of them is posted to.
+  // Guards `watchers_`, the event loops that wait for purges. Held while they are notified.
   Mutex watchers_mutex_;
   std::vector<Watcher*> watchers_ GUARDED_BY(watchers_mutex_);
-  // Guards against a second writer; lookups take no lock. Held while the purges of one read are applied;
-  // now and then while a table is built anew.
+  // Serializes writers; lookups take no lock. Held while a batch of purges is applied, which occasionally
+  // includes a table rebuild.
   mutable Mutex writers_;
   std::shared_ptr<const CacheKeyRules> rules_ GUARDED_BY(writers_);
   std::shared_ptr<const CacheKeyRules> earlier_rules_ GUARDED_BY(writers_);
-  // The value of newest_ while stored objects are trusted.
+  // The value that `newest_` has when no purges are missing.
   std::uint64_t known_newest_ GUARDED_BY(writers_) = 0;
 };
 

@@ -7,7 +7,7 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::size_t kMinSlots = 1024;
-// At least 32 bits for each name, so that one question in 256 at most is asked in vain.
+// Gives the Bloom filter at least 32 bits per name, for a false positive rate of at most 1 in 256.
 constexpr std::size_t kSlotsOfNameWord = 4;
 
 void clear(std::atomic<std::uint64_t>* words, std::size_t count) {
@@ -43,7 +43,8 @@ void PurgeTable::add_to_filter(Slots& slots, std::uint64_t hash) {
   slots.names[(hash >> 7U) & slots.name_mask].fetch_or(bits, std::memory_order_release);
 }
 
-// The key after its words, and the name's bits last: who sees one sees what is behind it.
+// Stores the value, then the key, then the filter bits, so that a reader that sees one also sees the earlier
+// stores.
 void PurgeTable::put(Slots& slots, std::size_t slot, Key key, const RecordValue& words) {
   Value& value = slots.values[slot];
   value.c.store(words.c, std::memory_order_release);
@@ -70,7 +71,7 @@ void PurgeTable::retain_if(const std::function<bool(const RecordValue&)>& keep) 
   std::size_t kept = 0;
   for_each([&](const RecordValue& words) { kept += keep(words) ? 1 : 0; });
   if (kept == size()) return;
-  // With room for as many again, before it has to grow.
+  // Leave capacity for as many entries again before the table has to grow.
   rebuild(std::max(kMinSlots, std::bit_ceil(4 * kept)), keep);
 }
 

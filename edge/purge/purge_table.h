@@ -9,15 +9,16 @@
 
 namespace meridian::edge {
 
-// A hash table of names for one writer and any number of readers. Readers take no lock, write nothing and
-// allocate nothing. Open addressing, at most half full. In front of the table is a filter with two bits for
-// each name, small enough to stay in the processor's caches: the usual lookup, which finds nothing, reads one
-// word of the filter. The table grows, and drops old entries, by building another table and swapping it in.
-// The previous table is reused for the next such change, and never freed while this object lives: a reader
-// that was still using it notices the change by a counter and repeats the lookup.
+// A hash table of purge records for one writer and any number of readers. Readers take no lock, write nothing
+// and allocate nothing. Open addressing, at most half full. A Bloom filter with two bits per name, small
+// enough to stay in the CPU caches, sits in front: the usual lookup, a miss, reads one word of it. The table
+// grows and evicts by building another table and swapping it in. The previous table is reused for the next
+// rebuild and never freed while this object lives; a reader that still uses it detects the change by a
+// counter and retries.
 class PurgeTable {
  public:
-  // The upper half spreads the keys, the lower one is that of the name's hash, whatever else the key tells.
+  // The upper 32 bits select the slot. The lower 32 bits come from the name's hash alone and index the Bloom
+  // filter.
   using Key = std::uint64_t;
   struct RecordValue {
     std::uint64_t a = 0;
@@ -34,8 +35,8 @@ class PurgeTable {
     explicit Slots(std::size_t count);
     const std::size_t mask;
     const std::size_t name_mask;
-    const std::unique_ptr<Word[]> names;  // two bits for each
-    const std::unique_ptr<Word[]> keys;   // 0: free
+    const std::unique_ptr<Word[]> names;  // Bloom filter with two bits per name
+    const std::unique_ptr<Word[]> keys;   // 0 marks an empty slot
     const std::unique_ptr<Value[]> values;
   };
 
@@ -44,17 +45,17 @@ class PurgeTable {
   PurgeTable(const PurgeTable&) = delete;
   PurgeTable& operator=(const PurgeTable&) = delete;
 
-  // The table as one lookup sees it. Any thread.
+  // A reader's view of the table for one lookup. Usable on any thread.
   class View {
    public:
     explicit View(const Slots& slots)
         : names_(slots.names.get()), name_mask_(slots.name_mask), slots_(&slots) {}
-    // Returns false if no key belongs to a name with this hash. The lowest bit is ignored.
+    // Checks the Bloom filter. Returns false if no key has a name with this hash. The lowest bit is ignored.
     bool may_contain(std::uint64_t hash) const {
       const std::uint64_t word = names_[(hash >> 7U) & name_mask_].load(std::memory_order_acquire);
       return has_bit(word, hash >> 1U) && has_bit(word, hash >> 26U);
     }
-    // Returns false if the key is missing. The three words may come from two updates.
+    // Returns false if the key is missing. The read is not atomic: the three words may come from two updates.
     bool find(Key key, RecordValue& to) const {
       for (std::size_t i = home_slot(key, *slots_);; i = (i + 1) & slots_->mask) {
         const Key held = slots_->keys[i].load(std::memory_order_acquire);
@@ -70,7 +71,7 @@ class PurgeTable {
     std::size_t name_mask_;
     const Slots* slots_;
   };
-  // Returns the result of `look`, which is called again if the table was rebuilt meanwhile.
+  // Calls `look` with a view of the table and returns its result. Retries if the table was rebuilt meanwhile.
   template <class Look>
   auto read(const Look& visit) const {
     for (;;) {
@@ -80,8 +81,8 @@ class PurgeTable {
     }
   }
 
-  // --- for the writer ---
-  // Lets `change` edit the words of the key (zeros: the key is new). No key is 0.
+  // --- Writer interface ---
+  // Calls `change` to edit the key's value, which is all zero for a new key. `key` must not be 0.
   void update(Key key, const std::function<void(RecordValue&)>& change);
   // Drops the entries for which `keep` returns false.
   void retain_if(const std::function<bool(const RecordValue&)>& keep);
@@ -95,9 +96,9 @@ class PurgeTable {
     return {value.a.load(std::memory_order_acquire), value.b.load(std::memory_order_acquire),
             value.c.load(std::memory_order_acquire)};
   }
-  // The place of the key, or the free place for it.
+  // Returns the slot of the key, or the empty slot in which it belongs.
   static std::size_t find_slot(const Slots& slots, Key key);
-  // For View::may_have().
+  // Adds a hash to the Bloom filter that View::may_have() reads.
   static void add_to_filter(Slots& slots, std::uint64_t hash);
   static void put(Slots& slots, std::size_t slot, Key key, const RecordValue& words);
   void rebuild(std::size_t slots, const std::function<bool(const RecordValue&)>& keep);
@@ -106,7 +107,7 @@ class PurgeTable {
   std::atomic<std::uint64_t> builds_{0};
   std::atomic<std::size_t> size_{0};
   std::vector<std::unique_ptr<Slots>> all_;
-  Slots* writer_slots_;  // the current one
+  Slots* writer_slots_;  // the writer's pointer to the current table
 };
 
 }  // namespace meridian::edge

@@ -8,15 +8,15 @@
 
 namespace meridian::edge {
 
-// The tags of a response, hashed once when it arrives: one word of eight bytes for each, little-endian, at
-// any alignment. The lowest bit of a word tells which field the tag came in, as a 304 replaces each of them
-// for itself.
+// A view of a response's purge tags, hashed once on arrival: one unaligned little-endian 8-byte word per tag.
+// The lowest bit of a word encodes the header that the tag came from, because a 304 replaces each header's
+// tags separately.
 class TagHashes {
  public:
   TagHashes() = default;
-  // `more`: the response has further tags that are not listed, so every purge of a tag may match.
+  // `more` is true if the response has further tags that are not listed, so that any tag purge may match.
   TagHashes(std::string_view bytes, bool more) : bytes_(bytes), is_incomplete_(more) {}
-  // The tags of a response that has not arrived yet.
+  // Returns the tags for a response that has not arrived yet; any tag purge may match them.
   static TagHashes unknown() { return {{}, true}; }
 
   std::size_t size() const { return bytes_.size() / sizeof(std::uint64_t); }
@@ -36,7 +36,7 @@ class TagHashes {
 
 enum class TagField : std::uint8_t { kSurrogateKey, kCacheTag };
 
-// The hash of a tag, the same for both header fields.
+// Returns the hash of a tag, which is the same for Surrogate-Key and Cache-Tag.
 std::uint64_t tag_hash(std::string_view tag);
 inline std::uint64_t without_source_bit(std::uint64_t word) { return word | 1U; }
 inline TagField tag_source_header(std::uint64_t word) { return static_cast<TagField>(word & 1U); }
@@ -46,10 +46,9 @@ inline TagField tag_source_header(std::uint64_t word) { return static_cast<TagFi
 class TagList {
  public:
   explicit TagList(std::size_t most) : max_tags_(most) {}
-  // A field's value: of Surrogate-Key, tags with spaces between them; of Cache-Tag, with commas.
+  // Adds the tags in a header value: space-separated for Surrogate-Key, comma-separated for Cache-Tag.
   void add(TagField field, std::string_view value);
-  // Adds a tag that another edge has hashed. When a 304 replaces a header field, the old tags of that field
-  // are left out.
+  // Adds a tag that is already hashed: by another edge, or kept from a header that a 304 did not replace.
   void add_hash(std::uint64_t word);
   void set_incomplete() { is_incomplete_ = true; }
 

@@ -9,7 +9,7 @@
 
 namespace meridian::edge {
 
-// The error that a step has chosen for Step::kRefuse to send.
+// The error response that a request step has chosen, which Step::kRefuse then sends.
 class Rejection {
  public:
   Step reject(int status, Error error) {
@@ -19,7 +19,7 @@ class Rejection {
   }
   // `reason` is a token of docs/reference/reasons.md. It replaces the name of the error code in Cache-Status.
   void set_reason(std::string_view reason) { reason_ = reason; }
-  // Further field lines of the error response.
+  // Returns the extra header lines of the error response.
   std::string& header_lines() { return header_lines_; }
   const std::string& header_lines() const { return header_lines_; }
 

@@ -40,7 +40,7 @@ bool wants_upgrade(const http::RequestHead& request, const config::SiteConfig& s
   return may;
 }
 
-// Returns kNone if the request may use the cache.
+// Returns why the request bypasses the cache, or kNone if it may use the cache.
 http::MissReason cache_bypass_reason(const RequestState& request_state) {
   const http::RequestHead& request = request_state.head();
   if (wants_upgrade(request, request_state.site->config)) return http::MissReason::kUpgrade;
@@ -68,7 +68,7 @@ Step deny(config::DenyStatus status, Rejection& refusal) {
                         {ErrorCode::kRefused, ErrorSource::kClient, false, std::string(why)});
 }
 
-// Answers an HTTP-01 challenge of ACME. Returns nullopt if the request is for a site.
+// Responds to an ACME HTTP-01 challenge. Returns nullopt if the request should be handled by a site instead.
 std::optional<Step> answer_challenge(LoopContext& context, const RequestState& request_state,
                                      RequestSender& caller, ResponseSender& response) {
   const http::RequestHead& request = request_state.head();
@@ -163,7 +163,8 @@ constexpr Request::StepFunction Request::step_function(Step step) {
   return nullptr;
 }
 
-// Steps never nest. If a step raises an event and then continues, the next step sees the new state anyway.
+// Steps never nest. If a step triggers a resume() and then continues, the next step sees the new state
+// anyway.
 void Request::resume(Step step) {
   struct Row {
     StepFunction run = nullptr;
@@ -238,8 +239,8 @@ Step Request::choose_site() {
   return request_state_.site->rules ? Step::kRules : Step::kAccess;
 }
 
-// The requesting edge has applied a purge that has not arrived here. If it does not arrive soon, that edge
-// asks another one.
+// Waits for a purge that the requesting edge has applied but that has not arrived here. If it does not arrive
+// soon, the request is refused and that edge tries another.
 Step Request::wait_for_missing_purges() {
   const std::int64_t max_ms = request_state_.view->peers->table().config().behind_wait_ms;
   if (std::exchange(has_waited_, true) || max_ms == 0)
@@ -260,10 +261,12 @@ Step Request::check_access() {
   }
   if (request.method == http::Method::kPurge) return purge_.begin();
   if (!limits_.admit_request()) return Step::kRefuse;
-  // The requesting edge would store the answer for requests that its own rules treat differently.
+  // Refuse if the two edges chose different rules: the requesting edge would cache the response for requests
+  // that its own rules treat differently.
   if (caller_.peer_edge() && caller_.peer_edge()->rules != request_state_.site->serialized_match)
     return peer_service_.refuse(wire::PeerRefusalReason::kUnable);
-  // The requesting edge knows more about the client, and has neither redirected nor denied it.
+  // Refuse instead of redirecting or denying: the requesting edge knows more about the client and has done
+  // neither.
   if (caller_.peer_edge() && (config.redirect || config.deny != config::DenyStatus::kOff))
     return peer_service_.refuse(wire::PeerRefusalReason::kUnable);
   if (config.deny != config::DenyStatus::kOff) return deny(config.deny, rejection_);
@@ -303,7 +306,7 @@ Step Request::admit() {
   if (request_state_.site->compresses) prepare_for_compression(request_state_);
   request_state_.bypass = cache_bypass_reason(request_state_);
   if (request_state_.bypasses_cache()) outcome_.cache.record_miss(request_state_.bypass);
-  // A requesting edge has already done this for its client.
+  // Skip geolocation for a peer request: the requesting edge has already done it for its client.
   if (request_state_.site->needs_geolocation && !caller_.peer_edge()) {
     if (config.region_redirect.enabled && region_.should_redirect()) {
       if (config.region_redirect.min_body_bytes == 0) return response_.send_region_redirect();
@@ -319,10 +322,11 @@ Step Request::admit() {
 Step Request::make_cache_key() {
   const http::RequestHead& request = request_state_.head();
   const bool bypass = request_state_.bypasses_cache();
-  // Unsafe requests have a key too: it is what they invalidate. "*" (OPTIONS) has none.
+  // Unsafe requests also need a key, to invalidate it. The target "*" (OPTIONS) has none.
   if (bypass && http::is_safe(request.method)) {
     request_state_.clear_key();
-    // No key, but requests for one path still go to one origin where hashing balances.
+    // There is no cache key, but hash the path so that hash-based load balancing sends one path to one
+    // origin.
     request_state_.hash = hash_of_key(request.path);
     return Step::kFetch;
   }
@@ -386,7 +390,7 @@ void Request::reset() {
   cache_.reset();
   request_state_.reset();
   rejection_.reset();
-  // This is cheaper than an assignment from a temporary.
+  // Reconstructing in place is cheaper than assigning from a temporary.
   std::destroy_at(&outcome_);
   std::construct_at(&outcome_);
   has_waited_ = false;

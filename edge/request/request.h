@@ -25,8 +25,9 @@ namespace meridian::edge {
 
 class RequestPool;
 
-// Runs the steps of one request (steps.def). The steps up to the cache key establish the request's facts, and
-// CacheTransaction has the rest. A request stays on one loop, whose pool reuses it with its memory.
+// Runs the steps of one request (steps.def). The steps up to the cache key fill in RequestFacts, and
+// CacheTransaction runs the rest. A request stays on one event loop, whose pool reuses the object and its
+// buffers.
 class Request final : public http::ExchangeHandler, private StepRunner {
  public:
   Request(LoopContext& context, RequestPool& pool);
@@ -34,9 +35,10 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   Request& operator=(const Request&) = delete;
 
   void begin(http::Exchange& exchange);
-  // The purges that the request has waited for are applied, or the wait has timed out; see CatchUpQueue.
+  // Called when the purges that the request waited for have been applied, or the wait has timed out; see
+  // CatchUpQueue.
   void on_purges_caught_up() { resume(Step::kSite); }
-  // For the access log and metrics.
+  // Accessors for the access log and metrics.
   const RequestState& request_state() const { return request_state_; }
   const RequestOutcome& outcome() const { return outcome_; }
   const RequestSender& caller() const { return caller_; }
@@ -68,10 +70,10 @@ class Request final : public http::ExchangeHandler, private StepRunner {
 
   LoopContext& context_;
   RequestPool& pool_;
-  Step step_ = Step::kSite;           // the step that has suspended the request
-  Step deferred_step_ = Step::kWait;  // from a resume() inside the running step
+  Step step_ = Step::kSite;           // the step at which the request is suspended
+  Step deferred_step_ = Step::kWait;  // the step requested by a resume() call from inside the running step
   bool is_running_ = false;
-  bool has_waited_ = false;  // for purges that the requesting edge has applied
+  bool has_waited_ = false;  // true if the request has waited for purges that the requesting edge had applied
   RequestState request_state_;
   RequestOutcome outcome_;
   Rejection rejection_;
@@ -86,7 +88,8 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   PurgeRequestHandler purge_;
   PeerQueryHandler peer_query_;
   CacheTransaction cache_;
-  std::unique_ptr<DigestSender> digest_sender_;  // made for the first edge that accepts digests
+  // Created on the first request from an edge that accepts digests.
+  std::unique_ptr<DigestSender> digest_sender_;
 };
 
 }  // namespace meridian::edge

@@ -19,30 +19,32 @@
 
 namespace meridian::edge {
 
-// The client's request, and what the client has proved about itself.
+// The client's request, and the results of authenticating the client.
 class ClientRequestState {
  public:
-  http::Exchange* exchange = nullptr;  // nullptr when the request is over
-  // The entries of the site's requirements that the client has fulfilled; nullptr if none applied.
+  http::Exchange* exchange = nullptr;  // nullptr once the request has ended
+  // Indexes of the site's access requirements that the client has met; nullptr if none applied.
   const std::vector<std::uint32_t>* fulfilled = nullptr;
-  std::shared_ptr<const wire::Json> claims;  // of a verified token, or {"sub": name} of a login
-  bool is_identified = false;                // the edge tells the origin who the client is
-  // Field lines that describe the client's certificate to the origin. They make the request bypass the cache.
+  // Claims of a verified token, or {"sub": name} for a password login.
+  std::shared_ptr<const wire::Json> claims;
+  bool is_identified = false;  // true if the edge passes the client's identity to the origin
+  // Header lines that describe the client's certificate to the origin. They make the request bypass the
+  // cache.
   std::string identity_lines;
-  // Not every client may have the response, so no downstream cache may share it.
+  // True if the response is access-controlled, so that no downstream cache may share it.
   bool is_private = false;
 
   void begin(http::Exchange& new_exchange) {
     exchange = &new_exchange;
     head_ = &new_exchange.request();
   }
-  // Returns the request with the edge's edits.
+  // Returns the request head, including the edge's edits.
   const http::RequestHead& head() const { return *head_; }
   bool wants_range() const {
     return head().method == http::Method::kGet && head().fields.has(http::FieldId::kRange);
   }
 
-  // Values that are added to this head must live as long as the request.
+  // Returns a mutable copy of the request head. Values added to it must live as long as the request.
   http::RequestHead& edit_head();
   void remove_field(std::string_view name) { edit_head().fields.remove(name); }
   // Replaces any Client-Geo that the client has sent. An empty value only removes it.
@@ -55,8 +57,8 @@ class ClientRequestState {
  private:
   const http::RequestHead* head_ = nullptr;
   http::RequestHead edited_head_;
-  std::string client_geo_;  // viewed by edited_head_
-  std::string authority_;   // viewed by edited_head_
+  std::string client_geo_;  // backing storage for a header value in `edited_head_`
+  std::string authority_;   // backing storage for the authority in `edited_head_`
 };
 
 // The site, the rules and the cache key that apply to a request.
@@ -64,15 +66,16 @@ class RequestRoute {
  public:
   std::shared_ptr<SiteView> view;
   std::size_t site_index = 0;
-  const Site* site = nullptr;           // nullptr if no site serves the host, or before the search
-  const Site* limiting_site = nullptr;  // supplies the rate limits if `site` does not
-  http::TargetKey key;                  // empty if the request has none
+  const Site* site = nullptr;           // nullptr before site selection, or if no site serves the host
+  const Site* limiting_site = nullptr;  // if set, supplies the rate limits instead of `site`
+  http::TargetKey key;                  // the cache key; empty if the request has none
   bool is_key_made = false;
-  std::uint64_t hash = 0;                             // of the key, or of the path if there is no key
-  http::MissReason bypass = http::MissReason::kNone;  // why the cache takes no part
+  std::uint64_t hash = 0;  // hash of the cache key, or of the path if there is no key
+  http::MissReason bypass = http::MissReason::kNone;  // why the request bypasses the cache
   bool is_in_region = false;                          // the request used the site's regional host name
-  std::string region_url;                             // in the client's own region; see RegionRedirect
-  bool may_redirect_to_region = false;                // if the body is large enough
+  std::string region_url;  // the request's URL in the client's own region; see RegionRedirect
+  // True if the client is to be redirected to its region when the body is large enough.
+  bool may_redirect_to_region = false;
 
   const WorkerSite& site_state() const { return *view->sites[site_index]; }
   const config::EdgeConfig& edge_config() const { return view->table->config(); }
@@ -89,12 +92,12 @@ class RequestRoute {
   void reset();
 };
 
-// The steps up to Step::kKey establish these facts. Later steps get them only as const.
+// The properties of a request that the steps up to Step::kKey determine. Later steps have only const access.
 class RequestState : public ClientRequestState, public RequestRoute {
  public:
   // Returns true if the request has a no-store that the site honours.
   bool has_no_store() const;
-  // Returns true if the response may be personal although no header says so.
+  // Returns true if the response may be user-specific although no response header marks it as such.
   bool may_be_user_specific() const {
     return http::may_be_personal(head().fields, cache_config().cookies.ignore);
   }
@@ -102,7 +105,8 @@ class RequestState : public ClientRequestState, public RequestRoute {
     return may_be_user_specific() ? CacheabilityPredictor::ClientType::kCredentialed
                                   : CacheabilityPredictor::ClientType::kAnonymous;
   }
-  // A response that the site only assumes to be public is not for requests that identify their user.
+  // Returns true if the request may be served this cached response. A response that is only assumed to be
+  // public is not served to requests with credentials.
   bool may_use_cached(const ObjectMeta& meta) const {
     return (meta.flags & http::kStoredAssumedPublic) == 0 ||
            (!may_be_user_specific() && !http::has_token_header(head().fields));

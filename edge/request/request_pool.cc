@@ -8,15 +8,16 @@
 namespace meridian::edge {
 namespace {
 
-// Lines of different workers are out of order by no more than this.
+// Maximum buffering time of the access log, and so the most by which lines of different workers are out of
+// order.
 constexpr std::int64_t kLogFlushMs = 10;
 
-// Returns true if the edge has made the response itself.
+// Returns true if the edge generated the response itself.
 bool is_locally_generated(const RequestOutcome& outcome) {
   return outcome.cache.result() == stats::CacheResult::kLocal && !outcome.cache.is_forwarded();
 }
 
-// Returns the side at fault for a status of 400 or above. A stored error counts for its origin.
+// Returns the side at fault for a status of 400 or above. A cached error is attributed to its origin.
 stats::Side fault_of(const RequestOutcome& outcome, stats::StatusClass status) {
   if (outcome.fault) return *outcome.fault;
   if (status == stats::StatusClass::k4xx) return stats::Side::kClient;
@@ -35,7 +36,8 @@ void count_for_site(const RequestOutcome& outcome, stats::StatusClass status, st
   to.first_byte[static_cast<std::size_t>(from)].observe(outcome.first_byte_ms * 1000);
 }
 
-// Notes a 5xx, or a client that has given up waiting for a response, for the answers to observers.
+// Records a 5xx, or a client that gave up waiting, so that responses to health probes can report the failing
+// site.
 void record_site_failure(const RequestState& request_state, int status, std::int64_t duration_ms) {
   constexpr std::int64_t kLongWaitMs = 1000;
   if (request_state.site == nullptr || request_state.site->config.hosts.empty()) return;
@@ -91,7 +93,7 @@ void RequestPool::record_metrics(const Request& request, bool completed) {
   http::Exchange& exchange = *request_state.exchange;
   stats::ThreadCounters& counters = context_.counters();
   const std::uint64_t received = exchange.take_bytes_received();
-  // The edge that asks has counted its client.
+  // For a peer request count only the bytes: the requesting edge has counted its client's request.
   if (request.caller().peer_edge() != nullptr)
     return counters.add_n(stats::kHopsServedBytes, exchange.bytes_sent());
   counters.add_n(stats::kBytesIn, received);
@@ -121,7 +123,7 @@ void RequestPool::finish_trace(Request& request, bool completed) {
   const http::Exchange& exchange = *request.request_state().exchange;
   const bool is_notable = tracer.is_failed_or_slow(exchange, request.outcome(), completed);
   if (caller.trace() == nullptr) {
-    // Nobody else was asked for it: a hit, mostly.
+    // No trace exists because nothing was sent upstream, as for a cache hit, so decide on sampling now.
     const bool is_drawn = tracer.should_sample();
     if (!is_drawn && !is_notable && !caller.has_trusted_traceparent()) return;
     caller.begin_trace(is_drawn);
@@ -178,7 +180,7 @@ std::vector<live::PartialQueryResult> RequestPool::take_live_results() {
 }
 
 void RequestPool::feed_live_queries(const Request& request, bool completed) {
-  // The edge that asks shows its client's request.
+  // Skip peer requests: the requesting edge reports its client's request.
   if (request.caller().peer_edge() != nullptr) return;
   const RequestState& request_state = request.request_state();
   live::FinishedRequest seen;

@@ -18,8 +18,8 @@
 
 namespace meridian::edge {
 
-// The requests of one loop: creates them, counts and logs each one that has ended, and reuses its memory.
-// Belongs to that loop.
+// The requests of one event loop: creates them, counts and logs each when it ends, and reuses the objects.
+// Used on that loop only.
 class RequestPool {
  public:
   RequestPool(LoopContext& context, AccessLog& log, OpenTunnels& tunnels);
@@ -27,21 +27,21 @@ class RequestPool {
   RequestPool(const RequestPool&) = delete;
   RequestPool& operator=(const RequestPool&) = delete;
 
-  // Call this before the first request: sets the counter of client locations.
+  // Sets the counter of traffic by client location. Call this before the first request.
   void set_traffic_counter(ClientTrafficSampler& traffic) { traffic_ = &traffic; }
   void begin(http::Exchange& exchange);
-  // The exchange is over.
+  // Counts and logs a request whose exchange has ended, and returns it to the pool.
   void release(Request& request, bool completed);
-  // A request was refused before it was read whole.
+  // Logs a request that was rejected before it was fully read.
   void log_refused(const http::BadRequest& bad, const SocketAddress& client);
   // Hands the buffered lines to the access log.
   void flush_log();
-  // Answers these queries of operators from the requests that end from now on.
+  // Sets the operators' live queries, which are evaluated on all requests that end from now on.
   void set_live_queries(const live::ActiveQueries& questions);
-  // The answers to those questions since the last call.
+  // Returns the live query results collected since the last call.
   std::vector<live::PartialQueryResult> take_live_results();
 
-  // --- for requests ---
+  // --- Accessors for Request ---
   PurgeWaitQueue& purge_wait_queue() { return purge_wait_queue_; }
   OpenTunnels& tunnels() { return tunnels_; }
   CredentialCache& credential_cache() { return credential_cache_; }
@@ -60,12 +60,13 @@ class RequestPool {
   ClientTrafficSampler* traffic_ = nullptr;
   PurgeWaitQueue purge_wait_queue_;
   CredentialCache credential_cache_;
-  std::vector<std::unique_ptr<Request>> requests_;  // all that this loop has ever made
+  // Owns every request object that this event loop has created.
+  std::vector<std::unique_ptr<Request>> requests_;
   std::vector<Request*> free_;
-  std::unique_ptr<LiveRequestCollector> live_;  // nullptr: nobody asks
+  std::unique_ptr<LiveRequestCollector> live_;  // nullptr if there is no live query
   LogBuffer log_;
   Timer log_timer_;
-  std::int64_t flushed_ms_ = INT64_MIN / 2;  // when the log was last handed over
+  std::int64_t flushed_ms_ = INT64_MIN / 2;  // time of the last log flush
 };
 
 }  // namespace meridian::edge

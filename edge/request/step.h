@@ -18,7 +18,7 @@ enum class Step : std::uint8_t {
 struct StepInfo {
   std::string_view name;
   std::string_view description;
-  std::uint32_t successors = 0;  // one bit for each step
+  std::uint32_t successors = 0;  // bit set of the steps that may follow this step
 };
 
 namespace step_table {
@@ -46,10 +46,11 @@ constexpr bool may_follow(Step from, Step to) {
   return (step_info(from).successors >> static_cast<unsigned>(to) & 1U) != 0;
 }
 
-// Lets a part of a request that has waited for an event resume the request.
+// Interface through which a component resumes its suspended request after an event.
 class StepRunner {
  public:
-  // Does nothing for kWait. A call from inside a step takes effect only if that step then waits.
+  // Resumes the request at `step`; does nothing for kWait. A call from inside a step takes effect only if
+  // that step then waits.
   virtual void resume(Step step) = 0;
 
  protected:

@@ -18,11 +18,11 @@
 
 namespace meridian::edge {
 
-// The site table in force, and the state that carries over from one table to the next: origin health, access
+// The active site table, and the state that carries over from one table to the next: origin health, access
 // keys, metric series and peer credentials. Main thread only. Outlives every holder of a table.
 class ActiveSites {
  public:
-  using Say = std::function<void(const std::string&)>;  // any thread
+  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   ActiveSites(const Clock& clock, Say say);
 
   // Builds and activates the first table. Blocks for a few seconds at most while key sets are fetched.
@@ -34,7 +34,7 @@ class ActiveSites {
   // Activates a table that was rebuilt without loading a configuration.
   void replace(std::shared_ptr<const SiteTable> table);
 
-  // Each of these makes a background thread follow the active table.
+  // These functions reconfigure a background thread from the active table.
   void update_origin_probes() { origin_prober_.configure(config()); }
   void update_key_sources() { keys_.apply_config(config()); }
   void stop_origin_probes() { origin_prober_.stop(); }
@@ -62,7 +62,7 @@ class ActiveSites {
   RegionOutageTracker region_outages_;
   SiteSeriesRegistry series_;
   std::shared_ptr<PeerCredentials> credentials_;
-  // Tables point to the members above, so their holders come last.
+  // Declared last, because site tables point to the members above.
   SiteMetrics metrics_;
   std::shared_ptr<const SiteTable> table_;
   std::int64_t loaded_s_ = 0;  // Unix time of the last activate()

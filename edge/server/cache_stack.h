@@ -29,8 +29,8 @@ namespace meridian::edge {
 // work on them. Main thread only; the workers use the parts in shared(). Outlives the workers.
 class CacheStack {
  public:
-  using Say = std::function<void(const std::string&)>;  // any thread
-  // All are called on the main thread.
+  using Say = std::function<void(const std::string&)>;  // may be called on any thread
+  // Callbacks into the server. All are called on the main thread.
   struct Callbacks {
     std::function<void()> on_ssd_open;
     PurgeSweep::QueryOldestFetch find_oldest_fetch;
@@ -89,7 +89,7 @@ class CacheStack {
   const Say say_;
   std::uint64_t configured_ram_bytes_;
   bool has_write_budget_;
-  // Each member may use the ones above it.
+  // Declaration order matters: each member may use the ones above it.
   const std::shared_ptr<PageFile> pages_ = PageFile::create();
   std::atomic<std::uint64_t> fill_bytes_{0};
   ColdTiers cold_tiers_;

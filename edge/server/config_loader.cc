@@ -38,12 +38,12 @@ void ConfigLoader::apply_fleet_config(const std::shared_ptr<const FleetConfigOve
     return {};
   });
   say_(applied ? subject + "is in force: " + summary : subject + "is refused:\n" + applied.error().context);
-  // A reload counts its own result.
+  // Count the failure here only if no reload ran, because a reload counts its own result.
   if (!has_reloaded) counters_.add(stats::kReloads, stats::ReloadResult::kFailed);
   if (!applied) enforce_refused_requirements(subject, actions);
 }
 
-// This avoids a reload, because the edge's own file may be the reason for the refusal.
+// Avoids a full reload, because the edge's own file may be the reason why the version was rejected.
 void ConfigLoader::enforce_refused_requirements(const std::string& subject, const Actions& actions) {
   config::EdgeConfig stricter = sites_.config();
   if (!fleet_.add_refused_requirements(stricter)) return;

@@ -17,12 +17,12 @@ namespace meridian::edge {
 class ConfigLoader {
  public:
   using Load = FleetConfigLoader::Load;
-  using Say = std::function<void(const std::string&)>;  // any thread
-  // The ways to put a configuration in force.
+  using Say = std::function<void(const std::string&)>;  // may be called on any thread
+  // Callbacks that activate a configuration.
   struct Actions {
     // Calls load() and applies the result. Returns a summary for operators.
     std::function<Result<std::string>()> reload;
-    // Applies a configuration that differs from the active one only in what its sites require.
+    // Applies a configuration that differs from the active one only in its sites' access requirements.
     std::function<Result<void>(const config::EdgeConfig&)> replace_sites;
   };
   // `load_file` reads the edge's own file. `sheet` holds the main thread's counters.
@@ -30,8 +30,8 @@ class ConfigLoader {
 
   // Reads the file again, and combines it with the accepted version of the fleet configuration.
   [[nodiscard]] Result<config::EdgeConfig> load();
-  // Tries a version of the fleet configuration, and logs the result. If the version is refused, the previous
-  // one stays in force, together with the `require` rules of the refused one.
+  // Tries to apply a version of the fleet configuration, and logs the result. If the version is rejected, the
+  // previous one stays active, together with the `require` rules of the rejected one.
   void apply_fleet_config(const std::shared_ptr<const FleetConfigOverlay>& overlay, const Actions& actions);
   const FleetConfigLoader& fleet() const { return fleet_; }
 

@@ -19,7 +19,7 @@ inline std::int64_t ssd_copy_limit_ms(const config::EdgeConfig& config) {
   return config.drain_timeout_ms / 4 * 3;
 }
 
-// The graceful end of an edge, in this order:
+// The graceful shutdown of an edge, in this order:
 //  1. Withdraw the announced addresses, and wait for routers to follow.
 //  2. Close the listeners.
 //  3. Finish the running requests, and meanwhile copy RAM to the SSD tier, within `drain_timeout`.
@@ -31,9 +31,9 @@ class Drain {
 
   // Calls `done` once, when the drain is complete or has timed out. Does nothing if a drain has begun.
   void begin(std::function<void()> done);
-  // Notes that a successor serves on the same sockets.
+  // Records that a successor process serves on the same sockets.
   void set_replaced() { is_replaced_ = true; }
-  // Any thread.
+  // Returns true once the drain has begun. Thread-safe.
   bool has_begun() const { return has_begun_; }
 
  private:

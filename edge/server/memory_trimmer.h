@@ -20,7 +20,7 @@ class MemoryTrimmer {
   EventLoop& main_loop_;
   const WorkerPool& workers_;
   const ColdTiers& cold_;
-  std::uint64_t peak_connections_ = 0;  // since the last trim
+  std::uint64_t peak_connections_ = 0;  // highest connection count since the last trim
   std::uint64_t last_connections_ = 0;
   std::int64_t next_trim_ms_ = 0;
   Timer timer_;

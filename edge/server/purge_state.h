@@ -15,7 +15,7 @@ namespace meridian::edge {
 // overlap in an upgrade. Main thread only; the index and the local purges are safe on any thread.
 class PurgeState {
  public:
-  using Say = std::function<void(const std::string&)>;  // any thread
+  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   // `is_upgrade` is true if the previous process still runs.
   PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Say say);
 
@@ -28,9 +28,9 @@ class PurgeState {
 
   // Sets whether another process of this edge serves, or may begin to at any moment.
   void set_process_overlap(bool overlaps, const SiteTable& sites);
-  // Call it once this process is certain to serve.
+  // Takes ownership of the shared files. Call once this process is certain to serve.
   void take_over_from_predecessor(const SiteTable& sites);
-  // Call it once the successor serves.
+  // Stops accepting local purges. Call once the successor process serves.
   void hand_over_to_successor();
 
   PurgeIndex& index() { return index_; }

@@ -16,8 +16,8 @@ RequestLimits::RequestLimits(EventLoop& main_loop, const config::EdgeConfig& con
                 {.held_bytes = [&cache] { return cache.ram().stats().bytes; },
                  .bound = [&cache](std::uint64_t bytes) { cache.limit_ram(bytes); }}) {}
 
-// Counts travel to the same addresses as fills, but on separate connections, so that they neither occupy a
-// fill's connection nor affect the circuit breaker.
+// Counts are sent to the same addresses as peer requests, but on separate connections, so that they neither
+// occupy a fetch's connection nor affect the circuit breaker.
 void RequestLimits::configure(const SiteTable& sites) {
   overload_.configure(sites.config());
   std::vector<limits::RateLimitCounters::Peer> others;

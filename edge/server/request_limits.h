@@ -10,11 +10,11 @@
 
 namespace meridian::edge {
 
-// The process-wide state that decides whether requests are admitted: rate-limit counts and the overload
-// gauge. Main thread only; the workers use rates() and overload(). Outlives the workers.
+// The process-wide state that decides whether requests are admitted: rate limit counters and overload state.
+// Main thread only; the workers use rates() and overload(). Outlives the workers.
 class RequestLimits {
  public:
-  using Say = std::function<void(const std::string&)>;  // any thread
+  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   // The RAM tier of `cache` shrinks when the process is short of memory.
   RequestLimits(EventLoop& main_loop, const config::EdgeConfig& config, CacheStack& cache, Say say);
 

@@ -29,7 +29,7 @@ class RequestTelemetry {
 
   stats::ThreadCounters& counters_;
   std::unique_ptr<AccessLog> log_;
-  std::unique_ptr<TraceExporter> tracing_;  // uses the log's record writer
+  std::unique_ptr<TraceExporter> tracing_;  // uses the access log's record writer
 };
 
 }  // namespace meridian::edge

@@ -15,11 +15,11 @@ class RestartCheck {
   // Compares a reloaded configuration with the one at the start. `has_other_acme_folder` is true if it names
   // another certificate folder than the one in use.
   void update(const config::EdgeConfig& config, bool has_other_acme_folder);
-  // The keys that differ, as of the last update().
+  // Returns the configuration keys that need a restart, as of the last update().
   const std::vector<std::string>& pending_keys() const { return pending_keys_; }
 
  private:
-  config::EdgeConfig at_start_;  // without its sites
+  config::EdgeConfig at_start_;  // the configuration at startup, without its sites
   const unsigned workers_;
   std::vector<std::string> pending_keys_;
 };

@@ -36,7 +36,7 @@ std::vector<AddressLease::Worker> leasing_workers(const std::vector<EventLoop*>&
 
 }  // namespace
 
-// --- start and shutdown
+// --- Start and shutdown
 
 Server::Server(EventLoop& main_loop, Load load, Say say)
     : main_loop_(main_loop),
@@ -53,7 +53,7 @@ Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, I
   raise_descriptor_limit();
   auto server = std::unique_ptr<Server>(new Server(main_loop, std::move(load), std::move(say)));
   if (auto loaded = server->load_sites(); !loaded) return Failure(loaded.error());
-  // Stored purges must be in force before a tier is opened.
+  // Apply the persisted purges before any cache tier is opened.
   if (auto joined = server->join_fleet(!inherited.empty()); !joined) return Failure(joined.error());
   if (auto created = server->create_cache(); !created) return Failure(created.error());
   // The predecessor's SSD tier is taken as late as possible, but before the first request can arrive.
@@ -114,7 +114,7 @@ Result<void> Server::join_fleet(bool is_upgrade) {
 
 Result<void> Server::create_cache() {
   const CacheStack::Callbacks callbacks{
-      // Workers that do not exist yet find the tier when they start.
+      // Workers that do not exist yet pick up the SSD tier when they start.
       .on_ssd_open =
           [this] {
             if (workers_) workers_->attach_ssd_tier();
@@ -190,22 +190,22 @@ void Server::start_threads() {
 // Threads stop before the objects that they use are destroyed. After a failed start, some components are
 // missing.
 Server::~Server() {
-  // 1. Main-loop work that calls into the workers or writes to the SSD tier.
+  // 1. Stop the main-loop work that calls into the workers or writes to the SSD tier.
   metrics_source_.reset();
   announcer_.stop_watching();
   if (cache_) cache_->stop_maintenance();
-  // 2. The workers, which call the control thread and queue work for the compression threads.
+  // 2. Stop the workers, which call the control thread and queue work for the compression threads.
   if (workers_) workers_->stop();
-  // 3. The threads that post to the workers' loops or read their counters.
+  // 3. Stop the threads that post to the workers' loops or read their counters.
   if (cache_) cache_->stop_compression();
   sites_.stop_origin_probes();
   if (agent_) agent_->stop();
-  // 4. The remaining connections and requests, while everything that they refer to still exists.
+  // 4. Destroy the remaining connections and requests, while everything that they refer to still exists.
   if (workers_) workers_->clear();
-  // 5. The members, in reverse order of declaration.
+  // 5. The members are destroyed in reverse order of declaration.
 }
 
-// --- reload
+// --- Reload
 
 Result<std::string> Server::reload() {
   Result<std::string> reloaded = reload_and_count();
@@ -267,7 +267,7 @@ std::string Server::commit_reload(std::shared_ptr<const SiteTable> table,
   return summary;
 }
 
-// `config` may differ from the active configuration only in what its sites require.
+// `config` may differ from the active configuration only in its sites' access requirements.
 Result<void> Server::replace_sites(const config::EdgeConfig& config) {
   auto table = sites_.build(config);
   if (!table) return Failure(table.error());
@@ -283,7 +283,7 @@ void Server::update_peers() {
   limits_->configure(sites());
 }
 
-// --- events of the control plane
+// --- Control plane events
 
 void Server::apply_fleet_config() {
   const std::shared_ptr<const FleetConfigOverlay>& overlay = subscriptions_->desired_config();
@@ -315,7 +315,7 @@ Result<void> Server::announce_addresses() {
                              compute_announcements(config(), subscriptions_->fleet_update()));
 }
 
-// --- upgrade
+// --- Upgrade
 
 void Server::take_over_from_predecessor() {
   if (agent_) agent_->claim_pid_file();
@@ -331,7 +331,7 @@ void Server::hand_over_to_successor() {
   purges_->hand_over_to_successor();
 }
 
-// --- admin listener
+// --- Admin listener
 
 std::shared_ptr<TlsServerContext> Server::admin_tls() const {
   return config().admin.has_tls ? sites_.credentials()->admin_tls() : nullptr;

@@ -57,18 +57,18 @@ class Server {
   // Announces the service addresses, if any are configured. Call it again if another process may have changed
   // the network devices.
   [[nodiscard]] Result<void> announce_addresses();
-  // See Drain.
+  // Starts a graceful shutdown; see Drain.
   void drain(std::function<void()> done) { drain_->begin(std::move(done)); }
   bool draining() const { return drain_->has_begun(); }
 
-  // The steps of an upgrade in the new process. take_over() is also called after an ordinary start.
-  // From now on this process serves, whatever happens to its predecessor, and owns the shared files.
+  // Upgrade steps in the new process. take_over() is also called after an ordinary start. After it, this
+  // process serves regardless of what happens to its predecessor, and owns the shared files.
   void take_over_from_predecessor();
-  // Call it after the predecessor was told that this process serves.
+  // Applies the predecessor's cache removals while it drains. Call after the predecessor has been notified
+  // that this process serves.
   void follow_predecessor(PredecessorProcess& predecessor) { cache_->follow_predecessor(predecessor); }
 
-  // The steps of an upgrade in the old process.
-  // Sets whether a successor serves, or may begin to at any moment.
+  // Upgrade steps in the old process. Sets whether a successor serves, or may begin to at any moment.
   void set_successor_may_serve(bool on) { purges_->set_process_overlap(on, sites()); }
   // Leaves new connections to the successor, and then calls `done`.
   void stop_listening(std::function<void()> done) { workers_->stop_listening(std::move(done)); }
@@ -77,7 +77,7 @@ class Server {
 
   // Returns nullptr if the admin listener uses plain HTTP.
   std::shared_ptr<TlsServerContext> admin_tls() const;
-  // Makes reports name the admin listener's port.
+  // Sets the admin listener's port for the reports to the control plane.
   void set_admin_port(std::uint16_t port);
 
   const config::EdgeConfig& config() const { return sites_.config(); }
@@ -85,7 +85,7 @@ class Server {
   const FleetConfigLoader& fleet() const { return loader_.fleet(); }
   // Returns nullptr if the edge has no `control`.
   const ControlThread* control() const { return agent_ ? &agent_->control() : nullptr; }
-  // The changed keys that take effect only at a restart.
+  // Returns the changed configuration keys that take effect only after a restart.
   const std::vector<std::string>& keys_needing_restart() const { return restart_check_->pending_keys(); }
   stats::Registry& registry() { return *registry_; }
   PurgeIndex& purges() { return purges_->index(); }

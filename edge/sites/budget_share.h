@@ -4,10 +4,10 @@
 
 namespace meridian::edge {
 
-// The part of a site's origin budgets that this edge may use. The shares of all edges add up to 1 without any
-// messages between them, so that they hold while edges or the control plane are cut off. For a site with a
-// shield, the edges of that region have one half together, and all others the other half, which is for
-// requests that bypass the shield and for the time without it.
+// Returns the fraction of a site's origin budgets that this edge may use. The shares of all edges add up to 1
+// without coordination, so they hold during a partition. If the site has a shield, that region's edges
+// together get one half. All other edges share the other half, for requests that bypass the shield and for
+// shield outages.
 double origin_budget_share(const config::EdgeConfig& config, const config::SiteConfig& site);
 
 }  // namespace meridian::edge

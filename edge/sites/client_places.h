@@ -12,28 +12,28 @@
 
 namespace meridian::edge {
 
-// Where clients are, as one loop uses it. A client's place is looked up once, not for each of its requests.
+// One event loop's cache of client geolocations, so that a client is looked up once and not for each request.
 class ClientLocationCache {
  public:
-  // On the loop, or before it runs.
+  // Replaces the locator and clears the cache. Call on the event loop, or before it runs.
   void set_locator(std::shared_ptr<const geo::Locator> locator);
-  // Valid until the next call.
+  // Returns the client's location. The reference is valid until the next call.
   const geo::Place& find(SocketAddress client) { return entry_for(client).place; }
-  // The area of that place. The calculation has a cost, so it too runs once for each client.
+  // Returns the client's steering area. The result is cached per client, because it is costly to compute.
   geo::AreaId area(SocketAddress client);
 
  private:
   struct Entry {
-    SocketAddress client;  // without a port; not valid: the entry is unused
+    SocketAddress client;  // the client's address without its port; invalid if the entry is unused
     geo::Place place;
-    std::optional<geo::AreaId> area;  // nothing: not computed yet
+    std::optional<geo::AreaId> area;  // nullopt until computed
   };
   Entry& entry_for(SocketAddress client);
 
   static constexpr std::size_t kCapacity = 1024;
 
   std::shared_ptr<const geo::Locator> locator_ = std::make_shared<const geo::Locator>();
-  std::vector<Entry> entries_;  // indexed by hash; empty until the first lookup
+  std::vector<Entry> entries_;  // direct-mapped by address hash; empty until the first lookup
 };
 
 }  // namespace meridian::edge

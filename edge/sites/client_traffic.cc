@@ -5,7 +5,7 @@
 namespace meridian::edge {
 namespace {
 
-// Only one thread writes.
+// No atomic read-modify-write is needed, because only one thread writes.
 void add(std::atomic<std::uint64_t>& to, std::uint64_t number) {
   to.store(to.load(std::memory_order_relaxed) + number, std::memory_order_relaxed);
 }
@@ -15,7 +15,7 @@ void add(std::atomic<std::uint64_t>& to, std::uint64_t number) {
 ClientTrafficSampler::ClientTrafficSampler(const std::atomic<bool>& is_wanted)
     : is_wanted_(is_wanted), cells_(std::make_unique<AreaCounters[]>(geo::areas().size())) {}
 
-// The steps differ, as pages may always have the same number of parts.
+// Randomizes the sampling interval, because pages may always load the same number of resources.
 bool ClientTrafficSampler::schedule_next_sample(std::uint64_t& left) {
   random_ = random_ * 6364136223846793005U + 1442695040888963407U;
   left = 1 + (random_ >> 33U) % (2 * kSampleInterval - 1);

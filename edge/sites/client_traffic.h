@@ -9,33 +9,32 @@
 
 namespace meridian::edge {
 
-// Counts where in the world the clients of one loop are, and the round-trip time to them, for steering.
-// Samples one request in 64, and one new connection in 64, on average. Belongs to that loop; another thread
-// reads the sums.
+// Counts one event loop's requests and client RTTs by geographic area, for steering. Samples on average one
+// in 64 requests and one in 64 new connections. Written on that loop; another thread reads the totals.
 class ClientTrafficSampler {
  public:
   static constexpr std::uint64_t kSampleInterval = 64;
 
-  // Sums of one area since the start.
+  // The totals of one geographic area since the start.
   struct AreaTotals {
     std::uint64_t requests = 0;
     std::uint64_t round_trips = 0;
     std::uint64_t round_trips_us = 0;
   };
 
-  // `is_wanted`: whether the counts are needed; outlives this.
+  // `is_wanted` is true while the counts are needed, and must outlive this object.
   explicit ClientTrafficSampler(const std::atomic<bool>& is_wanted);
 
-  // Whether the next request, or connection, is one of the sample.
+  // These functions return true if the next request or connection is to be sampled.
   bool should_sample_request() { return --requests_left_ == 0 && schedule_next_sample(requests_left_); }
   bool should_sample_connection() {
     return --connections_left_ == 0 && schedule_next_sample(connections_left_);
   }
-  // Clients with an unknown location do not count.
+  // Record a sampled request or RTT. Clients with an unknown location are not counted.
   void add_request(const geo::Place& client);
   void add_round_trip(const geo::Place& client, std::uint64_t us);
 
-  // Adds the sums, by area. Any thread.
+  // Adds this loop's totals to `areas`, which is indexed by area. Thread-safe.
   void add_totals_to(std::vector<AreaTotals>& areas) const;
 
  private:
@@ -46,7 +45,7 @@ class ClientTrafficSampler {
   AreaCounters* counters_for(const geo::Place& client);
 
   const std::atomic<bool>& is_wanted_;
-  const std::unique_ptr<AreaCounters[]> cells_;  // by area
+  const std::unique_ptr<AreaCounters[]> cells_;  // counters, indexed by area
   std::uint64_t requests_left_ = kSampleInterval;
   std::uint64_t connections_left_ = kSampleInterval;
   std::uint64_t random_ = 1;

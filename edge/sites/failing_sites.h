@@ -9,33 +9,35 @@
 
 namespace meridian::edge {
 
-// Finds the sites whose requests often end with 5xx, for the answers to observers, which then compare this
-// edge with other regions. Reads the sites' counters only when it is asked. Any thread.
+// Finds the sites whose requests often end with 5xx. Responses to health probes list them, so that observers
+// can compare this edge with other regions. Reads the sites' counters only on demand. Thread-safe.
 class FailingSites {
  public:
-  // The counters are read at most once in this time.
+  // Minimum interval between reads of the counters.
   static constexpr std::int64_t kRefreshMs = 250;
-  // A site stays in the list for this time.
+  // How long a site stays listed after it last failed.
   static constexpr std::int64_t kKeepMs = 5000;
   static constexpr std::size_t kMaxKept = 256;
 
   explicit FailingSites(const SiteSeriesRegistry& series) : series_(series) {}
 
-  // Returns the config::site_token() of each site for which at least a quarter of the requests that the cache
-  // did not answer ended with 5xx, between two calls. Of more than wire::EdgeCondition::kMostSites, each
-  // second has another selection.
+  // Returns the config::site_token() of each site for which at least a quarter of the uncached requests
+  // between two refreshes ended with 5xx. If there are more than wire::EdgeCondition::kMostSites, returns a
+  // subset that rotates every second.
   std::vector<std::uint64_t> failing_site_tokens(std::int64_t now_ms) EXCLUDES(mutex_);
 
  private:
   void refresh(std::int64_t now_ms) REQUIRES(mutex_);
 
   const SiteSeriesRegistry& series_;
-  // Guards all below. Held while the counters are read; the locks of the series are taken inside it.
+  // Guards all members below. Held while the counters are read. Lock order: before the locks of the metric
+  // series.
   Mutex mutex_;
   std::int64_t refreshed_ms_ GUARDED_BY(mutex_) = -kRefreshMs;
   std::map<std::string, SiteErrorCounts, std::less<>> counted_
-      GUARDED_BY(mutex_);                                               // by the name of the series
-  std::map<std::uint64_t, std::int64_t> failed_ms_ GUARDED_BY(mutex_);  // by token
+      GUARDED_BY(mutex_);  // counter values at the last refresh, by series name
+  // Time of the latest failure, by site token.
+  std::map<std::uint64_t, std::int64_t> failed_ms_ GUARDED_BY(mutex_);
 };
 
 }  // namespace meridian::edge

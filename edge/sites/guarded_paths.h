@@ -9,14 +9,15 @@
 
 namespace meridian::edge {
 
-// The paths that guards cover: `require`, `limit` and `client_certificate`. A guard covers every spelling of
-// its patterns (PathReadings), and also trailing path info, because many servers hand "/login.php/x" to
-// "/login.php". Immutable.
+// The paths covered by guards, that is, by `require`, `limit` and `client_certificate`. A guard covers every
+// spelling of its patterns (PathReadings), and also trailing path info, because many servers route
+// "/login.php/x" to "/login.php". Immutable.
 class GuardedPaths {
  public:
   explicit GuardedPaths(const std::vector<PathPatterns::Pattern>& patterns);
 
-  // Sets `to` to the numbers of the guards that cover one of the readings, ascending and without duplicates.
+  // Sets `to` to the numbers of the guards that cover any of the path's interpretations in `readings`,
+  // ascending and without duplicates.
   void find(std::span<const std::string_view> readings, std::vector<std::uint32_t>& to) const;
   // As find(), but leaves out the guards that cover the path only as path info.
   void find_without_path_info(std::span<const std::string_view> readings,
@@ -24,7 +25,7 @@ class GuardedPaths {
 
  private:
   PathPatterns spellings_;
-  PathPatterns with_path_info_;  // includes the spellings
+  PathPatterns with_path_info_;  // the patterns of `spellings_`, plus those with trailing path info
 };
 
 }  // namespace meridian::edge

@@ -8,7 +8,7 @@
 namespace meridian::edge {
 namespace {
 
-// One to eight bytes as a number. Different texts of one length give different numbers.
+// Loads one to eight bytes as an integer. Different strings of the same length give different values.
 std::uint64_t load(const char* bytes, std::size_t size) {
   if (size < 4) {
     const auto at = [bytes](std::size_t i) { return std::uint64_t{static_cast<unsigned char>(bytes[i])}; };
@@ -62,7 +62,7 @@ void PathPatterns::Index<kSide>::build(std::vector<IndexedPattern> patterns) {
     order.emplace_back(whole, i);
   }
   std::sort(order.begin(), order.end());
-  // Twice as many slots as patterns: most searches for a text that is not there end at once.
+  // Use twice as many slots as patterns, so that most failed searches hit an empty slot.
   unsigned bits = 1;
   while (bits < 31 && (std::size_t{1} << bits) < 2 * patterns.size()) ++bits;
   shift_ = 64 - bits;

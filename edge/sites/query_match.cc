@@ -113,13 +113,14 @@ bool value_matches(std::string_view pattern, std::string_view encoded) {
   return pattern == "*" || http::matches_pattern(pattern, form_decoded(encoded, buffer));
 }
 
-// Returns true if some reading has a parameter of this name whose value matches, or does not match.
+// Returns true if some interpretation of the query has a parameter of this name whose value matches, or with
+// `matches` false, does not match.
 bool any_reading_has(std::string_view query, std::string_view name, std::string_view value,
                      NameCase name_case, bool matches) {
   const auto test = [&](std::string_view found, std::string_view encoded) {
     return may_be_read_as(found, name, name_case) && value_matches(value, encoded) == matches;
   };
-  // A condition with ";" in its value is for an app that does not split there.
+  // A condition with ";" in its value targets an origin that does not split the query at ";".
   const bool splits = query.find(';') != std::string_view::npos && value.find(';') == std::string_view::npos;
   return any_parameter(query, "&", test) || (splits && any_parameter(query, "&;", test));
 }

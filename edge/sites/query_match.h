@@ -11,11 +11,11 @@ namespace meridian::edge {
 
 enum class NameCase : std::uint8_t { kExact, kIgnored };
 
-// Returns true if some app may find the parameter in the query.
+// Returns true if any of these interpretations of the query contains the parameter.
 bool query_may_have(std::string_view query, std::string_view name, std::string_view value,
                     NameCase name_case);
 
-// Returns true if the query has the parameter as written, and no app can read another value for it.
+// Returns true if the query has the parameter as written, and no interpretation yields another value for it.
 bool query_surely_has(std::string_view query, std::string_view name, std::string_view value);
 
 }  // namespace meridian::edge

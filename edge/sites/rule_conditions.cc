@@ -45,9 +45,9 @@ bool has_cookie(const http::FieldList& fields, const NamedValue& wanted) {
   return is_found;
 }
 
-// The effect of a matching condition on guards. Where apps may read a request differently, a condition is
-// decided in favour of protection: one that applies a guard matches every reading, and one that lifts a guard
-// needs a match that is sure.
+// Whether a matching condition applies or lifts a protection (denial, authentication, rate limit). Origin
+// applications may interpret a request differently, so matching fails safe: a condition that applies a
+// protection matches any interpretation, and one that lifts it must match unambiguously.
 enum class GuardEffect : std::uint8_t { kNone, kApplies, kLifts };
 
 GuardEffect guard_effect(const config::RuleConfig& rule, const RuleConditionConfig& condition) {
@@ -59,7 +59,7 @@ GuardEffect guard_effect(const config::RuleConfig& rule, const RuleConditionConf
   const bool lifts_deny = !denies && settings.has("deny");
   const bool demands = values.require || !values.client_certificate.names.empty() ||
                        (sets_optional && !values.client_certificate.is_optional);
-  // A rule that replaces a denial by a limit is an exception.
+  // A rule that replaces a denial with a rate limit counts as lifting the protection.
   if (demands || denies || (!values.limit.empty() && !lifts_deny))
     return is_when ? GuardEffect::kApplies : GuardEffect::kLifts;
   if (!sets_optional && !lifts_deny && !settings.has("limit")) return GuardEffect::kNone;
@@ -104,7 +104,7 @@ bool has_host(std::string_view host, const config::HostPattern& wanted) {
          host[host.size() - wanted.name.size() - 1] == '.';
 }
 
-// Whether one entry is the client's continent, or says that it has none.
+// Returns true if `wanted` lists the client's continent, or lists "unknown" and the continent is unknown.
 bool has_continent(const std::vector<std::string>& wanted, std::string_view continent) {
   return std::find(wanted.begin(), wanted.end(), continent.empty() ? config::kUnknown : continent) !=
          wanted.end();
@@ -120,7 +120,7 @@ bool has_any(const List& list, const Fits& fits) {
   return std::any_of(list.begin(), list.end(), fits);
 }
 
-// Calls for each key that is set, with whether it holds, until one is as `wanted`. Returns whether one was.
+// Evaluates the condition's configured keys in turn. Returns true as soon as a key's result equals `wanted`.
 bool any_key_evaluates_to(const config::RuleConfig& rule, const RuleConditionConfig& condition,
                           const RuleMatchInput& subject, bool wanted) {
   const http::RequestHead& head = subject.head();
@@ -157,7 +157,7 @@ bool any_key_evaluates_to(const config::RuleConfig& rule, const RuleConditionCon
             [&] { return has_entry(condition.systems, subject.client_location().asn); });
 }
 
-// Scheme and host are part of every key; the query is not where the site leaves it out.
+// Scheme and host are part of every cache key. The query is not, because a site may drop it from the key.
 bool is_set_beyond_key(const RuleConditionConfig& condition) {
   return !condition.headers.empty() || !condition.cookies.empty() || !condition.networks.empty() ||
          !condition.query.empty() || !condition.methods.empty() || config::needs_client_location(condition);

@@ -9,23 +9,23 @@
 
 namespace meridian::edge {
 
-// The properties of a request that the conditions of rules test.
+// The request attributes that rule conditions are evaluated against.
 class RuleMatchInput {
  public:
   virtual const http::RequestHead& head() const = 0;
   virtual std::string_view scheme() const = 0;
-  virtual std::string_view host() const = 0;  // lower case, without port
+  virtual std::string_view host() const = 0;  // lower-case host name, without the port
   virtual const SocketAddress& client() const = 0;
-  virtual const geo::Place& client_location() const = 0;  // of that client
+  virtual const geo::Place& client_location() const = 0;  // geolocation of the client address
 
  protected:
   ~RuleMatchInput() = default;
 };
 
-// Whether a request fulfils `when` and is none of the exceptions in `unless`.
+// Returns true if the request meets all of the rule's `when` conditions and none of its `unless` conditions.
 bool rule_conditions_match(const config::RuleConfig& rule, const RuleMatchInput& subject);
 
-// Whether the rule depends on something that the cache key lacks.
+// Returns true if the rule's conditions use a request attribute that is not part of the cache key.
 bool has_conditions_beyond_key(const config::RuleConfig& rule);
 
 }  // namespace meridian::edge

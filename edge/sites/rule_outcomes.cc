@@ -17,7 +17,7 @@ std::string name_of_outcome(const Site& site, const RuleSet::Match& match) {
   return name;
 }
 
-// Skips limits that `to` has already, so that a request counts once in each.
+// Appends the rule's rate limits, skipping those already in `to` so that a request counts once per limit.
 void append_limits_of(const config::RuleConfig& rule, const config::SiteConfig& site,
                       std::vector<limits::RateLimit>& to) {
   std::vector<std::string> paths;
@@ -134,7 +134,7 @@ Result<std::shared_ptr<upstream::SharedGroup>> EffectiveSiteCache::origin_group_
     group = *std::move(made);
   }
   const MutexLock lock(mutex_);
-  // Another worker may have made the same in the meantime.
+  // Another worker may have created the same origin group while the lock was released.
   const auto known = std::find_if(origins_.begin(), origins_.end(), is_same);
   if (known != origins_.end()) return known->group;
   origins_.push_back({options, group});

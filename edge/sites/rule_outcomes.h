@@ -15,30 +15,30 @@
 
 namespace meridian::edge {
 
-// The sites of one table with their rules applied. Each combination of rules that a request meets is made
-// once, for all workers.
+// Cache of Site objects with rules applied, for one site table. Each combination of matching rules is built
+// once and shared by all workers.
 class EffectiveSiteCache {
  public:
-  // Origins whose options did not change keep their state from `previous`, which may be nullptr.
-  // `health`: see SiteTable::make().
+  // Origin groups with unchanged options keep their state from `previous`, which may be nullptr. For
+  // `health`, see SiteTable::make().
   EffectiveSiteCache(std::shared_ptr<const OutboundAddressRules> reach, const EffectiveSiteCache* previous,
                      std::shared_ptr<upstream::ServerHealthRegistry> health);
 
-  // The files that the sites of the table have read.
+  // Returns the cache of files loaded by the table's sites.
   SiteFileCache& files() { return files_; }
-  // Makes the origins that rules of this site name, and reads their files, so that what is wrong with them is
-  // found at the start.
+  // Creates the origin groups of the site's rules and loads their files, so that configuration errors surface
+  // at load time.
   [[nodiscard]] Result<void> preload_rules(const Site& site);
-  // `match`: of a request for `site`.
+  // Returns `site` with the rules in `match` applied. `match` must come from the site's own rule set.
   [[nodiscard]] Result<std::shared_ptr<const Site>> get_or_build(const Site& site,
                                                                  const RuleSet::Match& match);
-  // The site's own origins, and those of its rules.
+  // Returns the states of the site's own origins and of the origins named by its rules.
   std::vector<upstream::TargetState> target_states(const Site& site) const EXCLUDES(mutex_);
-  // The same by url; what has the same one is counted together.
+  // Like target_states(), but merges targets that have the same URL.
   std::vector<upstream::TargetState> origin_states(const Site& site) const {
     return site.rules ? merge_by_url(target_states(site)) : target_states(site);
   }
-  // Origins that rules name besides those of their sites, as far as they have been made.
+  // Returns the origin groups created so far for rules that override their site's origins.
   std::vector<std::shared_ptr<upstream::SharedGroup>> rule_origin_groups() const EXCLUDES(mutex_);
   static std::vector<upstream::TargetState> merge_by_url(std::vector<upstream::TargetState> targets);
 
@@ -47,8 +47,8 @@ class EffectiveSiteCache {
     upstream::GroupOptions options;
     std::shared_ptr<upstream::SharedGroup> group;
   };
-  // More combinations than these are made anew each time: a site with so many has rules that hardly any two
-  // requests share.
+  // The cache is cleared at this many rule combinations: with so many, hardly any two requests share a
+  // combination.
   static constexpr std::size_t kMaxMade = 20'000;
 
   [[nodiscard]] Result<std::shared_ptr<upstream::SharedGroup>> origin_group_for(
@@ -58,8 +58,8 @@ class EffectiveSiteCache {
   const std::shared_ptr<upstream::ServerHealthRegistry> health_;
   const std::vector<Origins> previous_origins_;
   SiteFileCache files_;
-  // Guards the sites made so far. Held to look one up and to add one; a worker asks once for each
-  // combination.
+  // Guards the cached sites and origin groups. Held for lookups and inserts; each worker locks it once per
+  // rule combination.
   mutable Mutex mutex_;
   std::vector<Origins> origins_ GUARDED_BY(mutex_);
   std::unordered_map<std::string, std::shared_ptr<const Site>> cached_sites_ GUARDED_BY(mutex_);

@@ -10,8 +10,8 @@
 namespace meridian::edge {
 namespace {
 
-// Keys that change neither what the origin is asked nor what is stored of its answer. A site that is not
-// cached for some requests neither stores their answers nor looks for one.
+// Configuration keys that affect neither the origin request nor the stored response. `cache.enabled` is among
+// them because a request with caching disabled neither reads nor writes the cache.
 constexpr std::array<std::string_view, 15> kClientFacingKeys = {"body_limit",
                                                                 "cache.cache_status",
                                                                 "cache.enabled",
@@ -30,7 +30,7 @@ constexpr std::array<std::string_view, 15> kClientFacingKeys = {"body_limit",
 
 bool affects_cached_response(const config::SiteSettings& settings) {
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](const std::string& key) {
-    // A request whose certificate is forwarded bypasses the cache.
+    // A request whose client certificate is forwarded to the origin bypasses the cache.
     if (key.starts_with("https.") || key.starts_with("client_certificate.")) return false;
     return std::find(kClientFacingKeys.begin(), kClientFacingKeys.end(), key) == kClientFacingKeys.end();
   });
@@ -153,7 +153,7 @@ void RuleSet::match(std::string_view path, const RuleMatchInput& subject, Match&
       path, [&](std::uint32_t rule) { return rule_conditions_match(rules_[rule], subject); }, match);
 }
 
-// The version, and the number of each rule with conditions that holds: "1234.0.17."
+// Format: the rule set's version, then the index of each conditional rule that matched, e.g. "1234.0.17."
 std::string RuleSet::serialize_match(const Match& match) const {
   if (!match.is_selective) return {};
   std::string text = version_ + ".";
@@ -223,7 +223,8 @@ bool RuleSet::add_rate_limits(std::span<const std::string_view> readings, const 
   return !scratch.empty();
 }
 
-// For each of the two keys the last rule counts, as among the rules of `match`.
+// For both `client_certificate.optional` and `client_certificate.names` the last rule wins, as among the
+// rules in `match`.
 RuleSet::ClientCertRequirement RuleSet::client_cert_requirement(std::span<const std::string_view> readings,
                                                                 const RuleMatchInput& subject,
                                                                 const Match& match,

@@ -13,57 +13,62 @@
 
 namespace meridian::edge {
 
-// The rules of one site, in their order. Immutable.
+// The rules of one site, in configuration order. Immutable.
 class RuleSet {
  public:
   explicit RuleSet(std::vector<config::RuleConfig> rules);
 
-  // The rules that apply to a request, ascending.
+  // The rules that apply to a request, as ascending indexes.
   struct Match {
     std::vector<std::uint32_t> rules;
-    // Other rules for this path change the request to the origin, or what is stored, for reasons that the
-    // cache key does not show. A stored response is then only for requests with the same selector().
+    // True if rules for this path change the origin request or the stored response based on attributes
+    // outside the cache key. A cached response may then only serve requests with the same selector().
     bool is_selective = false;
-    // The rules change how the query enters the cache key.
+    // True if the rules change how the query string enters the cache key.
     bool changes_query = false;
-    // Further rules whose limits apply in addition, and none of their other keys. See find_limits().
+    // Additional rules of which only the rate limits apply. See find_limits().
     std::vector<std::uint32_t> added_limits = {};
   };
-  // `path`: that of the cache key, without the query. Fills `match`, whose memory is used again.
+  // Finds the rules that apply to a request. `path` is the cache key's path, without the query. Reuses the
+  // memory of `match`.
   void match(std::string_view path, const RuleMatchInput& subject, Match& match) const;
   std::string cache_variant_key(const Match& match) const;
-  // The match as text, so that another edge with the same rules can repeat it without knowing the client.
-  // Empty where the match is not selective.
+  // Serializes the match, so that a peer with the same rules can reproduce it without knowing the client.
+  // Returns an empty string unless `is_selective` is set.
   std::string serialize_match(const Match& match) const;
-  // Repeats the match of the asking edge. That edge has the same rules if choice() of the result is the same
-  // text.
+  // Reproduces the match of the requesting edge. Both edges have the same rules if choice() of the result
+  // equals the text passed in.
   void match(std::string_view path, std::string_view choice, Match& match) const;
 
-  // Whether the limits of a request depend on its path.
+  // Returns true if a request's rate limits depend on its path.
   bool has_path_rate_limits() const { return has_path_rate_limits_; }
-  // Finds the limits for the readings of a path (PathReadings). Returns false if they are those of `match`.
-  // Otherwise `to.rules` has the last rule that sets `limit` for the path or one of its spellings, if any,
-  // and `to.added_limits` the other rules that cover it. Uses the memory of `scratch`.
+  // Finds the rate limits for all interpretations of a path (PathReadings). Returns false if they equal those
+  // of `match`. Otherwise `to.rules` holds the last rule, if any, that sets `limit` for the path or an
+  // alternative spelling of it, and `to.added_limits` holds the other rules that cover the path. `scratch` is
+  // a reusable buffer.
   bool find_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
                         const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const;
-  // After find_limits(): adds all rules that cover further readings. Returns false if there are none.
+  // Adds the rate-limit rules that cover further path interpretations. Call after find_limits(). Returns
+  // false if there are none.
   bool add_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject, Match& to,
                        std::vector<std::uint32_t>& scratch) const;
 
-  // The demands of rules on a client's certificate for these readings of a path, beyond the rules of `match`.
+  // Client certificate requirements from rules that cover any interpretation of a path, in addition to the
+  // rules in `match`.
   struct ClientCertRequirement {
     bool is_required = false;
-    std::span<const std::string> names;  // empty: any
+    std::span<const std::string> names;  // allowed certificate names; empty allows any
   };
   bool has_client_cert_rules() const { return has_client_cert_rules_; }
   ClientCertRequirement client_cert_requirement(std::span<const std::string_view> readings,
                                                 const RuleMatchInput& subject, const Match& match,
                                                 std::vector<std::uint32_t>& scratch) const;
 
-  // The rules for this path that change how its query enters the key. They have no conditions.
+  // Returns the rules that change how the query string enters the cache key for this path. Such rules have no
+  // conditions.
   std::vector<const config::RuleConfig*> query_rules(std::string_view path) const;
   bool has_query_rules() const { return !cache_key_digest_.empty(); }
-  // Changes with anything by which the keys of the site's URLs may change.
+  // Returns a fingerprint of all rule settings that affect the cache keys of the site's URLs.
   const std::string& cache_key_digest() const { return cache_key_digest_; }
 
   const config::RuleConfig& at(std::uint32_t rule) const { return rules_[rule]; }
@@ -76,14 +81,14 @@ class RuleSet {
     bool changes_query = false;
     bool sets_limit = false;
     bool matches_suffix = false;  // has a pattern such as "*.css"
-    bool sets_optional = false;   // of `client_certificate`, as the next one
+    bool sets_optional = false;   // the rule sets `client_certificate.optional`
     bool sets_names = false;
-    std::uint64_t digest = 0;  // of what the rule sets, if that matters for what is stored
+    std::uint64_t digest = 0;  // hash of the rule's settings; 0 if they do not affect cached responses
   };
   static Traits traits_of(const config::RuleConfig& rule);
   std::string compute_version() const;
   bool conditions_hold(std::uint32_t rule, const RuleMatchInput& subject) const;
-  // `applies` returns whether a rule with conditions applies.
+  // Like match(), but the predicate `applies` decides whether a conditional rule applies.
   template <class Applies>
   void match_if(std::string_view path, const Applies& applies, Match& match) const;
 
@@ -95,7 +100,7 @@ class RuleSet {
   bool has_path_rate_limits_ = false;
   bool has_client_cert_rules_ = false;
   std::string cache_key_digest_;
-  std::string version_;  // empty: no match is ever selective
+  std::string version_;  // hash of the rules; empty if no match can set `is_selective`
 };
 
 }  // namespace meridian::edge

@@ -9,7 +9,8 @@
 namespace meridian::edge {
 namespace {
 
-// The site's own name rather than the server's, as for most requests.
+// Returns the Host header for health checks. As for most requests, the default is the site's host name rather
+// than the origin server's.
 std::string checked_host(const config::SiteConfig& site) {
   if (!site.health_check->host.empty() || site.host_header == config::HostHeader::kOrigin)
     return site.health_check->host;
@@ -100,14 +101,16 @@ http::UriPolicy uri_policy(const config::CachePolicyConfig& cache) {
   return policy;
 }
 
-// A body that the site declares encoded, or not to be changed, must stay as it is.
+// Returns true if the configured response header sets Content-Encoding or no-transform, so the body must not
+// be compressed.
 bool forbids_compression(const config::HeaderValue& edit) {
   const http::FieldId id = http::field_id(edit.name);
   return id == http::FieldId::kContentEncoding ||
          (id == http::FieldId::kCacheControl && http::list_contains(edit.value, "no-transform"));
 }
 
-// RFC 6797 section 6.1. The site's own `response_headers` have the last word.
+// Returns `response_headers` plus the HSTS header (RFC 6797 section 6.1), unless `response_headers` already
+// sets it.
 config::HeaderValues::Value https_headers(const config::SiteConfig& site) {
   constexpr std::string_view kName = "Strict-Transport-Security";
   config::HeaderValues::Value headers = site.response_headers;
@@ -158,7 +161,7 @@ Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
                                         SiteFileCache& files) {
   auto site = std::make_unique<Site>();
   site->config = config;
-  // No response depends on cookies that the origin does not get.
+  // If the Cookie header is not forwarded to the origin, no response can depend on cookies.
   const bool hides_cookies =
       std::any_of(config.request_headers.begin(), config.request_headers.end(),
                   [](const auto& header) { return http::field_id(header.name) == http::FieldId::kCookie; });

@@ -20,41 +20,45 @@
 
 namespace meridian::edge {
 
-// A site in the form that the request path needs: its configuration, and what is computed from it once.
+// A site as the request path uses it: its configuration plus values precomputed from it.
 struct Site {
   config::SiteConfig config;
-  std::uint32_t id = 0;  // stable over reloads: a hash of the name
+  std::uint32_t id = 0;  // hash of the site name, so stable across reloads
   http::UriPolicy uri_policy;
-  http::FieldId request_id_field = http::FieldId::kOther;  // of `forwarding.request_id`, if it has a number
+  // Id of the `forwarding.request_id` header, if it is a well-known header.
+  http::FieldId request_id_field = http::FieldId::kOther;
   std::shared_ptr<upstream::SharedGroup> origins;
-  std::shared_ptr<SiteMetricSeries> series;  // where its requests count
+  std::shared_ptr<SiteMetricSeries> series;  // the metric series that counts this site's requests
   upstream::GroupOptions origin_options;
-  double budget_share = 1;                    // see budget_share.h
-  bool needs_geolocation = false;             // each request needs the client's location
-  bool compresses = false;                    // `compress`, unless `response_headers` rule it out
-  bool checks_connection = false;             // `https.only` or `client_certificate`
-  bool edits_responses = false;               // clients may get other header fields than are stored
-  bool has_base_path = false;                 // one of the origins: requests may not leave it
-  SiteFileCache::Pages error_pages;           // the site's own
-  config::HeaderValues::Value https_headers;  // `response_headers`, and Strict-Transport-Security
-  std::shared_ptr<const ClientCaStore> client_authority;  // nullptr: clients show no certificates
-  std::shared_ptr<const RuleSet> rules;            // nullptr: none, or this is a site as its rules make it
-  std::shared_ptr<const SiteAccessPolicy> access;  // nullptr: neither the site nor a rule requires anything
+  double budget_share = 1;           // this edge's fraction of the origin budget; see budget_share.h
+  bool needs_geolocation = false;    // every request needs a geolocation lookup
+  bool compresses = false;           // `compress` is on and `response_headers` does not forbid compression
+  bool checks_connection = false;    // `https.only` or `client_certificate` is configured
+  bool edits_responses = false;      // response headers sent to clients may differ from the stored headers
+  bool has_base_path = false;        // an origin URL has a base path, which requests must not escape
+  SiteFileCache::Pages error_pages;  // the site's custom error pages
+  config::HeaderValues::Value https_headers;  // `response_headers` plus Strict-Transport-Security
+  // CA for client certificates; nullptr if none are requested.
+  std::shared_ptr<const ClientCaStore> client_authority;
+  std::shared_ptr<const RuleSet> rules;  // nullptr if the site has no rules, or they are already applied
+  // Nullptr if neither the site nor its rules require authentication.
+  std::shared_ptr<const SiteAccessPolicy> access;
   std::vector<limits::RateLimit> limits;
-  // Set for a site with rules applied; see RuleSet::Match.
+  // These fields are set only in a Site that has rules applied; see RuleSet::Match.
   std::shared_ptr<const RuleSet> applied_rule_set;
   std::optional<std::string> selector;
-  std::string serialized_match;             // see RuleSet::choice()
-  std::vector<std::string> redirect_paths;  // of the rule that redirects
+  std::string serialized_match;             // serialized rule match; see RuleSet::choice()
+  std::vector<std::string> redirect_paths;  // path patterns of the rule that redirects
 };
 
-// All but `origins`, `rules`, `access` and what follows from them.
+// Builds a Site from its configuration. Leaves `origins`, `rules`, `access` and the fields derived from them
+// unset.
 [[nodiscard]] Result<std::unique_ptr<Site>> make_site(
     const config::SiteConfig& config, const std::shared_ptr<const OutboundAddressRules>& reach,
     SiteFileCache& files);
-// How the site, with its rules, brings queries into the keys of this path.
+// Returns the query normalization policy for cache keys of this path, with the site's rules applied.
 http::UriPolicy uri_policy_of(const Site& site, std::string_view path);
-// Whether groups with these options can be shared.
+// Returns true if both option sets are equivalent, so that they can share one origin group.
 bool same_origin_options(const upstream::GroupOptions& a, const upstream::GroupOptions& b);
 
 }  // namespace meridian::edge

@@ -15,11 +15,13 @@
 
 namespace meridian::edge {
 
-// All that a site and its rules require, and for which paths. Other keys of a rule match the path in the
-// cache key; a requirement matches every path that an app may read from the request. Immutable.
+// The authentication requirements of a site and its rules, by path. Other rule settings match only the cache
+// key's path; a requirement matches every way an origin application may interpret the request path.
+// Immutable.
 class SiteAccessPolicy {
  public:
-  // nullptr: nothing is required. `rules` may be nullptr; `reach`: see make_requirement().
+  // Returns nullptr if the site requires no authentication. `rules` may be nullptr. For `reach`, see
+  // make_requirement().
   [[nodiscard]] static Result<std::shared_ptr<const SiteAccessPolicy>> make(
       const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
       const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& book);
@@ -28,18 +30,22 @@ class SiteAccessPolicy {
 
   struct Entry {
     AccessRequirement requirement;
-    const config::RuleConfig* rule = nullptr;  // the rule whose conditions must hold; nullptr: there are none
+    // The rule whose conditions must match; nullptr if unconditional.
+    const config::RuleConfig* rule = nullptr;
   };
-  // Sets `to` to the numbers of the entries for this target, ascending. False: the path is ambiguous.
+  // Sets `to` to the ascending indexes of the entries that cover this request target. Returns false if the
+  // path is ambiguous.
   bool find(std::string_view target, PathInterpretations& readings, std::vector<std::uint32_t>& to) const;
   const Entry& at(std::uint32_t entry) const { return entries_[entry]; }
 
-  // The same on edges that require the same, wherever they keep their files.
+  // Returns a hash of the requirements. It excludes key file paths, so edges with the same requirements have
+  // the same hash.
   const std::string& digest() const { return digest_; }
-  // Whether the origin is told a client's identity in this header. CGI makes "X-User" and "X_User" the same.
+  // Returns true if this header passes the authenticated client's identity to the origin. As in CGI, "X-User"
+  // and "X_User" are equivalent.
   bool is_identity_header(std::string_view name) const;
   bool has_identity_headers() const { return !identity_headers_.empty(); }
-  // A target or URL without the parameters that may hold credentials, for logs.
+  // Returns the URL without the query parameters that may hold credentials, for logging.
   std::string without_credentials(std::string_view url) const;
 
  private:
@@ -50,7 +56,7 @@ class SiteAccessPolicy {
   std::vector<Entry> entries_;
   GuardedPaths paths_{std::vector<PathPatterns::Pattern>()};
   std::string digest_;
-  std::vector<std::string_view> identity_headers_;  // views of the entries, as the next ones
+  std::vector<std::string_view> identity_headers_;  // views into `entries_`, as are those in `parameters_`
   std::vector<std::string_view> parameters_;
 };
 

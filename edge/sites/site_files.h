@@ -14,16 +14,17 @@
 
 namespace meridian::edge {
 
-// The files and folders that the sites of one table have read from disk, each once. When a rule applies for
-// the first time, a request waits for the site that it makes, and that needs no disk any more. Any thread.
+// Cache of the files and directories that one site table has read from disk. Applying a rule for the first
+// time happens on the request path, and this cache keeps it from blocking on disk I/O. Thread-safe.
 class SiteFileCache {
  public:
-  using Pages = std::map<int, std::string>;  // by status; for a whole class by its first digit
+  // Error pages by status code, or by first digit for a whole status class.
+  using Pages = std::map<int, std::string>;
 
-  // A hash of what the files hold. Files that are not set or cannot be read count as empty: the code that
-  // uses them reports the error.
+  // Returns a hash of the files' contents. Unset or unreadable files count as empty: the code that loads them
+  // reports the error.
   std::uint64_t content_hash(std::initializer_list<std::string_view> names) EXCLUDES(mutex_);
-  // NNN.html and Nxx.html in the folder. A file that cannot be read is an error: the operator meant it.
+  // Loads NNN.html and Nxx.html from the directory. Fails if one of these files cannot be read.
   [[nodiscard]] Result<Pages> error_pages(const std::string& folder) EXCLUDES(mutex_);
   // Returns nullptr if `ca_file` is not set.
   [[nodiscard]] Result<std::shared_ptr<const ClientCaStore>> load_client_ca(const std::string& ca_file,
@@ -31,7 +32,8 @@ class SiteFileCache {
       EXCLUDES(mutex_);
 
  private:
-  // Guards the contents read so far. Held for a lookup; and while a file is read, before requests come.
+  // Guards the cached contents. Held for lookups, and during file reads, which happen before requests are
+  // served.
   Mutex mutex_;
   std::map<std::string, std::uint64_t, std::less<>> hashes_ GUARDED_BY(mutex_);
   std::map<std::string, Pages, std::less<>> pages_ GUARDED_BY(mutex_);

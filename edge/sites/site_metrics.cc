@@ -27,8 +27,8 @@ constexpr std::pair<SourcedMetric, std::uint64_t TargetCounts::*> kCounters[] = 
 constexpr std::pair<Breaker, std::string_view> kBreakers[] = {
     {Breaker::kClosed, "closed"}, {Breaker::kOpen, "open"}, {Breaker::kHalfOpen, "half-open"}};
 
-// What origins that are shown together do now. A state is shown by the share of them that is in it: 0 or 1
-// for a single one.
+// Aggregated state of origins that share one metric series. Each state is reported as the fraction of origins
+// in it, so 0 or 1 for a single origin.
 class OriginStates {
  public:
   void add(const TargetState& state) {
@@ -68,7 +68,7 @@ class OriginStates {
   std::array<double, 4> healths_{};
 };
 
-// Adds what has come since `seen`, and remembers it there.
+// Adds the increase since `seen` to `to`, and updates `seen`.
 void add_delta(std::uint64_t now, std::uint64_t& seen, std::uint64_t& to) {
   to += now - std::exchange(seen, now);
 }
@@ -81,7 +81,7 @@ void add_delta(const TargetCounts& now, TargetCounts& seen, TargetCounts& to) {
 
 void SiteMetrics::set_site_table(std::shared_ptr<const SiteTable> table) {
   const auto nothing = [](const Site&, std::vector<TargetState>&&) {};
-  // What was counted until now belongs to the series that the sites had until now.
+  // Attribute the counts so far to the series of the old site table.
   if (table_) accumulate_all(nothing);
   table_ = std::move(table);
   accumulate_all(nothing);
@@ -89,7 +89,7 @@ void SiteMetrics::set_site_table(std::shared_ptr<const SiteTable> table) {
 
 template <class Then>
 void SiteMetrics::accumulate_all(const Then& then) {
-  // Requests that began before a reload go on at the origins of that time, which no site has any more.
+  // Requests that began before a reload continue on the old origin groups, which no site references any more.
   for (auto at = snapshots_.begin(); at != snapshots_.end();) {
     TargetSnapshot& seen = at->second;
     const bool is_gone = seen.round != round_;
@@ -112,7 +112,7 @@ void SiteMetrics::accumulate_target(const TargetState& target,
   TargetSnapshot& seen = at->second;
   if (is_new) {
     seen.counters = target.counters;
-    // Others may have asked for these before.
+    // Start from the current probe counts: the probes may have run for another site before.
     seen.probes = target.probes;
     seen.failed_probes = target.failed_probes;
   }
@@ -124,9 +124,9 @@ void SiteMetrics::accumulate_target(const TargetState& target,
   seen.round = round_;
   OriginTotals& totals = *seen.totals;
   add_delta(target, seen.counts, totals.counts);
-  // Rules of a site may name the same server, which is probed once.
+  // Several rules of a site may name the same server; count its probes only once.
   const bool is_known = !series->is_shared() && std::exchange(totals.probed_round, round_) == round_;
-  std::uint64_t counted = 0;  // with the other target
+  std::uint64_t counted = 0;  // discards probes already counted for another target
   add_delta(target.probes, seen.probes, is_known ? counted : totals.probes);
   add_delta(target.failed_probes, seen.failed_probes, is_known ? counted : totals.failed_probes);
 }

@@ -12,17 +12,16 @@
 
 namespace meridian::edge {
 
-// Reports the metrics of the sites and their origins. The origins' counts are added up here: a reload may
-// make an origin's state anew or move its site to another series, and no number that was shown may go back
-// then. On the main thread.
+// Reports the metrics of sites and their origins. Origin counters are accumulated here to stay monotonic,
+// because a reload may recreate an origin's state or move its site to another series. Main thread only.
 class SiteMetrics {
  public:
-  // The sites in force from now on.
+  // Switches to a new site table.
   void set_site_table(std::shared_ptr<const SiteTable> table);
   void report(stats::MetricSink& to);
 
  private:
-  // A target as it was when its counts were last added to the totals of its series.
+  // Snapshot of a target's counters from when they were last added to the totals of its series.
   struct TargetSnapshot {
     std::shared_ptr<const upstream::TargetCounters> counters;
     upstream::TargetCounts counts;
@@ -31,7 +30,8 @@ class SiteMetrics {
     std::shared_ptr<OriginTotals> totals;
     std::uint64_t round = 0;
   };
-  // Adds up what has been counted since the last call; `then` gets each site with its targets.
+  // Adds the counter increments since the last call to the totals, and calls `then` with each site and its
+  // targets.
   template <class Then>
   void accumulate_all(const Then& then);
   void accumulate_target(const upstream::TargetState& target,

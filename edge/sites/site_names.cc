@@ -9,10 +9,10 @@
 namespace meridian::edge {
 namespace {
 
-// Ten thousand sites have a line each.
+// Large enough for ten thousand sites at one line each.
 constexpr std::size_t kMaxNamesFileBytes = 4 * 1024 * 1024;
 
-// A host so that those below one domain stand together, once they are sorted: by the letters from its end on.
+// Returns the host name reversed, so that hosts under the same domain sort next to each other.
 std::string reversed_host(const config::HostPattern& host) {
   std::string text(host.name.rbegin(), host.name.rend());
   if (host.kind == config::HostPattern::Kind::kWildcard) text.append(".*");
@@ -20,7 +20,7 @@ std::string reversed_host(const config::HostPattern& host) {
   return text;
 }
 
-// Of all sites, sorted.
+// Returns the reversed host names of all sites, sorted.
 std::vector<std::string> hosts_of(const SiteTable& table) {
   std::vector<std::string> all;
   for (std::size_t i = 0; i < table.size(); ++i) {
@@ -30,8 +30,8 @@ std::vector<std::string> hosts_of(const SiteTable& table) {
   return all;
 }
 
-// With those that a pattern would have, if no other site had them: one that was another site's for a while
-// may have come back to it.
+// Appends the host pattern. For a wildcard, also appends every configured host under it, because a host may
+// have moved to another site and back.
 void append_host(const config::HostPattern& host, const std::vector<std::string>& all, std::string& to) {
   const std::string own = reversed_host(host);
   to.append(own).append(1, '\n');

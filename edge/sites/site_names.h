@@ -11,20 +11,21 @@
 
 namespace meridian::edge {
 
-// How each site names stored responses (its hosts, its changes to queries), and the last purge before that
-// changed: URL and prefix purges up to that one may have used other names. Kept in a file, because the
-// journal and the SSD tier also outlive the process. On the main thread.
+// Tracks each site's cache key scheme (hosts and query normalization) and the last purge before the scheme
+// changed. URL and prefix purges up to that one may have used different keys. Persisted in a file, because
+// the journal and the SSD tier also survive restarts. Main thread only.
 class KeySchemeHistory {
  public:
-  // With an empty path nothing is saved. If the file is missing or cannot be read, the sites' earlier naming
-  // is unknown.
+  // An empty path disables saving. If the file is missing or unreadable, the sites' previous key schemes are
+  // unknown.
   explicit KeySchemeHistory(std::string file);
 
-  // Takes another table; `newest`: the last purge under the previous one. Returns for each site the last
-  // purge, if any, that may have missed its stored responses: URL purges while the site named URLs
-  // differently, and tag or site purges while a host belonged to another site or the site had another name.
+  // Switches to a new site table. `newest` is the last purge applied under the previous table. Returns for
+  // each site the last purge, if any, that may have missed its cached responses: URL purges while its key
+  // scheme differed, and tag or site purges while a host belonged to another site or the site had another
+  // name.
   std::vector<SitePurgeCutoff> apply_site_table(const SiteTable& table, std::uint64_t newest);
-  // Saves the names of the last table to the file.
+  // Saves the current key schemes to the file.
   [[nodiscard]] Result<void> save();
 
  private:
@@ -36,7 +37,7 @@ class KeySchemeHistory {
   void read();
 
   const std::string file_;
-  std::map<std::uint32_t, KeyScheme> schemes_;  // by the site's id
+  std::map<std::uint32_t, KeyScheme> schemes_;  // keyed by site id
   bool is_saved_ = false;
 };
 

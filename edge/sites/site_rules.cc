@@ -15,7 +15,7 @@ bool changes_queries(const http::UriPolicy& policy) {
 struct UrlParts {
   std::string_view scheme;
   std::string_view authority;
-  std::string host;  // in normal form, without port
+  std::string host;  // normalized host name, without the port
   std::string_view path;
 };
 
@@ -52,12 +52,12 @@ bool PurgeUrlMapper::rewrites_query(std::string_view url, std::string& key) cons
   };
   const Site& named = table_->at(site);
   http::UriPolicy policy = named.uri_policy;
-  // Rules see the path in the form that keys have.
+  // Rules match the normalized path, as it appears in the cache key.
   if (named.rules && named.rules->has_query_rules() && key_by({}) == http::UriError::kNone)
     policy = uri_policy_of(named, made.path().substr(0, made.path().find('?')));
   if (!changes_queries(policy)) return false;
   const http::UriError error = key_by(policy);
-  // What has no key is nowhere stored; a prefix may end in the middle of something.
+  // If no cache key can be built, use the URL unchanged: a purge prefix may be cut off at any character.
   key = error == http::UriError::kNone ? std::move(made.text) : std::string(url);
   return true;
 }

@@ -9,7 +9,7 @@
 
 namespace meridian::edge {
 
-// Turns the URLs that purges name into cache keys, by the rules of the sites of a configuration. Immutable.
+// Maps the URLs in purge requests to cache keys, using the sites' query normalization rules. Immutable.
 class PurgeUrlMapper final : public CacheKeyRules {
  public:
   explicit PurgeUrlMapper(std::shared_ptr<const SiteTable> table) : table_(std::move(table)) {}

@@ -8,7 +8,8 @@
 namespace meridian::edge {
 namespace {
 
-// Lower case into a buffer; empty when the host is longer than a DNS name can be (RFC 1035 section 2.3.4).
+// Lower-cases `host` into `buffer`. Returns an empty view if the host exceeds the maximum DNS name length
+// (RFC 1035 section 2.3.4).
 std::string_view lower(std::string_view host, std::array<char, 256>& buffer) {
   if (host.size() > buffer.size()) return {};
   for (std::size_t i = 0; i < host.size(); ++i) {
@@ -66,7 +67,7 @@ Result<std::shared_ptr<const SiteTable>> SiteTable::make(const config::EdgeConfi
     site->access = *std::move(access);
     sites.push_back(std::move(site));
   }
-  // What the table before shares with this one changes only now that nothing can be refused.
+  // Modify state shared with the previous table only now, when the reload can no longer fail.
   SiteSeriesRegistry own_book;
   std::vector<std::shared_ptr<SiteMetricSeries>> series =
       (parts.series == nullptr ? own_book : *parts.series).assign_series(config);

@@ -16,28 +16,27 @@
 
 namespace meridian::edge {
 
-// The parts that a table needs besides the configuration. Each may be nullptr.
+// Dependencies of a SiteTable besides the configuration. Each may be nullptr.
 struct SiteTableDependencies {
-  std::shared_ptr<const PeerCredentials> credentials = {};  // as PeerTable takes them
-  // Where origins with `health_check` find out which of them are down; nullptr: nobody probes them.
+  std::shared_ptr<const PeerCredentials> credentials = {};  // passed on to PeerTable
+  // Health state of origins that have `health_check`. If nullptr, origins are not probed.
   std::shared_ptr<upstream::ServerHealthRegistry> health = {};
-  RegionOutageTracker* lost = nullptr;  // as PeerTable takes it; outlives the table
-  SiteSeriesRegistry* series =
-      nullptr;                        // keeps the sites' counters across tables; nullptr: they are not kept
-  KeySourceRegistry* keys = nullptr;  // keeps keys and users across tables; nullptr: they are not kept
+  RegionOutageTracker* lost = nullptr;   // passed on to PeerTable; must outlive the table
+  SiteSeriesRegistry* series = nullptr;  // retains the sites' counters across reloads; may be nullptr
+  KeySourceRegistry* keys = nullptr;     // retains keys and user lists across reloads; may be nullptr
 };
 
-// All sites, and the site of each host. Immutable: a reload makes a new table and swaps it in whole.
+// All configured sites, with lookup by host name. Immutable: a reload builds a new table and swaps it in.
 class SiteTable {
  public:
-  // Origins whose options did not change keep their state (breakers, counts) from `previous`, which may be
-  // nullptr.
+  // Builds a table. Origins with unchanged options keep their state (circuit breakers, counters) from
+  // `previous`, which may be nullptr.
   [[nodiscard]] static Result<std::shared_ptr<const SiteTable>> make(const config::EdgeConfig& config,
                                                                      const SiteTable* previous,
                                                                      const SiteTableDependencies& parts = {});
-  // The index of the site for this host (without port, any case): the exact name, else the longest wildcard,
-  // else "*". kNone when no site has it. kRegionHost: it is the name of a site in a region, and
-  // region_hosts() says for which host.
+  // find() returns the site index for a host (without port, case-insensitive): the exact match, else the
+  // longest wildcard, else "*". It returns kNone if no site matches, and kRegionHost for a site's
+  // region-specific host name, which region_hosts() resolves.
   static constexpr std::size_t kNone = static_cast<std::size_t>(-1);
   static constexpr std::size_t kRegionHost = kNone - 1;
   std::size_t find(std::string_view host) const;
@@ -46,9 +45,9 @@ class SiteTable {
   std::size_t size() const { return sites_.size(); }
   const config::EdgeConfig& config() const { return config_; }
   const config::RegionHosts& region_hosts() const { return region_hosts_; }
-  // The other edges; nullptr: there are none.
+  // Returns the table of peer edges, or nullptr if there are none.
   const std::shared_ptr<const PeerTable>& peers() const { return peers_; }
-  // The sites as their rules make them.
+  // Returns the cache of sites with rules applied.
   EffectiveSiteCache& effective_sites() const { return *effective_sites_; }
 
  private:
@@ -65,7 +64,7 @@ class SiteTable {
   std::unique_ptr<EffectiveSiteCache> effective_sites_;
   std::vector<std::shared_ptr<const Site>> sites_;
   SiteIndexByHost exact_;
-  SiteIndexByHost wildcard_;  // by the suffix after "*."
+  SiteIndexByHost wildcard_;  // keyed by the suffix after "*."
   std::size_t any_ = kNone;
   config::RegionHosts region_hosts_;
 };

@@ -71,7 +71,7 @@ void CurrentSites::set_site_table(std::shared_ptr<const SiteTable> table) {
 std::unique_ptr<const WorkerSite> CurrentSites::make_worker_site(std::shared_ptr<const Site> site,
                                                                  SiteView& view) const {
   std::shared_ptr<upstream::UpstreamGroup>& group = view.groups[site->origins.get()];
-  // Pools of origins that did not change are kept.
+  // Reuse the connection pools of unchanged origins.
   if (const auto before = view_ ? view_->groups.find(site->origins.get()) : view.groups.end();
       !group && view_ && before != view_->groups.end())
     group = before->second;
@@ -119,7 +119,8 @@ Result<std::size_t> CurrentSites::find_effective_site(SiteView& view, std::size_
   return index;
 }
 
-// By the same normal form that the key has: else one site's answers could be stored under another's keys.
+// Normalizes the host exactly as the cache key does; otherwise one site's responses could be stored under
+// another site's keys.
 std::size_t CurrentSites::find(std::string_view authority, const SiteView& view) {
   const bool is_in_force = &view == view_.get();
   if (is_in_force && http::fast_equals(authority, last_authority_) && last_site_ != SiteTable::kNone)

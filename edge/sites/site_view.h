@@ -20,59 +20,60 @@
 
 namespace meridian::edge {
 
-// A site, perhaps with rules applied, as one worker uses it.
+// One worker's state for a site, possibly with rules applied.
 struct WorkerSite {
   std::shared_ptr<const Site> site;
   std::shared_ptr<upstream::UpstreamGroup> group;  // this worker's connections to the site's origins
   http::UriPolicy uri_policy;
   http::StorePolicy store_policy;
   http::VaryPolicy vary_policy;
-  http::FieldNames hidden_fields;      // the fields of origins' responses that clients do not get
-  const RegionRing* shield = nullptr;  // nullptr: none, or this region is it
-  SiteCounters* counters = nullptr;    // where this worker counts its requests; never nullptr
+  http::FieldNames hidden_fields;      // origin response headers that are not sent to clients
+  const RegionRing* shield = nullptr;  // shield region; nullptr if there is none or this region is the shield
+  SiteCounters* counters = nullptr;    // this worker's request counters; never nullptr
 };
 
-// The sites as one worker uses them. A request holds the view that it began with, so that a reload does not
-// change its rules under way.
+// One worker's view of all sites. A request holds the view it started with, so that a reload cannot change
+// its rules in flight.
 struct SiteView {
   std::shared_ptr<const SiteTable> table;
-  // The sites of the table, then their variants with rules applied. The elements never move.
+  // The table's sites, followed by their variants with rules applied. Element addresses are stable.
   std::vector<std::unique_ptr<const WorkerSite>> sites;
-  // By site: the indices in `sites` of its variants, by the rules that applied.
+  // Maps the matched rules of one site to the index in `sites` of the resulting variant.
   struct RuleVariantIndex {
-    std::vector<std::uint32_t> by_single_rule;  // by the only rule; 0: not made yet
+    std::vector<std::uint32_t> by_single_rule;  // indexed by the single matching rule; 0 means not built yet
     std::unordered_map<std::string, std::size_t> by_rule_combination;
   };
   std::vector<RuleVariantIndex> rule_variants;
   std::unordered_map<const upstream::SharedGroup*, std::shared_ptr<upstream::UpstreamGroup>> groups;
   http::ServerLimits limits;
-  std::shared_ptr<WorkerPeers> peers;  // nullptr: there are no other edges
+  std::shared_ptr<WorkerPeers> peers;  // nullptr if there are no peer edges
 };
 
-// The view that one loop uses now. On that loop only.
+// Holds one event loop's current SiteView. Use only on that loop.
 class CurrentSites {
  public:
   CurrentSites(EventLoop& loop, Resolver& resolver) : loop_(loop), resolver_(resolver) {}
   CurrentSites(const CurrentSites&) = delete;
   CurrentSites& operator=(const CurrentSites&) = delete;
 
-  // Makes a view of `table` and swaps it in. Connections to origins that have not changed are kept.
+  // Builds a view of `table` and swaps it in. Retains connections to unchanged origins.
   void set_site_table(std::shared_ptr<const SiteTable> table);
   const std::shared_ptr<SiteView>& view() const { return view_; }
-  // The index in `view` of the site that serves this authority; SiteTable::kNone when none does.
+  // Returns the index in `view` of the site that serves this URI authority, or SiteTable::kNone.
   std::size_t find(std::string_view authority, const SiteView& view);
-  // The same as find_outcome() where one rule applies and has done so before; else 0.
+  // Fast path of find_outcome() for a single matching rule whose variant is already built. Returns 0
+  // otherwise.
   static std::size_t cached_effective_site(const SiteView& view, std::size_t site,
                                            const RuleSet::Match& match) {
     const std::vector<std::uint32_t>& known = view.rule_variants[site].by_single_rule;
     return known.empty() || match.is_selective || match.rules.size() != 1 ? 0 : known[match.rules[0]];
   }
-  // The index in `view` of this site as the rules that apply make it.
+  // Returns the index in `view` of the site with the matched rules applied, building it if necessary.
   [[nodiscard]] Result<std::size_t> find_effective_site(SiteView& view, std::size_t site,
                                                         const RuleSet::Match& match);
 
  private:
-  // Beyond this many, requests that begin later get a new view.
+  // When a view holds this many rule variants, later requests get a fresh view.
   static constexpr std::size_t kMaxRuleVariants = 20'000;
 
   std::unique_ptr<const WorkerSite> make_worker_site(std::shared_ptr<const Site> site, SiteView& view) const;
@@ -80,7 +81,7 @@ class CurrentSites {
   EventLoop& loop_;
   Resolver& resolver_;
   std::shared_ptr<SiteView> view_;
-  // The last authority that was looked up in view_: most requests name the same one as the previous request.
+  // One-entry lookup cache for `view_`: most requests have the same authority as the previous request.
   std::string last_authority_;
   std::string last_host_;
   std::size_t last_site_ = SiteTable::kNone;

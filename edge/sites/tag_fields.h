@@ -8,8 +8,8 @@
 
 namespace meridian::edge {
 
-// Fields beside Surrogate-Key and Cache-Tag in which web applications name the tags of a response, for caches
-// that they have plugins for. Spaces or commas separate the tags.
+// Response headers, besides Surrogate-Key and Cache-Tag, in which web applications' cache plugins list purge
+// tags. Tags are separated by spaces or commas.
 inline constexpr std::string_view kPluginTagFields[] = {"Cache-Tags", "Purge-Cache-Tags", "X-Cache-Tags",
                                                         "X-Magento-Tags", "xkey"};
 

@@ -18,14 +18,14 @@ std::optional<SliceForSsd> prepare_slice_for_ssd(const SsdTier& ssd, const Objec
       std::from_chars(head.data(), head.data() + head.size(), length).ec != std::errc()) {
     return std::nullopt;
   }
-  // What was invalidated has no head.
+  // An invalidated object has no response head on SSD.
   const std::uint64_t hash = hash_of_key(key.object);
   if (!ssd.may_have(hash)) return std::nullopt;
   SliceForSsd found{
       {std::string(key.object), hash, key.fill_id, slice.meta(), std::string(), length, ssd.chunk_bytes()},
       key.begin,
       {}};
-  // All of it: of what was there a chunk may have been lost, for which it was fetched once more.
+  // Check every chunk: the slice may have been refetched because one of its chunks was lost.
   bool is_there = true;
   for (std::uint64_t at = key.begin; at < key.begin + slice.body_size() && is_there;
        at += found.large.chunk_bytes)
@@ -46,7 +46,7 @@ bool ColdTiers::set_ssd(std::unique_ptr<SsdTier> ssd) {
         return false;
       }
       missed.swap(missed_);
-      // From here on nobody misses it.
+      // The backlog is empty: publish the tier, so that later removals reach it directly.
       if (missed.empty()) {
         owned_ssd_ = std::move(ssd);
         ssd_.store(owned_ssd_.get(), std::memory_order_release);
@@ -78,7 +78,7 @@ void ColdTiers::remove_from_ssd(std::uint64_t hash) {
 void ColdTiers::on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evicted) {
   SsdTier* const ssd = this->ssd();
   const Object& object = *evicted.object;
-  // A marker lives for seconds.
+  // Hit-for-miss markers live only for seconds, so they are not written to SSD.
   if (ssd == nullptr || is_hit_for_miss(object.meta())) return;
   if (object.is_hot_copy() || is_hard_purged(object)) return;
   if (is_slice(object.meta())) {
@@ -86,22 +86,22 @@ void ColdTiers::on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evic
     if (slice) ssd->offer_chunks(slice->large, slice->begin, slice->body, object.key_hash(), evicted.reused);
     return;
   }
-  // Its body is there; what RAM had was the head.
+  // The body is already on SSD; RAM held only the response head.
   if (object.detached_body() != nullptr) return;
-  // It came from there, and is there still.
+  // The object was loaded from SSD and is still there.
   if (object.has_cold_copy() && ssd->may_have(object.key_hash())) return;
   SsdTier::PutOptions offer;
   offer.reused = evicted.reused;
   const std::uint64_t primary = primary_key_hash(object.key());
   const std::int64_t time_s = object.meta().response_time_s;
-  // It was invalidated, or what RAM has of its key by now is newer.
+  // The object is superseded if it was invalidated or RAM now holds a newer object for its key.
   const auto is_superseded = [&] {
     return removals_.was_removed_since(primary, time_s, false) || is_hard_purged(object) ||
            ram.has(object.key_hash(), object.key());
   };
   offer.still_valid = [&] { return !is_superseded(); };
-  // Either may happen between the two. Who invalidates notes it before he looks at SSD, and who stores into
-  // RAM looks at SSD afterwards; this is the other way round, so one of them sees what the other has done.
+  // Check again after the write to close a race. Invalidations and RAM inserts update their state first and
+  // then check SSD; this code does the reverse, so one side always sees the other's change.
   if (ssd->put(evicted.object, offer) && is_superseded()) ssd->remove(object.key());
 }
 

@@ -11,13 +11,14 @@
 namespace meridian::edge {
 namespace {
 
-// Steps of a walk in one turn: about a millisecond of the main thread.
+// Scan steps per event loop iteration: about a millisecond on the main thread.
 constexpr int kStepsPerIteration = 256;
 constexpr std::int64_t kWatchMs = 500;
-// Many edges ask when a drain begins.
+// How long a list is cached: many edges request it at once when a drain begins.
 constexpr std::int64_t kKeepMs = 10'000;
 
-// The lines of a variant's key; see http::append_variant().
+// Parses the request headers from a variant's cache key; see http::append_variant(). Returns false if another
+// edge cannot replay them.
 bool add_fields(std::string_view lines, wire::HotObject& to) {
   http::FieldList fields;
   while (!lines.empty()) {
@@ -25,7 +26,7 @@ bool add_fields(std::string_view lines, wire::HotObject& to) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(line.size());
     const std::size_t colon = line.find(':');
-    // Rules of the site have chosen it.
+    // This variant was selected by site rules, not by a header.
     if (line.empty() || colon == 0) return false;
     if (colon == std::string_view::npos) continue;
     const std::string_view name = line.substr(0, colon);
@@ -106,7 +107,7 @@ void HotObjectLister::collect() {
 }
 
 void HotObjectLister::add_if_eligible(const Object& object) {
-  // Hot copies are on the list of the edge that owns them.
+  // Local copies of a peer's hot objects are listed by their owner edge.
   if (count_ == kMaxObjects || object.is_hot_copy() || secret_sites_.contains(object.meta().site)) return;
   const PurgeCheckResult judged = check_purges(purges_, object);
   if (!judged.is_unpurged() ||

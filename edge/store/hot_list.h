@@ -16,27 +16,28 @@
 
 namespace meridian::edge {
 
-// How another edge requests this stored response. Returns nullopt if other edges cannot use the object as it
-// is (a slice, a part, a marker), or it is for one person, or depends on more than a request shows.
+// Returns the request by which another edge can fetch this cached response. Returns nullopt for slices,
+// partial responses and markers, for personalized responses, and for responses that depend on more than the
+// URL and headers.
 std::optional<wire::HotObject> to_hot_object(const Object& object);
 
-// Lists the responses in memory that clients request most, for edges of other regions, which get the clients
-// of this one (docs/steering.md). Hits leave only a small count at each object. Where more objects have the
-// highest count than the list takes, the counts are lowered once, and those come first that clients request
-// again within half a second. On the main thread's loop.
+// Lists the most requested responses in RAM for edges in other regions that take over this region's clients
+// (docs/steering.md). Objects have only a small saturating hit counter. If the list cannot hold all objects,
+// the highest counters are lowered once, and objects requested again within half a second rank first. Runs on
+// the main event loop.
 class HotObjectLister {
  public:
   static constexpr std::size_t kMaxObjects = 10'000;
-  // Returns the numbers of the sites (ObjectMeta::site) of which other regions may not learn; called once for
-  // each list.
+  // Returns the ids (ObjectMeta::site) of sites that must not be disclosed to other regions. Called once per
+  // list.
   using SecretSites = std::function<std::set<std::uint32_t>()>;
   HotObjectLister(EventLoop& loop, RamTier& ram, PurgeIndex& purges, SecretSites secret_sites);
   ~HotObjectLister();
   HotObjectLister(const HotObjectLister&) = delete;
   HotObjectLister& operator=(const HotObjectLister&) = delete;
 
-  // Any thread. `done` gets the text of an answer (see wire::HotObject), on `loop`, which outlives this. All
-  // callers within some seconds get the same text.
+  // ask() is thread-safe. It calls `done` on `loop`, which must outlive this object, with the serialized list
+  // (see wire::HotObject). Callers within a few seconds of each other get the same list.
   using Text = std::shared_ptr<const std::string>;
   using Done = std::function<void(const Text&)>;
   void request_list(EventLoop& loop, Done done);
@@ -61,9 +62,9 @@ class HotObjectLister {
   std::set<std::uint32_t> secret_sites_;
   Phase phase_ = Phase::kIdle;
   RamTier::ScanCursor scan_cursor_;
-  int frequency_ = 0;  // of the objects that are collected now
+  int frequency_ = 0;  // hit count of the objects being collected now
   std::vector<Ref<const Object>> batch_;
-  std::size_t count_ = 0;  // objects in the text
+  std::size_t count_ = 0;  // number of objects in `text_`
   std::string text_;
   std::vector<Requester> requesters_;
   Text last_;

@@ -16,7 +16,7 @@ PurgeCheckResult check_purges(const PurgeIndex& purges, const ObjectMeta& meta, 
 PurgeCheckResult check_purges(const PurgeIndex& purges, std::string_view key, const ObjectMeta& meta,
                               std::string_view head) {
   if (purges.is_newer_than_all_purges(meta.fill_seq)) return {};
-  // Whatever belongs to a primary key has a line feed behind it.
+  // Every derived key is the primary key followed by a line feed and a suffix.
   const std::string_view primary = key.substr(0, key.find('\n'));
   return check_purges(purges, meta, head, primary, hash_of_key(primary));
 }
@@ -27,7 +27,7 @@ void remove_purged(RamTier& ram, ColdTiers* cold, PurgeIndex& purges, const Obje
   const std::uint64_t hash = object.key_hash();
   if (!ram.remove_if_current(object)) return;
   purges.record_dropped_object(purge_result.seq, bytes);
-  // SSD knows a slice by its object, which goes by itself.
+  // On SSD a slice belongs to its parent object, which is purged separately.
   if (cold != nullptr && !is_slice(object.meta())) cold->remove_from_ssd(hash);
 }
 

@@ -6,15 +6,16 @@
 #include "edge/purge/purge_index.h"
 #include "edge/tiers/ram_tier.h"
 
-// Judges stored objects by the purges that came after them. Any thread.
+// This header checks stored objects against the purges issued after they were fetched. Thread-safe.
 namespace meridian::edge {
 
 class ColdTiers;
 
-// For an object whose primary key, and that key's hash, are known already.
+// Checks an object against later purges, given its primary cache key and that key's hash.
 PurgeCheckResult check_purges(const PurgeIndex& purges, const ObjectMeta& meta, std::string_view head,
                               std::string_view primary, std::uint64_t primary_hash);
-// An object that was found alive is marked, and is not checked again until the purges have changed.
+// Checks an object against later purges. An object that passes is marked, and is not checked again until the
+// purge index changes.
 inline PurgeCheckResult check_purges(const PurgeIndex& purges, const Object& object, std::string_view primary,
                                      std::uint64_t primary_hash) {
   const std::uint64_t changes = purges.change_count();
@@ -24,15 +25,16 @@ inline PurgeCheckResult check_purges(const PurgeIndex& purges, const Object& obj
   if (purge_result.is_unpurged()) object.set_purge_check_stamp(changes);
   return purge_result;
 }
-// By its own key: a response, a variant, a part, a marker, or a slice.
+// Checks any stored object (response, variant, partial response, marker or slice) against later purges,
+// deriving the primary key from `key`.
 PurgeCheckResult check_purges(const PurgeIndex& purges, std::string_view key, const ObjectMeta& meta,
                               std::string_view head);
 inline PurgeCheckResult check_purges(const PurgeIndex& purges, const Object& object) {
   return check_purges(purges, object.key(), object.meta(), object.head());
 }
 
-// Removes a dead object from RAM, and the SSD copy of its key, which is never newer. The region's memcached
-// may have a newer one.
+// Removes a hard-purged object from RAM, and its SSD copy, which is never newer. Leaves memcached alone,
+// which may hold a newer copy.
 void remove_purged(RamTier& ram, ColdTiers* cold, PurgeIndex& purges, const Object& object,
                    const PurgeCheckResult& purge_result);
 

@@ -12,9 +12,9 @@ namespace {
 
 constexpr std::int64_t kTickMs = 20;
 constexpr std::uint64_t kTicksPerS = 1000 / kTickMs;
-// Where there is nothing to do, how often it is looked whether there is.
+// Polling interval while no sweep is needed.
 constexpr std::int64_t kIdleMs = 500;
-// What was too old to let a purge be forgotten may have gone after so long.
+// Sweep again after this long: old objects that kept a purge in the index may have been evicted by then.
 constexpr std::int64_t kSweepAgainMs = 60'000;
 
 }  // namespace
@@ -41,7 +41,8 @@ void PurgeSweep::tick() {
   timer_.arm(walking_ ? kTickMs : kIdleMs);
 }
 
-// What comes later than this is asked of an origin, or vouched for, by who has applied as much.
+// Objects stored from now on are fetched or validated by an edge that has applied at least the current
+// purges.
 void PurgeSweep::begin_scan() {
   walked_seq_ = purges_.newest_purge();
   min_fill_seq_ = std::min(purges_.applied_seq(), min_ssd_fill_seq());
@@ -70,14 +71,14 @@ void PurgeSweep::scan_batch() {
 void PurgeSweep::check_object(const Object& object) {
   const PurgeCheckResult judged = check_purges(purges_, object);
   if (judged.status == PurgeStatus::kHardPurged) return remove_purged(ram_, &cold_, purges_, object, judged);
-  // Slices and forms are judged by their response, and a list of variants holds no answer.
+  // Slices and encoded variants are purged through their response, and a variant list is never served.
   if (is_slice(object.meta()) || is_marker(object.meta())) return;
   std::uint64_t seq = object.meta().fill_seq;
   if (seq < min_fill_seq_) seq = std::max(seq, parse_edge_only_fields(object).vouched_seq);
   min_fill_seq_ = std::min(min_fill_seq_, seq);
 }
 
-// What was on its way from SSD to memory, or back, was seen at one end or at the other.
+// Check SSD again: an object moving between SSD and RAM during the scan is then seen in at least one of them.
 void PurgeSweep::end_scan() {
   ++completed_scans_;
   walked_ms_ = loop_.now_ms();

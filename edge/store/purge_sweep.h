@@ -12,17 +12,17 @@
 
 namespace meridian::edge {
 
-// Checks all objects in memory after a purge, a few at a time. Drops the purged ones. When no stored object
-// and no running fetch is older than a purge, the index may forget that purge: the sweep raises the floor of
-// the index. Purged objects on SSD are dropped when a request finds them, or when their segment is reclaimed;
-// SSD only reports the age of its objects. On the main thread's loop.
+// Incrementally scans all objects in RAM after a purge and removes the purged ones. Once no stored object or
+// in-flight fetch is older than a purge, the sweep raises the floor of the purge index, which can then
+// discard that purge. Purged objects on SSD are removed when a request finds them or their segment is
+// reclaimed; SSD only reports the age of its objects. Runs on the main event loop.
 class PurgeSweep {
  public:
   struct Options {
     std::uint64_t objects_per_s = 0;
-    bool has_ssd = false;  // whether or not it is open yet
+    bool has_ssd = false;  // an SSD tier is configured, even if not open yet
   };
-  // `ask_running`: calls back, on the same loop, with the least began_seq() of the fetches that run.
+  // Calls `done`, on the same loop, with the minimum began_seq() of all in-flight fetches.
   using QueryOldestFetch = std::function<void(std::function<void(std::uint64_t)> done)>;
   PurgeSweep(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges, Options options,
              QueryOldestFetch query_oldest_fetch);
@@ -30,7 +30,7 @@ class PurgeSweep {
   PurgeSweep(const PurgeSweep&) = delete;
   PurgeSweep& operator=(const PurgeSweep&) = delete;
 
-  // For tests: how many walks have come to their end.
+  // Returns the number of completed scans. For tests.
   std::uint64_t completed_scans() const { return completed_scans_; }
 
  private:
@@ -49,9 +49,9 @@ class PurgeSweep {
   const QueryOldestFetch query_oldest_fetch_;
   bool walking_ = false;
   bool query_pending_ = false;
-  std::uint64_t walked_seq_ = 0;    // the newest purge when the last walk began
-  std::int64_t walked_ms_ = 0;      // when that ended
-  std::uint64_t min_fill_seq_ = 0;  // of this walk
+  std::uint64_t walked_seq_ = 0;    // the newest purge when the last scan began
+  std::int64_t walked_ms_ = 0;      // when the last scan ended
+  std::uint64_t min_fill_seq_ = 0;  // lowest fill_seq seen in the current scan
   std::uint64_t completed_scans_ = 0;
   RamTier::ScanCursor scan_cursor_;
   std::vector<Ref<const Object>> batch_;

@@ -15,7 +15,7 @@ void RecentRemovals::record_removal(std::uint64_t hash, std::int64_t now_s) {
   const Entry oldest = order_.front();
   order_.pop_front();
   const auto found = times_.find(oldest.hash);
-  // A key that was removed again since stays with its later time.
+  // If the key was removed again later, keep the newer entry.
   if (found == times_.end() || found->second != oldest.time_s) return;
   forgotten_s_ = std::max(forgotten_s_, oldest.time_s);
   times_.erase(found);

@@ -12,18 +12,19 @@
 
 namespace meridian::edge {
 
-// The keys that were invalidated recently at this edge, with the time. Detects copies that a removal has
-// missed: one on its way from RAM to a cold tier, or one in memcached, where a removal can fail or arrive
-// late. Remembers the last kMost keys. Every response that is as old as a forgotten removal counts as
-// possibly removed. Thread-safe; one lock, held for a lookup, and none before the first removal.
+// Records recently invalidated keys with their invalidation time. Detects stale copies that a removal missed:
+// those in transit from RAM to a cold tier, or in memcached, where a delete can fail or arrive late. Holds
+// the last kMost keys; any response as old as a discarded entry counts as possibly invalidated. Thread-safe;
+// one lock per lookup, and none before the first removal.
 class RecentRemovals {
  public:
-  // `hash` is of the primary key.
+  // Records an invalidation. `hash` is the hash of the primary cache key.
   void record_removal(std::uint64_t hash, std::int64_t now_s);
-  // Whether a response that came at that time was invalidated since, exactly or (`with_forgotten`) perhaps.
+  // Returns true if the key was invalidated at or after `response_time_s`. With `with_forgotten`, also
+  // returns true if a discarded entry might apply.
   bool was_removed_since(std::uint64_t hash, std::int64_t response_time_s, bool with_forgotten) const;
 
-  // The time of the invalidation, if it is remembered.
+  // Returns the time of the key's invalidation, or nullopt if none is recorded.
   std::optional<std::int64_t> removal_time_s(std::uint64_t hash) const;
 
   static constexpr std::size_t kMaxEntries = 65536;
@@ -34,14 +35,15 @@ class RecentRemovals {
     std::int64_t time_s;
   };
   std::atomic<bool> has_any_{false};
-  // Guards the latest invalidations. Held for one lookup by key. The SSD log asks under its own lock.
+  // Guards the recorded invalidations. Held for one key lookup. The SSD log calls in while holding its own
+  // lock.
   mutable Mutex mutex_;
   std::unordered_map<std::uint64_t, std::int64_t> times_ GUARDED_BY(mutex_);
   std::deque<Entry> order_ GUARDED_BY(mutex_);
   std::int64_t forgotten_s_ GUARDED_BY(mutex_) = INT64_MIN;
 };
 
-// The hash of the primary key that a key of the store belongs to: itself, that of its variants, of its parts.
+// Returns the hash of the primary cache key from which `key` (itself, a variant or a part) is derived.
 std::uint64_t primary_key_hash(std::string_view key);
 
 }  // namespace meridian::edge

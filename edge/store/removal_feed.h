@@ -13,12 +13,12 @@
 
 namespace meridian::edge {
 
-// The keys that this process removes or replaces while another process uses the SSD tier, which must be told
-// of them. Purges are not included, as each process gets them by itself. Any thread.
+// Queue of keys that this process removes or replaces while another process uses the SSD tier and must be
+// notified. Purges are excluded, because each process receives them directly. Thread-safe.
 class RemovalFeed {
  public:
-  // `wake` is called when keys wait to be taken, on the thread that has removed the first of them, so it must
-  // only post.
+  // Starts queuing keys. `wake` is called when the queue becomes non-empty, on the thread that added the key,
+  // so it must only post a task.
   void start_recording(std::function<void()> wake) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     wake_ = std::move(wake);
@@ -31,7 +31,7 @@ class RemovalFeed {
     keys_.clear();
     has_overflowed_ = false;
   }
-  // One load while there is no other process.
+  // Queues a removed key. Costs one atomic load while no other process is listening.
   void add(std::string_view key) EXCLUDES(mutex_) {
     if (!is_on_.load(std::memory_order_acquire)) return;
     MutexLock lock(mutex_);
@@ -43,7 +43,7 @@ class RemovalFeed {
     }
     if (keys_.size() == 1) wake_();
   }
-  // Returns nullopt if more keys were removed than this class remembers.
+  // Returns and clears the queued keys. Returns nullopt if the queue overflowed.
   std::optional<std::vector<std::string>> take_queued_keys() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     if (has_overflowed_) return std::nullopt;
@@ -54,7 +54,7 @@ class RemovalFeed {
 
  private:
   std::atomic<bool> is_on_{false};
-  // Guards the keys that another process must be told of. Held while one is added, or all are taken.
+  // Guards the queue. Held while a key is added or the queue is drained.
   Mutex mutex_;
   std::function<void()> wake_ GUARDED_BY(mutex_);
   std::vector<std::string> keys_ GUARDED_BY(mutex_);

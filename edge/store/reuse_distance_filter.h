@@ -5,17 +5,17 @@
 
 namespace meridian::edge {
 
-// Tells which keys that a worker serves from a slow tier are requested again soon enough for memory to keep
-// them: within so many bytes of other hits (the stack distance; Mattson et al., "Evaluation techniques for
-// storage hierarchies", 1970). An object that returns later would evict others from memory, and be evicted
-// before the copy had paid off. Each of n workers counts its own hits only, about an nth of all bytes and of
-// a key's hits. Small and approximate: two keys that share a slot replace each other. On one loop.
+// Decides which keys served from a slow tier are worth promoting to RAM: those requested again within a given
+// number of bytes of other hits (the stack distance; Mattson et al., "Evaluation techniques for storage
+// hierarchies", 1970). An object that returns later would evict others and be evicted before the copy pays
+// off. Each of n workers counts only its own hits, about 1/n of the total. Approximate: keys that share a
+// slot replace each other. Use on one event loop only.
 class ReuseDistanceFilter {
  public:
-  // A hit of that many bytes. True when the last one of this key was at most `window_bytes` ago, and then not
-  // before it has come twice again.
+  // Records a hit of `bytes`. Returns true if the key's previous hit was at most `window_bytes` ago; the key
+  // then needs two more hits to qualify again.
   bool record_hit(std::uint64_t hash, std::uint64_t bytes, std::uint64_t window_bytes) {
-    if (slots_.empty()) slots_.resize(kSlots);  // an edge without a slow tier never needs them
+    if (slots_.empty()) slots_.resize(kSlots);  // allocated lazily: unused without a slow tier
     Slot& slot = slots_[hash % kSlots];
     const std::uint64_t tag = hash >> kTagShift;
     const bool again =
@@ -30,7 +30,7 @@ class ReuseDistanceFilter {
   static constexpr unsigned kTagShift = 15;
   struct Slot {
     std::uint64_t tag = 0;
-    std::uint64_t last_bytes = 0;  // of all that was served; 0: free
+    std::uint64_t last_bytes = 0;  // value of `served_bytes_` at the key's last hit; 0 means the slot is free
   };
   std::uint64_t served_bytes_ = 1;
   std::vector<Slot> slots_;

@@ -36,11 +36,11 @@ std::uint64_t SliceGrid::count_overlapping(const ByteSpan& wanted) const {
 std::string_view strong_validator(const http::FieldList& fields, std::int64_t received_s) {
   const http::Validators validators = http::validators_of(200, fields);
   if (!validators.etag.empty()) {
-    // Beside a weak tag the date says no more than the tag does.
+    // With a weak entity tag, Last-Modified is not treated as a strong validator either.
     const std::optional<http::EntityTag> tag = http::parse_etag(validators.etag);
     return tag && !tag->weak ? validators.etag : std::string_view();
   }
-  // All forms of a response have one date, and other bytes; see edge/forms/form_head.h.
+  // All encoded variants of a response share one date but differ in their bytes; see edge/forms/form_head.h.
   if (fields.has(http::FieldId::kContentEncoding) && fields.value(http::FieldId::kAcceptRanges) == "none")
     return {};
   const std::optional<std::int64_t> modified = http::parse_http_date(validators.last_modified, 0);
@@ -62,7 +62,7 @@ SliceResponseKind classify_slice_response(const http::ResponseHead& answer, cons
   const http::FieldList& fields = answer.fields;
   if (is_missing_status(answer.status)) return SliceResponseKind::kChanged;
   if (answer.status == 200) {
-    // By If-Range, unless the origin does not serve ranges (any more).
+    // A 200 means that If-Range did not match, unless the origin does not support ranges.
     return strong_validator(fields, received_s) == strong_validator(stored, received_s)
                ? SliceResponseKind::kNotSliced
                : SliceResponseKind::kChanged;
@@ -88,7 +88,8 @@ void append_slice_request(const ByteSpan& requested, std::string_view validator,
 
 namespace {
 
-// A line feed cannot stand in a primary key, and no Vary name is empty; see also part_key().
+// Cannot collide with other keys: a primary key contains no line feed, and no Vary name is empty. See also
+// part_key().
 constexpr std::string_view kMark = "\n\nslice ";
 constexpr int kHex = 16;
 

@@ -6,9 +6,9 @@
 #include "lib/http/message.h"
 #include "lib/http/range.h"
 
-// Slices: the edge fetches a large body that is requested by ranges in aligned pieces, and stores each piece
-// by itself (docs/tiers.md). These pure functions say where the slices lie, which bodies may be sliced, and
-// what an answer to the request for a slice means.
+// A large body that is requested by ranges is fetched and stored in aligned slices (docs/tiers.md). These
+// pure functions compute slice boundaries, decide which bodies may be sliced, and classify responses to slice
+// requests.
 namespace meridian::edge {
 
 // Bytes [begin, end) of a body.
@@ -19,17 +19,17 @@ struct ByteSpan {
   bool operator==(const ByteSpan&) const = default;
 };
 
-// A body cut into slices of one size; the last one ends with the body.
+// Divides a body into slices of equal size; the last slice may be shorter.
 class SliceGrid {
  public:
-  // `slice_bytes` is rounded up to whole units, which are what the disk keeps. Neither is 0.
+  // `slice_bytes` is rounded up to a multiple of `unit_bytes`, the disk's chunk size. Neither may be 0.
   SliceGrid(std::uint64_t length, std::uint64_t slice_bytes, std::uint64_t unit_bytes);
   std::uint64_t slice_bytes() const { return slice_bytes_; }
-  // The slice that the byte lies in; `at` is less than the length.
+  // Returns the slice that contains offset `at`, which must be less than the body length.
   ByteSpan slice_containing(std::uint64_t at) const;
-  // Whether a slice lies in `part` as a whole.
+  // Returns true if `part` fully contains at least one slice.
   bool has_whole_slice(const ByteSpan& part) const;
-  // How many slices bytes of `wanted` lie in.
+  // Returns the number of slices that overlap `wanted`.
   std::uint64_t count_overlapping(const ByteSpan& wanted) const;
 
  private:
@@ -37,33 +37,33 @@ class SliceGrid {
   std::uint64_t slice_bytes_;
 };
 
-// A body that is announced as longer than this is not sliced: the stored formats cannot represent such
-// offsets.
+// Bodies with a larger declared length are not sliced: the storage formats cannot represent such offsets.
 inline constexpr std::uint64_t kMaxSlicedBytes = std::uint64_t{1} << 44U;
 
-// The validator by which parts of one representation are known to belong together (RFC 9110 section 13.1.5):
-// the strong entity tag, else Last-Modified where that is strong by section 8.8.2.2. "" when there is none.
-// `received_s` stands in for a Date that the origin did not send (section 6.6.1).
+// Returns the validator that proves that ranges belong to one representation (RFC 9110 section 13.1.5): the
+// strong entity tag, else Last-Modified if it is strong by section 8.8.2.2, else "". `received_s` replaces a
+// missing Date header (section 6.6.1).
 std::string_view strong_validator(const http::FieldList& fields, std::int64_t received_s);
 
-// The meaning of the origin's answer to the request for a slice.
+// Classification of the origin's response to a slice request.
 enum class SliceResponseKind : std::uint8_t {
-  kGood,       // a 206 with the bytes that were asked for, of the same representation
-  kChanged,    // the representation has changed or is gone: all stored slices are invalid
-  kNotSliced,  // the origin sends something other than the range, or does not identify the representation
-  kFailed,     // nothing is said of the representation: the origin failed, or refused this request
+  kGood,       // a 206 with the requested bytes of the same representation
+  kChanged,    // the representation changed or no longer exists: all stored slices are invalid
+  kNotSliced,  // the origin did not send the requested range, or sent no strong validator
+  kFailed,     // the origin failed or refused the request; stored slices stay valid
 };
-// `stored`: the head that the slices belong to. `length`: of the whole body.
+// Classifies the response to a slice request. `stored` holds the cached response's headers; `length` is the
+// size of the whole body.
 SliceResponseKind classify_slice_response(const http::ResponseHead& answer, const ByteSpan& requested,
                                           const http::FieldList& stored, std::uint64_t length,
                                           std::int64_t received_s);
 
-// The fields of the request for a slice. If-Range, not If-Match: when the representation has changed the
-// origin says so by a 200 whose body is not read, where If-Match would bypass every cache on the way.
+// Appends the Range and If-Range headers of a slice request. With If-Range, a changed representation yields a
+// 200, whose body is not read; If-Match would bypass every intermediate cache.
 void append_slice_request(const ByteSpan& requested, std::string_view validator, std::string& block);
 
-// The key under which RAM keeps a slice of the object with this key. `fill_id` tells one filling of the key
-// from every other one, so slices of two versions are never mistaken for one another.
+// Builds the RAM cache key for a slice of the object at `key`. `fill_id` is unique per fill, so slices of
+// different versions are never mixed.
 void slice_key(std::string_view key, std::uint64_t fill_id, std::uint64_t begin, std::string& to);
 // The parts of a slice's key. parse_slice_key() returns false if the text is not such a key.
 struct SliceKey {

@@ -9,15 +9,15 @@
 
 namespace meridian::edge {
 
-// Stores the slices of a body that passes by: each slice that lies wholly in the part, as soon as its last
-// byte has arrived. Holds at most one slice. On the worker's loop.
+// Caches the slices of a streaming body: each slice that lies fully within the received range is stored as
+// soon as its last byte arrives. Buffers at most one slice. Runs on the worker's event loop.
 class SliceTee {
  public:
-  // The bytes to come are `part` of the body of `object`, a detached one. `meta` is of the response that
-  // brings it.
+  // The incoming bytes are the range `part` of the detached body of `object`. `meta` belongs to the response
+  // that delivers them.
   SliceTee(Store& store, Ref<const Object> object, const SliceGrid& grid, const ByteSpan& part,
            const ObjectMeta& meta, std::function<bool()> still_valid);
-  // Whether so many more bytes are of the part.
+  // Returns true if `bytes` more bytes still fit within the expected range.
   bool can_accept(std::uint64_t bytes) const { return bytes <= part_.end - at_; }
   void append(SharedBytes bytes);
   std::uint64_t buffered_bytes() const { return buffered_bytes_; }
@@ -33,8 +33,8 @@ class SliceTee {
   const ByteSpan part_;
   const ObjectMeta meta_;
   const std::function<bool()> still_valid_;
-  ByteSpan slice_;    // that is being collected
-  std::uint64_t at_;  // of the body: the byte that comes next
+  ByteSpan slice_;    // the slice being buffered
+  std::uint64_t at_;  // body offset of the next incoming byte
   std::vector<SharedBytes> pieces_;
   std::uint64_t buffered_bytes_ = 0;
   unsigned stored_slices_ = 0;

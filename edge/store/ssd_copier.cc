@@ -10,22 +10,21 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::int64_t kCopyTickMs = 20;
-// Where there is no SSD tier yet, how often it is looked whether there is.
+// Polling interval while the SSD tier is not open yet.
 constexpr std::int64_t kSsdPollMs = 500;
-// Objects and steps of a walk in one turn.
+// Maximum scan steps per event loop iteration.
 constexpr std::size_t kStepsInBackground = 1000;
 constexpr std::size_t kStepsInDrain = 20'000;
-// Of a body, at once.
+// Maximum body bytes written in one step.
 constexpr std::uint64_t kStepBytes = 256 << 10;
-// With more than that waiting to be written, the disk has something to do: a batch that is being filled, and
-// one that is being written, are always there.
+// The disk counts as busy above this write backlog. One batch being filled and one being written are normal.
 constexpr std::uint64_t kQuietBytes = 3 << 20;
-// What may still have to be written when the drain ends.
+// Maximum write backlog during a drain, which bounds the work left at its deadline.
 constexpr std::uint64_t kWaitingInDrain = 8 << 20;
-// The rest of the write budget is for what RAM evicts.
+// Share of the SSD write budget for background copies; the rest is reserved for RAM evictions.
 constexpr double kBudgetShare = 0.5;
 constexpr std::int64_t kMinFreshS = 30;
-// A restart takes some seconds.
+// Minimum remaining lifetime for a copy during a drain, because a restart takes a few seconds.
 constexpr std::int64_t kMinServedS = 5;
 
 }  // namespace
@@ -33,10 +32,11 @@ constexpr std::int64_t kMinServedS = 5;
 bool is_worth_copying(const ObjectMeta& meta, const PurgeCheckResult& judged, std::int64_t now_s,
                       CopyPhase when, bool is_outdated) {
   if (judged.status == PurgeStatus::kHardPurged || is_hit_for_miss(meta)) return false;
-  // These live as long as what they belong to.
+  // Slices and variant lists live as long as the responses they belong to.
   if (is_slice(meta) || (meta.flags & kObjectVaryIndex) != 0) return true;
   if (is_outdated && when == CopyPhase::kDrain) return true;
-  // What this process is unsure of, as it is after an upgrade, is judged anew by the one that finds the copy.
+  // An unknown purge state, as after an upgrade, is ignored here: the process that loads the copy checks it
+  // again.
   const bool is_unsure = judged.status == PurgeStatus::kUnknown;
   const http::StoredFreshness times = stored_times(meta, is_unsure ? PurgeCheckResult() : judged, now_s);
   if (times.has(http::kStoredNoCache)) return false;
@@ -60,7 +60,7 @@ void SsdCopier::resume() {
   if (options_.bytes_per_s > 0) timer_.arm(options_.pause_ms);
 }
 
-// What was asked of the disk before the last drain ended is not waited for.
+// Starts afresh after a drain, ignoring flushes requested before that drain ended.
 void SsdCopier::renew_callback_guard() {
   if (*self_ != nullptr) return;
   self_ = std::make_shared<SsdCopier*>(this);
@@ -93,7 +93,7 @@ void SsdCopier::on_timer() {
   walking_ ? timer_.arm(kCopyTickMs) : flush(*ssd);
 }
 
-// Copies count once the disk has them.
+// Flushes the SSD tier: copies count as written only once they are on disk.
 void SsdCopier::flush(SsdTier& ssd) {
   ++flushes_;
   ssd.flush([&loop = loop_, self = self_](bool is_written) {
@@ -104,7 +104,7 @@ void SsdCopier::flush(SsdTier& ssd) {
 }
 
 void SsdCopier::on_flushed(bool is_written) {
-  // The drain may have begun while the disk was asked for the walk before.
+  // A drain may have begun while the previous scan's flush was outstanding.
   if (--flushes_ > 0 || (is_draining() && walking_)) return;
   if (is_draining()) return end_drain(is_written);
   if (is_written) ++completed_scans_;
@@ -135,7 +135,7 @@ void SsdCopier::begin_scan() {
 }
 
 void SsdCopier::end_drain(bool is_written) {
-  // This was the last walk, unless the process goes on after all.
+  // This was the last scan, unless the shutdown is cancelled.
   timer_.cancel();
   *self_ = nullptr;
   Counts& counts = this->counts();
@@ -165,7 +165,7 @@ void SsdCopier::continue_scan(SsdTier& ssd) {
 bool SsdCopier::next_batch(const SsdTier& ssd) {
   batch_.clear();
   next_ = 0;
-  // More would take the place of what was written first.
+  // Stop at half the SSD capacity: more would overwrite the hotter objects written first.
   if (frequency_ < min_frequency_ || kept_bytes_ > ssd.capacity_bytes() / 2) return false;
   if (!ram_.scan_step(scan_cursor_, batch_, static_cast<unsigned>(frequency_))) --frequency_;
   return true;
@@ -179,7 +179,7 @@ bool SsdCopier::may_write(SsdTier& ssd) const {
 }
 
 void SsdCopier::copy_if_eligible(SsdTier& ssd, const Ref<const Object>& object) {
-  // Another edge owns it, or its body is on SSD.
+  // Skip objects that another edge owns, or whose body is already on SSD.
   if (object->is_hot_copy() || object->detached_body() != nullptr) return;
   const ObjectMeta& meta = object->meta();
   const bool is_there = !is_slice(meta) && ssd.may_have(object->key_hash());
@@ -217,7 +217,7 @@ bool SsdCopier::charge_write_budget(SsdTier& ssd, std::uint64_t bytes) {
   return has_budget;
 }
 
-// One step of the copy. False: the disk has to catch up first.
+// Performs one step of the current copy. Returns false if the disk must catch up first.
 bool SsdCopier::continue_copy() {
   using Write = SsdFill::WriteResult;
   ActiveCopy& copy = *copy_;
@@ -245,8 +245,8 @@ bool SsdCopier::continue_copy() {
   return true;
 }
 
-// Who removes or replaces an object in RAM looks at SSD afterwards, and the log asks this before and after
-// the copy can be found: so one of them sees what the other has done.
+// Removing or replacing an object in RAM checks SSD afterwards, and the SSD log calls this both before and
+// after publishing the copy, so one side always sees the other's change.
 bool SsdCopier::is_current(const Object& object) const {
   return ram_.holds_instance(object) && !cold_.is_hard_purged(object) &&
          !cold_.removals().was_removed_since(primary_key_hash(object.key()), object.meta().response_time_s,

@@ -19,45 +19,44 @@ namespace meridian::edge {
 
 enum class CopyPhase : std::uint8_t { kBackground, kDrain };
 
-// Whether a copy on SSD is likely to answer a request after a restart. In the background only objects that
-// stay fresh for some time are copied: others would be written again and again. `is_outdated`: SSD has an
-// older head of it, which must not answer after a restart.
+// Returns true if an SSD copy is likely to serve a request after a restart. Background copying covers only
+// objects that stay fresh for a while; others would be rewritten constantly. `is_outdated` means that SSD has
+// an older response head, which must not be served after a restart.
 bool is_worth_copying(const ObjectMeta& meta, const PurgeCheckResult& judged, std::int64_t now_s,
                       CopyPhase when, bool is_outdated);
 
-// Copies objects that only RAM has to SSD, so that they survive a restart: the most requested objects first,
-// and of all objects as much as half of the SSD tier holds. In the background this is a slow walk, which
-// waits while the disk has other writes to do; objects that were requested once are left out if RAM evicts,
-// as its evictions decide about them. When the process drains, the rest follows as fast as the disk takes it.
-// On the main thread's loop.
+// Copies RAM-only objects to SSD so that they survive a restart, most requested first, up to half of the SSD
+// tier's capacity. In the background it scans slowly and pauses while the disk has other writes; while RAM is
+// evicting, objects requested only once are left to the eviction path. During a drain it copies the rest as
+// fast as the disk allows. Runs on the main event loop.
 class SsdCopier {
  public:
   struct Options {
-    std::uint64_t bytes_per_s = 0;  // in the background; 0: nothing
-    std::int64_t pause_ms = 0;      // between two walks
+    std::uint64_t bytes_per_s = 0;  // background write rate; 0 disables background copying
+    std::int64_t pause_ms = 0;      // pause between two scans
   };
   struct Counts {
     std::uint64_t written = 0;
-    std::uint64_t left = 0;  // RAM alone has them
+    std::uint64_t left = 0;  // objects not copied, so still only in RAM
   };
   SsdCopier(EventLoop& loop, RamTier& ram, ColdTiers& cold, Options options);
   ~SsdCopier();
   SsdCopier(const SsdCopier&) = delete;
   SsdCopier& operator=(const SsdCopier&) = delete;
 
-  // Copies the missing objects within that time. `done` is called once, never inside this call. Nothing is
-  // copied afterwards, unless resume() or drain() is called. A call during a drain ends with that drain.
+  // Copies the remaining objects within `most_ms`. Calls `done` once, never synchronously. Copying then stops
+  // until resume() or drain() is called. A call during a drain completes with that drain.
   void drain(std::int64_t max_ms, std::function<void()> done);
-  // Resumes copying in the background, because the process continues after all.
+  // Resumes background copying after a cancelled shutdown.
   void resume();
 
   const Counts& counts(CopyPhase when) const { return counts_[static_cast<std::size_t>(when)]; }
-  // How many walks in the background have come to their end, with all copies on the disk.
+  // Returns the number of background scans completed and flushed to disk.
   std::uint64_t completed_scans() const { return completed_scans_; }
   void report(stats::MetricSink& to) const;
 
  private:
-  // An object on its way; a large one takes several turns.
+  // An object being copied. A large object needs several event loop iterations.
   struct ActiveCopy {
     ActiveCopy(SsdTier& ssd, Ref<const Object> from)
         : object(std::move(from)),
@@ -65,7 +64,7 @@ class SsdCopier {
     Ref<const Object> object;
     SsdFill fill;
     std::size_t piece = 0;
-    std::size_t offset = 0;  // in the piece
+    std::size_t offset = 0;  // byte offset in the current piece
   };
 
   void renew_callback_guard();
@@ -74,15 +73,16 @@ class SsdCopier {
   void continue_drain(SsdTier* ssd);
   void flush(SsdTier& ssd);
   void on_flushed(bool is_written);
-  // `is_written`: the disk has all that it has taken.
+  // Ends the drain. `is_written` means that all submitted writes reached the disk.
   void end_drain(bool is_written);
   void continue_scan(SsdTier& ssd);
-  // False: the walk has come to its end.
+  // Loads the next batch of objects. Returns false at the end of the scan.
   bool next_batch(const SsdTier& ssd);
   bool may_write(SsdTier& ssd) const;
   void copy_if_eligible(SsdTier& ssd, const Ref<const Object>& object);
   void copy_slice(SsdTier& ssd, const Object& object, std::uint64_t bytes);
-  // Takes the bytes from the write budget; false, and counted, if nothing is left of it.
+  // Charges `bytes` to the SSD write budget. Returns false, and counts the object as not copied, if the
+  // budget is exhausted.
   bool charge_write_budget(SsdTier& ssd, std::uint64_t bytes);
   bool continue_copy();
   bool is_current(const Object& object) const;
@@ -93,24 +93,24 @@ class SsdCopier {
   RamTier& ram_;
   ColdTiers& cold_;
   const Options options_;
-  std::array<Counts, 2> counts_;  // by CopyTime
+  std::array<Counts, 2> counts_;  // indexed by CopyTime
   std::uint64_t completed_scans_ = 0;
 
-  // The walk that runs.
+  // State of the current scan.
   bool walking_ = false;
-  int flushes_ = 0;        // that the disk has not answered
-  int frequency_ = 0;      // of the objects that it looks for now
-  int min_frequency_ = 0;  // the last ones
+  int flushes_ = 0;        // number of outstanding disk flushes
+  int frequency_ = 0;      // hit count of the objects being scanned now
+  int min_frequency_ = 0;  // the scan ends after this hit count
   RamTier::ScanCursor scan_cursor_;
   std::vector<Ref<const Object>> batch_;
-  std::size_t next_ = 0;           // in the batch
-  std::uint64_t seen_ = 0;         // objects
-  std::uint64_t kept_bytes_ = 0;   // of those that SSD has, or is to have
-  std::uint64_t evictions_ = 0;    // of RAM, when it began
-  std::int64_t credit_bytes_ = 0;  // that may be written in this turn
+  std::size_t next_ = 0;           // index of the next object in `batch_`
+  std::uint64_t seen_ = 0;         // number of objects scanned
+  std::uint64_t kept_bytes_ = 0;   // bytes of scanned objects that are on SSD or will be copied
+  std::uint64_t evictions_ = 0;    // RAM eviction count when the scan began
+  std::int64_t credit_bytes_ = 0;  // bytes that may still be written in this timer tick
   std::optional<ActiveCopy> copy_;
 
-  std::int64_t until_ms_ = 0;   // of the drain
+  std::int64_t until_ms_ = 0;   // drain deadline
   std::function<void()> done_;  // set while draining
   std::shared_ptr<SsdCopier*> self_ = std::make_shared<SsdCopier*>(this);
   Timer timer_;

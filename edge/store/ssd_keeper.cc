@@ -11,14 +11,14 @@
 namespace meridian::edge {
 namespace {
 
-// How soon a file is tried again that another process has, and one that could not be opened. The kernel lets
-// go of a ring of io_uring, and of its file, a moment after the process that had it is gone: so the first
-// tries follow sooner, and nothing is said of them.
+// Retry intervals for a file that another process holds (busy) or that cannot be opened (broken). The kernel
+// releases an io_uring, and its file, shortly after the owning process exits, so the first retries are quick
+// and not logged.
 constexpr std::int64_t kQuickRetryMs = 25;
 constexpr int kQuickRetries = 20;
 constexpr std::int64_t kBusyMs = 500;
 constexpr std::int64_t kBrokenMs = 10'000;
-// For how many objects the admission to SSD remembers how often they were asked for.
+// Assumed average object size, used to size the SSD admission policy's frequency table.
 constexpr std::uint64_t kUsualObjectBytes = 32 * 1024;
 
 SsdOptions options_of(const config::SsdConfig& ssd) {
@@ -111,7 +111,7 @@ void SsdTierController::on_open_result(Result<std::unique_ptr<SsdTier>> opened) 
     start_empty_ = true;
     return open();
   }
-  // It may have been changed while the tier was being opened.
+  // The write budget may have changed while the tier was opening.
   cold_.ssd()->set_write_budget(config_.write_budget_bytes);
   last_error_.clear();
   if (!logged_error_.empty()) say("is " + state());

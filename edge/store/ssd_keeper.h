@@ -11,28 +11,27 @@
 
 namespace meridian::edge {
 
-// Opens the configured SSD tier without blocking, and tries again while another process has the file or the
-// disk is unavailable. Requests are served without the tier meanwhile. On the main loop; destroyed before the
-// loop and the tiers.
+// Opens the configured SSD tier asynchronously, and retries while another process holds the file or the disk
+// is unavailable. Requests are served without the tier meanwhile. Runs on the main event loop; must be
+// destroyed before the loop and the tiers.
 class SsdTierController {
  public:
-  // `is_open`: the workers may use it now. With the configuration as it was at the start; of it, only the
-  // write budget changes later. Call open() or open_held() next.
+  // `is_open` is called once the workers may use the tier. Only the write budget in `config` can change after
+  // startup. Call open() or open_held() next.
   SsdTierController(EventLoop& loop, ColdTiers& cold, const config::SsdConfig& config,
                     std::function<void()> is_open);
   void open();
-  // Opens the tier of another process that has released it, and waits until it is open, but no longer than
-  // `most_ms`. Before the workers run. Nothing is written until begin_writing(). Returns false if the tier
-  // cannot be used like this.
+  // Opens a tier that another process has released, blocking for at most `most_ms`. Call before the workers
+  // start. The tier is read-only until begin_writing(). Returns false on failure.
   [[nodiscard]] bool open_after_handover(std::int64_t max_ms);
   void begin_writing();
-  // A sentence for the log, when the tier's state has changed in a way that matters to operators.
+  // Sets the callback that logs tier state changes relevant to operators.
   void set_log_callback(std::function<void(const std::string&)> say);
   void set_write_budget(std::uint64_t bytes_per_day);
-  // No further tries.
+  // Cancels any further attempts to open the tier.
   void stop();
 
-  // In a few words, for operators: ok, read-only, recovering, off; and why.
+  // Returns a short status for operators (ok, read-only, recovering or off) with the reason.
   std::string state() const;
   bool is_recovering() const;
 
@@ -49,8 +48,8 @@ class SsdTierController {
   std::function<void(const std::string&)> say_;
   std::unique_ptr<SsdOpenOperation> opening_;
   Timer retry_;
-  std::string last_error_;    // of the last try; empty while the problem may pass at once
-  std::string logged_error_;  // the last problem that was told
+  std::string last_error_;    // error of the last attempt; empty during the first quick retries
+  std::string logged_error_;  // the last error that was logged
   int tries_ = 0;
   bool start_empty_ = false;
   bool is_held_ = false;

@@ -11,15 +11,15 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::uint64_t kMaxChunksSampled = 256;
-// Of the bytes that memory holds, how many SSD may have served between two hits of what is promoted. A copy
-// into memory costs what about three hits there save (bench/tiers, 64 KiB), so it must be likely to be hit as
-// often before it leaves again.
+// An object is promoted if SSD served at most 1/kWindowShare of the RAM capacity between two of its hits. A
+// copy into RAM costs about what three RAM hits save (bench/tiers, 64 KiB), so it must be likely to get that
+// many before eviction.
 constexpr std::uint64_t kWindowShare = 4;
-// A head that is fresh for less than this would be stale again when the tier behind RAM is asked for it, so
-// it is not worth writing the body there once more.
+// Minimum freshness lifetime for rewriting a revalidated object to a cold tier. With less, it would be stale
+// again before it is read from there.
 constexpr std::uint32_t kWorthRewritingS = 60;
 
-// The same object in memory of its own: what a tier has read into is needed for the next read.
+// Returns a copy of the object in its own memory, because the tier's read buffer is needed for the next read.
 Ref<const Object> own_copy(const Object& object, const std::shared_ptr<PageFile>& pages) {
   std::vector<SharedBytes> body;
   std::optional<PageWriter> writer;
@@ -44,7 +44,8 @@ Ref<const Object> own_copy(const Object& object, const std::shared_ptr<PageFile>
   return copy;
 }
 
-// Returns the object in RAM that is `response` with another form as its body, if a thread has made one since.
+// Returns the object in RAM that is the same response with a differently encoded body, if a compression
+// thread has replaced it.
 Ref<const Object> find_reencoded(RamTier& ram, const Object& response) {
   if (!ram.has(response.key_hash(), response.key())) return {};
   Ref<const Object> now = ram.find(response.key_hash(), response.key());
@@ -58,7 +59,8 @@ Ref<const Object> find_reencoded(RamTier& ram, const Object& response) {
   return is_same ? now : Ref<const Object>();
 }
 
-// Does `change` to the object in RAM that is `response`, in whichever form. False: RAM has none.
+// Applies `change` to the RAM copy of `response`, in whichever encoding it is stored. Returns false if RAM
+// has none.
 template <class Change>
 bool apply_to_any_encoding(RamTier& ram, const Object& response, const Change& change) {
   if (change(response)) return true;
@@ -101,13 +103,13 @@ bool Store::put_if(const Ref<const Object>& object, const std::function<bool()>&
 
 Ref<Object> Store::with_updated_head(const Object& stale, const ObjectMeta& meta,
                                      std::string_view head) const {
-  // The body stays, and so does its note.
+  // The body is unchanged, so keep its BodyNote.
   ObjectMeta noted_meta = meta;
   std::string noted_head(head);
   if (const std::optional<BodyEncodingInfo> note = body_encoding_info(stale))
     set_body_encoding_info(*note, noted_head, noted_meta);
   Ref<Object> fresh = stale.with_new_head(noted_meta, noted_head);
-  // Otherwise SSD gets it when RAM has no room for it any more.
+  // Unless it is written through below, SSD gets the new head on eviction from RAM.
   if (!fresh) return fresh;
   const bool writes_through =
       ssd_ && fresh->detached_body() == nullptr && meta.lifetime_s >= kWorthRewritingS &&
@@ -121,19 +123,20 @@ void Store::replace(const Object& stale, const Ref<const Object>& fresh,
   Ref<const Object> kept = fresh;
   if (!apply_to_any_encoding(ram_, stale, [&](const Object& held) { return ram_.replace(held, fresh); })) {
     if (!stale.has_cold_copy()) return;
-    // It was in no RAM when it was asked about.
+    // The object was revalidated from a cold tier without being in RAM.
     const bool borrows = fresh->detached_body() == nullptr && fresh->body_size() <= ram_.max_object_bytes();
     if (borrows) kept = own_copy(*fresh, pages_);
     if (!ram_.put_if_absent(kept, still_valid)) return;
   }
-  // What has come to RAM meanwhile is newer, and what the other tiers have is its own business.
+  // Update the cold tiers only if no newer object has entered RAM meanwhile.
   const Object* const expected = kept->footprint_bytes() <= ram_.max_object_bytes() ? kept.get() : nullptr;
   freshen_cold_tiers(
       fresh, [&] { return still_valid() && ram_.find(fresh->key_hash(), fresh->key()).get() == expected; });
   if (!fresh->has_cold_copy()) kept->clear_cold_copy();
 }
 
-// What the tiers behind RAM have of it would be asked about again, once RAM has let go of it.
+// Updates the response head in the cold tiers, whose stale copies would otherwise be revalidated again after
+// eviction from RAM.
 void Store::freshen_cold_tiers(const Ref<const Object>& fresh, const std::function<bool()>& still_valid) {
   const std::uint64_t hash = fresh->key_hash();
   if (ssd_ && fresh->has_cold_copy() && cold_->ssd()->may_have(hash)) {
@@ -185,8 +188,8 @@ bool Store::was_invalidated(const Object& object) const {
                                                                  object.meta().response_time_s, true);
 }
 
-// The index of SSD knows what is there, so that is asked first: a disk of our own is nearer than a server of
-// the region, and what it does not have costs no time.
+// Tries SSD before memcached: the local disk is faster than the network, and its in-memory index makes a miss
+// free.
 void Store::lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLookupCallback done) {
   if (!ssd_ || !cold_->ssd()->may_have(hash)) return lookup_memcached(std::string(key), std::move(done));
   std::string wanted(memcached_ ? key : std::string_view());
@@ -195,7 +198,7 @@ void Store::lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLook
     if (!found) return lookup_memcached(std::move(wanted), std::move(done));
     if (found.object) return done(found.object);
     const SsdChunkedObject& large = *found.large;
-    // A packed body is never read piece by piece: the origin could not replace a lost piece.
+    // A body stored compressed is always read whole, because the origin could not replace a lost chunk.
     if (is_stored_compressed(large.meta)) return read_whole_from_ssd(found.large, std::move(done));
     done(Object::make_detached(large.key, large.meta, large.head, large.length,
                                DetachedBody::create(found.large)));
@@ -227,8 +230,8 @@ void Store::on_ssd_fill_committed(std::string_view key) {
 bool Store::has_body(const Object& object) const {
   if (!ssd_ || !detached_body_of(object).on_ssd()) return false;
   const SsdChunkedObject& large = ssd_object_of(object);
-  // The log gives up neighbours together, so of a very large body a sample tells enough; what it misses cuts
-  // the response.
+  // The SSD log evicts adjacent chunks together, so sampling suffices for a very large body. A missing chunk
+  // that the sample overlooks truncates the response.
   const std::uint64_t last = large.chunk_count() - 1;
   const std::uint64_t step = std::max<std::uint64_t>(1, last / kMaxChunksSampled);
   for (std::uint64_t chunk = 0; chunk < last; chunk += step) {
@@ -257,8 +260,8 @@ void Store::record_detached_hit(const Ref<const Object>& object) {
                                                                              const Ref<const Object>& whole) {
     promoting_.erase(hash);
     if (!whole) return;
-    // Under the head that RAM has, which may have been confirmed since it was written. Anything
-    // else that came to RAM meanwhile is newer.
+    // Keep the response head from RAM, which may have been revalidated since the SSD write. If another object
+    // entered RAM meanwhile, it is newer and stays.
     const Ref<const Object> copy = own_copy(*whole, pages_);
     if (copy) ram_.replace(*detached, copy->with_new_head(detached->meta(), detached->head()));
   });
@@ -275,12 +278,12 @@ void Store::lookup_memcached(std::string key, ColdLookupCallback done) {
 
 Ref<const Object> Store::promote_to_ram(Ref<const Object> object, const std::function<bool()>& still_valid) {
   if (object->detached_body() != nullptr) {
-    // Its head is worth remembering: the next time nothing has to be read to judge it.
+    // Cache the response head in RAM, so that the next freshness check needs no disk read.
     ram_.put_if_absent(object, still_valid);
     return object;
   }
   const bool from_ssd = object->has_cold_copy();
-  // The list of a key's variants is needed for all of them.
+  // Always promote a variant list: every lookup of a variant needs it.
   const bool is_list = (object->meta().flags & kObjectVaryIndex) != 0;
   if (from_ssd && !is_list && !is_reused_soon(*object)) return object;
   if (object->body_size() > ram_.max_object_bytes()) return object;

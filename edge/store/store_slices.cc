@@ -6,14 +6,13 @@
 #include "edge/store/store.h"
 #include "edge/store/stored_object.h"
 
-// Bodies that are filled slice by slice. A slice is an object of its own in RAM, evicted by itself, and then
-// offered to SSD, where it becomes chunks of its body. A filling has an id that no other one has, so slices
-// of an older version are not found by the head of a newer one: to discard them it is enough to drop the
-// head.
+// Bodies that are filled slice by slice. In RAM each slice is a separate object; on eviction it is offered to
+// SSD as chunks of its body. Each fill has a unique id, so a newer response head never finds older slices,
+// and removing the head suffices to discard them.
 namespace meridian::edge {
 namespace {
 
-// Without a disk: what slices are multiples of.
+// Slice alignment when there is no SSD tier.
 constexpr std::uint64_t kRamUnit = 64 << 10;
 
 }  // namespace
@@ -35,14 +34,14 @@ Ref<const Object> Store::begin_sliced_object(std::string_view key, const ObjectM
   Ref<const Object> made =
       Object::make_detached(key, meta, head, length, DetachedBody::create(large, on_ssd));
   const std::uint64_t hash = large->hash;
-  // Whoever comes first to RAM is the one: then all others fill the same.
+  // The first object stored in RAM wins; all concurrent requests then fill that object.
   const bool is_first =
       made && ram_.put_if(made, [&] { return still_valid() && ram_.find(hash, key).get() == replaces; });
   if (!is_first) return {};
-  // Meanwhile it may have been invalidated, or another one may have come to RAM.
+  // The object may have been invalidated or replaced in RAM meanwhile.
   const auto is_current = [&] { return still_valid() && ram_.find(hash, key).get() == made.get(); };
   const bool shown = on_ssd && cold_->ssd()->publish_chunked_object(*large, is_current);
-  // What SSD has is older then; unless that is of whoever came after this.
+  // Any SSD copy is now outdated, unless it belongs to a later fill.
   if (!shown && cold_ != nullptr && is_current()) cold_->invalidate_on_ssd(hash, key);
   if (memcached_) memcached_->remove(key);
   return made;
@@ -68,7 +67,8 @@ bool Store::has_slice_range(const Object& object, std::uint64_t begin, const Byt
   return true;
 }
 
-// A disk that hangs has it, and whoever asked would wait for it in vain, chunk by chunk.
+// Treats the chunk as missing while the disk is stalled; otherwise the request would wait in vain for every
+// chunk.
 bool Store::may_read_chunk_at(const Object& object, std::uint64_t at) const {
   return has_chunk_at(object, at) && !is_disk_stalled();
 }
@@ -100,7 +100,7 @@ bool Store::put_slice(const Object& object, std::uint64_t begin, const ObjectMet
 
 void Store::remove_sliced_object(const Object& object) {
   const Ref<const Object> now = ram_.find(object.key_hash(), object.key());
-  // By its filling, as a 304 may have given it another head since.
+  // Compare fill ids rather than objects, because a 304 may have replaced the response head.
   const bool another = now && (now->detached_body() == nullptr ||
                                ssd_object_of(*now).fill_id != ssd_object_of(object).fill_id);
   if (!another) remove(object.key());

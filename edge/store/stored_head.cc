@@ -17,21 +17,22 @@ constexpr std::string_view kDateName = "Date: ";
 constexpr std::string_view kViaStart = "Via: 1.1 ";
 constexpr std::string_view kLineEnd = "\r\n";
 constexpr std::string_view kMoreTags = "more";
-// In the flags: 0, the Date line is in the head; n, it is the time of the response less n - 1 seconds.
+// Date code in the object flags: 0 means the Date line is stored in the head; n means Date is the response
+// time minus n - 1 seconds.
 constexpr unsigned kDateShift = 12;
 constexpr std::int64_t kMaxDateCode = 7;
 static_assert((kMaxDateCode << kDateShift) == kObjectDateMask);
 
 constexpr std::size_t kDateLineBytes = kDateName.size() + http::kHttpDateBytes + kLineEnd.size();
 
-// Returns the end of the line.
+// Writes a Date header line and returns a pointer past its end.
 char* write_date_line(std::int64_t at_s, char* to) {
   to = http::copy_text(to, kDateName);
   http::format_http_date(at_s, to);
   return http::copy_text(to + http::kHttpDateBytes, kLineEnd);
 }
 
-// Where the line with this very date stands, or npos.
+// Returns the offset of the Date line with exactly this time, or npos.
 std::size_t find_date(std::string_view head, std::int64_t at_s) {
   std::array<char, kDateLineBytes> line;
   write_date_line(at_s, line.data());
@@ -45,7 +46,7 @@ void strip_date_line(std::string& head, ObjectMeta& meta) {
   for (std::int64_t code = 1; code <= kMaxDateCode; ++code) {
     const std::size_t found = find_date(head, meta.response_time_s - (code - 1));
     if (found == std::string_view::npos) continue;
-    // A second Date line is the origin's mistake, and stays as it is.
+    // If the origin sent several Date lines, leave the head unchanged.
     if (head.find(kDateName, found + kDateLineBytes) != std::string::npos || head.find(kDateName) != found)
       return;
     head.erase(found, kDateLineBytes);
@@ -54,8 +55,8 @@ void strip_date_line(std::string& head, ObjectMeta& meta) {
   }
 }
 
-// Own parts stand one behind the other, each with its length in two bytes and what it is, in a byte that no
-// line ends with.
+// Types of the edge-only records appended to a head. Each record ends with a 2-byte length and a type byte
+// that no header line can end with.
 enum class RecordType : std::uint8_t { kLines, kTags, kTagsAndMore, kVouched, kCount };
 constexpr std::size_t kTailBytes = 3;
 constexpr std::size_t kMaxRecordBytes = 0xffff;
@@ -67,7 +68,7 @@ void append_record(RecordType what, std::string_view bytes, std::string& to) {
   to.push_back(static_cast<char>(what));
 }
 
-// Takes the last one off; false: there is none.
+// Pops the last edge-only record from the head. Returns false if there is none.
 bool pop_record(std::string_view& stored_head, RecordType& what, std::string_view& bytes) {
   if (stored_head.size() < kTailBytes ||
       static_cast<unsigned char>(stored_head.back()) >= static_cast<unsigned char>(RecordType::kCount))
@@ -137,7 +138,8 @@ EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head) {
   return own;
 }
 
-// The note is the last part. It has the kind of vouched_seq and another size, which older releases skip.
+// The BodyNote is the last record. It reuses the record type of `vouched_seq` with a different size, so that
+// older releases skip it.
 std::optional<BodyEncodingInfo> body_encoding_info(std::string_view stored_head) {
   RecordType what{};
   std::string_view bytes;
@@ -158,7 +160,7 @@ std::string_view restore_full_head(const Object& object, std::string_view via_na
   const ObjectMeta& meta = object.meta();
   const std::string_view lines = stored_header_lines(object.head());
   if ((meta.flags & (kObjectDateMask | kObjectOwnVia)) == 0) return lines;
-  // Every hit comes here, with the buffer of an earlier one: it only grows, so that nothing is cleared.
+  // Hot path: every cache hit reuses this buffer. It only grows, to avoid zero-filling.
   const std::size_t most =
       kDateLineBytes + lines.size() + kViaStart.size() + via_name.size() + kLineEnd.size();
   if (buffer.size() < most) buffer.resize(most);

@@ -7,20 +7,20 @@
 #include "edge/tiers/object.h"
 #include "lib/http/message.h"
 
-// The head of a response as the tiers store it. Two lines that nearly every response has are left out,
-// because they follow from the metadata: that saves 56 bytes an object, a fifth of a small object's overhead.
-// Lines that only edges read are added, such as our own targeted field (RFC 9213): a later 304 need not
-// repeat that field, and would otherwise be judged by Cache-Control.
+// Storage format of a response head. The Date and Via lines are omitted when they can be derived from the
+// metadata, which saves 56 bytes per object, a fifth of a small object's overhead. Edge-only lines are added,
+// such as our targeted cache-control field (RFC 9213): a later 304 need not repeat that field, and
+// Cache-Control would otherwise take over.
 namespace meridian::edge {
 
-// The fields of a stored head that only edges read, behind the lines for clients. Most heads have none, which
-// takes no space.
+// Edge-only metadata of a stored head, appended after the header lines sent to clients. Uses no space when
+// empty, as it is for most heads.
 struct EdgeOnlyFields {
-  std::string lines = {};  // our own targeted field
-  std::string tags = {};   // the response's tags, for purges: TagWords
-  bool more_tags = false;  // the response had more tags than these
-  // For a response from another edge: the last event that this other edge had applied when it checked the
-  // response. Else 0.
+  std::string lines = {};  // our targeted cache-control header lines (RFC 9213)
+  std::string tags = {};   // the response's purge tags, encoded as TagWords
+  bool more_tags = false;  // the tag list was truncated
+  // For a response from a peer: the last event that the peer had applied when it checked the response against
+  // purges. Otherwise 0.
   std::uint64_t vouched_seq = 0;
 
   TagHashes tag_words() const { return {tags, more_tags}; }
@@ -36,18 +36,18 @@ struct EdgeOnlyFieldsView {
   }
 };
 
-// Takes the Date line out of `head` when it is the time of the response or a few seconds before, and the last
-// line when it is our own Via, and notes both in the flags of `meta`. The other lines stay in order; `own` is
-// kept behind them.
+// Converts a response head to its storage format. Removes the Date line if it is at most a few seconds before
+// the response time, and the last line if it is our own Via; records both in the flags of `meta`. Other lines
+// keep their order, and `own` is appended.
 std::string encode_stored_head(std::string_view head, const EdgeOnlyFields& own, std::string_view via_name,
                                ObjectMeta& meta);
-// For heads that are kept as they are: of a part, of a marker.
+// Appends the edge-only metadata to a head that is stored verbatim, as for a partial response or a marker.
 void append_edge_only_fields(const EdgeOnlyFields& own, std::string& stored_head);
 
-// Returns the whole head, with the lines that pack_head removed: Date first and our Via last. A view of the
-// object or of `buffer`.
+// Returns the full head, restoring the lines that pack_head() removed: Date first and our Via last. The
+// result points into the object or `buffer`.
 std::string_view restore_full_head(const Object& object, std::string_view via_name, std::string& buffer);
-// Returns the head as stored, without those lines.
+// Returns the stored header lines, without the edge-only metadata and without restoring Date and Via.
 std::string_view stored_header_lines(std::string_view stored_head);
 
 EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head);
@@ -55,15 +55,17 @@ inline EdgeOnlyFieldsView parse_edge_only_fields(const Object& object) {
   return parse_edge_only_fields(object.head());
 }
 
-// Keeps in `to` the fields that two parts of one body have in common.
+// Merges the edge-only metadata of two ranges of one body into `to`: the union of the tags and the lower
+// `vouched_seq`.
 void merge_edge_only_fields(const EdgeOnlyFieldsView& other, std::size_t max_tags, EdgeOnlyFields& to);
 
-// Between edges: the words of a response's tags in hexadecimal digits, and "more" where they are not all.
+// Appends the header that passes a response's tag hashes to a peer: hexadecimal words, followed by "more" if
+// the list is truncated.
 void append_tag_hash_header(const TagHashes& tags, std::string& lines);
-// Returns false if the text is malformed.
+// Parses the tag hashes from a peer's response. Returns false if the header is missing or malformed.
 [[nodiscard]] bool parse_tag_hash_header(const http::FieldList& response, TagList& to);
 
-// Appends the lines of a received response that only edges read.
+// Appends the response's edge-only header lines to `to`.
 void append_edge_only_headers(const http::FieldList& response, std::string& to);
 
 }  // namespace meridian::edge

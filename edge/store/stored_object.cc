@@ -15,7 +15,7 @@ http::StoredFreshness stored_times(const ObjectMeta& meta, const PurgeCheckResul
                                    std::int64_t now_s) {
   http::StoredFreshness times = stored_times(meta);
   if (judged.status == PurgeStatus::kSoftPurged) {
-    // Whoever gave it may have a clock that is ahead of ours.
+    // The purge's timestamp may come from a clock that is ahead of ours.
     const std::int64_t age_s = times.age_at(std::min(judged.stale_since_s, now_s));
     times.lifetime_s = static_cast<std::uint32_t>(std::min<std::int64_t>(times.lifetime_s, age_s));
   } else if (judged.status == PurgeStatus::kUnknown) {
@@ -34,13 +34,13 @@ void set_times(ObjectMeta& meta, const http::StoredFreshness& times) {
 }
 
 void partial_response_key(std::string_view key, std::string& to) {
-  // A line feed cannot stand in a primary key, and no Vary name is empty.
+  // This cannot collide with other keys: a primary key contains no line feed, and no Vary name is empty.
   to.assign(key).append("\n\n206");
 }
 
 namespace {
 
-// Of one primary key.
+// The context of a lookup for one primary key.
 struct LookupContext {
   Store& tier;
   std::span<const Ref<const Object>> recalled;
@@ -77,13 +77,13 @@ std::string body_of(const Object& object) {
   return body;
 }
 
-// A variant that its index does not list is one that outlived an older index: what invalidated the resource
-// since then could not know of it (RFC 9111 section 4.4), so it is never used.
+// Returns true if the index lists the variant. An unlisted variant survived from an older index, so later
+// invalidations missed it (RFC 9111 section 4.4) and it must not be used.
 bool lists_variant(Store& tier, const Ref<const Object>& index, std::string_view variant) {
   return tier.variant_lists().contains_variant(index, hash_of_key(variant), variant);
 }
 
-// Looks for a variant by each of the Vary lists that were seen, newest first.
+// Looks up the variant for each recorded Vary list, newest first.
 CacheLookupResult look_up_variant(const LookupContext& place, const Ref<const Object>& index,
                                   const http::FieldList& request, const http::VaryPolicy& policy,
                                   std::string& variant) {
@@ -115,8 +115,8 @@ bool marker_alive(const Object& marker, std::int64_t now_s) {
   return stored_times(marker.meta()).ttl_at(now_s) > 0;
 }
 
-// Requests keep a marker alive: at its end one of them would go ahead again, and all others wait for it. A
-// response that can be stored takes its place.
+// Extends a hit-for-miss marker past half its lifetime. If it expired, requests would be collapsed and wait
+// for one fetch again. A cacheable response replaces the marker.
 void renew_marker(Store& tier, const Object& marker, std::int64_t now_s) {
   ObjectMeta meta = marker.meta();
   if (2 * stored_times(meta).ttl_at(now_s) >= std::int64_t{meta.lifetime_s}) return;
@@ -139,7 +139,7 @@ CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>
   found.absent = !found.object;
   if (!found.object) return found;
   if (!is_marker(found.object->meta())) {
-    // It was stored for all requests, before the site had rules that tell them apart.
+    // This response was stored before the site had rules that distinguish requests, so it must not be used.
     if (policy.selector) found.object.reset(), found.may_use_partial = false;
     return found;
   }
@@ -177,11 +177,11 @@ void remove_with_part(Store& tier, std::string_view key) {
   tier.remove(part);
 }
 
-// How many different Vary lists of one URL are tried in a lookup.
+// Maximum number of different Vary lists tried when looking up one URL.
 constexpr std::size_t kMaxVaryLists = 4;
 
-// `first`, then the items of `list` other than it, `max` in all. Items end with `end`. What does not fit is
-// given to `drop`.
+// Returns `list` with `first` moved to the front, limited to `max` items. Items are terminated by `end`.
+// Calls `drop` for each item that does not fit.
 template <class Drop>
 std::string move_to_front(std::string_view first, std::string_view list, char end, std::size_t max,
                           Drop&& drop) {
@@ -206,7 +206,7 @@ std::size_t add_variant(Store& tier, std::string_view key, std::string_view name
   std::string_view lists, variants;
   const std::uint64_t hash = hash_of_key(key);
   Ref<const Object> old = tier.find(hash, key);
-  // What it lists is gone.
+  // Ignore a purged index: the variants it lists are purged too.
   if (old && tier.check_purges(*old).status == PurgeStatus::kHardPurged) old.reset();
   std::string body_of_old;
   ObjectMeta meta;
@@ -217,7 +217,7 @@ std::size_t add_variant(Store& tier, std::string_view key, std::string_view name
     variants = body_of_old;
     meta.fill_seq = std::max(meta.fill_seq, old->meta().fill_seq);
   }
-  // What is found under a name that was not listed is left from an older index.
+  // Anything stored under an unlisted variant key is left over from an older index.
   if (!has_item(variants, variant)) remove_with_part(tier, variant);
   std::size_t dropped = 0;
   const std::string head = move_to_front(names, lists, '\n', kMaxVaryLists, [](std::string_view) {});

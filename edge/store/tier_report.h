@@ -12,9 +12,9 @@ namespace meridian::edge {
 
 // Reports the state of the tiers as metrics.
 void report(std::string_view tier, const TierStats& stats, stats::MetricSink& to);
-// `ssd` may be null: configured, but not there; perhaps not yet.
+// Reports the SSD tier's metrics. `ssd` is nullptr if the tier is configured but not open.
 void report_ssd(const SsdTier* ssd, bool is_recovering, stats::MetricSink& to);
-// The miss ratio that the tier would have at other sizes.
+// Reports the estimated miss ratio of the tier at other capacities.
 void report_miss_ratio(std::string_view tier, const MissRatioCurve& curve, std::uint64_t capacity_bytes,
                        stats::MetricSink& to);
 // `era`: of the log that they are from; see docs/serve/purging.md.

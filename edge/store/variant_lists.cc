@@ -31,7 +31,8 @@ bool VariantListCache::contains_variant(const Ref<const Object>& list, std::uint
   const auto found = std::find_if(long_.begin(), long_.end(),
                                   [&](const IndexedList& known) { return known.list.get() == list.get(); });
   if (found == long_.end()) {
-    // While variants are added, each list is asked once or twice: that is not worth the sorting.
+    // Do not index a list on first use: while variants are being added, each list is queried only once or
+    // twice.
     IndexedList& known = long_[next_];
     next_ = (next_ + 1) % long_.size();
     known = {list, is_inline ? std::string() : joined_pieces(*list), {}};

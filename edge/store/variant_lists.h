@@ -12,31 +12,32 @@
 
 namespace meridian::edge {
 
-// Whether one of the items, each of which ends with a NUL, is this one.
+// Returns true if the list of NUL-terminated `items` contains `item`.
 bool has_item(std::string_view items, std::string_view item);
 
-// Says which variants a resource has, by its list: the body of an object with their keys, each ended by a
-// NUL. A short list is read through each time. The last few long ones are indexed by hash, so that
-// a hit costs the same however many variants there are. One per worker.
+// Checks whether a resource's variant index (an object body of NUL-terminated keys) contains a variant. Short
+// lists are scanned linearly. The last few long lists are indexed by hash, so that the cost of a hit does not
+// grow with the number of variants. One instance per worker.
 class VariantListCache {
  public:
-  // `hash`: that of the variant's key.
+  // Returns true if `list` contains `variant`. `hash` is the hash of the variant's key.
   bool contains_variant(const Ref<const Object>& list, std::uint64_t hash, std::string_view variant);
-  // How often a list was read as a whole.
+  // Returns how often a list was scanned in full.
   std::uint64_t full_scans() const { return full_scans_; }
 
  private:
   struct IndexedList {
-    Ref<const Object> list;  // held, so that no other one can take its address
-    std::string text;        // of a list that lies in several pieces
-    std::vector<std::pair<std::uint64_t, std::uint32_t>> places;  // of the keys, by their hashes; see has()
+    Ref<const Object> list;  // reference held so that its address cannot be reused
+    std::string text;        // contiguous copy, if the list is stored in several pieces
+    // (hash, offset) of each key, sorted; built lazily by has().
+    std::vector<std::pair<std::uint64_t, std::uint32_t>> places;
     std::string_view items() const { return text.empty() ? list->inline_body() : std::string_view(text); }
   };
   void build_hash_index(IndexedList& known);
 
   static constexpr std::size_t kLongBytes = 4096;
   std::array<IndexedList, 8> long_;
-  std::size_t next_ = 0;  // to be replaced
+  std::size_t next_ = 0;  // index of the next entry in `long_` to replace
   std::uint64_t full_scans_ = 0;
 };
 

@@ -16,24 +16,25 @@ namespace meridian::edge {
 // The access log of all workers. Thread-safe.
 class AccessLog {
  public:
-  // Without a path the log is disabled. A file that cannot be opened is an error here, not at the first line.
-  // `edge` and `region` name this edge in each line.
+  // Opens the log; an empty path disables it. Fails now, rather than at the first line, if the file cannot be
+  // opened. `edge` and `region` identify this edge in each line.
   [[nodiscard]] static Result<std::unique_ptr<AccessLog>> open(const config::AccessLogConfig& config,
                                                                std::string edge = {},
                                                                std::string region = {});
   bool enabled() const { return writer_ != nullptr; }
   config::LogFormat format() const { return format_; }
-  // One in this many requests is logged.
+  // Returns the sampling interval: one in this many requests is logged.
   std::uint64_t sample_interval() const { return sample_interval_; }
-  // Also where the log is disabled.
+  // Returns the record formatter, which is available even if the log is disabled.
   const RequestLogFormatter& record_formatter() const { return records_; }
   // Opens the file again by its name, after it has been moved away (log rotation).
   void reopen() {
     if (enabled()) writer_->reopen();
   }
-  // How many lines the disk has refused since this was last asked: they were taken, and are lost.
+  // Returns the number of lines lost to write errors since the last call.
   std::uint64_t take_lost_lines() { return enabled() ? writer_->take_lost_lines() : 0; }
-  // Takes lines from a worker, where it is enabled; false when the buffer is full and they were dropped.
+  // Queues a worker's lines; the log must be enabled. Returns false if the buffer is full and the lines were
+  // dropped.
   bool submit(std::string_view lines) { return writer_->write(lines); }
 
  private:
@@ -47,15 +48,15 @@ class AccessLog {
   const config::LogFormat format_;
   const std::uint64_t sample_interval_;
   const RequestLogFormatter records_;
-  const std::unique_ptr<LineWriter> writer_;  // nullptr: there is no log
+  const std::unique_ptr<LineWriter> writer_;  // nullptr if the log is disabled
 };
 
-// The lines of one worker on their way to the log: handed over when there are many, or after some
+// Batches one worker's access log lines, which are flushed when the batch is large or after a few
 // milliseconds.
 class LogBuffer {
  public:
   explicit LogBuffer(AccessLog& log) : log_(log) {}
-  // Adds the line of a request that is over. Returns how many lines were dropped.
+  // Adds the log line of a finished request. Returns the number of lines dropped.
   template <class Record>
   std::uint64_t add(const Record& record) {
     if (log_.format() == config::LogFormat::kJson)
@@ -66,7 +67,7 @@ class LogBuffer {
     ++count_;
     return lines_.size() >= kFlushBytes ? flush() : 0;
   }
-  // Hands the buffered lines to the log.
+  // Submits the buffered lines to the log. Returns the number of lines dropped.
   std::uint64_t flush();
   bool enabled() const { return log_.enabled(); }
   std::uint64_t sample_interval() const { return log_.sample_interval(); }

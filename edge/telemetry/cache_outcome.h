@@ -9,17 +9,16 @@
 
 namespace meridian::edge {
 
-// The cache's handling of one request, as Cache-Status, the access log and the metrics report it. It
-// changes only by the transitions below. Texts are views,
-// and must live as long as the request.
+// How the cache handled one request, as reported in Cache-Status, the access log and metrics. Changes only
+// through the transitions below. String arguments are views and must live as long as the request.
 class CacheOutcome {
  public:
-  // The request bypasses the cache, or the lookup has found no response that may be used as it is.
+  // Records that the request bypasses the cache, or that the lookup found no directly usable response.
   void record_miss(http::MissReason reason, std::string_view detail = {}) {
     miss_ = reason;
     detail_ = detail;
   }
-  // A stored response answers without a fetch.
+  // Records that a cached response is served without a fetch.
   void record_hit(stats::Tier tier, bool is_fresh, std::int64_t ttl_s) {
     result_ = is_fresh ? stats::CacheResult::kHit : stats::CacheResult::kStale;
     tier_ = tier;
@@ -27,40 +26,41 @@ class CacheOutcome {
     if (tier != stats::Tier::kRam) detail_ = tier == stats::Tier::kSsd ? "ssd" : "memcached";
   }
 
-  // The request waits for a fetch. `result` is kMiss, kHitForMiss or kPass.
+  // Records that the request waits for a fetch. `result` is kMiss, kHitForMiss or kPass.
   void record_forwarded(stats::CacheResult result);
-  // A rate limit or overload has prevented the fetch.
+  // Records that a rate limit or overload prevented the fetch.
   void record_throttled(std::string_view detail);
-  // After throttled(), a stale response in `tier` answers.
+  // Records that, after throttled(), a stale response from `tier` is served.
   void record_throttled_stale(stats::Tier tier, std::int64_t ttl_s);
 
-  // The answer of an origin or another edge.
+  // The result of a fetch from an origin or a peer.
   struct FetchResult {
-    int status = 0;  // 0 if there is none
+    int status = 0;  // HTTP status; 0 if there was no response
     bool is_collapsed = false;
   };
-  // The fetch supplies the response. An empty `detail` is replaced by the name of a peer or shield tier.
+  // Records that the fetched response is served. An empty `detail` defaults to "peer" or "shield" for those
+  // tiers.
   void record_fetched(const FetchResult& fetch, stats::Tier tier, bool is_stored, std::string_view detail);
-  // The origin has confirmed the response whose body is in `tier`.
+  // Records that the origin revalidated the response whose body is in `tier`.
   void record_revalidated(const FetchResult& fetch, stats::Tier tier);
-  // A stale response in `tier` answers, because the fetch has failed or is slow.
+  // Records that a stale response from `tier` is served because the fetch failed or is slow.
   void record_stale(const FetchResult& fetch, stats::Tier tier, std::string_view reason);
 
-  // Slices of the stored response must be fetched.
+  // Records that some slices of the cached response must be fetched.
   void record_partial_miss(bool will_store, std::string_view detail);
   void record_first_slice_fetch(stats::Tier tier, bool is_collapsed);
 
   void record_tunnel();
-  // The edge sends a redirect of its own.
+  // Records that the edge generated a redirect.
   void record_redirect(std::string_view detail);
-  // The edge sends an error page.
+  // Records that the edge sent an error page.
   void record_error_page(std::string_view detail) { detail_ = detail; }
-  // The lookup or the fetch starts again. Only the reason for the miss stays.
+  // Resets the outcome when the lookup or fetch restarts. Only the miss reason is kept.
   void reset_for_retry();
 
   bool has_result() const { return result_ != stats::CacheResult::kLocal; }
   stats::CacheResult result() const { return result_; }
-  // The tier that has supplied the body.
+  // Returns the tier that supplied the body.
   stats::Tier tier() const { return tier_; }
   http::MissReason miss_reason() const { return miss_; }
   bool is_forwarded() const { return is_forwarded_; }

@@ -9,7 +9,8 @@ namespace {
 
 char ascii_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
 
-// The next character of a name that may be percent-encoded: an app knows "%74oken" as "token".
+// Consumes and percent-decodes the next character of a parameter name: applications read "%74oken" as
+// "token".
 char take_decoded(std::string_view& text) {
   unsigned char code = 0;
   if (text[0] == '%' && text.size() >= 3) {
@@ -50,7 +51,7 @@ std::string_view QueryRedactor::replace_values(std::string_view url, std::string
     const std::size_t equals = url.substr(begin, end - begin).find('=');
     if (equals != std::string_view::npos && is_sensitive(url.substr(begin, equals))) {
       const std::size_t value = begin + equals + 1;
-      // Most apps take a semicolon for a part of the value.
+      // Most applications treat a semicolon as part of the value, so redact past it.
       end = std::min(url.find_first_of("&#", value), url.size());
       if (value < end) {
         memory.append(url.substr(copied, value - copied)).append(kPlaceholder);

@@ -6,16 +6,16 @@
 
 namespace meridian::edge {
 
-// Query parameters whose values must not be shown. Immutable; any thread.
+// Redacts the values of sensitive query parameters in URLs. Immutable and thread-safe.
 class QueryRedactor {
  public:
   static constexpr std::string_view kPlaceholder = "***";
 
-  // Names are compared without regard to case.
+  // Parameter names are matched case-insensitively.
   explicit QueryRedactor(std::vector<std::string> names);
 
-  // The url, or the target of a request, as it may be shown. A view of `url` itself where nothing has to be
-  // hidden, else of `memory`.
+  // Returns the URL or request target with sensitive values redacted. The result points into `url` if nothing
+  // was redacted, else into `memory`.
   std::string_view redact(std::string_view url, std::string& memory) const {
     return names_.empty() ? url : replace_values(url, memory);
   }
@@ -24,7 +24,7 @@ class QueryRedactor {
   std::string_view replace_values(std::string_view url, std::string& memory) const;
   bool is_sensitive(std::string_view name) const;
 
-  std::vector<std::string> names_;  // in small letters
+  std::vector<std::string> names_;  // lower-case parameter names
 };
 
 }  // namespace meridian::edge

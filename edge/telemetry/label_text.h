@@ -8,7 +8,7 @@
 
 namespace meridian::edge {
 
-// The label values of metrics, so that logs, traces and metrics use the same words.
+// Returns a metric label's text, so that logs, traces and metrics use the same terms.
 template <class Label>
 std::string_view text_of(Label label) {
   return stats::label_set_definition(stats::LabelTraits<Label>::kSet).values[static_cast<std::size_t>(label)];

@@ -9,10 +9,11 @@
 namespace meridian::edge {
 namespace {
 
-// Four for each key of an answer: what is not among the largest at one worker may be so in all.
+// Track four times as many keys as are reported: a key outside one worker's top list may still be in the
+// overall top list.
 constexpr std::size_t kKeyCounters = 4 * live::kMaxKeys;
 
-// Whether a list has this request, and what it counts there.
+// Returns the request's contribution to a top list, or 0 if it does not belong there.
 std::uint64_t amount_of(live::TopBy by, const live::FinishedRequest& request, const RequestRecord& record) {
   switch (by) {
     case live::TopBy::kMissedUrl:
@@ -26,7 +27,8 @@ std::uint64_t amount_of(live::TopBy by, const live::FinishedRequest& request, co
   }
 }
 
-// Without the query, in which secrets may stand, and which would make of one page as many as it has visitors.
+// Returns the request's key in a top list. Omits the query string, which may hold secrets and would split one
+// page into many keys.
 std::string key_of(live::TopBy by, const live::FinishedRequest& request, const RequestRecord& record,
                    const RequestLogFormatter& writer) {
   if (by == live::TopBy::kClient) {

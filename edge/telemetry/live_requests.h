@@ -13,20 +13,20 @@
 
 namespace meridian::edge {
 
-// Looks at the requests of one worker for operators who ask about them. Exists only while somebody asks. On
-// the worker's loop.
+// Matches one worker's requests against operators' live queries. Exists only while a query is open. Runs on
+// the worker's event loop.
 class LiveRequestCollector {
  public:
-  // Answers these questions from now on. Questions that were already open continue.
+  // Sets the active queries. Queries that were already active keep their results.
   void set_queries(const live::ActiveQueries& questions);
 
-  // Whether any question is about such a request, perhaps: its client has not been looked at.
+  // Returns true if any query may match the request. Client address filters are not checked yet.
   bool may_match(const live::FinishedRequest& request) const;
-  // `writer`: shows what the configuration lets it show.
+  // Adds a finished request to the matching queries. `writer` applies the configured redaction.
   void add(const live::FinishedRequest& request, const RequestRecord& record, const SocketAddress& client,
            const RequestLogFormatter& writer);
 
-  // The part of this worker, in the order of the questions; lines begin anew.
+  // Returns this worker's partial results, in query order, and resets the sampled lines.
   std::vector<live::PartialQueryResult> take_results();
 
  private:
@@ -36,7 +36,7 @@ class LiveRequestCollector {
     std::optional<live::TopKeys> keys;
   };
   std::vector<QueryState> open_;
-  live::RequestFilter::Statuses statuses_;  // that any question is about
+  live::RequestFilter::Statuses statuses_;  // status codes that any query matches
 };
 
 }  // namespace meridian::edge

@@ -26,8 +26,8 @@ void member(std::string& to, std::string_view name, std::int64_t value) {
   append_number(to, value);
 }
 
-// Quotes, backslashes and control characters are shown as \xHH, as others do, so that a line cannot be
-// forged.
+// Escapes quotes, backslashes and control characters as \xHH, like other web servers, to prevent log
+// injection.
 void append_combined(std::string& to, std::string_view text) {
   static constexpr char kHex[] = "0123456789ABCDEF";
   if (text.empty()) to.push_back('-');

@@ -10,8 +10,8 @@
 
 namespace meridian::edge {
 
-// Writes records of finished requests, for all outputs that show them: addresses and query parameters are
-// hidden as the configuration says. Immutable; any thread.
+// Formats records of finished requests for all outputs, redacting addresses and query parameters as
+// configured. Immutable and thread-safe.
 class RequestLogFormatter {
  public:
   // `edge` and `region` name this edge; either may be empty.
@@ -21,18 +21,19 @@ class RequestLogFormatter {
         addresses_(config.addresses),
         redactor_(config.hide_query) {}
 
-  // Appends one JSON object, without an end of line.
+  // Appends the record as one JSON object, without a trailing newline.
   void append_json(const RequestRecord& record, std::string& to) const;
   void append_json(const RejectedRequestRecord& record, std::string& to) const;
-  // The same in the Combined Log Format of other web servers.
+  // Appends the record in Combined Log Format.
   void append_combined_line(const RequestRecord& record, std::string& to) const;
   void append_combined_line(const RejectedRequestRecord& record, std::string& to) const;
 
   const std::string& edge() const { return edge_; }
   const std::string& region() const { return region_; }
-  // A client's address as it may be shown. Empty: not at all.
+  // Returns the client address, anonymized as configured; empty if addresses are not logged.
   std::string anonymized_ip(const std::string& ip) const;
-  // A target and a client as filters may know them: what is hidden cannot be searched for.
+  // Return the redacted target and client address. Filters match against these, so that redacted data cannot
+  // be searched for.
   std::string_view redacted_target(std::string_view target, std::string& memory) const {
     return redactor_.redact(target, memory);
   }

@@ -13,20 +13,20 @@
 
 namespace meridian::edge {
 
-// The outcome of a request, noted under way for the access log and metrics.
+// The outcome of a request, filled in as it is processed, for the access log and metrics.
 struct RequestOutcome {
   CacheOutcome cache;
-  int status = 0;          // 0 until the head is sent
-  std::string_view limit;  // the name of a rate limit that the request is beyond
+  int status = 0;          // 0 until the response head is sent
+  std::string_view limit;  // name of the rate limit that the request exceeded
   std::int64_t first_byte_ms = 0;
-  std::string error;  // the failure, in a sentence
+  std::string error;  // human-readable error message
   // The side at fault, for an error page that this edge has made.
   std::optional<stats::Side> fault = {};
-  std::optional<stats::GrpcCode> grpc = {};  // how a call of gRPC has ended
-  // Why the client has not got the best coding that it accepts.
+  std::optional<stats::GrpcCode> grpc = {};  // final status of a gRPC call
+  // The reason why the client did not get the best content coding that it accepts.
   std::optional<stats::Uncompressed> compression_skipped = {};
   std::optional<stats::Limit> compression_limit = {};
-  upstream::PhaseDurations phases = {};  // of the last attempt at the origin, or at another edge
+  upstream::PhaseDurations phases = {};  // timings of the last attempt to the origin or a peer
 
   bool has_response() const { return status != 0; }
 };
@@ -35,17 +35,17 @@ struct RequestOutcome {
 struct RequestRecord {
   const http::Exchange& exchange;
   const RequestOutcome& outcome;
-  std::string client = {};     // the client's address, behind trusted proxies
-  std::string_view peer = {};  // the edge that asked for it; empty: the client itself did
-  std::string_view site = {};  // the site's name; empty: no site serves this host
+  std::string client = {};     // the client's address, after resolving trusted proxies
+  std::string_view peer = {};  // the requesting peer edge; empty for a direct client request
+  std::string_view site = {};  // site name; empty if no site serves this host
   std::string_view request_id = {};
-  std::string_view trace_id = {};  // 32 hex digits; empty: the request belongs to no trace
+  std::string_view trace_id = {};  // 32 hex digits; empty if the request is not traced
   std::int64_t wall_ms = 0;
   std::int64_t duration_ms = 0;
   bool completed = false;  // the whole response was sent
-  // The request was sampled at random, as one of so many. 0: it stands for itself alone.
+  // Sampling weight: the number of requests that this record represents. 0 if the log is not sampled.
   std::int64_t weight = 0;
-  // In place of the request's own, which may hold credentials.
+  // Target and Referer with credentials removed; if set, they are logged instead of the request's own.
   std::optional<std::string> clean_target = {};
   std::optional<std::string> clean_referer = {};
 
@@ -55,9 +55,9 @@ struct RequestRecord {
   }
 };
 
-// A request that was refused before it was read whole: nothing else is known about it.
+// Log record for a request that was rejected before it was fully read.
 struct RejectedRequestRecord {
-  std::string client;  // the address of its connection
+  std::string client;  // remote address of the connection
   int status = 0;
   std::string_view reason;
   std::int64_t wall_ms = 0;

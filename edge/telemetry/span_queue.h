@@ -10,39 +10,40 @@
 
 namespace meridian::edge {
 
-// Spans on their way from the workers to the collector, each as JSON. Bounded: spans without room are lost,
-// and counted. Thread-safe.
+// Bounded queue of JSON-encoded trace spans from the workers to the collector. Spans that do not fit are
+// dropped and counted. Thread-safe.
 class SpanQueue {
  public:
   explicit SpanQueue(std::uint64_t max_bytes) : max_bytes_(max_bytes) {}
 
-  // Before the first span: called, on the thread that adds one, when there is something to send again.
+  // Sets the callback that runs, on the adding thread, when the queue becomes non-empty. Call before adding
+  // spans.
   void set_non_empty_callback(std::function<void()> call) { filled_ = std::move(call); }
   void add(std::string span) EXCLUDES(mutex_);
 
-  // Several spans, separated by commas. They count as held until they are settled.
+  // Comma-separated spans. They count against the queue's capacity until settle() is called.
   struct Batch {
     std::string json;
     std::uint64_t spans = 0;
     std::uint64_t bytes = 0;
   };
-  // The oldest spans, of `most_bytes` together, but one at least if there is one.
+  // Dequeues the oldest spans, up to `most_bytes` in total, but at least one span if the queue is not empty.
   Batch take_batch(std::uint64_t max_bytes) EXCLUDES(mutex_);
-  // The batch is over; so many of its spans were lost.
+  // Releases a batch's capacity, and counts `lost` of its spans as lost and the rest as sent.
   void complete_batch(const Batch& batch, std::uint64_t lost) EXCLUDES(mutex_);
 
   std::uint64_t sent_spans() const { return sent_.load(std::memory_order_relaxed); }
   std::uint64_t lost_spans() const { return lost_.load(std::memory_order_relaxed); }
-  // The size of the spans that wait or are being sent.
+  // Returns the size of the spans that are queued or being sent.
   std::uint64_t held_bytes() const EXCLUDES(mutex_);
 
  private:
-  // The bytes that a span takes besides its text.
+  // Memory overhead per span, in addition to its text.
   static constexpr std::uint64_t kOverhead = 64;
 
   const std::uint64_t max_bytes_;
   std::function<void()> filled_;
-  // Guards the spans that wait. Held while one is added or a batch is taken out.
+  // Guards the queued spans. Held while a span is added or a batch is dequeued.
   mutable Mutex mutex_;
   std::deque<std::string> spans_ GUARDED_BY(mutex_);
   std::uint64_t held_bytes_ GUARDED_BY(mutex_) = 0;

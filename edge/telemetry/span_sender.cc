@@ -12,14 +12,14 @@ namespace {
 
 constexpr std::int64_t kFirstBackoffMs = 1000;
 constexpr std::int64_t kMaxBackoffMs = 30'000;
-// A collector that asks for a longer pause is asked again after this one.
+// Upper limit on the Retry-After delay that a collector can request.
 constexpr std::int64_t kMaxPauseMs = 3'600'000;
 constexpr std::size_t kMaxCollectorAnswerBytes = 64 * 1024;
 
-// By the specification of OTLP/HTTP: what comes again may be taken then.
+// Returns true for the status codes that the OTLP/HTTP specification defines as retryable.
 bool is_temporary(int status) { return status == 429 || status == 502 || status == 503 || status == 504; }
 
-// How many spans of a message the collector says that it has not taken.
+// Returns the number of spans that the collector's response reports as rejected.
 std::uint64_t rejected_spans(const std::string& answer) {
   const Result<wire::Json> json = wire::Json::parse(answer);
   const wire::Json* const partial = json ? json->find("partialSuccess") : nullptr;
@@ -85,10 +85,11 @@ std::int64_t SpanSender::retry_after_ms(const http::ClientResponse& answer) cons
   return std::clamp<std::int64_t>(pause_s * 1000, 0, kMaxPauseMs);
 }
 
-// The batch is sent again after the pause, or the next one if it would be too late for this one.
+// Retries the batch after a backoff. If that would pass the batch's deadline, drops it and sends the next
+// batch instead.
 void SpanSender::schedule_retry(std::int64_t min_ms, const std::string& why) {
   backoff_ms_ = std::clamp(2 * backoff_ms_, kFirstBackoffMs, kMaxBackoffMs);
-  // Edges that have lost the same collector do not come back to it together.
+  // Add jitter, so that edges do not all retry the same collector at once.
   const auto jitter_ms = static_cast<std::int64_t>(loop_.random().u64() % kFirstBackoffMs) / 2;
   const std::int64_t pause_ms = std::max(backoff_ms_, min_ms) + jitter_ms;
   if (finished_ || loop_.now_ms() + pause_ms > give_up_ms_) finish_batch(batch_.spans, why);

@@ -12,32 +12,32 @@
 
 namespace meridian::edge {
 
-// Sends spans to the collector, one batch after the other, by OTLP over HTTP. A batch that the collector
-// cannot take now is sent again, after a pause, and is lost after a minute; a refused batch is lost at once.
-// On one loop, which serves no requests.
+// Sends trace spans to the collector by OTLP over HTTP, one batch at a time. After a temporary failure a
+// batch is retried with backoff for up to a minute; a rejected batch is dropped at once. Runs on an event
+// loop that serves no requests.
 class SpanSender {
  public:
-  // Spans gather for so long before they are sent.
+  // Batching delay before spans are sent.
   static constexpr std::int64_t kBatchDelayMs = 500;
   static constexpr std::int64_t kGiveUpMs = 60'000;
-  // Time for what is left when the program ends.
+  // Time allowed for sending the remaining spans at shutdown.
   static constexpr std::int64_t kFinishMs = 1000;
   static constexpr std::uint64_t kBatchBytes = 256 * 1024;
 
   struct Options {
     http::ServerEndpoint server;
     std::string target = {};
-    std::string fields = {};  // a block, with Content-Type
-    std::string before = {};  // the message's text before and behind the spans
+    std::string fields = {};  // serialized request headers, including Content-Type
+    std::string before = {};  // JSON envelope before and after the spans
     std::string behind = {};
     std::int64_t timeout_ms = 5000;
     std::function<void(const std::string&)> say = {};
   };
   SpanSender(EventLoop& loop, Resolver& resolver, SpanQueue& queue, Options options);
 
-  // There is something in the queue.
+  // Schedules a send. Call when the queue becomes non-empty.
   void schedule_send();
-  // Sends what is left; then, or after kFinishMs, calls `done`.
+  // Sends the remaining spans, then calls `done`, at the latest after kFinishMs.
   void finish(std::function<void()> done);
 
  private:
@@ -53,7 +53,7 @@ class SpanSender {
   SpanQueue& queue_;
   const Options options_;
   http::Client client_;
-  SpanQueue::Batch batch_;  // without spans: there is none
+  SpanQueue::Batch batch_;  // the batch in flight; has no spans when idle
   std::int64_t give_up_ms_ = 0;
   std::int64_t backoff_ms_ = 0;
   std::unique_ptr<Operation> operation_;

@@ -8,7 +8,7 @@
 
 namespace meridian::edge {
 
-// Writes one span as OTLP has it in JSON (opentelemetry-proto, trace.proto): ids in hex, 64-bit numbers as
+// Serializes one trace span as OTLP JSON (opentelemetry-proto, trace.proto): ids in hex, 64-bit numbers as
 // strings.
 class SpanJsonBuilder {
  public:
@@ -16,17 +16,17 @@ class SpanJsonBuilder {
   struct SpanHeader {
     std::string_view trace_id;
     std::string_view span_id;
-    std::string_view parent_id;  // empty: the span has no parent
-    std::string_view state;      // tracestate
-    std::int64_t began_ns = 0;   // since the Unix epoch
+    std::string_view parent_id;  // empty for a root span
+    std::string_view state;      // value of the tracestate header
+    std::int64_t began_ns = 0;   // nanoseconds since the Unix epoch
     std::int64_t ended_ns = 0;
   };
   SpanJsonBuilder(const SpanHeader& frame, Kind kind, std::string_view name);
 
-  // An attribute; an empty text is left out.
+  // Adds a string attribute; an empty value is omitted.
   SpanJsonBuilder& add_string(std::string_view key, std::string_view value);
   SpanJsonBuilder& add_int(std::string_view key, std::int64_t value);
-  // The span has failed; `why` may be empty.
+  // Marks the span as failed. `why` may be empty.
   SpanJsonBuilder& set_error(std::string_view why);
   std::string finish_json();
 

@@ -8,19 +8,18 @@
 #include "edge/telemetry/span_text.h"
 #include "lib/http/authority.h"
 
-// Names and values of attributes are those of OpenTelemetry's semantic conventions for HTTP, where it has
-// some.
+// Attribute names and values follow OpenTelemetry's semantic conventions for HTTP where possible.
 namespace meridian::edge {
 namespace {
 
-// Of a trace that may not be wanted. Further attempts are not shown then.
+// Maximum number of upstream attempts buffered for an unsampled trace. Further attempts are dropped.
 constexpr std::size_t kMaxKeptAttempts = 16;
 
 bool is_known(http::Method method) {
   return method != http::Method::kOther && method != http::Method::kPurge;
 }
 
-// What a span is called, as the route that an app gives a path is not known here.
+// Returns the span name, which is just the HTTP method because the application's route is unknown here.
 std::string_view name_of_span(std::string_view method) {
   return is_known(http::parse_method(method)) ? method : "HTTP";
 }

@@ -17,22 +17,22 @@
 
 namespace meridian::edge {
 
-// Why a request is traced.
+// The reason why a request is traced.
 enum class TraceReason : std::uint8_t { kRatio, kParent, kError, kSlow };
 
-// This edge's part of the trace of one request: a span for the request, and one for each attempt to
-// get the response elsewhere. Where the trace is sampled, spans are written as they end. Otherwise the
-// attempts are kept until the end of the request, which may be worth a trace after all. On one loop; shared
-// with the fetches of the request, which may outlive it.
+// This edge's part of a request's trace: one span for the request and one per upstream attempt. In a sampled
+// trace, spans are exported as they end. Otherwise the attempts are buffered until the request ends, in case
+// it fails or is slow. Use on one event loop; shared with the request's fetches, which may outlive the
+// request.
 class Trace final : public upstream::AttemptTracer {
  public:
   struct StartContext {
     std::optional<http::TraceParent> parent =
-        {};                  // in which the request came; nothing: the trace begins here
+        {};                  // the request's traceparent; nullopt if the trace begins here
     std::string state = {};  // the request's tracestate
     bool is_sampled = false;
-    std::int64_t began_us = 0;       // by the time of the loop
-    std::int64_t unix_epoch_us = 0;  // offset to add to the time of the loop
+    std::int64_t began_us = 0;       // on the event loop's monotonic clock
+    std::int64_t unix_epoch_us = 0;  // offset from the event loop's clock to Unix time
   };
   Trace(TraceExporter& tracing, QuickRandom& ids, const http::RequestHead& request, StartContext origin);
 
@@ -40,14 +40,14 @@ class Trace final : public upstream::AttemptTracer {
   bool is_sampled() const { return request_span_.is_sampled; }
   bool has_parent() const { return start_.parent.has_value(); }
 
-  // Shows this in place of the request's own target.
+  // Sets the target to report instead of the request's own.
   void set_target(std::string_view target);
-  // The request is over. From now on spans are written as they end.
+  // Exports the spans of the finished request. Later spans are exported as they end.
   void export_spans(const RequestRecord& record, std::int64_t ended_us, TraceReason reason);
-  // The request is over, and its trace is not wanted.
+  // Discards the trace of the finished request.
   void drop();
 
-  // upstream::AttemptWatcher
+  // Implementation of upstream::AttemptWatcher.
   http::TraceParent begin_attempt() override;
   void end_attempt(const http::TraceParent& parent, const upstream::AttemptRecord& attempt) override;
   std::string_view tracestate() const override { return start_.state; }
@@ -57,17 +57,17 @@ class Trace final : public upstream::AttemptTracer {
   struct BufferedAttempt {
     http::TraceParent parent;
     std::string target;
-    upstream::AttemptRecord attempt;  // without its target
+    upstream::AttemptRecord attempt;  // its target view is invalid; use `target`
   };
   void export_attempt_span(const http::TraceParent& parent, const upstream::AttemptRecord& attempt);
   std::int64_t unix_ns(std::int64_t loop_us) const { return (start_.unix_epoch_us + loop_us) * 1000; }
 
   TraceExporter& tracing_;
   const StartContext start_;
-  http::TraceParent request_span_;  // the span of the request
+  http::TraceParent request_span_;  // trace context of the request's span
   QuickRandom ids_;
   const std::string method_;
-  std::string path_;  // as it may be shown
+  std::string path_;  // request target, with sensitive query values redacted
   ExportState export_state_ = ExportState::kOpen;
   std::vector<BufferedAttempt> buffered_attempts_;
 };

@@ -14,20 +14,20 @@ Tracer::Tracer(TraceExporter& tracing, EventLoop& loop)
       slow_ms_(tracing.config().slow_ms),
       requests_until_sample_(next_sample_gap()) {}
 
-// How far it is to the next request that is chosen, where each one is with the same probability.
+// Draws the number of requests until the next sampled request from a geometric distribution.
 std::int64_t Tracer::next_sample_gap() {
   constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
   const double ratio = tracing_.config().ratio;
   if (ratio >= 1) return 1;
   if (ratio <= 0) return kNever;
-  // In (0, 1].
+  // Uniform random number in (0, 1].
   const double draw = (static_cast<double>(ids_.u64() >> 11U) + 1) * 0x1p-53;
   const double gap = std::log(draw) / std::log1p(-ratio);
   return gap < 1e15 ? 1 + static_cast<std::int64_t>(gap) : kNever;
 }
 
-// The clock of the day is read in whole milliseconds, so that the true difference is up to one larger than
-// what is seen, and the largest that was seen is the best.
+// Returns the offset from the monotonic clock to Unix time. The wall clock is truncated to milliseconds, so
+// the largest observed offset is the best estimate.
 std::int64_t Tracer::unix_epoch_us() {
   const std::int64_t seen_us = loop_.clock().wall_ms() * 1000 - loop_.clock().mono_ns() / 1000;
   unix_epoch_us_ = std::clamp(unix_epoch_us_, seen_us, seen_us + 1000);
@@ -49,7 +49,8 @@ void Tracer::export_trace(Trace& trace, const RequestRecord& record) {
   TraceReason reason = trace.has_parent() ? TraceReason::kParent : TraceReason::kRatio;
   if (!trace.is_sampled())
     reason = is_slow(record.exchange, record.outcome) ? TraceReason::kSlow : TraceReason::kError;
-  // The time of the loop stands still within a turn, in which most hits begin and end.
+  // Read the real clock: the loop's cached time does not advance within an iteration, and most cache hits
+  // take only one.
   trace.export_spans(record, loop_.clock().mono_ns() / 1000, reason);
 }
 

@@ -17,8 +17,8 @@ class Tracer {
  public:
   Tracer(TraceExporter& tracing, EventLoop& loop);
 
-  // Whether a request is one of `ratio`; once for each request. Costs a subtraction: how many requests are
-  // left out is drawn beforehand.
+  // Returns true if the request is sampled under `ratio`. Call once per request. Costs one decrement, because
+  // the gap to the next sample is drawn in advance.
   bool should_sample() {
     if (--requests_until_sample_ > 0) return false;
     requests_until_sample_ = next_sample_gap();
@@ -28,20 +28,22 @@ class Tracer {
   // that trace's sampling decision.
   std::shared_ptr<Trace> begin_trace(const http::Exchange& exchange, bool is_trusted, bool is_drawn);
 
-  // Whether a finished request should be traced regardless of sampling: it has failed, or was slow.
+  // Returns true if a finished request should be traced regardless of sampling, because it failed or was
+  // slow.
   bool is_failed_or_slow(const http::Exchange& exchange, const RequestOutcome& outcome,
                          bool completed) const {
     return outcome.status >= 500 || (!completed && !outcome.error.empty()) || is_slow(exchange, outcome);
   }
-  // Whether one more request may be traced for that.
+  // Consumes one unit of the budget for tracing failed or slow requests. Returns false if it is exhausted.
   bool try_consume_budget() { return tracing_.try_consume_budget(loop_.now_ms()); }
-  // Writes the trace of a request that is over.
+  // Exports the trace of a finished request.
   void export_trace(Trace& trace, const RequestRecord& record);
 
  private:
   std::int64_t next_sample_gap();
   std::int64_t unix_epoch_us();
-  // A request without an answer counts as having waited until its end.
+  // Returns true if the time to first byte reached the slow threshold. Without a response, the whole duration
+  // counts.
   bool is_slow(const http::Exchange& exchange, const RequestOutcome& outcome) const {
     const std::int64_t waited_ms =
         outcome.status == 0 ? loop_.now_ms() - exchange.started_ms() : outcome.first_byte_ms;

@@ -16,7 +16,8 @@ std::vector<std::string> all_hidden(const config::EdgeConfig& config) {
   return names;
 }
 
-// The message without its spans, in two parts. It names this edge by the words of OpenTelemetry.
+// Builds the OTLP JSON that goes before and after the spans. It identifies this edge with OpenTelemetry
+// resource attributes.
 void write_envelope(const RequestLogFormatter& records, std::string_view service, std::string_view version,
                     SpanSender::Options& to) {
   wire::JsonWriter json(to.before);
@@ -38,7 +39,7 @@ void write_envelope(const RequestLogFormatter& records, std::string_view service
   to.behind = "]}]}]}";
 }
 
-// "http://host:4318/v1/traces" as server and target.
+// Splits an endpoint such as "http://host:4318/v1/traces" into server and request target.
 Result<void> choose_server(const config::TracingConfig& config, SpanSender::Options& to) {
   const std::size_t path = config.endpoint.find('/', config.endpoint.find("://") + 3);
   to.target = path == std::string::npos ? "/" : config.endpoint.substr(path);
@@ -102,7 +103,7 @@ bool TraceExporter::try_consume_budget(std::int64_t now_ms) {
   const std::uint64_t second = static_cast<std::uint64_t>(now_ms / 1000) << kCountBits;
   std::uint64_t used = used_.load(std::memory_order_relaxed);
   while (true) {
-    // A worker whose turn began in the second before counts in the newer one.
+    // A worker whose cached time is still in the previous second counts toward the newer second.
     const std::uint64_t now = std::max(used, second);
     if ((now & ((1U << kCountBits) - 1)) >= config_.budget) return false;
     if (used_.compare_exchange_weak(used, now + 1, std::memory_order_relaxed)) return true;

@@ -22,12 +22,12 @@ namespace meridian::edge {
 // destroyed on the main thread, before and after the workers; otherwise any thread.
 class TraceExporter {
  public:
-  using Say = std::function<void(const std::string&)>;  // any thread
-  // `config` has `tracing`. `records` outlives it.
+  using Say = std::function<void(const std::string&)>;  // may be called from any thread
+  // Starts the sender thread. `config.tracing` must be set, and `records` must outlive the result.
   [[nodiscard]] static Result<std::unique_ptr<TraceExporter>> start(const config::EdgeConfig& config,
                                                                     const RequestLogFormatter& records,
                                                                     std::string_view version, Say say);
-  // Sends what is left, within a second.
+  // Flushes the remaining spans, waiting at most one second.
   ~TraceExporter();
   TraceExporter(const TraceExporter&) = delete;
   TraceExporter& operator=(const TraceExporter&) = delete;
@@ -36,7 +36,8 @@ class TraceExporter {
   const RequestLogFormatter& record_formatter() const { return records_; }
   const QueryRedactor& query_redactor() const { return query_redactor_; }
   SpanQueue& spans() { return spans_; }
-  // Whether one more request may be traced that `ratio` has not chosen.
+  // Consumes one unit of the per-second budget for traces not sampled by `ratio`. Returns false if it is
+  // exhausted.
   bool try_consume_budget(std::int64_t now_ms);
 
  private:
@@ -46,7 +47,7 @@ class TraceExporter {
   const RequestLogFormatter& records_;
   const QueryRedactor query_redactor_;
   SpanQueue spans_;
-  std::atomic<std::uint64_t> used_{0};  // the second, and how many in it
+  std::atomic<std::uint64_t> used_{0};  // packs the current second and the budget used in it
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
   std::unique_ptr<SpanSender> sender_;

@@ -9,12 +9,13 @@ namespace meridian {
 namespace {
 
 constexpr std::size_t kMinRemembered = 64;
-// Two bytes each. More find more that comes back, and among it more that is not worth it.
+// Ghost entries per stored object, at two bytes each. More entries detect more returning objects, but also
+// more that are not worth caching.
 constexpr std::size_t kGhostsPerHeld = 2;
-// Number of stored objects for each remembered one that lost a duel or left the main queue. Few are
-// remembered, so that they are recent and the advantage adapts quickly.
+// Stored objects per history entry for objects refused by or evicted from the main queue. The history is
+// short, so that the admission bonus adapts quickly.
 constexpr std::size_t kHeldPerMistake = 10;
-// A duel is fought once the main queue is nearly full.
+// The admission test applies only once the main queue is at least this full.
 constexpr double kNearlyFull = 0.8;
 
 }  // namespace
@@ -55,7 +56,7 @@ void AdaptiveFifo::adapt_admission_bonus(std::uint64_t hash) {
 }
 
 bool AdaptiveFifo::should_admit_to_main(EntryId newcomer, EntryAccessor& entries) const {
-  // With no capacity at all, even nothing is more than nearly full.
+  // With zero capacity even an empty queue counts as nearly full, but has no object to compare with.
   if (main_.count == 0) return true;
   if (static_cast<double>(main_.bytes) < kNearlyFull * static_cast<double>(main_target_bytes_)) return true;
   return retention_score(newcomer, entries) + admission_bonus_ > retention_score(main_.oldest, entries);
@@ -112,7 +113,8 @@ std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_main(EntryAccessor
     displaced_.add(entries.hash(id));
     return Victim{id, true};
   }
-  // A hit is counted for each round, so that the sketch knows of those that only the counter saw.
+  // Count one hit per reinsertion, so that the sketch includes hits that only the per-object counter
+  // recorded.
   sketch_.add(entries.hash(id));
   entries.set_frequency(id, frequency - 1);
   push(main_, id, bytes);

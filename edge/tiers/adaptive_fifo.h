@@ -7,28 +7,25 @@
 
 namespace meridian {
 
-// Two queues with memories of evicted objects, after S3-FIFO (Yang et al., "FIFO queues are all you need for
-// cache eviction", SOSP 2023), with a duel that adapts itself. By bytes.
+// Byte-based eviction policy after S3-FIFO (Yang et al., "FIFO queues are all you need for cache eviction",
+// SOSP 2023), with an adaptive admission test for the main queue.
 //
-// New objects pass a small queue; those that were asked for again in it move to the main queue, the others
-// leave and are remembered as ghosts. The main queue gives each object as many further rounds as it was asked
-// for, up to kMaxFrequency.
+// New objects enter a small queue. Those that are hit there move to the main queue; the others are evicted
+// and recorded in a ghost queue. The main queue reinserts an object once per hit, up to kMaxFrequency.
 //
-// An object that returns while it is remembered may enter the main queue at once. S3-FIFO always allows that.
-// Here the object must be worth more than the oldest of the main queue (TinyLFU, Einziger et al., 2017),
-// where worth is how often an object was seen lately, and less for large objects. That is right while
-// popularity stays as it is, and wrong while it moves on: objects that were popular yesterday then keep out
-// those that are popular now. So the returning object gets an advantage, which is corrected by mistakes: it
-// grows each time an object that lost a duel is requested again, and shrinks each time an object that left
-// the main queue is. Because equally many of both are remembered, the advantage settles where one more object
-// of each kind is equally likely to be requested.
+// S3-FIFO always lets an object in the ghost queue re-enter the main queue directly. Here it must score
+// higher than the main queue's oldest object (TinyLFU, Einziger et al., 2017); the score is its recent
+// frequency, discounted for size. That suits stable popularity, but when popularity shifts, yesterday's
+// objects keep out today's. So the returning object gets an adaptive bonus, which grows whenever an object
+// that failed the test is requested again, and shrinks whenever an object evicted from the main queue is.
+// Equally many of both are tracked, so the bonus settles where both mistakes are equally likely.
 class AdaptiveFifo final : public EvictionPolicy {
  public:
   struct Options {
-    double small_share = 0.03;  // of the capacity, in bytes
-    // How strongly size lowers an object's worth: 0 not at all, 1 in proportion. Large objects cost other
-    // objects more hits than they earn. In bench/replay, this value improves the request hit ratio everywhere
-    // and hardly changes the byte hit ratio.
+    double small_share = 0.03;  // the small queue's share of the capacity in bytes
+    // How strongly size lowers an object's score: 0 not at all, 1 proportionally. Large objects displace more
+    // hits than they earn. In bench/replay, this value improves the request hit ratio everywhere and hardly
+    // changes the byte hit ratio.
     double size_weight = 0.3;
   };
   explicit AdaptiveFifo(const Options& options) : options_(options) {}
@@ -42,20 +39,20 @@ class AdaptiveFifo final : public EvictionPolicy {
 
   std::uint64_t small_bytes() const { return small_.bytes; }
   std::uint64_t main_bytes() const { return main_.bytes; }
-  // The amount that is added to the worth of a returning object.
+  // Returns the bonus added to the score of an object that returns from the ghost queue.
   double admission_bonus() const { return admission_bonus_; }
 
   static constexpr double kMinAdmissionBonus = -1;
   static constexpr double kMaxAdmissionBonus = FrequencySketch::kMax + 1;
   static constexpr double kAdmissionBonusStep = 0.02;
-  // The number of objects that one evict() may spare, in either queue, before it takes the next one
-  // regardless: finding a victim must not hold up a worker when everything is popular.
+  // Maximum number of objects that one evict() may skip before it evicts the next regardless. Bounds the
+  // search when every object is popular.
   static constexpr unsigned kMaxRounds = 256;
 
  private:
   static constexpr EntryId kNone = kMaxEntries + 1;
   static constexpr std::uint32_t kInMain = 0x80000000U;
-  // Towards the newer and the older neighbour in the same queue; the top bit of `newer` says which queue.
+  // Doubly linked list node. The top bit of `newer` identifies the queue.
   struct Link {
     std::uint32_t newer;
     EntryId older;
@@ -71,13 +68,13 @@ class AdaptiveFifo final : public EvictionPolicy {
   Queue& queue_of(EntryId id) { return (links_[id].newer & kInMain) != 0 ? main_ : small_; }
   void push(Queue& queue, EntryId id, std::uint64_t bytes);
   void unlink(Queue& queue, EntryId id, std::uint64_t bytes);
-  // Moves the oldest of the small queue on: to the main queue (none is returned) or out. Without `spare` it
-  // leaves however often it was asked for.
+  // Pops the small queue's oldest object and either promotes it to the main queue (returning nullopt) or
+  // evicts it. Without `spare` it is evicted regardless of its hits.
   std::optional<Victim> try_evict_small(EntryAccessor& entries, bool spare);
   std::optional<Victim> try_evict_main(EntryAccessor& entries, bool spare);
 
   void resize_history();
-  // Corrects the advantage when an evicted object is requested again.
+  // Adjusts the admission bonus when an evicted object is requested again.
   void adapt_admission_bonus(std::uint64_t hash);
   bool should_admit_to_main(EntryId newcomer, EntryAccessor& entries) const;
   double retention_score(EntryId id, EntryAccessor& entries) const;
@@ -89,9 +86,9 @@ class AdaptiveFifo final : public EvictionPolicy {
   Queue main_{.mark = kInMain};
   PagedArray<Link, 512> links_;
   FrequencySketch sketch_;
-  GhostQueue ghosts_;           // left the small queue
-  GhostQueue refused_by_main_;  // lost a duel lately
-  GhostQueue displaced_;        // left the main queue lately
+  GhostQueue ghosts_;           // objects evicted from the small queue
+  GhostQueue refused_by_main_;  // objects recently refused admission to the main queue
+  GhostQueue displaced_;        // objects recently evicted from the main queue
   double admission_bonus_ = 0;
 };
 

@@ -5,7 +5,7 @@ namespace meridian {
 bool WriteAdmission::admit(const AdmissionPolicy::Candidate& offer, std::int64_t now_ms) {
   ++counts_.offered;
   counts_.offered_bytes += offer.bytes;
-  // The policy is asked even when the budget is used up: it learns from what is offered.
+  // Consult the policy even when the budget is exhausted, so that it keeps counting the offers.
   if (!policy_->admit(offer, budget_.used_fraction(now_ms))) {
     ++counts_.refused_by_policy;
     return false;

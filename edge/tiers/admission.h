@@ -23,18 +23,19 @@ class WriteAdmission {
     std::uint64_t refused_by_budget = 0;
   };
 
-  // `bytes_per_day` 0: no budget.
+  // A `bytes_per_day` of 0 means unlimited writes.
   WriteAdmission(std::unique_ptr<AdmissionPolicy> policy, std::uint64_t bytes_per_day, std::int64_t now_ms)
       : policy_(std::move(policy)), budget_(bytes_per_day, now_ms) {}
 
-  // If this returns true, `offer.bytes` are taken from the budget.
+  // Returns true if the object is admitted, and then charges `offer.bytes` to the write budget.
   bool admit(const AdmissionPolicy::Candidate& offer, std::int64_t now_ms);
-  // Counts bytes that are written without admission.
+  // Charges the write budget for bytes written without admission control.
   void charge(std::uint64_t bytes, std::int64_t now_ms) { budget_.charge(bytes, now_ms); }
   void set_budget(std::uint64_t bytes_per_day, std::int64_t now_ms) {
     budget_.set_rate(bytes_per_day, now_ms);
   }
-  // From 0, the budget is full, to 1, it is used up. A tier may stop reinserting earlier.
+  // Returns the used fraction of the write budget, from 0 to 1. A tier may stop reinserting before it reaches
+  // 1.
   double budget_pressure(std::int64_t now_ms) { return budget_.used_fraction(now_ms); }
 
   const AdmissionPolicy& policy() const { return *policy_; }

@@ -8,14 +8,13 @@
 namespace meridian {
 namespace {
 
-// The number of requests that one offer stands for: the one that fetched the object, and those that RAM
-// answered.
+// Requests that one offer represents: the request that fetched the object, plus one if it had RAM hits.
 constexpr unsigned kSeen = 1;
 constexpr unsigned kSeenAndReused = 2;
 constexpr double kMinRequests = 2;
 constexpr double kMaxRequests = FrequencySketch::kMax;
 
-// Counts are whole and few; the lot of the key makes the threshold a smooth one.
+// Counts are small integers; adding a per-key fraction makes the threshold continuous.
 bool often_enough(FrequencySketch& sketch, const AdmissionPolicy::Candidate& offer, double threshold) {
   sketch.add(offer.hash, offer.reused ? kSeenAndReused : kSeen);
   return sketch.estimate(offer.hash) + hash_to_unit_interval(offer.hash) >= threshold;
@@ -24,7 +23,7 @@ bool often_enough(FrequencySketch& sketch, const AdmissionPolicy::Candidate& off
 }  // namespace
 
 double hash_to_unit_interval(std::uint64_t hash) {
-  // Other bits than those that sketches and ghosts pick places by.
+  // Remix the hash, so that the result is independent of the bits that index the sketches and ghost queues.
   const std::uint64_t mixed = (hash ^ (hash >> 29U)) * 0xBF58476D1CE4E5B9ULL;
   return static_cast<double>(mixed >> 11U) * 0x1p-53;
 }
@@ -47,7 +46,7 @@ bool SizeAwareAdmission::admit(const Candidate& offer, double scarcity) {
   any_ = true;
   const double beside_usual = std::exp((log_bytes - usual_log_bytes_) / 2);
   const double more = scarcity * (kMaxRequests + 1 - kMinRequests) * beside_usual;
-  // With next to nothing left, small objects wait too.
+  // When the write budget is nearly exhausted, the threshold rises for small objects too.
   const double min_more = scarcity * scarcity * (kMaxRequests + 1 - kMinRequests);
   return often_enough(sketch_, offer, kMinRequests + std::max(more, min_more));
 }

@@ -8,11 +8,11 @@
 
 namespace meridian {
 
-// A number from 0 up to 1 that is fixed for each key, so that a scarce budget always favours the same keys
+// Maps a key hash to a fixed number in [0, 1), so that a scarce write budget always favours the same keys
 // instead of a few requests of every key.
 double hash_to_unit_interval(std::uint64_t hash);
 
-// Admits everything except a share that grows with scarcity.
+// Admits all objects, except for a share of keys that grows as the write budget runs out.
 class AdmitAll final : public AdmissionPolicy {
  public:
   std::string_view name() const override { return "all"; }
@@ -22,8 +22,8 @@ class AdmitAll final : public AdmissionPolicy {
   std::size_t footprint_bytes() const override { return 0; }
 };
 
-// Admits objects that were requested again while in RAM, or were offered before within the last `remembered`
-// refusals. Uses two bytes for each of those.
+// Admits objects that had a hit in RAM, or that are among the last `remembered` rejected objects. Uses two
+// bytes per tracked rejection.
 class SecondHitAdmission final : public AdmissionPolicy {
  public:
   explicit SecondHitAdmission(std::size_t remembered) { refused_.set_limit(remembered); }
@@ -35,8 +35,8 @@ class SecondHitAdmission final : public AdmissionPolicy {
   GhostQueue refused_;
 };
 
-// Most offers are of objects that are never offered again: counting fewer of them at a time keeps them apart.
-// Offers per object of the tier after which counts have been halved.
+// Aging window of the admission sketch, in offers per stored object. Most objects are offered only once, so a
+// short window reduces collisions.
 inline constexpr std::size_t kAdmissionSketchWindow = 3;
 
 // Admits objects that were requested often enough recently: at least twice, and more often when writes are
@@ -64,12 +64,13 @@ class SizeAwareAdmission final : public AdmissionPolicy {
 
  private:
   FrequencySketch sketch_{kAdmissionSketchWindow};
-  double usual_log_bytes_ = 0;  // moving mean of the logarithm
+  double usual_log_bytes_ = 0;  // moving average of log(object size)
   bool any_ = false;
 };
 
 enum class AdmissionKind : std::uint8_t { kAll, kSecondHit, kFrequency, kSizeAware };
-// `objects`: the approximate number of objects in the tier, which is also how many are worth remembering.
+// Creates an admission policy. `objects` is the approximate number of objects in the tier, and sizes the
+// policy's history.
 std::unique_ptr<AdmissionPolicy> make_admission_policy(AdmissionKind kind, std::size_t objects);
 
 }  // namespace meridian

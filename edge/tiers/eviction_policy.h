@@ -6,19 +6,19 @@
 
 namespace meridian {
 
-// Names one object among those that a policy orders; small numbers, used again after they have been erased.
+// Identifies an object within an eviction policy. Ids are small integers and are reused after erasure.
 using EntryId = std::uint32_t;
 
-// Decides which object is evicted when room is needed. Knows ids, hashes and sizes only, so that a replay
-// runs the same code as the tier. Hits are not reported to the policy: the owner of the entries counts them,
-// saturating at kMaxFrequency, and the policy reads the counts when it looks for a victim. Not thread-safe:
-// its owner serialises all calls.
+// Chooses which object to evict when space is needed. Sees only ids, hashes and sizes, so that trace replay
+// runs the same code as the tier. Hits are not reported to the policy: the entries' owner counts them,
+// saturating at kMaxFrequency, and the policy reads the counts when it picks a victim. Not thread-safe: the
+// owner serialises all calls.
 class EvictionPolicy {
  public:
   static constexpr unsigned kMaxFrequency = 2;
   static constexpr EntryId kMaxEntries = 0x7FFFFFFEU;
 
-  // Answers the policy's questions about entries while insert() or evict() runs.
+  // Interface through which the policy accesses entry attributes during insert() and evict().
   class EntryAccessor {
    public:
     virtual std::uint64_t bytes(EntryId id) = 0;
@@ -32,23 +32,23 @@ class EvictionPolicy {
 
   struct Victim {
     EntryId id = 0;
-    // The object was requested again: since it was inserted, or so soon after its eviction that it was still
-    // remembered.
+    // True if the object was requested again, either while cached or while it was still in the ghost queue.
     bool reused = false;
   };
 
   virtual ~EvictionPolicy() = default;
-  // The total size that the objects may have. The policy may divide it between queues.
+  // Sets the total capacity in bytes. The policy may divide it between queues.
   virtual void set_capacity(std::uint64_t bytes) = 0;
   // Adds a new object that has not been requested again yet.
   virtual void insert(EntryId id, EntryAccessor& entries) = 0;
-  // Removes an object that left for another reason than lack of room.
+  // Removes an object for a reason other than eviction.
   virtual void erase(EntryId id, std::uint64_t bytes) = 0;
-  // The object behind an id was replaced by one of another size; its place in the order stays.
+  // Updates an entry's size after its object was replaced. Its position in the eviction order is unchanged.
   virtual void resize(EntryId id, std::uint64_t old_bytes, std::uint64_t new_bytes) = 0;
-  // Chooses the next object to evict and forgets its id. Returns nothing if there is no object.
+  // Chooses the next object to evict and removes its id from the policy. Returns nullopt if the policy is
+  // empty.
   virtual std::optional<Victim> evict(EntryAccessor& entries) = 0;
-  // The memory that the policy uses.
+  // Returns the policy's memory usage.
   virtual std::size_t footprint_bytes() const = 0;
 };
 

@@ -10,7 +10,7 @@ std::uint64_t FrequencySketch::mix(std::uint64_t hash) {
 }
 
 FrequencySketch::CounterPosition FrequencySketch::counter_position(std::uint64_t mixed, std::size_t row) {
-  // The blocks take the low bits; the top twenty say where in the block, five for each row.
+  // The low bits select the block; the top 20 bits select the counters within it, five bits per row.
   const auto bits = static_cast<unsigned>(mixed >> (44U + 5U * row)) & 31U;
   return {2 * row + (bits >> 4U), 4 * (bits & 15U)};
 }
@@ -18,7 +18,8 @@ FrequencySketch::CounterPosition FrequencySketch::counter_position(std::uint64_t
 void FrequencySketch::reserve_objects(std::size_t objects) {
   if (blocks_.empty() && objects > 0) blocks_.resize(1);
   while (objects > blocks_.size() * kObjectsPerBlock) {
-    // A block's keys belong to it or to its new twin; both get all counts, which are too high until they age.
+    // Doubling splits each block's keys between two blocks. Both get a copy of all counts, which overestimate
+    // until they age.
     const std::size_t old = blocks_.size();
     blocks_.resize(2 * old);
     std::copy_n(blocks_.begin(), old, blocks_.begin() + static_cast<std::ptrdiff_t>(old));
@@ -30,7 +31,8 @@ void FrequencySketch::add(std::uint64_t hash, unsigned times) {
   const std::uint64_t mixed = mix(hash);
   const unsigned wanted = std::min(estimate(hash) + times, kMax);
   Block& block = blocks_[block_of(mixed)];
-  // Only counters that are below the new count are raised: the others also belong to other keys.
+  // Conservative update: raise only the counters below the new count, since the others are shared with other
+  // keys.
   for (std::size_t row = 0; row < kRows; ++row) {
     const CounterPosition at = counter_position(mixed, row);
     std::uint64_t& word = block.words[at.word];

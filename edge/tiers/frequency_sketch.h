@@ -17,11 +17,11 @@ class FrequencySketch {
   static constexpr unsigned kMax = 15;
   static constexpr std::size_t kWindow = 10;
 
-  // `window`: additions per object of the limit after which all counts have been halved. The more different
-  // keys are added in that time, the more they are taken for one another.
+  // All counts are halved once per `window` additions per tracked object. A longer window means more
+  // collisions between keys.
   explicit FrequencySketch(std::size_t window = kWindow) : window_(window) {}
 
-  // How many objects to tell apart; grows by doubling, never shrinks.
+  // Sizes the sketch for this many objects. Grows by doubling and never shrinks.
   void reserve_objects(std::size_t objects);
   void add(std::uint64_t hash, unsigned times = 1);
   // An upper estimate of how often the key was added recently; older additions count less. kMax stands for
@@ -32,7 +32,7 @@ class FrequencySketch {
  private:
   static constexpr std::size_t kRows = 4;
   static constexpr std::size_t kObjectsPerBlock = 16;
-  // Each row of counters has two words of sixteen.
+  // One cache line of counters. Each row has two 64-bit words of sixteen 4-bit counters.
   struct alignas(64) Block {
     std::array<std::uint64_t, 2 * kRows> words{};
   };
@@ -46,9 +46,9 @@ class FrequencySketch {
   void halve_next_block();
 
   std::size_t window_;
-  std::vector<Block> blocks_;  // a power of two of them, or none
+  std::vector<Block> blocks_;  // size is zero or a power of two
   std::size_t next_aged_ = 0;
-  std::size_t added_ = 0;  // since a block was aged
+  std::size_t added_ = 0;  // additions since a block was last aged
 };
 
 }  // namespace meridian

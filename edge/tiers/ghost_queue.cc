@@ -5,15 +5,15 @@
 namespace meridian {
 
 std::uint16_t GhostQueue::fingerprint_of(std::uint64_t hash) {
-  // The bucket takes the low bits; 0 means an empty place.
+  // Use the high bits, because the low bits select the bucket. 0 is reserved for empty slots.
   return static_cast<std::uint16_t>(std::max<std::uint64_t>(hash >> 48U, 1));
 }
 
 void GhostQueue::set_limit(std::size_t entries) {
   if (buckets_.empty() && entries > 0) buckets_.resize(1);
   while (entries > buckets_.size() * kWays) {
-    // With one more bit of the hash, a bucket's entries belong to it or to its new twin. Prints do not tell
-    // which, so both get all; the wrong halves match nothing and fall out as new entries come.
+    // Doubling splits each bucket in two. A fingerprint does not show which half it belongs to, so both get a
+    // copy; misplaced entries match nothing and age out.
     const std::size_t old = buckets_.size();
     buckets_.resize(2 * old);
     std::copy_n(buckets_.begin(), old, buckets_.begin() + static_cast<std::ptrdiff_t>(old));

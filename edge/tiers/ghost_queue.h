@@ -15,23 +15,23 @@ class GhostQueue {
  public:
   static constexpr std::size_t kWays = 32;
 
-  // How many entries to remember; grows by doubling, never shrinks its table.
+  // Sets the number of entries to retain. The table grows by doubling and never shrinks.
   void set_limit(std::size_t entries);
   void add(std::uint64_t hash);
-  // Whether the object is remembered. The call also removes it.
+  // Removes the object's fingerprint. Returns true if it was present.
   bool test_and_remove(std::uint64_t hash);
   std::size_t footprint_bytes() const { return buckets_.capacity() * sizeof(Bucket); }
 
  private:
-  // Newest first; 0 is an empty place.
+  // Fingerprints, newest first; 0 marks an empty slot.
   struct alignas(64) Bucket {
     std::array<std::uint16_t, kWays> fingerprints{};
   };
   static std::uint16_t fingerprint_of(std::uint64_t hash);
   Bucket& bucket_of(std::uint64_t hash) { return buckets_[hash & (buckets_.size() - 1)]; }
 
-  std::vector<Bucket> buckets_;  // a power of two of them, or none
-  std::size_t ways_ = 0;         // how many places of each bucket are in use
+  std::vector<Bucket> buckets_;  // size is zero or a power of two
+  std::size_t ways_ = 0;         // number of slots in use per bucket
 };
 
 }  // namespace meridian

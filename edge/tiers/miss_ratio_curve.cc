@@ -10,13 +10,13 @@
 namespace meridian {
 namespace {
 
-// Positions and places of the table for each sample.
+// Number of Fenwick tree positions and hash table slots per sample.
 constexpr std::size_t kSpread = 2;
 
 std::size_t samples_for(std::size_t memory_bytes, std::size_t own_bytes, std::size_t bytes_each) {
   if (memory_bytes <= own_bytes) return 0;
   const std::size_t samples = std::min((memory_bytes - own_bytes) / bytes_each, MissRatioCurve::kMaxSamples);
-  // The table wants a power of two.
+  // The hash table size must be a power of two.
   return samples < MissRatioCurve::kMinSamples ? 0 : std::bit_floor(samples);
 }
 
@@ -67,7 +67,7 @@ void MissRatioCurve::record_access(const Sample& sample) {
   }
   const std::uint32_t slot = table_[at];
   SampledKey& held = sampled_keys_[slot];
-  // A hot key comes again and again, and stays the last.
+  // Fast path: a hot key is often already the most recently used.
   const bool is_last = held.position == last_position_ && held.bytes == sample.bytes;
   const std::uint64_t between =
       is_last ? 0 : fenwick_prefix_sum(last_position_) - fenwick_prefix_sum(held.position);
@@ -83,7 +83,7 @@ void MissRatioCurve::record_access(const Sample& sample) {
 void MissRatioCurve::insert(const Sample& sample) {
   auto slot = static_cast<std::uint32_t>(sampled_keys_.size());
   if (sampled_keys_.size() == max_samples_) {
-    // The highest hash makes room, and bounds what is sampled from now on.
+    // The sample is full: drop the highest hash, which becomes the new sampling threshold.
     if (by_hash_.front().hash <= sample.hash) {
       threshold_ = sample.hash;
       return;
@@ -117,8 +117,8 @@ void MissRatioCurve::mark_most_recent(std::uint32_t slot, std::uint64_t bytes) {
 }
 
 void MissRatioCurve::compact_positions() {
-  // Those without a position are being placed.
-  std::vector<std::pair<std::uint32_t, std::uint32_t>> order;  // position, slot
+  // Skip keys with position 0: they are being moved to the most recent position.
+  std::vector<std::pair<std::uint32_t, std::uint32_t>> order;  // (position, slot) pairs
   order.reserve(sampled_keys_.size());
   for (std::uint32_t slot = 0; slot < sampled_keys_.size(); ++slot) {
     if (sampled_keys_[slot].position != 0) order.emplace_back(sampled_keys_[slot].position, slot);
@@ -142,15 +142,15 @@ std::uint64_t MissRatioCurve::fenwick_prefix_sum(std::uint32_t position) const {
   return sum;
 }
 
-// Where the hash is in the table, or the empty place where it would be. The high bits of sampled hashes are
-// alike, so the low ones say where to look.
+// Returns the table index of `hash`, or the empty slot where it belongs. Indexes by the low bits, because
+// sampled hashes share their high bits.
 std::size_t MissRatioCurve::find(std::uint64_t hash) const {
   std::size_t at = hash & (table_.size() - 1);
   while (table_[at] != kNone && sampled_keys_[table_[at]].hash != hash) at = (at + 1) & (table_.size() - 1);
   return at;
 }
 
-// Closes the gap by moving back who was pushed past it (Knuth, volume 3, section 6.4, algorithm R).
+// Deletes by shifting displaced entries back into the gap (Knuth, volume 3, section 6.4, algorithm R).
 void MissRatioCurve::erase_from_table(std::size_t at) {
   CHECK(table_[at] != kNone);
   const std::size_t mask = table_.size() - 1;
@@ -178,8 +178,8 @@ MissRatioCurve::Curve MissRatioCurve::evaluate_at(std::span<const std::uint64_t>
   curve.samples = sampled_keys_.size();
   curve.rate = static_cast<double>(threshold_) * 0x1p-64;
   if (requests_ < 1 || sampled_weight_ == 0) return curve;
-  // A few keys make most requests; whether they were among the sampled ones shows in how many requests there
-  // were. The difference has the shortest distances (SHARDS-adj).
+  // SHARDS-adj correction: a few hot keys cause most requests, so the sampled weight may differ from the real
+  // request count. Attribute the difference to the shortest distances.
   const double missing = requests_ - sampled_weight_;
   for (const std::uint64_t size : sizes) {
     const std::size_t last = histogram_bucket(static_cast<double>(size));

@@ -10,27 +10,25 @@
 
 namespace meridian {
 
-// Estimates the miss ratio for other cache sizes, from the stack distances of an LRU cache, by bytes, of a
-// sample of the keys (fixed-size SHARDS with its correction: Waldspurger et al., "Efficient MRC construction
-// with SHARDS", FAST 2015). A key is sampled for good if its hash is below a threshold, which falls as more
-// keys come than there is room for; each sampled request represents those that were skipped. Older requests
-// count half.
+// Estimates the miss ratio at other cache sizes from the LRU stack distances, in bytes, of a sample of keys
+// (fixed-size SHARDS with its correction: Waldspurger et al., "Efficient MRC construction with SHARDS", FAST
+// 2015). A key is sampled if its hash is below a threshold, which drops when the sample is full; each sampled
+// request also represents the skipped ones. The weight of older requests is halved periodically.
 //
-// Any thread may call it, under a lock of its own. Requests come by way of a MissRatioSampler, which takes
-// the lock once for sixteen that are sampled: while there is room for every key, these are sixteen requests;
-// with a million keys and 16384 samples, about a thousand.
+// Thread-safe. Requests arrive through a MissRatioSampler, which takes the lock once per 16 sampled requests:
+// about once per thousand requests with a million keys and 16384 samples.
 class MissRatioCurve {
  public:
   struct Sample {
     std::uint64_t hash = 0;  // hash_of_key(key)
     std::uint64_t bytes = 0;
   };
-  // Uses at most `memory_bytes`, including its own size; with too little for a useful sample it takes none
-  // and samples nothing.
+  // Uses at most `memory_bytes`, including its own size. If that is too little for a useful sample, sampling
+  // is disabled.
   explicit MissRatioCurve(std::size_t memory_bytes);
 
-  // Samples of `requests` requests; those whose hash is not below the threshold are left out. Returns the
-  // threshold from now on.
+  // Adds the samples drawn from `requests` requests, ignoring those whose hash is not below the threshold.
+  // Returns the new threshold.
   std::uint64_t add(std::span<const Sample> samples, std::uint64_t requests) EXCLUDES(mutex_);
 
   struct Point {
@@ -38,17 +36,17 @@ class MissRatioCurve {
     double miss_ratio = 1;
   };
   struct Curve {
-    double requests = 0;  // that it stands for
+    double requests = 0;  // number of requests that the curve represents
     std::size_t samples = 0;
     double rate = 0;            // the share of keys that is sampled
-    std::vector<Point> points;  // in the order asked for; none before the first requests
+    std::vector<Point> points;  // one per requested size, in order; empty until requests were seen
   };
   Curve evaluate_at(std::span<const std::uint64_t> sizes) const EXCLUDES(mutex_);
   std::size_t footprint_bytes() const;
 
   static constexpr std::size_t kMinSamples = 256;
   static constexpr std::size_t kMaxSamples = 16'384;
-  // After so many sampled requests for each sample, all that was counted before counts half.
+  // All weights are halved after this many sampled requests per sample slot.
   static constexpr std::size_t kHalveAfter = 64;
 
  private:
@@ -61,7 +59,7 @@ class MissRatioCurve {
   struct SampledKey {
     std::uint64_t hash = 0;
     std::uint64_t bytes = 0;
-    std::uint32_t position = 0;  // in the order of last requests, from 1
+    std::uint32_t position = 0;  // 1-based position in order of last access
   };
   struct HeapEntry {
     std::uint64_t hash;
@@ -73,29 +71,29 @@ class MissRatioCurve {
   static std::size_t bytes_per_sample();
   void record_access(const Sample& sample) REQUIRES(mutex_);
   void insert(const Sample& sample) REQUIRES(mutex_);
-  // Returns the freed slot.
+  // Evicts the sampled key with the highest hash and returns its slot.
   std::uint32_t evict_highest_hash() REQUIRES(mutex_);
   void halve_weights() REQUIRES(mutex_);
   void mark_most_recent(std::uint32_t slot, std::uint64_t bytes) REQUIRES(mutex_);
   void compact_positions() REQUIRES(mutex_);
-  // Sums of bytes over positions (Fenwick, 1994); additions wrap around and so may subtract.
+  // Fenwick tree (1994) of bytes by position. Unsigned wraparound allows subtraction.
   void fenwick_add(std::uint32_t position, std::uint64_t bytes) REQUIRES(mutex_);
   std::uint64_t fenwick_prefix_sum(std::uint32_t position) const REQUIRES(mutex_);
   std::size_t find(std::uint64_t hash) const REQUIRES(mutex_);
   void erase_from_table(std::size_t at) REQUIRES(mutex_);
 
   const std::size_t max_samples_;
-  // Guards the sample of requests that the curve is made of. Held for a batch of sixteen sampled requests,
-  // and while a scrape reads.
+  // Guards the sampled keys and weights. Held for one batch of 16 samples, and while a scrape reads the
+  // curve.
   mutable Mutex mutex_;
   std::uint64_t threshold_ GUARDED_BY(mutex_);
   std::vector<SampledKey> sampled_keys_ GUARDED_BY(mutex_);
-  std::vector<std::uint32_t> table_ GUARDED_BY(mutex_);  // slots by hash, open addressing
-  std::vector<HeapEntry> by_hash_ GUARDED_BY(mutex_);    // a heap, highest first
-  std::vector<std::uint64_t> sums_ GUARDED_BY(mutex_);   // by position
+  std::vector<std::uint32_t> table_ GUARDED_BY(mutex_);  // open-addressing hash table of slot numbers
+  std::vector<HeapEntry> by_hash_ GUARDED_BY(mutex_);    // max-heap by hash
+  std::vector<std::uint64_t> sums_ GUARDED_BY(mutex_);   // Fenwick tree of bytes by position
   std::uint32_t last_position_ GUARDED_BY(mutex_) = 0;
-  std::array<double, kSteps> weights_ GUARDED_BY(mutex_){};  // of requests, by stack distance
-  double sampled_weight_ GUARDED_BY(mutex_) = 0;             // of all sampled requests
+  std::array<double, kSteps> weights_ GUARDED_BY(mutex_){};  // histogram of requests by stack distance
+  double sampled_weight_ GUARDED_BY(mutex_) = 0;             // total weight of all sampled requests
   double requests_ GUARDED_BY(mutex_) = 0;
   std::size_t since_halved_ GUARDED_BY(mutex_) = 0;
 };
@@ -105,7 +103,7 @@ class MissRatioCurve {
 class MissRatioSampler {
  public:
   explicit MissRatioSampler(MissRatioCurve& curve) : curve_(curve), threshold_(curve.add({}, 0)) {}
-  // Counts a request; true: it is one of the sample, and take() wants to know its size.
+  // Counts a request. Returns true if its key is sampled; the caller must then pass its size to take().
   bool should_sample(std::uint64_t hash) {
     ++requests_;
     return hash < threshold_;

@@ -31,7 +31,7 @@ void* allocate(std::size_t size) {
   return memory;
 }
 
-// The allocations that the slices keep alive, each once.
+// Returns the total size of the distinct blocks that the buffers keep alive.
 std::size_t block_bytes(std::span<const SharedBytes> body) {
   if (body.size() == 1) return body[0].owner ? body[0].owner->footprint_bytes() : 0;
   std::vector<const RefCounted*> owners;

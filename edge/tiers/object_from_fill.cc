@@ -4,20 +4,19 @@
 
 #include "edge/tiers/object.h"
 
-// How a body that was read from an origin becomes what is stored. A block is kept when the body fills most of
-// it; otherwise a stored object would pin memory that holds nothing of it (framing, the next response, unused
-// room).
+// Converts a body read from an origin into its stored form. A read block is retained only if the body fills
+// most of it; otherwise the object would pin unrelated memory (framing, the next response, unused capacity).
 
 namespace meridian {
 namespace {
 
-// Of a kept block at most one part in this many may hold something else.
+// A block is retained only if at most 1/kWasteShare of it holds other data.
 constexpr std::size_t kWasteShare = 8;
 // Copied parts go into blocks of at most this size, so that no single allocation has to be huge.
 constexpr std::size_t kCopyBlock = 256 * 1024;
 
-// Slices shorter than this on average cost too much in the list: a body in tiny chunks is better copied
-// together.
+// A body whose buffers are on average shorter than this is copied, because the list of references would cost
+// too much.
 constexpr std::size_t kMinSlice = 1024;
 
 bool worth_keeping(const RefCounted* owner, std::size_t used, std::size_t slices) {
@@ -36,7 +35,7 @@ class BodyPacker {
   std::vector<SharedBytes> packed;
 
  private:
-  // One run of slices of the same owner. Returns how many slices it has.
+  // Processes one run of buffers that share a block. Returns the number of buffers consumed.
   std::size_t take_run(std::span<const SharedBytes> body) {
     const RefCounted* owner = body[0].owner.get();
     std::size_t count = 0;
@@ -87,7 +86,7 @@ class BodyPacker {
     pending_bytes_ = 0;
   }
 
-  std::vector<std::string_view> pending_;  // neighbours in the body that will share one new block
+  std::vector<std::string_view> pending_;  // adjacent body parts to be copied into one new block
   std::size_t pending_bytes_ = 0;
 };
 

@@ -18,7 +18,7 @@ Ref<const Object> ObjectShard::find(std::uint64_t hash, std::string_view key) {
   }
   ++lookups_.hits;
   Node& node = nodes_[link - 1];
-  // Popular objects stay at the top: their line is not written again.
+  // The counter saturates, so hits on popular objects do not dirty the CPU cache line.
   if ((node.fingerprint_and_frequency & kFrequencyMask) < EvictionPolicy::kMaxFrequency) {
     ++node.fingerprint_and_frequency;
   }
@@ -76,7 +76,7 @@ void ObjectShard::add_bucket() {
   buckets_.grow_to_include(fresh);
   if (bucket_count_ == 2 * round_) round_ *= 2;
   if (fresh == 0) return;
-  // The new bucket takes over what its twin of the last round held for it.
+  // Linear hashing split: move the entries that now map to the new bucket out of its parent bucket.
   Link* from = &buckets_[fresh & (std::bit_floor(fresh) - 1)];
   Link* to = &buckets_[fresh];
   while (*from != 0) {

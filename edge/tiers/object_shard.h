@@ -21,7 +21,7 @@ class alignas(64) ObjectShard {
   using NodeId = std::uint32_t;
   struct InsertResult {
     NodeId node;
-    std::size_t grown_bytes;  // memory by which the index has grown
+    std::size_t grown_bytes;  // bytes by which the index grew
   };
   struct LookupCounts {
     std::uint64_t hits = 0;
@@ -33,17 +33,17 @@ class alignas(64) ObjectShard {
   ObjectShard& operator=(const ObjectShard&) = delete;
   ~ObjectShard() { clear(); }
 
-  // The hit path. `hash` spreads over all bits; the shard uses the low 30.
+  // Looks up a key on the cache hit path. `hash` must be well mixed; the shard uses its low 30 bits.
   Ref<const Object> find(std::uint64_t hash, std::string_view key) EXCLUDES(mutex_);
   LookupCounts lookup_counts() const EXCLUDES(mutex_);
 
-  // --- for writers, one at a time ---
+  // The following functions are for writers, which the caller must serialise.
   std::optional<NodeId> locate(std::uint64_t hash, std::string_view key) const EXCLUDES(mutex_);
   InsertResult insert(std::uint64_t hash, Ref<const Object> object) EXCLUDES(mutex_);
   // Replaces the node's object by another of the same key; its hits are kept.
   Ref<const Object> exchange(NodeId node, Ref<const Object> object) EXCLUDES(mutex_);
   Ref<const Object> extract(NodeId node) EXCLUDES(mutex_);
-  // Valid until the node changes, which only a writer does.
+  // Returns the node's object. The reference is valid until a writer changes the node.
   const Object& object(NodeId node) const EXCLUDES(mutex_);
   unsigned frequency(NodeId node) const EXCLUDES(mutex_);
   void set_frequency(NodeId node, unsigned frequency) EXCLUDES(mutex_);
@@ -54,9 +54,9 @@ class alignas(64) ObjectShard {
   // Decrements the counts that are at their maximum, of up to `most` nodes from `from` on. Returns the node
   // to continue with; 0 after the last one. Any thread.
   NodeId decay_saturated_counts(NodeId from, std::size_t max_nodes) EXCLUDES(mutex_);
-  // Whether the key of `object` has exactly this object. Any thread.
+  // Returns true if the object's key maps to this exact instance. Thread-safe.
   bool holds_instance(std::uint64_t hash, const Object& object) const EXCLUDES(mutex_);
-  // Drops everything, memory of the index included.
+  // Removes all objects and frees the index memory.
   void clear() EXCLUDES(mutex_);
   std::size_t footprint_bytes() const EXCLUDES(mutex_);
 
@@ -86,16 +86,16 @@ class alignas(64) ObjectShard {
     return nodes_.footprint_bytes() + buckets_.footprint_bytes();
   }
 
-  // Guards the index of one shard. Held for a few instructions: the only lock of a hit. The SSD log asks
-  // under its own lock.
+  // Guards this shard's index. The only lock on the hit path, held for a few instructions. The SSD log calls
+  // in while holding its own lock.
   mutable Mutex mutex_;
   PagedArray<Link, 256> buckets_ GUARDED_BY(mutex_);
   PagedArray<Node, 128> nodes_ GUARDED_BY(mutex_);
   std::size_t bucket_count_ GUARDED_BY(mutex_) = 0;
   std::size_t round_ GUARDED_BY(mutex_) = 1;  // the largest power of two that is not above bucket_count_
   std::size_t object_count_ GUARDED_BY(mutex_) = 0;
-  NodeId fresh_node_ GUARDED_BY(mutex_) = 0;  // nodes from here on have never been used
-  Link free_ GUARDED_BY(mutex_) = 0;          // chain of nodes to use again
+  NodeId fresh_node_ GUARDED_BY(mutex_) = 0;  // first node that has never been used
+  Link free_ GUARDED_BY(mutex_) = 0;          // head of the free list of nodes
   LookupCounts lookups_ GUARDED_BY(mutex_);
 };
 

@@ -6,8 +6,8 @@
 
 namespace meridian {
 
-// An array that grows by pages and never moves what it holds: growing costs the same at a thousand items as
-// at a hundred million, and wastes less than a page. Not thread-safe.
+// An array that grows by pages and never moves its elements, so the cost of growing is constant and less than
+// a page is wasted. Not thread-safe.
 template <class T, std::size_t kPageItems>
 class PagedArray {
   static_assert((kPageItems & (kPageItems - 1)) == 0, "a power of two makes the index cheap");
@@ -16,7 +16,7 @@ class PagedArray {
   T& operator[](std::size_t i) { return pages_[i / kPageItems][i % kPageItems]; }
   const T& operator[](std::size_t i) const { return pages_[i / kPageItems][i % kPageItems]; }
   std::size_t size() const { return pages_.size() * kPageItems; }
-  // Makes room for the item at `index`; new items are value-initialised.
+  // Grows the array to include `index`. New items are value-initialised.
   void grow_to_include(std::size_t index) {
     while (index >= size()) pages_.push_back(std::make_unique<T[]>(kPageItems));
   }

@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::uint64_t kBytesPerShard = 4ULL << 20U;
 constexpr std::uint64_t kMaxShards = 256;
-// Index and queues keep the memory of the largest number of objects they held. A smaller capacity of which
-// that would take more than one part in this many has them built anew.
+// The index and queues never shrink by themselves. They are rebuilt if they would exceed 1/kMaxOverheadShare
+// of a reduced capacity.
 constexpr std::uint64_t kMaxOverheadShare = 8;
 
 // The number of objects that one step of a walk reads under a shard's lock.
@@ -37,7 +37,7 @@ std::uint64_t random_seed() {
 
 }  // namespace
 
-// Answers the policy's questions about the objects, while the writers' lock is held.
+// Gives the eviction policy access to object attributes. Used while the writer lock is held.
 class RamTier::Entries final : public EvictionPolicy::EntryAccessor {
  public:
   explicit Entries(const RamTier& tier) : tier_(tier) {}
@@ -66,8 +66,7 @@ RamTier::RamTier(Options options)
 RamTier::~RamTier() = default;
 
 RamTier::KeyLocation RamTier::locate_key(std::uint64_t hash) const {
-  // Keys come from clients, and their hash is no secret. The seed keeps chosen keys from meeting in one
-  // chain.
+  // Mix in a random seed to prevent hash flooding: clients choose the keys, and the key hash is public.
   const auto product = static_cast<unsigned __int128>(hash ^ seed_) * 0x9E3779B97F4A7C15ULL;
   const std::uint64_t spread =
       static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64U);
@@ -135,7 +134,7 @@ Ref<const Object> RamTier::put_locked(const Ref<const Object>& object, std::uint
     evict_to_fit(bytes, evicted);
     insert(place, object, bytes);
   }
-  // The index may have grown by a page, or the object by a new head.
+  // Evict again: the index may have grown by a page, or the replacement object may be larger.
   evict_to_fit(0, evicted);
   return replaced;
 }

@@ -12,44 +12,41 @@
 
 namespace meridian {
 
-// The hot tier, shared by all workers. Lookups go to one of many index shards and hold its lock for a few
-// instructions; changes (one per fill) are serialised by a separate lock, which keeps the order of eviction
-// and the sum of bytes exact over all shards. Bytes count everything: the objects as the allocator rounds
-// them, index, queues and ghosts; the sum never passes the capacity after an insert has returned. Lock order:
-// writers, then a shard. Objects are freed outside both.
+// The in-memory cache tier, shared by all workers. A lookup briefly locks one of many index shards. Writes
+// (one per fill) are serialised by a separate lock, which keeps the eviction order and the byte total exact
+// across shards. The total includes allocator rounding, the index, queues and ghost entries, and never
+// exceeds the capacity after an insert returns. Lock order: the writer lock, then a shard. Objects are freed
+// outside both.
 class RamTier final : public Tier {
  public:
   struct Evicted {
     Ref<const Object> object;
-    bool reused = false;  // EvictionPolicy::Victim
+    bool reused = false;  // see EvictionPolicy::Victim::reused
   };
   struct Options {
     std::uint64_t capacity_bytes = 256ULL << 20U;
     double max_object_share = 0.1;  // an object larger than this share of the capacity is refused
-    unsigned shards = 0;            // a power of two; 0: by capacity
-    // Receives the objects that are evicted for lack of room, on the thread whose insert needed the room,
-    // outside all locks.
+    unsigned shards = 0;            // a power of two; 0 derives it from the capacity
+    // Called for each evicted object, on the thread whose insert caused the eviction, with no locks held.
     std::function<void(Evicted)> on_evict = {};
   };
   explicit RamTier(Options options);
   ~RamTier() override;
 
-  // The hit path: no allocation, one short lock. `hash` is hash_of_key(key).
+  // Looks up a key without allocating, under one short lock. `hash` is hash_of_key(key).
   Ref<const Object> find(std::uint64_t hash, std::string_view key);
-  // Stores the object only if `still_valid` returns true. `still_valid` is called under the writers' lock, so
-  // it must be short and take no lock that is held while this tier is called. An invalidation first makes
-  // `still_valid` return false and then removes the key. So an invalidated object can never be found. Returns
-  // false if `still_valid` did; then nothing has changed.
+  // Stores the object only if `still_valid` returns true; otherwise changes nothing and returns false.
+  // `still_valid` runs under the writer lock, so it must be short and take no lock that callers of this tier
+  // hold. An invalidation first makes `still_valid` return false and then removes the key, so an invalidated
+  // object can never be found.
   bool put_if(const Ref<const Object>& object, const std::function<bool()>& still_valid);
-  // The same, but only if the key has no object, because an existing object is newer than one that was found
-  // elsewhere.
+  // Like put_if(), but only if the key is absent: an object in RAM is newer than one found in another tier.
   bool put_if_absent(const Ref<const Object>& object, const std::function<bool()>& still_valid);
-  // Removes the key of `object` only if it still has exactly this object. Returns false if it has another
-  // one.
+  // Removes the key only if it still maps to this exact object. Returns false if it maps to another object.
   bool remove_if_current(const Object& object);
-  // Whether the key has an object. This does not count as a lookup.
+  // Returns true if the key is present. Does not count as a lookup.
   bool has(std::uint64_t hash, std::string_view key) const;
-  // Whether the key of `object` has exactly this object. This does not count as a lookup.
+  // Returns true if the object's key maps to this exact instance. Does not count as a lookup.
   bool holds_instance(const Object& object) const;
   // Replaces `expected` by `next`, which has the same key. Returns false, and changes nothing, if the key has
   // another object by now, or if `next` is too large.
@@ -60,18 +57,17 @@ class RamTier final : public Tier {
   // forgets which objects were popular.
   void set_capacity(std::uint64_t capacity_bytes);
 
-  // Iterates over all objects in small steps. Each step adds some objects to `to`, perhaps none. Objects that
-  // are added or removed meanwhile may be seen or not. Returns false at the end; `place` is then the
-  // beginning of the next iteration. With a frequency (EvictionPolicy), only objects that were requested so
-  // often are added.
+  // Cursor for walk(), which scans all objects in small steps. Each step appends zero or more objects to
+  // `to`, optionally only those with the given hit count. Objects added or removed meanwhile may or may not
+  // be seen. At the end, walk() returns false and resets the cursor.
   struct ScanCursor {
     unsigned shard = 0;
     ObjectShard::NodeId node = 0;
   };
   bool scan_step(ScanCursor& place, std::vector<Ref<const Object>>& to,
                  std::optional<unsigned> frequency = {}) const;
-  // Iterates in the same way, and decrements each count that is at its maximum. Objects that are requested
-  // again soon then stand out. The others lose one of their further rounds before eviction.
+  // Scans like walk() and decrements each saturated hit count, so that objects requested again soon stand
+  // out. The others lose one reinsertion before eviction.
   bool decay_saturated_counts(ScanCursor& place);
 
   std::string_view name() const override { return "ram"; }
@@ -96,7 +92,7 @@ class RamTier final : public Tier {
   ObjectShard& shard_of(EntryId id) const { return shards_[id & (shard_count_ - 1)]; }
   ObjectShard::NodeId node_of(EntryId id) const { return id >> shard_bits_; }
 
-  // Moves to the next shard at the end of one. Returns false if there is none.
+  // Advances the cursor to the next shard if the current one is finished. Returns false after the last shard.
   bool advance_cursor(ScanCursor& place) const;
   std::uint64_t overhead_bytes() const REQUIRES(writers_);
   std::uint64_t used_bytes() const REQUIRES(writers_) { return overhead_bytes() + object_bytes_; }
@@ -123,12 +119,12 @@ class RamTier final : public Tier {
   const unsigned shard_bits_;
   const std::unique_ptr<ObjectShard[]> shards_;
   std::atomic<std::uint64_t> max_object_bytes_{0};
-  std::atomic<std::uint64_t> capacity_bytes_{0};  // changed under writers_
+  std::atomic<std::uint64_t> capacity_bytes_{0};  // written only under `writers_`
 
-  // Guards the order of eviction and the sum of bytes. Held for one insertion or removal. Taken before a
-  // shard's.
+  // Guards the eviction order and the byte totals. Held for one insertion or removal. Acquired before any
+  // shard lock.
   mutable Mutex writers_;
-  std::unique_ptr<EvictionPolicy> policy_ GUARDED_BY(writers_);  // names objects by id_of()
+  std::unique_ptr<EvictionPolicy> policy_ GUARDED_BY(writers_);  // identifies objects by id_of()
   std::uint64_t object_bytes_ GUARDED_BY(writers_) = 0;
   std::uint64_t index_bytes_ GUARDED_BY(writers_) = 0;
   TierStats counts_ GUARDED_BY(writers_);

@@ -11,21 +11,21 @@ namespace meridian {
 
 struct TierStats {
   std::uint64_t objects = 0;
-  std::uint64_t bytes = 0;  // in total, including overhead
+  std::uint64_t bytes = 0;  // total bytes used, including overhead
   std::uint64_t capacity_bytes = 0;
   std::uint64_t hits = 0, misses = 0;
   std::uint64_t inserts = 0, evictions = 0, rejections = 0;
 };
 
-// A storage for objects. Every implementation passes tests/contract/tier_contract.h. A tier may drop anything
-// at any time and may refuse an insert; an object that it returns is complete, belongs to the key, and is
-// unchanged.
+// Interface of a cache tier. Every implementation passes tests/contract/tier_contract.h. A tier may drop any
+// object at any time and may refuse an insert; an object that it returns is complete, belongs to the key, and
+// is unchanged.
 class Tier {
  public:
   virtual ~Tier() = default;
   virtual std::string_view name() const = 0;  // "ram", "ssd", "memcached"
-  // Calls `done` once, perhaps inside get(); an empty Ref is a miss. Failures of the tier count as misses and
-  // are counted.
+  // Looks up a key and calls `done` once, possibly synchronously. An empty Ref is a miss. Tier failures are
+  // counted and reported as misses.
   virtual void get(std::string_view key, std::function<void(Ref<const Object>)> done) = 0;
   // Stores an object and replaces the previous one of the key.
   virtual void put(Ref<const Object> object) = 0;

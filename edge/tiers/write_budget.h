@@ -12,14 +12,14 @@ class WriteBudget {
   static constexpr std::int64_t kDayMs = 86'400'000;
   static constexpr std::int64_t kBurstMs = 3'600'000;
 
-  // 0: without limit. Starts with a full bucket.
+  // A `bytes_per_day` of 0 means unlimited. The bucket starts full.
   WriteBudget(std::uint64_t bytes_per_day, std::int64_t now_ms);
-  // The share of the bucket that is used up: 0 when it is full, 1 when nothing is left.
+  // Returns the used fraction of the token bucket: 0 when it is full, 1 when it is empty.
   double used_fraction(std::int64_t now_ms);
   // Takes bytes from the bucket before a write; returns false when the bucket is empty. The last write may
   // take more than is left and create a debt, so that an object larger than the bucket can be written at all.
   bool try_consume(std::uint64_t bytes, std::int64_t now_ms);
-  // Takes bytes for a write that happens in any case.
+  // Deducts bytes unconditionally, for a write that cannot be skipped.
   void charge(std::uint64_t bytes, std::int64_t now_ms);
   // Changes the budget; the remaining bytes change in proportion.
   void set_rate(std::uint64_t bytes_per_day, std::int64_t now_ms);

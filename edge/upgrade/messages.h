@@ -9,19 +9,19 @@ namespace meridian::edge {
 // changes its meaning, and unknown values are ignored. The first releases know only kServes, and give their
 // successor a pipe, which cannot carry a reply.
 enum class UpgradeMessage : char {
-  // From the successor.
+  // Messages sent by the successor.
   kServing = 'R',
   kRequestSsd = 'S',       // answered by kSsdReleased or kSsdKept
   kReturnSsd = 'B',        // answered by kSsdKept
-  kRequestRemovals = 'A',  // answered by all removals so far, and kToldRemovals
-  // To the successor.
+  kRequestRemovals = 'A',  // answered by all removals so far, then kToldRemovals
+  // Messages sent to the successor.
   kSsdReleased = 'G',
   kSsdKept = 'K',
-  kRemoved = 'X',  // a key follows
+  kRemoved = 'X',  // followed by the removed key
   kEndOfRemovals = 'T',
   kMayWrite = 'W',  // answers kServes: from now on the successor owns the tier
 };
-// The type byte and the longest key.
+// Maximum packet size: the type byte plus the longest key.
 inline constexpr std::size_t kMaxPacketBytes = 1 + (64 << 10);
 
 }  // namespace meridian::edge

@@ -23,7 +23,7 @@ std::string take_variable(const char* name) {
   return value;
 }
 
-// The first releases hand a pipe over.
+// Returns true if `fd` is a packet socket. The earliest releases pass a one-way pipe instead.
 bool can_answer(int fd) {
   int type = 0;
   socklen_t size = sizeof type;

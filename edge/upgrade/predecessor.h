@@ -23,19 +23,19 @@ class PredecessorProcess final : public FdHandler {
   PredecessorProcess(const PredecessorProcess&) = delete;
   PredecessorProcess& operator=(const PredecessorProcess&) = delete;
 
-  // The listening sockets that the predecessor has handed over.
+  // Returns the listening sockets inherited from the predecessor.
   InheritedSockets sockets() const { return InheritedSockets::parse(sockets_); }
 
   // Returns false if there is no predecessor, or if its release is too old to reply.
   bool can_reply() const { return can_reply_; }
 
-  // --- Call these before the loop runs. They block until the predecessor replies or exits. ---
-  // Requests the SSD tier, and returns whether the predecessor has released it. That process may take the
-  // tier back until follow() says that this process may write.
+  // Requests the SSD tier and returns true if the predecessor released it. The predecessor may take it back
+  // until follow() grants write access. Call this and the next two functions before the loop runs: they block
+  // until the predecessor replies or exits.
   bool request_ssd_release();
-  // Gives the tier back. This process must have closed it.
+  // Returns the SSD tier to the predecessor. This process must have closed it.
   void return_ssd();
-  // Calls `removed` for each key that it has removed since it released the tier.
+  // Calls `removed` for each key that the predecessor has removed since it released the tier.
   void fetch_removed_keys(const Removed& removed);
 
   // Notifies the predecessor that this process serves, so that it drains.

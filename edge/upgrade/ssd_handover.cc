@@ -26,7 +26,7 @@ SsdHandover::~SsdHandover() {
 
 void SsdHandover::release(std::int64_t copy_ms, std::function<void(bool)> done) {
   if (state_ != State::kOurs) {
-    // Another successor has failed a moment ago.
+    // The tier is still being reclaimed from a failed successor; release it again afterwards.
     taken_back_ = [this, copy_ms, done = std::move(done)] { release(copy_ms, done); };
     return;
   }

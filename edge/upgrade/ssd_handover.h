@@ -23,10 +23,10 @@ class SsdHandover {
 
   // Returns true if this process owns the tier and no handover is in progress.
   bool owns_tier() const { return state_ == State::kOurs; }
-  // Copies memory to the tier, for no longer than `copy_ms`, and releases the tier. Calls `done` once, never
-  // inside this call, unless take_back() comes first. The argument is false if this process keeps the tier.
+  // Copies RAM objects to the tier for at most `copy_ms`, then releases the tier. Calls `done` once, never
+  // synchronously, unless take_back() comes first. The argument is false if this process keeps the tier.
   void release(std::int64_t copy_ms, std::function<void(bool)> done);
-  // Calls `done`, perhaps inside this call, when the tier is this process's again.
+  // Reclaims the tier and calls `done`, possibly synchronously, once this process owns it again.
   void reclaim_tier(std::function<void()> done);
   // `removed` is called on the loop when the removal feed has keys for the successor.
   void set_removals_callback(std::function<void()> removed) { removed_ = std::move(removed); }
@@ -44,12 +44,12 @@ class SsdHandover {
   ColdTiers& cold_;
   SsdCopier& copier_;
   State state_ = State::kOurs;
-  bool is_wanted_ = false;  // by the other process
+  bool is_wanted_ = false;  // the successor is waiting for the tier or has it
   std::function<void(bool)> released_;
   std::function<void()> taken_back_;
   std::function<void()> removed_;
-  Timer timeout_;  // for flushing the tier to disk
-  Timer retry_;    // while the kernel has not closed the other process's file
+  Timer timeout_;  // limits the time for flushing the tier to disk
+  Timer retry_;    // retries the lock until the kernel has closed the other process's file
   std::thread writer_;
   const std::shared_ptr<SsdHandover*> self_ = std::make_shared<SsdHandover*>(this);
 };

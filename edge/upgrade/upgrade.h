@@ -15,10 +15,10 @@
 
 namespace meridian::edge {
 
-// Replaces the binary without refusing a connection. The running process starts its successor as a sibling
-// process, with the open listening sockets. When the successor is ready to listen, it asks for the SSD tier.
-// When it reports that it serves, the old process drains, and reports to the successor the keys that it
-// removes meanwhile. On the main thread's loop.
+// Performs a zero-downtime binary upgrade. The running process starts its successor as a sibling process and
+// passes it the listening sockets. When the successor is ready to listen, it requests the SSD tier. Once it
+// is serving, the old process drains and forwards the keys that it removes meanwhile. Runs on the main event
+// loop.
 class Upgrade final : public FdHandler {
  public:
   // `program` and `arguments` are those that this process was started with; the program is looked up again by
@@ -37,7 +37,7 @@ class Upgrade final : public FdHandler {
   // Returns the PID of the latest successor.
   int successor_pid() const { return child_; }
 
-  // The environment of a successor: its listening sockets, and its end of the socket pair.
+  // Environment variables that pass the listening sockets and one end of the socket pair to the successor.
   static constexpr char kSocketsVariable[] = "MERIDIAN_LISTEN_FDS";
   static constexpr char kReadyVariable[] = "MERIDIAN_READY_FD";
 
@@ -60,7 +60,7 @@ class Upgrade final : public FdHandler {
   std::int64_t copy_ms_ = 0;
   int socket_ = -1;
   int child_ = -1;
-  int child_pidfd_ = -1;  // readable when the successor has ended
+  int child_pidfd_ = -1;  // pidfd; readable once the successor has exited
   std::deque<std::string> unsent_;
   Timer timeout_;  // a successor that is silent for this long is abandoned
   std::unique_ptr<FdWatch> watch_;

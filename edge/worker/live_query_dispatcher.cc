@@ -10,7 +10,7 @@ namespace meridian::edge {
 namespace {
 
 struct Gathered {
-  std::size_t left = 0;  // workers that have not answered
+  std::size_t left = 0;  // workers that have not replied yet
   std::vector<live::PartialQueryResult> parts;
   live::LiveRequestSource::Done done;
 };

@@ -12,7 +12,7 @@ namespace meridian::edge {
 // thread, which stops after the workers have stopped and before they are destroyed.
 class LiveQueryDispatcher final : public live::LiveRequestSource {
  public:
-  // Call this before the first query.
+  // Registers a worker. Call before the first query.
   void add(EventLoop& loop, Worker& worker) { workers_.push_back({&loop, &worker}); }
 
   void set_queries(const live::ActiveQueries& questions) override;

@@ -8,12 +8,12 @@
 
 namespace meridian::edge {
 
-// The state of this edge that its workers report to observers. Any thread.
+// The state of this edge that its workers report in responses to health probes. Thread-safe.
 class ProbeStatus {
  public:
   explicit ProbeStatus(const SiteSeriesRegistry& series) : failing_(series) {}
 
-  // Sets whether an operator drains this edge.
+  // Sets whether an operator is draining this edge.
   void set_draining(bool is_draining) { is_draining_.store(is_draining, std::memory_order_relaxed); }
   wire::EdgeCondition condition(std::int64_t now_ms) {
     return {is_draining_.load(std::memory_order_relaxed), failing_.failing_site_tokens(now_ms)};

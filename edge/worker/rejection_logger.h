@@ -15,7 +15,7 @@ class RejectionLogger {
   using Say = std::function<void(const std::string&)>;
   explicit RejectionLogger(Say say) : say_(std::move(say)) {}
 
-  // `why` names the limit that was reached.
+  // Counts a rejected connection. `why` names the limit that was reached.
   void record_rejection(std::int64_t now_ms, const std::string& why) {
     count_.fetch_add(1, std::memory_order_relaxed);
     if (!pacer_.should_log(now_ms)) return;
@@ -24,7 +24,7 @@ class RejectionLogger {
 
  private:
   const Say say_;
-  std::atomic<std::uint64_t> count_{0};  // since the last message
+  std::atomic<std::uint64_t> count_{0};  // rejections since the last log message
   LogRateLimiter pacer_;
 };
 

@@ -13,8 +13,8 @@ std::uint64_t ReservedConnections::add(http::ServerConnection& connection) {
   return last_id_;
 }
 
-// Without this, an HTTP/2 client would keep getting 503 after descriptors have become free. Each connection
-// is drained only once, because every call restarts its grace period.
+// Drains connections past their lifetime; otherwise an HTTP/2 client would keep getting 503 after descriptors
+// become free. Each connection is drained only once, because every call restarts its grace period.
 void ReservedConnections::drain_expired() {
   for (auto next = entries_.upper_bound(last_drained_);
        next != entries_.end() && loop_.now_ms() - next->second.since_ms >= kReservedLifetimeMs;
@@ -25,7 +25,8 @@ void ReservedConnections::drain_expired() {
   if (!entries_.empty()) timer_.arm(kReservedLifetimeMs / 2);
 }
 
-// A request checks the pressure before it first suspends, so the override is needed only during this call.
+// A request checks the load-shedding state before it first suspends, so the override is needed only during
+// this call.
 void ReservedConnections::on_request(http::Exchange& exchange) {
   exchange.close_after_response();
   const limits::ShedLevel usual = pressure_;

@@ -20,13 +20,13 @@ class ReservedConnections final : public http::ConnectionHost {
   ReservedConnections(EventLoop& loop, http::ConnectionHost& worker, limits::ShedLevel& pressure)
       : loop_(loop), worker_(worker), pressure_(pressure), timer_(loop, [this] { drain_expired(); }) {}
 
-  // Returns the connection's ID, which is never 0.
+  // Registers a connection and returns its ID, which is never 0.
   std::uint64_t add(http::ServerConnection& connection);
   void replace(std::uint64_t id, http::ServerConnection& by) { entries_.at(id).connection = &by; }
   void remove(std::uint64_t id) { entries_.erase(id); }
   void clear() { entries_.clear(); }
   std::size_t size() const { return entries_.size(); }
-  // Requires size() > 0.
+  // Returns the oldest connection. Requires size() > 0.
   http::ServerConnection& oldest() const { return *entries_.begin()->second.connection; }
 
  private:
@@ -35,7 +35,7 @@ class ReservedConnections final : public http::ConnectionHost {
     std::int64_t since_ms;
   };
   void drain_expired();
-  // http::ConnectionHost
+  // Implementation of http::ConnectionHost.
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override {
     return worker_.on_bad_request(bad, peer);

@@ -56,7 +56,7 @@ void Worker::clear() {
   reserved_.clear();
   connections_.clear();
   context_.fetches().clear();
-  // Aborted requests are logged too.
+  // Flush the access log, which now includes the aborted requests.
   requests_.flush_log();
 }
 
@@ -66,7 +66,7 @@ void Worker::listen(const ListenSocket& socket, Protocols protocols) {
                              int fd, const SocketAddress& peer) {
     if (fd >= first_reserved_fd()) {
       on_client_rejected();
-      // The admin listener needs descriptors too.
+      // Leave some descriptors for the admin listener.
       if (fd >= descriptor_limit_ - kDescriptorsForOperators / 2 ||
           proxied_.size() >= max_reserved_connections()) {
         ::close(fd);
@@ -139,8 +139,8 @@ void Worker::prefetch_from(const std::set<DrainTarget>& places, const RegionPref
   const bool has_new_edge = std::any_of(places.begin(), places.end(), [this](const DrainTarget& place) {
     return !place.edge.empty() && !prefetches_.contains(place);
   });
-  // When another edge drains, part of the keys that it inherited from earlier ones moves here, so their
-  // prefetches restart.
+  // When another edge starts draining, some keys that it inherited from earlier drained edges move here, so
+  // restart those edges' prefetches.
   std::erase_if(prefetches_, [&](const auto& each) {
     return !places.contains(each.first) || (has_new_edge && !each.first.edge.empty());
   });
@@ -159,7 +159,7 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
     stream->reset_on_close();
     return;
   }
-  // The oldest one is evicted, so that idle clients cannot occupy all reserved connections.
+  // Evict the oldest reserved connection, so that idle clients cannot occupy them all.
   if (is_reserved && reserved_.size() >= max_reserved_connections()) detach_connection(reserved_.oldest());
   open_connections_.fetch_add(1, std::memory_order_relaxed);
   counters_.add(stats::kAccepted, transport);
@@ -179,7 +179,7 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
   connections_.emplace(key, Connection{std::move(server), is_tls, is_reserved ? reserved_.add(*key) : 0});
 }
 
-// Called when the client's HTTP version is known.
+// Swaps in the HTTP/1.1 or HTTP/2 connection once the client's protocol version is known.
 void Worker::replace_connection(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen) {
   auto entry = connections_.extract(&old);
   CHECK(!entry.empty());
@@ -189,7 +189,7 @@ void Worker::replace_connection(http::ServerConnection& old, std::unique_ptr<htt
   connections_.insert(std::move(entry));
 }
 
-// Removes the connection from the open ones, and returns its ownership.
+// Removes the connection from the open set and returns ownership of it.
 std::unique_ptr<http::ServerConnection> Worker::detach_connection(http::ServerConnection& connection) {
   const auto found = connections_.find(&connection);
   CHECK(found != connections_.end());
@@ -209,7 +209,7 @@ void Worker::on_connection_closed(http::ServerConnection& connection) {
                                        detach_connection(connection))] { check_drained(); });
 }
 
-// --- connection and descriptor limits
+// Connection and descriptor limits.
 
 void Worker::reject(stats::Limit limit, const std::string& why) {
   counters_.add(stats::kConnectionsRefused);
@@ -256,7 +256,8 @@ void Worker::free_descriptors() {
   counters_.add_n(stats::kLimits, count, stats::Limit::kReserve);
 }
 
-// Load shedding rejects new requests, but the buffers of running streams can still grow.
+// Closes the connections with the largest buffers. Load shedding only rejects new requests, and running
+// streams can still grow.
 void Worker::close_largest_connections() {
   constexpr std::size_t kLargeBytes = std::size_t{1} << 20U;
   std::vector<std::pair<std::size_t, http::ServerConnection*>> large;
@@ -325,7 +326,7 @@ void Worker::on_silent_timeout(SilentTimeout timeout) {
                                                                    : stats::Limit::kWriteRate);
 }
 
-// Refusals that are limits of the configuration are counted as such too.
+// If the request was rejected because of a configured limit, also counts it in the limits metric.
 void Worker::count_limit_violation(std::string_view refusal) {
   static constexpr std::pair<std::string_view, stats::Limit> kLimits[] = {
       {"line-too-long", stats::Limit::kRequestLine},    {"header-too-large", stats::Limit::kHeader},

@@ -52,7 +52,7 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   void set_steered_regions(std::shared_ptr<const SteeredRegions> regions) {
     context_.attach(std::move(regions));
   }
-  // The protocols of a listener. At most one of the two kinds of TLS is set.
+  // The protocols of a listener. At most one of `sni` and `edge_tls` is set.
   struct Protocols {
     std::shared_ptr<SniContext> sni;
     std::shared_ptr<TlsServerContext> edge_tls;
@@ -60,19 +60,19 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
     std::vector<Cidr> proxy_protocol;
   };
   void listen(const ListenSocket& socket, Protocols protocols);
-  // Call this before the worker runs: sets the logger of rejected connections.
+  // Sets the logger of rejected connections. Call before the worker runs.
   void attach(RejectionLogger& rejections) { rejections_ = &rejections; }
-  // Call this before the worker runs: sets the counter of client locations.
+  // Sets the counters of traffic by client location. Call before the worker runs.
   void attach(ClientTrafficSampler& traffic);
-  // Call this before the worker runs: sets the source of the answers to observers.
+  // Sets the status reported to health probes. Call before the worker runs.
   void attach(ProbeStatus& status) { probe_status_ = &status; }
-  // Call this before the worker runs: enables tracing.
+  // Enables tracing. Call before the worker runs.
   void attach(TraceExporter& tracing);
-  // Call this before the worker runs: sets the table of rate limits and the overload gauge.
+  // Sets the rate limit counters and the overload gauge. Call before the worker runs.
   void attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload);
-  // Prefetches the responses that clients of these draining places will request here.
+  // Prefetches the responses that clients moving here from these draining regions or edges will request.
   void prefetch_from(const std::set<DrainTarget>& places, const RegionPrefetch::Say& say);
-  // Answers these queries of operators about the worker's requests from now on.
+  // Sets the operators' active queries about live requests.
   void set_live_queries(const live::ActiveQueries& questions) { requests_.set_live_queries(questions); }
   std::vector<live::PartialQueryResult> take_live_results() { return requests_.take_live_results(); }
   // Serves a new client connection. `is_proxied` is true if its TCP peer is a load balancer, and
@@ -91,7 +91,7 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   void clear();
 
   Store& store() { return context_.store(); }
-  // The least began_seq() of the running fetches; see RunningFetches.
+  // Returns the minimum began_seq() of the in-flight fetches; see RunningFetches.
   std::uint64_t min_running_fetch_seq() { return context_.fetches().min_start_purge_seq(); }
 
  private:
@@ -105,15 +105,15 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   void answer_health_check(http::Exchange& exchange);
   void close_largest_connections();
   std::size_t max_reserved_connections() const;
-  // RefusalWatcher
+  // Implementation of RefusalWatcher.
   void on_rejected(std::string_view reason, const SocketAddress& peer) override;
-  // DescriptorKeeper
+  // Implementation of DescriptorKeeper.
   int first_reserved_fd() const override;
   void free_descriptors() override;
   void on_client_rejected() override;
   void drain_connections();
   void check_drained();
-  // http::ConnectionHost
+  // Implementation of http::ConnectionHost.
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override;
   void on_silent_timeout(SilentTimeout timeout) override;
@@ -123,13 +123,13 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   struct Connection {
     std::unique_ptr<http::ServerConnection> server;
     bool is_tls = false;
-    std::uint64_t reserved_id = 0;  // 0 unless the connection is a reserved one
+    std::uint64_t reserved_id = 0;  // ID in `reserved_`; 0 for a normal connection
   };
 
   EventLoop& loop_;
   stats::ThreadCounters& counters_;
   std::atomic<std::uint64_t>& open_connections_;
-  std::unique_ptr<Tracer> tracer_;  // nullptr: no request is traced
+  std::unique_ptr<Tracer> tracer_;  // nullptr if tracing is disabled
   LoopContext context_;
   OpenTunnels tunnels_;
   RequestPool requests_;
@@ -142,14 +142,14 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   std::unordered_map<ProxyHeaderReader*, std::unique_ptr<ProxyHeaderReader>> proxied_;
   const int descriptor_limit_;
   const unsigned workers_;
-  std::int64_t next_idle_scan_ms_ = 0;  // the earliest time of the next search
+  std::int64_t next_idle_scan_ms_ = 0;  // earliest time of the next scan for idle connections
   std::map<DrainTarget, std::unique_ptr<RegionPrefetch>> prefetches_;
   ProbeStatus* probe_status_ = nullptr;
   RejectionLogger* rejections_ = nullptr;
   ClientTrafficSampler* traffic_ = nullptr;
   std::string bad_request_page_;
   const FleetHealth* const fleet_health_;
-  bool is_stopping_ = false;  // the process drains and has no successor
+  bool is_stopping_ = false;  // the process is draining and has no successor
   std::function<void()> drained_;
   Timer grace_timer_;
 };

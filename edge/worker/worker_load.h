@@ -18,7 +18,7 @@ class WorkerLoad {
 
   explicit WorkerLoad(EventLoop& loop) : loop_(loop), timer_(loop, [this] { sample(); }) {}
 
-  // The thread must be running.
+  // Starts measuring a worker thread, which must be running.
   void add(std::thread& worker);
   // Returns the utilization of the busiest worker over the last ten seconds, from 0 to 1, or nullopt before
   // the second sample.
@@ -27,12 +27,12 @@ class WorkerLoad {
  private:
   struct Sample {
     std::int64_t at_ns = 0;
-    std::vector<std::int64_t> used_ns;  // by worker
+    std::vector<std::int64_t> used_ns;  // CPU time used by each worker
   };
   void sample();
 
   EventLoop& loop_;
-  std::vector<clockid_t> clocks_;  // of the threads
+  std::vector<clockid_t> clocks_;  // CPU-time clocks of the worker threads
   std::deque<Sample> samples_;
   Timer timer_;
 };

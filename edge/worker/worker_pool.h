@@ -25,8 +25,8 @@ namespace meridian::edge {
 // update to the workers' loops, and its callbacks run on the main loop.
 class WorkerPool {
  public:
-  using Say = std::function<void(const std::string&)>;  // any thread
-  // Everything referenced here outlives the pool.
+  using Say = std::function<void(const std::string&)>;  // may be called from any thread
+  // The pool's dependencies, which must all outlive it.
   struct Dependencies {
     SharedWorkerState shared;
     AccessLog& log;
@@ -57,12 +57,13 @@ class WorkerPool {
   // every worker has switched.
   void reload(const std::shared_ptr<const SiteTable>& sites, const Listeners::Set& listeners,
               const Listeners::Set& retired);
-  // Before start() this takes effect at once, so that the first request can be located.
+  // Sets the geolocation database. Before start() this takes effect at once, so that the first request can
+  // use it.
   void set_geo_locator(const std::shared_ptr<const geo::Locator>& locator);
   void set_steered_regions(const std::shared_ptr<const SteeredRegions>& regions);
   // Notifies the workers that the SSD tier has been opened.
   void attach_ssd_tier();
-  // One worker prefetches for the whole edge.
+  // Starts prefetching for draining regions or edges. One worker does this for the whole edge.
   void prefetch_from(std::set<DrainTarget> places);
   // Calls `done` with the lowest purge number at which a running fetch began, or UINT64_MAX if none runs.
   void find_oldest_fetch(std::function<void(std::uint64_t)> done);
@@ -80,7 +81,7 @@ class WorkerPool {
   void abort_drain();
 
   std::vector<EventLoop*> loops() const;
-  // Open client connections of all workers, including tunnels.
+  // Returns the number of open client connections of all workers, including tunnels.
   std::uint64_t connections() const { return connections_.load(std::memory_order_relaxed); }
   void report(stats::MetricSink& to) const;
 

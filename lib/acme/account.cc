@@ -10,7 +10,7 @@
 namespace meridian::acme {
 namespace {
 
-// Of one call, for refused nonces and the like.
+// Retry limit per request, for errors such as a rejected nonce.
 constexpr unsigned kMaxCallRetries = 20;
 constexpr int kMaxBindingKeyBytes = 1024;
 constexpr std::int64_t kSkewDayMs = 86'400'000;
@@ -69,13 +69,14 @@ void Account::run_next_step() {
   send_order(call);
 }
 
-// Under such a clock the new certificate would be due at once too, until the authority's limits are used up.
+// Refuses to order if the local clock is far ahead: each new certificate would be due for renewal at once,
+// which would exhaust the CA's rate limits.
 void Account::send_order(const Call& call) {
   if (clock_offset_ms_) {
     const std::int64_t its_ms = loop_.now_ms() + *clock_offset_ms_;
     const std::int64_t days = (loop_.wall_ms() - its_ms) / kSkewDayMs;
     if (days > 0 && call.due_ms > its_ms) {
-      // The next call reads the authority's clock again.
+      // The next request samples the CA's clock again.
       return finish_call(failed_http_result("the renewal is not due: the clock of this machine is " +
                                             std::to_string(days) + " d ahead of the authority's; set it"));
     }
@@ -101,7 +102,7 @@ void Account::send_signed(const std::string& url, std::string_view payload, Step
   send("POST", url, signed_request(key_, url_, std::exchange(nonce_, ""), url, payload), next);
 }
 
-// Whether the same step is taken again at once (RFC 8555 section 6.5).
+// Returns true if the request should be retried immediately (RFC 8555 section 6.5).
 bool Account::should_retry(const HttpResult& answer) {
   Call& call = calls_.front();
   if (answer.was_closed) return !std::exchange(call.was_cut, true);
@@ -120,7 +121,7 @@ void Account::on_nonce(const HttpResult& answer) {
     finish_call(answer.error.empty() ? failed_http_result("the authority's response has no nonce") : answer);
 }
 
-// Looks before it registers, because some authorities take a binding only once.
+// Looks up the account before registering, because some CAs accept an external account binding only once.
 void Account::find_account() {
   const Result<std::string> payload =
       needs_registration_ ? registration_payload() : Result<std::string>(R"({"onlyReturnExisting":true})");
@@ -129,7 +130,7 @@ void Account::find_account() {
 }
 
 void Account::on_account(const HttpResult& answer) {
-  // Authorities that want a binding do not all say "accountDoesNotExist".
+  // Some CAs that require an external account binding return an error other than "accountDoesNotExist".
   if (!std::exchange(needs_registration_, false) && !answer.error.empty() && !answer.is_transient()) {
     needs_registration_ = true;
     return;
@@ -143,7 +144,7 @@ void Account::on_account(const HttpResult& answer) {
 void Account::on_signed_response(const HttpResult& answer) {
   Call& call = calls_.front();
   if (answer.is_acme_error("accountDoesNotExist") && ++call.repeats <= kMaxCallRetries) return url_.clear();
-  // An order that was given up may have replaced the certificate already.
+  // Retry without "replaces": an abandoned order may already have replaced the certificate.
   if (call.kind == Call::Kind::kOrder && !call.payload.empty() && !answer.error.empty() &&
       !answer.is_transient())
     return call.payload.clear();
@@ -154,7 +155,7 @@ void Account::finish_call(const HttpResult& answer) {
   const RequestHandle done = calls_.front().done.lock();
   calls_.pop_front();
   soon_.schedule();
-  // The authority may have moved its resources.
+  // Refetch the directory, because the CA may have changed its URLs.
   if (answer.status == 0 || (answer.status == 404 && !answer.body.empty())) directory_ = {};
   if (done != nullptr) (*done)(answer);
 }
@@ -178,7 +179,7 @@ Result<std::string> Account::registration_payload() const {
   if (!contact_.empty()) writer.key("contact").begin_array().string("mailto:" + contact_).end_array();
   if (!authority_.eab_id.empty()) {
     std::string line;
-    // A fleet's document may name any path, and a device or a pipe would stop the loop.
+    // The fleet configuration may name any path, and reading a device or a pipe would block the event loop.
     std::error_code error;
     if (std::filesystem::is_regular_file(authority_.eab_key_file, error))
       std::ifstream(authority_.eab_key_file) >> std::setw(kMaxBindingKeyBytes) >> line;

@@ -12,38 +12,38 @@
 
 namespace meridian::acme {
 
-// Our account at one authority (RFC 8555). Sends signed requests one after the other, and gets what they need
-// first: the directory, a nonce, and the account's url. The key alone finds the account again, so nothing
-// else is stored. On one loop.
+// An ACME account at one CA (RFC 8555). Sends signed requests one at a time, and first fetches their
+// prerequisites: the directory, a nonce and the account URL. The CA finds the account by its key, so only the
+// key is stored. Use from one event loop only.
 class Account {
  public:
   Account(EventLoop& loop, Resolver& resolver, const Settings& settings, CaSettings authority,
           AccountKey key);
 
-  // Is called once, never inside the request, and must not destroy the account.
+  // Completion callback. Called once, never synchronously, and must not destroy the account.
   using Done = std::function<void(const HttpResult&)>;
-  // Dropping it cancels the call.
+  // Handle of a pending request. Destroying the handle cancels the request.
   using RequestHandle = std::shared_ptr<Done>;
 
-  // `replaces`: the renewal_id() of the certificate so far; may be empty. Fails without an order if
-  // `due_ms` has come only because the clock of this machine is far ahead of the authority's.
+  // Places a certificate order. `replaces` is the renewal_id() of the current certificate, or empty. Fails
+  // without ordering if `due_ms` has passed only because the local clock is far ahead of the CA's.
   [[nodiscard]] RequestHandle new_order(std::string name, std::string replaces, std::int64_t due_ms,
                                         Done done);
-  // An empty payload only reads.
+  // Sends a signed POST. An empty payload makes it a POST-as-GET.
   [[nodiscard]] RequestHandle post(std::string url, std::string payload, Done done);
-  // RFC 9773. Status 404: the authority suggests nothing.
+  // Fetches the suggested renewal window (RFC 9773). Status 404 means that the CA has no suggestion.
   [[nodiscard]] RequestHandle renewal_info(std::string id, Done done);
 
   const CaSettings& authority() const { return authority_; }
   const AccountKey& key() const { return key_; }
-  // Empty before the first signed request.
+  // Returns the account URL, which is empty before the first signed request.
   const std::string& url() const { return url_; }
 
  private:
   struct Call {
     enum class Kind : std::uint8_t { kOrder, kPost, kRenewalInfo } kind = Kind::kPost;
-    std::string subject;  // the name, the url, or the id
-    std::string payload;  // of an order: what it replaces
+    std::string subject;  // host name, URL or renewal id, depending on `kind`
+    std::string payload;  // request body; for an order, the id of the certificate it replaces
     std::int64_t due_ms = 0;
     std::weak_ptr<Done> done = {};
     unsigned repeats = 0;
@@ -70,12 +70,12 @@ class Account {
   const std::string contact_;
   const AccountKey key_;
   UrlClient http_client_;
-  wire::Json directory_;  // null: it has to be read
+  wire::Json directory_;  // the CA's ACME directory; null until fetched
   std::string nonce_;
   std::string url_;
-  std::optional<std::int64_t> clock_offset_ms_;  // the authority's last Date, less our steady clock
-  bool needs_registration_ = false;              // the authority has said that it does not know the key
-  std::deque<Call> calls_;                       // the first one runs
+  std::optional<std::int64_t> clock_offset_ms_;  // the CA's last Date header minus the local steady clock
+  bool needs_registration_ = false;              // the CA reported that no account has this key
+  std::deque<Call> calls_;                       // request queue; the front entry is in flight
   std::unique_ptr<Operation> running_;
   DeferredCall soon_;
 };

@@ -6,9 +6,9 @@
 namespace meridian::acme {
 namespace {
 
-// The wall clock may jump, and timers do not.
+// Hosts are rescanned periodically because the wall clock may jump, which timers do not notice.
 constexpr std::int64_t kHostSweepMs = 60'000;
-// RFC 9773 section 4.3.
+// Polling intervals for renewal information (RFC 9773 section 4.3).
 constexpr std::int64_t kDefaultRenewalPollMs = 6 * kHourMs;
 constexpr std::int64_t kMaxRenewalPollMs = 24 * kHourMs;
 
@@ -62,8 +62,8 @@ void RenewalController::enqueue(std::string_view name) {
     if (accounts_.contains(record.authority)) renewal_polls_.emplace(host.next_poll_ms, key);
     return;
   }
-  // Hosts that keep failing come last. First come those for which a client waits, then what ends first.
-  // A round of the authorities ends before another host begins one.
+  // Hosts that keep failing sort last. Hosts with a waiting client sort first, then those that expire
+  // soonest. A host finishes its pass over the CAs before another host starts a pass.
   const std::size_t count = settings_->authorities.size();
   host.rank = {record.failures / count, record.failures % count == 0, record.not_after_ms,
                !record.is_on_demand};
@@ -96,7 +96,7 @@ void RenewalController::run_due_work() {
     const std::string_view name = due_.begin()->second;
     const Record& record = hosts_.find(name)->second.record;
     const OrderAttempt attempt = next_attempt(record, *settings_, parts_.loop.wall_ms());
-    // The clock may have been set back.
+    // Check again, because the wall clock may have been set back.
     if (attempt.at_ms <= parts_.loop.wall_ms()) start_job(record, attempt);
     enqueue(name);
   }
@@ -115,8 +115,9 @@ void RenewalController::end_job(const std::string& name) {
   timer_.arm(0);
 }
 
-// The edge has asked the app before the first order. Only a refusal stops a renewal: customers keep their
-// certificates while the app is away.
+// Starts an order. An on-demand renewal first queries the permission endpoint (the edge did so for the first
+// order). Only an explicit denial stops it, so that customers keep their certificates while the endpoint is
+// down.
 void RenewalController::start_job(const Record& record, const OrderAttempt& attempt) {
   Job& job = *(jobs_[record.name] = std::make_shared<Job>());
   job.authority = attempt.authority->directory;
@@ -147,7 +148,7 @@ void RenewalController::start_order(const std::string& name) {
   job.order = std::make_unique<Order>(std::move(parts), hosts_.at(name).record);
 }
 
-// Goes on in a later turn, so that the order is not destroyed while it calls.
+// Continues in a later event loop iteration, so that the order is not destroyed inside its own call.
 void RenewalController::save_step(const Record& record, std::function<void()> then) {
   hosts_.at(record.name).record = record;
   parts_.record_store.save(record, [this, &loop = parts_.loop, job = std::weak_ptr(jobs_.at(record.name)),
@@ -155,7 +156,7 @@ void RenewalController::save_step(const Record& record, std::function<void()> th
     loop.post([this, job, name, then, saved] {
       if (job.expired()) return;
       if (saved) return then();
-      // An order that the ledger may lack is not continued: its certificate could be lost.
+      // Abandon an order that may not have been stored, because its certificate could be lost.
       on_failed(name, {"cannot store the order: " + saved.error().context});
     });
   });
@@ -171,7 +172,7 @@ void RenewalController::on_issued(const Record& record) {
       parts_.say("obtained a certificate for " + record.name + " from " + record.authority);
       hosts_.at(record.name) = Host{record};
     } else {
-      // The order stays however often this happens, and brings the same certificate again.
+      // Keep the order however often the save fails: resuming it downloads the same certificate again.
       ++parts_.counts.failed;
       parts_.say("cannot store the certificate of " + record.name + ": " + saved.error().context);
       hosts_.at(record.name).record.retry_ms = parts_.loop.wall_ms() + settings_->retry_ms;
@@ -186,7 +187,7 @@ void RenewalController::on_failed(const std::string& name, const OrderFailure& t
                                 parts_.loop.random().u64());
   ++parts_.counts.failed;
   parts_.say("cannot obtain a certificate for " + record.name + ": " + record.error);
-  // The host keeps its place until the ledger has the failure, so that failures cannot flood a log.
+  // Hold the job slot until the failure is stored, so that failures cannot flood the log.
   const std::weak_ptr<Job> job = jobs_.at(record.name) = std::make_shared<Job>();
   parts_.record_store.save(record, [this, job, host = record.name](const Result<void>&) {
     if (!job.expired()) end_job(host);
@@ -214,7 +215,7 @@ void RenewalController::on_renewal_info(const std::string& name, const HttpResul
   host.next_poll_ms =
       parts_.loop.now_ms() + std::clamp(answer.retry_after_ms > 0 ? answer.retry_after_ms : usual_ms,
                                         settings_->retry_ms, kMaxRenewalPollMs);
-  // Orders do not wait behind one such question for each host while the authority is away.
+  // The CA is unavailable: postpone the polls of all its hosts, so that orders do not queue behind them.
   if (answer.is_transient()) {
     for (auto& [other_name, other] : hosts_) {
       if (other.record.authority != host.record.authority || other.next_poll_ms >= host.next_poll_ms)
@@ -229,7 +230,7 @@ void RenewalController::on_renewal_info(const std::string& name, const HttpResul
   if (const std::optional<RenewalWindow> window =
           answer.error.empty() ? parse_renewal_window(answer.json) : std::nullopt)
     record.renew_ms = pick_renewal_time(record, *window, parts_.loop.random().u64());
-  // A renewal that is not due has not failed: the clock was ahead, or the authority has moved its window.
+  // Clear the failure state if the renewal is no longer due: the clock was ahead, or the CA moved its window.
   if (record.order.url.empty() && record.renew_ms > parts_.loop.wall_ms()) {
     record.error.clear();
     record.failures = 0;

@@ -16,15 +16,15 @@
 
 namespace meridian::acme {
 
-// The durable store of the records: a folder, or the log of a control plane. Edges serve the certificates
-// that it has saved.
+// Durable storage for certificate records: a directory, or the control plane's log. Edges serve the
+// certificates saved here.
 class RecordStore {
  public:
-  // Is called once, perhaps inside.
+  // Completion callback. Called once, possibly synchronously.
   using Done = std::function<void(const Result<void>&)>;
   virtual void save(const Record& record, Done done) = 0;
   virtual void remove(const std::string& name) = 0;
-  // Whether the edges can answer the challenge of this record, which has been saved.
+  // Returns true if the saved record has reached the edges, so that they can answer its challenge.
   virtual bool has_propagated(const Record&) const { return true; }
 
  protected:
@@ -36,12 +36,12 @@ struct OrderCounts {
   std::atomic<std::uint64_t> failed{0};
 };
 
-// Keeps the wanted hosts supplied with certificates: orders, renews and tries again, as schedule.h says. Only
-// one keeper works on a ledger at a time: that of the edge that has locked the folder, or that of the leader.
-// On one loop.
+// Orders, renews and retries certificates for the configured hosts, following the policy in schedule.h. Only
+// one controller uses a record store at a time: the one on the edge that locked the directory, or the one on
+// the leader. Use from one event loop only.
 class RenewalController {
  public:
-  static constexpr std::size_t kMaxOrders = 8;  // at one time
+  static constexpr std::size_t kMaxOrders = 8;  // limit on concurrent orders
 
   struct Environment {
     EventLoop& loop;
@@ -52,27 +52,28 @@ class RenewalController {
   };
   RenewalController(Environment parts, std::shared_ptr<const Settings> settings, const AccountKey& key);
 
-  // False: these settings need another keeper, which continues the orders of this one.
+  // Applies new settings. Returns false if they require a new controller, which then resumes the pending
+  // orders.
   [[nodiscard]] bool update_settings(std::shared_ptr<const Settings> settings);
-  // Takes a record of the ledger, or a new one. A name that it knows stays as it is.
+  // Adds a stored or new record. Does nothing if the host name is already known.
   void add_record(Record record);
   bool has_host(std::string_view name) const { return hosts_.contains(name); }
 
  private:
   using Rank = std::tuple<std::uint64_t, bool, std::int64_t, bool>;
-  // The last three members are the host's keys in the queues.
+  // Per-host state. The last three members are the host's sort keys in the queues.
   struct Host {
     Record record;
-    std::int64_t next_poll_ms = 0;  // when to ask the authority for its suggestion, by the steady clock
+    std::int64_t next_poll_ms = 0;  // time of the next renewal information poll, on the steady clock
     std::int64_t attempt_ms = 0;
     Rank rank = {};
   };
   template <class Key>
-  using Queue = std::set<std::pair<Key, std::string_view>>;  // with the keys of hosts_
+  using Queue = std::set<std::pair<Key, std::string_view>>;  // the views point to the keys of `hosts_`
   struct Job {
     std::string authority;
     std::vector<std::string_view> challenges;
-    std::unique_ptr<Operation> permission_request;  // the app
+    std::unique_ptr<Operation> permission_request;  // pending permission request to the on-demand endpoint
     std::unique_ptr<Order> order;
   };
   void run_due_work();
@@ -90,15 +91,16 @@ class RenewalController {
 
   const Environment parts_;
   std::shared_ptr<const Settings> settings_;
-  std::map<std::string, std::unique_ptr<Account>, std::less<>> accounts_;  // by directory
+  std::map<std::string, std::unique_ptr<Account>, std::less<>> accounts_;  // keyed by ACME directory URL
   UrlClient permission_client_;
   std::map<std::string, Host, std::less<>> hosts_;
   std::map<std::string, std::shared_ptr<Job>, std::less<>> jobs_;
-  // A wanted host without a job is in one of the first two, so that no event needs a scan of all hosts.
+  // Every wanted host without a running job is in `due_` or `waiting_`, so that no event needs a scan of all
+  // hosts.
   Queue<Rank> due_;
   Queue<std::int64_t> waiting_;
   Queue<std::int64_t> renewal_polls_;
-  std::int64_t sweep_ms_ = 0;  // when to look at all hosts, by the steady clock
+  std::int64_t sweep_ms_ = 0;  // time of the next scan of all hosts, on the steady clock
   ExpiryGracePeriod grace_;
   Account::RequestHandle running_poll_;
   Timer timer_;

@@ -14,7 +14,7 @@ constexpr std::size_t kMaxShownBytes = 1500;
 constexpr std::int64_t kMaxRetryAfterS = 7 * 86'400;
 constexpr std::string_view kDigits = "0123456789";
 
-// The members stand in the order that a thumbprint needs.
+// Returns the JWK, with its members in the order that a thumbprint requires.
 std::string public_key_of(const AccountKey& key) {
   return R"({"crv":"P-256","kty":"EC","x":")" + to_base64url(key.x()) + R"(","y":")" + to_base64url(key.y()) +
          R"("})";
@@ -31,7 +31,7 @@ std::string signed_object(std::string_view header, std::string_view payload, Sig
   return text;
 }
 
-// Whether the text has a digit wherever the shape has a 0, and its other characters elsewhere.
+// Returns true if the text matches `shape`, in which '0' stands for any digit.
 bool has_shape(std::string_view text, std::string_view shape) {
   return std::equal(text.begin(), text.end(), shape.begin(), shape.end(), [](char c, char wanted) {
     return wanted == '0' ? c >= '0' && c <= '9' : c == wanted || (wanted == 'T' && c == 't');

@@ -8,40 +8,43 @@
 #include "lib/net/acme_keys.h"
 #include "lib/wire/json.h"
 
-// The texts of ACME (RFC 8555), as pure functions. Times are milliseconds since the Unix epoch.
+// Encoding and parsing of ACME messages (RFC 8555), as pure functions. Times are milliseconds since the Unix
+// epoch.
 namespace meridian::acme {
 
-// RFC 4648 section 5, without padding.
+// Encodes as base64url (RFC 4648 section 5), without padding.
 std::string to_base64url(std::string_view bytes);
-// Accepts padding too, and the other alphabet.
+// Decodes base64url. Also accepts padding and the standard base64 alphabet.
 std::optional<std::string> decode_base64url(std::string_view text);
-// Whether the text can be the token of a challenge: base64url of 128 bits or more (RFC 8555 section 8.3).
+// Returns true if the text is a valid challenge token: base64url of 128 bits or more (RFC 8555 section 8.3).
 bool is_challenge_token(std::string_view text);
 
-// RFC 7638.
+// Returns the JWK thumbprint of the key (RFC 7638).
 std::string jwk_thumbprint(const AccountKey& key);
-// The body of a POST (RFC 8555 section 6.2). `account`: its url; empty: the request carries the public key.
+// Returns the JWS body of a POST (RFC 8555 section 6.2). `account` is the account URL; if it is empty, the
+// request carries the public key.
 std::string signed_request(const AccountKey& key, std::string_view account, std::string_view nonce,
                            std::string_view url, std::string_view payload);
-// The value of "externalAccountBinding" (RFC 8555 section 7.3.4).
+// Returns the value of "externalAccountBinding" (RFC 8555 section 7.3.4).
 std::string account_binding(const AccountKey& key, std::string_view id, std::string_view secret,
                             std::string_view url);
-// How RFC 9773 names the first certificate of a chain; "": it cannot be named.
+// Returns the RFC 9773 identifier of the chain's first certificate, or "" if it has none.
 std::string renewal_id(std::string_view chain);
 
-// A member that is a string; "" otherwise.
+// Returns the named string member of a JSON object, or "" if it is missing or not a string.
 std::string string_member(const wire::Json& object, std::string_view name);
-// A problem document (RFC 8555 section 6.7) as one line, such as "rateLimited: too many certificates".
+// Formats a problem document (RFC 8555 section 6.7) as one line, such as "rateLimited: too many
+// certificates".
 std::string problem_text(const wire::Json& problem);
-// A foreign text as it may be stored and shown: printable ASCII, and not too long.
+// Sanitizes untrusted text for storage and display: truncates it and keeps only printable ASCII.
 std::string sanitize_text(std::string_view text);
 
-// RFC 3339.
+// Parses an RFC 3339 timestamp.
 std::optional<std::int64_t> parse_rfc3339_time(std::string_view text);
-// The pause that a Retry-After asks for, a week at most; 0: none, or a malformed one.
+// Returns the Retry-After delay in milliseconds, capped at one week, or 0 if it is missing or malformed.
 std::int64_t parse_retry_after(std::string_view text, std::int64_t now_ms);
 
-// When the authority would like a certificate to be renewed (RFC 9773 section 4.2).
+// The CA's suggested renewal window for a certificate (RFC 9773 section 4.2).
 struct RenewalWindow {
   std::int64_t start_ms = 0;
   std::int64_t end_ms = 0;

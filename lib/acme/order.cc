@@ -10,9 +10,10 @@ namespace {
 
 constexpr std::int64_t kPropagationPollMs = 50;
 constexpr std::int64_t kMaxPollPauseMs = 5000;
-// Some authorities ask for a day, and are ready within a minute.
+// Cap on Retry-After while polling. Some CAs ask for a day but are ready within a minute.
 constexpr std::int64_t kMaxPollRetryAfterMs = 30'000;
-// After a certificate that we cannot use. Each further order would issue one, and authorities limit these.
+// Backoff after receiving an unusable certificate. Each retry would issue another, and CAs rate-limit
+// issuance.
 constexpr std::int64_t kRefusedPauseMs = 24 * kHourMs;
 
 const std::vector<wire::Json>& items_in(const wire::Json& object, std::string_view name) {
@@ -92,7 +93,7 @@ void Order::on_order(const HttpResult& answer) {
   if (is_invalid_ && refusal_.empty()) refusal_ = "the order is '" + status + "'";
   const std::vector<wire::Json>& authorizations = items_in(answer.json, "authorizations");
   if (authorizations.empty()) return fail_attempt(is_invalid_ ? refusal_ : "the order has no authorization");
-  // Of an invalid order too, because the reason stands there.
+  // Fetch the authorization even if the order is invalid, because it holds the failure reason.
   call_ = parts_.account.post(authorizations.front().text(), "", on_success_call(&Order::on_authorization));
 }
 
@@ -116,7 +117,8 @@ void Order::on_authorization(const HttpResult& answer) {
 void Order::prepare_challenge(const wire::Json& challenge) {
   has_proven_ = true;
   challenge_url_ = string_member(challenge, "url");
-  // Edges answer HTTP-01 by the thumbprint, and the record in DNS stands.
+  // Only TLS-ALPN-01 needs stored state: edges answer HTTP-01 from the thumbprint, and the DNS record is
+  // permanent.
   if (string_member(challenge, "type") != kTlsChallenge) return propagation_timer_.arm(0);
   const std::string token = string_member(challenge, "token");
   if (!is_challenge_token(token)) return fail_attempt("the token of the challenge is malformed");
@@ -142,7 +144,8 @@ void Order::finalize(const std::string& url) {
                               [this](const HttpResult& sent) { on_step_response(sent); });
 }
 
-// The authority refuses a step that an earlier process has taken. The order says whether that is so.
+// The CA rejects a step that an earlier process already performed, so poll the order status before treating
+// an error as final.
 void Order::on_step_response(const HttpResult& answer) {
   if (answer.is_transient()) return fail_attempt(answer.error, true, answer.retry_after_ms);
   refusal_ = answer.error;

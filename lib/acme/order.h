@@ -9,29 +9,30 @@
 
 namespace meridian::acme {
 
-// One attempt to get the certificate of one host (RFC 8555 section 7.4). The order and its key are stored
-// before anything is proven, and each further step follows from what the authority says of the order. So any
-// process can continue at any point, and the authority issues one certificate. On one loop.
+// One attempt to obtain a certificate for one host (RFC 8555 section 7.4). The order and its key are stored
+// before any challenge is answered, and each later step depends only on the order status at the CA. Any
+// process can therefore resume at any point, and the CA issues only one certificate. Use from one event loop
+// only.
 class Order {
  public:
-  // The whole attempt.
+  // Timeout of the whole attempt.
   static constexpr std::int64_t kTimeoutMs = 300'000;
-  // After this time the authority is asked to validate, even if an edge lacks the challenge.
+  // Maximum wait for the challenge to reach all edges. After it, validation is requested anyway.
   static constexpr std::int64_t kMaxPropagationWaitMs = 20'000;
 
   struct Dependencies {
     EventLoop& loop;
     Account& account;
-    std::vector<std::string_view> challenges;  // see Attempt
-    // Whether every edge can answer the challenge of the stored record.
+    std::vector<std::string_view> challenges;  // challenge types in order of preference
+    // Returns true if every edge can answer the challenge of the stored record.
     std::function<bool(const Record&)> has_propagated;
     // Stores the record, and calls `then` unless the attempt has ended meanwhile.
     std::function<void(const Record&, std::function<void()> then)> save;
-    // One of these is called once, and may destroy the order.
+    // Exactly one of these two callbacks is called, once. The callback may destroy the order.
     std::function<void(Record)> issued;
     std::function<void(OrderFailure)> failed;
   };
-  // Continues the record's order if that is at this authority.
+  // Resumes the record's pending order if it was placed at this CA; otherwise places a new order.
   Order(Dependencies parts, Record record);
 
  private:
@@ -55,10 +56,10 @@ class Order {
   bool has_proven_ = false;
   bool has_finalized_ = false;
   bool is_invalid_ = false;
-  std::string refusal_;  // the authority's objection to the order, or to a step of it
+  std::string refusal_;  // the CA's error for the order or for one of its steps
   std::string challenge_url_;
   std::int64_t pause_ms_ = 50;
-  std::int64_t waited_ms_ = 0;  // for the edges
+  std::int64_t waited_ms_ = 0;  // time spent waiting for the challenge to reach the edges
   Account::RequestHandle call_;
   Timer poll_;
   Timer propagation_timer_;

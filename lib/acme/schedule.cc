@@ -7,15 +7,16 @@ namespace meridian::acme {
 namespace {
 
 constexpr std::uint64_t kMaxDoublings = 6;
-// After so many passing troubles an order is given up, so that another authority gets its turn.
+// An order is abandoned after this many transient errors, so that another CA is tried.
 constexpr std::uint64_t kMaxInterruptions = 3;
-// In units of `retry`. Whatever an authority suggests or issues, it cannot make us order without a pause.
+// Minimum time between renewals, in multiples of `retry`, so that no CA response can cause a tight ordering
+// loop.
 constexpr std::int64_t kMinRenewalPause = 30;
 
-// No pause is longer, and neither is a Retry-After.
+// Upper bound on any backoff or Retry-After delay.
 constexpr std::int64_t kLongestPauseMs = 8 * 24 * kHourMs;
 
-// A time that lies further ahead than it can was noted while the clock was wrong, and does not count.
+// Returns 0 for a time after `latest_ms`: such a time was recorded while the clock was wrong.
 std::int64_t unless_beyond(std::int64_t time_ms, std::int64_t latest_ms) {
   return time_ms > latest_ms ? 0 : time_ms;
 }
@@ -56,7 +57,7 @@ bool needs_certificate(const Record& record, const Settings& settings) {
 
 bool is_obsolete(const Record& record, const Settings& settings, std::int64_t now_ms) {
   if (settings.names.contains(record.name)) return false;
-  // A host without a certificate stays for as long as it counts against the budget.
+  // Keep a host without a certificate as long as it counts against the on-demand budget.
   return record.chain.empty() ? !is_recent(record, now_ms) : now_ms > record.not_after_ms;
 }
 
@@ -91,7 +92,7 @@ OrderAttempt next_attempt(const Record& record, const Settings& settings, std::i
     attempt.at_ms = std::max(attempt.at_ms, paused_until(record, *attempt.authority, now_ms));
     return attempt;
   }
-  // A certificate of an authority that is no longer named, such as a staging one, is replaced at once.
+  // A certificate from a CA that is no longer configured, such as a staging CA, is replaced immediately.
   if (!record.chain.empty() && find_authority(settings, record.authority) != nullptr) {
     attempt.at_ms = std::max(
         {attempt.at_ms, record.renew_ms,
@@ -128,7 +129,7 @@ Record record_after_failure(Record record, const Settings& settings, const std::
   const std::size_t count = settings.authorities.size();
   if (++record.failures % count != 0) return record;
   const std::int64_t pause_ms = settings.retry_ms << std::min(record.failures / count - 1, kMaxDoublings);
-  // Hosts that have failed together do not come back together.
+  // Add jitter, so that hosts that failed together do not retry together.
   record.retry_ms = now_ms + pause_ms -
                     static_cast<std::int64_t>(random_value % static_cast<std::uint64_t>(pause_ms / 4 + 1));
   return record;
@@ -149,7 +150,7 @@ Record record_after_issuance(Record record, std::string chain, std::int64_t not_
 
 std::int64_t pick_renewal_time(const Record& record, const RenewalWindow& window,
                                std::uint64_t random_value) {
-  // A later renewal would leave no time to notice that it fails.
+  // Renew before the last fifth of the lifetime, to leave time to notice failures.
   const std::int64_t latest_ms = record.not_after_ms - (record.not_after_ms - record.not_before_ms) / 5;
   const std::int64_t end_ms = std::clamp(window.end_ms, record.not_before_ms, latest_ms);
   const std::int64_t start_ms = std::clamp(window.start_ms, record.not_before_ms, end_ms);

@@ -10,8 +10,8 @@
 #include "lib/acme/settings.h"
 #include "lib/wire/managed_certificate.h"
 
-// Decides which certificates to order when, where and how, as pure functions. Times are milliseconds since
-// the Unix epoch; `chance` is a random number.
+// Pure functions that decide when to order a certificate, from which CA and with which challenge. Times are
+// milliseconds since the Unix epoch; `chance` is a random number.
 namespace meridian::acme {
 
 using Record = wire::ManagedCertificate;
@@ -21,18 +21,18 @@ inline constexpr std::string_view kTlsChallenge = "tls-alpn-01";
 inline constexpr std::string_view kDnsChallenge = "dns-persist-01";
 inline constexpr std::int64_t kHourMs = 3'600'000;
 
-// The record of a host that is wanted from now on.
+// Returns the initial record for a host that now needs a certificate.
 Record new_record(std::string name, bool is_on_demand, bool prefers_tls, std::int64_t now_ms);
 
-// Whether the host is to have a certificate. With `on_demand` the app decides about a host that has one, and
-// that the configuration no longer names.
+// Returns true if the host should have a certificate. With `on_demand`, the permission endpoint decides for a
+// host that has a certificate but is no longer configured.
 bool needs_certificate(const Record& record, const Settings& settings);
-// Whether the record can be dropped. The certificate of a host that is gone stays until it expires, because
-// the host may come back.
+// Returns true if the record can be dropped. A removed host's certificate is kept until it expires, because
+// the host may be added again.
 bool is_obsolete(const Record& record, const Settings& settings, std::int64_t now_ms);
 
-// Says when to drop an obsolete record. A clock that is ahead makes all certificates look expired, so these
-// stay until they have looked so for kGraceMs of the steady clock.
+// Delays the removal of expired certificates. A wall clock that is ahead makes all of them look expired, so
+// each is kept until it has looked expired for kGraceMs on the steady clock.
 class ExpiryGracePeriod {
  public:
   static constexpr std::int64_t kGraceMs = 12 * kHourMs;
@@ -57,29 +57,30 @@ class OnDemandQuota {
   std::size_t all_ = 0;
 };
 
-// Returns nullptr if the settings do not name the authority.
+// Returns nullptr if no configured CA has this directory URL.
 const CaSettings* find_authority(const Settings& settings, std::string_view directory);
 
 struct OrderAttempt {
   std::int64_t at_ms = 0;
-  const CaSettings* authority = nullptr;     // of the settings
-  std::vector<std::string_view> challenges;  // the first one that the authority offers is used
+  const CaSettings* authority = nullptr;     // points into the settings
+  std::vector<std::string_view> challenges;  // challenge types; the first that the CA offers is used
 };
-// Failed attempts rotate through the authorities, and each round begins with another challenge.
+// Plans the next attempt. Failed attempts rotate through the CAs, and each full rotation switches the
+// preferred challenge type.
 OrderAttempt next_attempt(const Record& record, const Settings& settings, std::int64_t now_ms);
 
-// Why an attempt has failed.
+// The reason why an order attempt failed.
 struct OrderFailure {
   std::string text;
-  bool is_transient = false;  // the order itself may still succeed
+  bool is_transient = false;  // the error is transient, so the order may still succeed
   std::int64_t retry_after_ms = 0;
 };
 Record record_after_failure(Record record, const Settings& settings, const std::string& authority,
                             const OrderFailure& failure, std::int64_t now_ms, std::uint64_t random_value);
-// The record with the certificate that its order has brought.
+// Returns the record updated with the newly issued certificate.
 Record record_after_issuance(Record record, std::string chain, std::int64_t not_before_ms,
                              std::int64_t not_after_ms, std::int64_t now_ms);
-// When to renew, given the authority's suggestion. A time that lies in the window already stays.
+// Picks a renewal time in the CA's suggested window. Keeps the current time if it is already in the window.
 std::int64_t pick_renewal_time(const Record& record, const RenewalWindow& window, std::uint64_t random_value);
 
 }  // namespace meridian::acme

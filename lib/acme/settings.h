@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-// The block `acme` of a configuration as plain values; config/params/acme*.def explain them.
+// The `acme` configuration block as plain values, documented in config/params/acme*.def.
 namespace meridian::acme {
 
 using Names = std::set<std::string, std::less<>>;
@@ -30,13 +30,14 @@ struct OnDemandSettings {
 
 struct Settings {
   std::string contact;
-  std::vector<CaSettings> authorities;  // at least one
+  std::vector<CaSettings> authorities;  // never empty
   std::int64_t retry_ms = 0;
   std::int64_t timeout_ms = 0;
   std::optional<OnDemandSettings> on_demand;
-  Names names;            // of the sites, if they get certificates
-  Names excepted;         // get none, not even on demand
-  Names forwarded_hosts;  // hosts whose HTTP-01 challenges go to the app; with "*" and "*.example.test"
+  Names names;     // host names of the sites that get certificates
+  Names excepted;  // hosts that never get a certificate, even on demand
+  // Hosts whose HTTP-01 challenges are forwarded to the origin; may hold "*" and "*.example.test".
+  Names forwarded_hosts;
 
   bool forwards_challenge(std::string_view host) const {
     if (forwarded_hosts.contains(host) || forwarded_hosts.contains("*")) return true;

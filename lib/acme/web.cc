@@ -12,12 +12,12 @@
 namespace meridian::acme {
 namespace {
 
-// Tells of a request that could not be sent.
+// Reports asynchronously that a request could not be sent.
 class FailedRequest final : public Operation {
  public:
   FailedRequest(EventLoop& loop, std::string why, UrlClient::Done done)
       : soon_(loop, [why = std::move(why), done = std::move(done)] {
-          const UrlClient::Done call = done;  // it may destroy this object
+          const UrlClient::Done call = done;  // copied, because the callback may destroy this object
           call(failed_http_result(why));
         }) {
     soon_.schedule();
@@ -89,7 +89,7 @@ std::unique_ptr<Operation> UrlClient::send(std::string method, const std::string
   if (!body.empty()) http::append_field(request.fields, "Content-Type", "application/jose+json");
   request.body = std::move(body);
 
-  // A stream has no deadline for its body, and no limit.
+  // Adds a deadline and a size limit, because Client::stream() has neither for the body.
   struct Exchange final : Operation {
     Exchange(EventLoop& loop, Done call)
         : done(std::move(call)),

@@ -11,39 +11,40 @@
 
 namespace meridian::acme {
 
-// The answer of a server, or why there is none.
+// An HTTP response, or the reason why none was received.
 struct HttpResult {
-  int status = 0;     // 0: there is no answer
-  std::string error;  // empty: the status is 2xx
+  int status = 0;     // 0 if no response was received
+  std::string error;  // empty if the status is 2xx
   std::string body;
-  wire::Json json;  // the body, if it is JSON
+  wire::Json json;  // the parsed body, if it is JSON
   std::string location;
   std::string nonce;
-  std::int64_t date_ms = 0;  // 0: the answer has no Date
+  std::int64_t date_ms = 0;  // 0 if the response has no Date header
   std::int64_t retry_after_ms = 0;
-  bool was_closed = false;  // the server has closed the connection, perhaps because that was idle
+  bool was_closed = false;  // the server closed the connection, possibly because it was idle
 
-  // Whether the same request may succeed later.
+  // Returns true if the failure is transient, so that a retry may succeed.
   bool is_transient() const { return status == 0 || status == 408 || status == 429 || status >= 500; }
-  // Whether the authority names this problem, such as "badNonce".
+  // Returns true if the response is an ACME error of this type, such as "badNonce".
   bool is_acme_error(std::string_view type) const;
 };
 HttpResult failed_http_result(std::string why);
 
-// Requests by url, for authorities and for the app that allows certificates. Follows no redirect. On one
-// loop.
+// HTTP client that sends requests by URL to CAs and to the on-demand permission endpoint. Does not follow
+// redirects. Use from one event loop only.
 class UrlClient {
  public:
-  // Servers that one directory may lead to.
+  // Maximum number of distinct servers that one ACME directory may refer to.
   static constexpr std::size_t kMaxServers = 8;
   static constexpr std::size_t kMaxAnswerBytes = 256 * 1024;
 
-  // `ca_file`: whom to trust; empty: the authorities of the system.
+  // `ca_file` holds the trusted CA certificates. If it is empty, the system trust store is used.
   UrlClient(EventLoop& loop, Resolver& resolver, std::string ca_file, std::int64_t timeout_ms)
       : loop_(loop), resolver_(resolver), ca_file_(std::move(ca_file)), timeout_ms_(timeout_ms) {}
 
   using Done = std::function<void(HttpResult)>;
-  // A body is sent as JOSE. Calls `done` once, never inside; `done` may drop the operation.
+  // Sends a request, with any body as application/jose+json. Calls `done` once, never synchronously; `done`
+  // may destroy the operation.
   [[nodiscard]] std::unique_ptr<Operation> send(std::string method, const std::string& url, std::string body,
                                                 Done done);
 
@@ -54,7 +55,7 @@ class UrlClient {
   Resolver& resolver_;
   const std::string ca_file_;
   const std::int64_t timeout_ms_;
-  std::shared_ptr<TlsClientContext> tls_;  // made at first use
+  std::shared_ptr<TlsClientContext> tls_;  // created on first use
   std::map<std::string, std::unique_ptr<http::Client>> clients_;
 };
 

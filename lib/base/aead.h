@@ -17,12 +17,12 @@ class Aes256Gcm {
   using Nonce = std::array<unsigned char, 12>;
 
   explicit Aes256Gcm(const Key& key) : key_(key) {}
-  // `bound` is authenticated and not encrypted. Writes kTagBytes to `tag`. Returns false when the crypto
-  // library fails.
+  // Encrypts `bytes` and writes kTagBytes to `tag`. `bound` is additional authenticated data (AAD). Returns
+  // false if the crypto library fails.
   [[nodiscard]] bool encrypt(const Nonce& nonce, std::string_view aad, char* bytes, std::size_t size,
                              char* tag) const;
-  // Returns false when key, nonce, bytes, tag or `bound` differ from those of seal(); `bytes` are then
-  // undefined.
+  // Decrypts `bytes`. Returns false if the key, nonce, ciphertext, tag or `bound` differ from those of
+  // seal(); `bytes` are then undefined.
   [[nodiscard]] bool decrypt(const Nonce& nonce, std::string_view aad, char* bytes, std::size_t size,
                              const char* tag) const;
 
@@ -33,10 +33,10 @@ class Aes256Gcm {
 // Derives an independent key for each context (HMAC-SHA-256). One derived key reveals nothing about another.
 Aes256Gcm::Key derive_key(const Aes256Gcm::Key& master, std::string_view context);
 
-// Unpredictable bytes from the system.
+// Fills the buffer with cryptographically secure random bytes.
 void fill_random(void* to, std::size_t size);
 std::uint64_t random_u64();
-// Two hex digits for each byte.
+// Returns `bytes` secure random bytes, hex-encoded.
 std::string random_hex(std::size_t bytes);
 
 }  // namespace meridian

@@ -5,9 +5,9 @@
 
 #include "lib/base/result.h"
 
-// Reads files that an operator names. A regular file over the limit is refused before it is read; a pipe or a
-// device is refused once it has delivered more than the limit. Errors name the file, and kTooLarge names the
-// limit. All functions block.
+// Size-limited reading of files named by the operator. A regular file over the limit is rejected before it is
+// read; a pipe or a device is rejected once it has delivered more than the limit. Errors name the file, and
+// kTooLarge names the limit. All functions block.
 namespace meridian {
 
 inline constexpr std::size_t kMaxFirstLineBytes = std::size_t{64} * 1024;
@@ -15,7 +15,7 @@ inline constexpr std::size_t kMaxFirstLineBytes = std::size_t{64} * 1024;
 inline constexpr std::size_t kMaxPemFileBytes = std::size_t{256} * 1024 * 1024;
 
 [[nodiscard]] Result<std::string> read_bounded_file(const std::string& path, std::size_t max_bytes);
-// Reads an open descriptor to its end. `name` stands for it in errors.
+// Reads an open descriptor until EOF. `name` identifies it in error messages.
 [[nodiscard]] Result<std::string> read_bounded_fd(int fd, const std::string& name, std::size_t max_bytes);
 
 // Returns the first line without its newline, or "" for an empty file. Does not wait for the end of a pipe.

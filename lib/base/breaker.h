@@ -5,16 +5,16 @@
 
 namespace meridian {
 
-// A circuit breaker: keeps requests away from a failing server. After `failures` failures in a row, the first
-// of them at least `span_ms` ago, the breaker opens for `open_ms`. Then one trial request may pass
-// (half-open). The trial's outcome closes the breaker or opens it again. The span keeps one bad moment from
-// being taken for an outage: requests that run at the same time fail at the same time, for example when a
-// server restarts one of its processes, or when one URL makes it close connections. Any thread; no locks.
+// A circuit breaker that keeps requests away from a failing server. It opens for `open_ms` after `failures`
+// consecutive failures, if the first was at least `span_ms` ago. Then one trial request is admitted
+// (half-open), whose outcome closes or reopens the breaker. The span prevents a brief glitch from counting as
+// an outage: concurrent requests fail together, for example when a server restarts a process or one URL makes
+// it close connections. Thread-safe and lock-free.
 class CircuitBreaker {
  public:
   enum class State : std::uint8_t { kClosed, kOpen, kHalfOpen };
-  // How a request may pass. Report its outcome with succeeded(), failed() or abandoned(). kLastResort:
-  // enter() refused the request, but the caller sends it anyway, because there is no other server.
+  // How a request was admitted. Report its outcome with succeeded(), failed() or abandoned(). kLastResort
+  // means that enter() refused the request, but the caller sends it anyway because there is no other server.
   enum class Admission : std::uint8_t { kRefused, kNormal, kTrial, kLastResort };
 
   CircuitBreaker(unsigned failures, std::int64_t span_ms, std::int64_t open_ms)
@@ -25,7 +25,7 @@ class CircuitBreaker {
     if (until == 0) return State::kClosed;
     return now_ms < until ? State::kOpen : State::kHalfOpen;
   }
-  // Whether enter() could succeed now.
+  // Returns true if enter() could admit a request now.
   bool would_admit(std::int64_t now_ms) const {
     const State s = state(now_ms);
     return s == State::kClosed || (s == State::kHalfOpen && !trial_.load(std::memory_order_acquire));
@@ -42,7 +42,7 @@ class CircuitBreaker {
     open_until_ms_.store(0, std::memory_order_release);
     if (admission == Admission::kTrial) trial_.store(false, std::memory_order_release);
   }
-  // A request that began before the breaker opened neither closes it nor keeps it open longer.
+  // Records a failure. A request that started before the breaker opened does not extend the open period.
   void record_failure(Admission admission, std::int64_t now_ms) {
     if (admission == Admission::kTrial) {
       open_until_ms_.store(now_ms + open_ms_, std::memory_order_release);
@@ -57,7 +57,7 @@ class CircuitBreaker {
       failures_.store(0, std::memory_order_relaxed);
     }
   }
-  // The client left before the outcome was known.
+  // Records that the client disconnected before the outcome was known.
   void record_abandoned(Admission admission) {
     if (admission == Admission::kTrial) trial_.store(false, std::memory_order_release);
   }
@@ -66,9 +66,9 @@ class CircuitBreaker {
   const unsigned limit_;
   const std::int64_t span_ms_;
   const std::int64_t open_ms_;
-  std::atomic<unsigned> failures_{0};              // in a row
-  std::atomic<std::int64_t> first_failure_ms_{0};  // when the first of them came
-  std::atomic<std::int64_t> open_until_ms_{0};     // 0: closed
+  std::atomic<unsigned> failures_{0};              // consecutive failures
+  std::atomic<std::int64_t> first_failure_ms_{0};  // time of the first of the consecutive failures
+  std::atomic<std::int64_t> open_until_ms_{0};     // 0 while the breaker is closed
   std::atomic<bool> trial_{false};
 };
 

@@ -17,7 +17,7 @@ Ref<Block> Block::allocate(std::size_t capacity) {
 }
 
 std::size_t allocated_bytes(const void* memory) noexcept {
-  // glibc keeps one word before each chunk; what it calls usable covers everything else.
+  // glibc's only overhead beyond the usable size is a one-word header per chunk.
   return malloc_usable_size(const_cast<void*>(memory)) + sizeof(std::size_t);
 }
 

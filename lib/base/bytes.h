@@ -10,18 +10,17 @@
 
 namespace meridian {
 
-// The memory that one malloc() takes from the allocator: the request, rounded up, and the allocator's own
-// header.
+// Returns the real size of a malloc() allocation, including rounding and the allocator's header.
 std::size_t allocated_bytes(const void* memory) noexcept;
 
-// The position of bytes in a file. fd -1: the bytes are not in a file.
+// The location of bytes in a file. `fd` is -1 if the bytes are not file-backed.
 struct FileLocation {
   int fd = -1;
   std::uint64_t offset = 0;
 };
 
-// Base of all objects whose bytes are shared by reference down to the socket: blocks and stored objects. The
-// count is atomic, because several workers may send one object at the same time.
+// Reference-counted base of objects whose bytes are sent to sockets without copying: blocks and cached
+// objects. The count is atomic because several workers may send the same object concurrently.
 class RefCounted {
  public:
   RefCounted(const RefCounted&) = delete;
@@ -32,10 +31,9 @@ class RefCounted {
     if (refs_.fetch_sub(1, std::memory_order_acq_rel) == 1) destroy();
   }
   bool unique() const noexcept { return refs_.load(std::memory_order_acquire) == 1; }
-  // The memory that the object takes from the allocator, rounded as the allocator does, for accounting.
+  // Returns the object's allocated size, including allocator rounding, for memory accounting.
   virtual std::size_t footprint_bytes() const noexcept = 0;
-  // The position in a file of the bytes at `data`, so that the kernel can send them without copying; see
-  // page_file.h.
+  // Returns the file location of the bytes at `data`, for zero-copy sending; see page_file.h.
   virtual FileLocation file_location(const char* data) const noexcept {
     static_cast<void>(data);
     return {};
@@ -44,14 +42,15 @@ class RefCounted {
  protected:
   RefCounted() = default;
   virtual ~RefCounted() = default;
-  // Frees the object with whatever allocated it.
+  // Destroys the object and frees it with the allocator that created it.
   virtual void destroy() const noexcept = 0;
 
  private:
   mutable std::atomic<std::uint32_t> refs_{1};
 };
 
-// Owns one reference. A fresh object starts with one: take it with Ref<T>::adopt.
+// Intrusive smart pointer that owns one reference. A new object starts with a count of 1, so wrap it with
+// Ref<T>::adopt.
 template <class T>
 class Ref {
  public:
@@ -89,7 +88,8 @@ class Ref {
   T* object_ = nullptr;
 };
 
-// A flat buffer, one allocation with its count. Written by one owner, then shared read-only.
+// A contiguous buffer that shares one allocation with its reference count. Written by one owner, then shared
+// read-only.
 class Block final : public RefCounted {
  public:
   static Ref<Block> allocate(std::size_t capacity);
@@ -104,7 +104,7 @@ class Block final : public RefCounted {
   std::size_t capacity_;
 };
 
-// A range of bytes and the reference that keeps them alive (none: static bytes).
+// A byte range and the reference that keeps it alive. `owner` is null for static data.
 struct SharedBytes {
   Ref<const RefCounted> owner;
   const char* data = nullptr;

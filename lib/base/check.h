@@ -20,10 +20,10 @@ namespace meridian {
 
 [[noreturn]] void check_failed(const char* condition, const char* file, int line);
 
-// Counts the event and prints the place for the first few.
+// Counts a BUG_COUNT() hit, and prints the source location of the first few.
 void count_bug(const char* file, int line);
 
-// How often BUG_COUNT() was reached in this process; exported as a metric.
+// Returns how often BUG_COUNT() was reached in this process. Exported as a metric.
 std::uint64_t bug_count();
 
 }  // namespace meridian

@@ -4,21 +4,21 @@
 
 namespace meridian {
 
-// Time enters by this interface, so that a test can stop it, jump it, or run it faster.
+// Time source interface, so that tests can stop, jump or speed up time.
 class Clock {
  public:
   virtual ~Clock() = default;
-  // Never goes back; for deadlines and durations.
+  // Returns monotonic time, for deadlines and durations.
   virtual std::int64_t mono_ms() const = 0;
   virtual std::int64_t mono_ns() const = 0;
-  // Milliseconds since the Unix epoch; may jump.
+  // Returns milliseconds since the Unix epoch. This clock may jump.
   virtual std::int64_t wall_ms() const = 0;
 };
 
-// The machine's clocks.
+// Returns the clock backed by the operating system.
 const Clock& system_clock();
 
-// A clock that moves only when told to.
+// A test clock that advances only when set explicitly.
 class ManualClock final : public Clock {
  public:
   std::int64_t mono_ms() const override { return mono_ns_ / 1'000'000; }

@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kHexDigits = "0123456789abcdef";
 constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-// Which digit of base64 each byte is; -1: none.
+// Builds the base64 decoding table, with -1 for invalid characters.
 constexpr std::array<signed char, 256> digits() {
   std::array<signed char, 256> values{};
   values.fill(-1);
@@ -87,10 +87,10 @@ std::optional<std::string> from_base64(std::string_view text) {
     const signed char digit = kDigits[static_cast<unsigned char>(text[i])];
     if (digit < 0) return std::nullopt;
     group = group << 6U | static_cast<std::uint32_t>(digit);
-    // Each digit but the first of four completes a byte.
+    // In each group of four digits, every digit after the first completes a byte.
     if (i % 4 != 0) bytes += static_cast<char>(group >> (6U - 2U * (i % 4)) & 255U);
   }
-  // Bits behind the last byte are to be zero, or two texts would mean the same.
+  // Unused trailing bits must be zero, so that each value has only one encoding.
   const std::uint32_t behind = padding == 1 ? group & 3U : padding == 2 ? group & 15U : 0U;
   if (behind != 0) return std::nullopt;
   return bytes;

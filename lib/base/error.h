@@ -6,22 +6,22 @@
 
 namespace meridian {
 
-// The kind of failure, which decides what to do next. Logs and metrics use these names.
+// The kind of failure, which determines how it is handled. Logs and metrics use these names.
 enum class ErrorCode : unsigned char {
-  kInvalid,      // input that breaks its grammar or a rule
-  kTooLarge,     // a named limit was reached
+  kInvalid,      // malformed input, or input that violates a rule
+  kTooLarge,     // a size or count limit was reached
   kTimeout,      // a deadline passed
-  kRefused,      // the other side said no (connection refused, breaker open, queue full)
-  kClosed,       // the other side went away in the middle
-  kUnresolved,   // a name has no address
-  kTls,          // handshake or certificate
+  kRefused,      // connection refused, circuit breaker open or queue full
+  kClosed,       // the peer closed the connection prematurely
+  kUnresolved,   // name resolution found no address
+  kTls,          // TLS handshake or certificate error
   kIo,           // a system call failed
-  kUnavailable,  // nothing can serve this now
+  kUnavailable,  // no server or resource is currently available
   kNotFound,
   kCancelled,
 };
 
-// Which side failed: an error page names it, and a retry depends on it.
+// The party that caused an error. Shown on error pages and used in retry decisions.
 enum class ErrorSource : unsigned char { kClient, kEdge, kOrigin, kOperator };
 
 std::string_view name_of(ErrorCode code);
@@ -31,7 +31,7 @@ struct Error {
   ErrorCode code = ErrorCode::kInvalid;
   ErrorSource source = ErrorSource::kEdge;
   bool retryable = false;
-  std::string context;  // one sentence for the operator: what was being done, and to what
+  std::string context;  // one sentence for the operator that names the failed operation and its object
 };
 
 }  // namespace meridian

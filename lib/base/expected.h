@@ -10,7 +10,7 @@
 // without exceptions: there it copies in a move assignment, and value() of a failure is undefined.
 namespace meridian {
 
-// Marks a value as the failure of an Expected.
+// Wraps an error so that it converts to a failed Expected.
 template <class E>
 class Unexpected {
  public:
@@ -26,7 +26,8 @@ class Unexpected {
 template <class T, class E>
 class Expected;
 
-// An outcome never becomes the value of another one: Expected<bool, E> would take a failure for `false`.
+// Prevents an Expected or Unexpected from converting to the value of another Expected: Expected<bool, E>
+// would turn a failure into `false`.
 template <class T>
 inline constexpr bool kIsOutcome = false;
 template <class E>
@@ -37,7 +38,7 @@ inline constexpr bool kIsOutcome<Expected<T, E>> = true;
 template <class U, class T>
 concept ValueFor = !kIsOutcome<std::remove_cvref_t<U>> && std::is_convertible_v<U, T>;
 
-// Holds a value or a failure. `*` and `->` need a value and error() needs a failure; only value() checks.
+// Holds a value or an error. `*` and `->` require a value and error() requires an error; only value() checks.
 template <class T, class E>
 class Expected {
  public:
@@ -62,7 +63,7 @@ class Expected {
       new (&error_) E(std::move(other.error_));
     }
   }
-  // By value, because `other` may be a part of this one.
+  // Takes `other` by value, because it may be a subobject of *this.
   Expected& operator=(Expected other) noexcept {
     this->~Expected();
     new (this) Expected(std::move(other));
@@ -86,7 +87,7 @@ class Expected {
   T* operator->() { return &value_; }
   const T* operator->() const { return &value_; }
 
-  // After a failure these end the process, and print the failure's context if it has one.
+  // Returns the value. If there is an error instead, prints its context and aborts the process.
   T& value() & {
     check_has_value();
     return value_;
@@ -118,7 +119,7 @@ class Expected {
   bool has_value_;
 };
 
-// Holds a success or a failure.
+// Specialization that holds either success, without a value, or an error.
 template <class E>
 class Expected<void, E> {
  public:

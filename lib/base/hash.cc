@@ -8,7 +8,7 @@
 namespace meridian {
 namespace {
 
-// Keys are shorter, and not worth the question.
+// Minimum input size for AVX2. Shorter inputs, such as keys, are not worth the dispatch.
 [[maybe_unused]] constexpr std::size_t kLong = 1024;
 
 }  // namespace

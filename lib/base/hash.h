@@ -6,10 +6,10 @@
 
 namespace meridian {
 
-// XXH3: fast and well mixed, the same in every process and on every machine; not for secrets.
+// Returns the XXH3 hash, which is stable across processes and machines. Not cryptographic.
 std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t seed = 0);
 
-// The same hash of bytes that come in pieces, wherever they are cut.
+// Incremental version of hash_bytes(). The result does not depend on how the input is split.
 class IncrementalHash {
  public:
   IncrementalHash();
@@ -17,7 +17,7 @@ class IncrementalHash {
   IncrementalHash(const IncrementalHash&) = delete;
   IncrementalHash& operator=(const IncrementalHash&) = delete;
   void add(std::string_view bytes);
-  // The hash of all bytes added so far.
+  // Returns the hash of all bytes added so far.
   std::uint64_t value() const;
 
  private:

@@ -1,6 +1,6 @@
 #include "lib/base/hash_avx2.h"
 
-// Compiled for AVX2, whatever the rest is compiled for: nothing else belongs into this file.
+// This file is always compiled with AVX2 enabled, so put no other code here.
 #if defined(__x86_64__)
 
 #define XXH_INLINE_ALL

@@ -64,7 +64,7 @@ void LineWriter::reopen() {
 }
 
 void LineWriter::run() {
-  // The two buffers change places, and so keep what they have grown to.
+  // Swapping two buffers reuses their capacity.
   std::string lines;
   while (true) {
     lines.clear();
@@ -92,8 +92,8 @@ void LineWriter::reopen_file() {
   has_partial_line_ = false;
 }
 
-// Lines that the disk refuses are lost: there is nowhere else to put them, and requests go on. One of which
-// it has taken a part is ended before the next one.
+// Drops lines that cannot be written, so that requests are not blocked. A partially written line is
+// terminated before the next write.
 void LineWriter::write_to_file(std::string_view lines) {
   if (has_partial_line_ && !lines.empty()) has_partial_line_ = ::write(file_, "\n", 1) != 1;
   while (!lines.empty()) {

@@ -17,23 +17,23 @@ namespace meridian {
 // full, lines are dropped and counted. Thread-safe.
 class LineWriter {
  public:
-  // `standard_stream`: the descriptor that a path of "-" stands for. A path that cannot be opened is an error
-  // now and not at the first line.
+  // Opens the file now, so that a bad path fails here instead of at the first write. The path "-" selects the
+  // descriptor `standard_stream`.
   [[nodiscard]] static Result<std::unique_ptr<LineWriter>> open(const std::string& path, int standard_stream,
                                                                 std::size_t buffer_bytes);
-  ~LineWriter();  // writes the waiting lines
+  ~LineWriter();  // flushes the buffered lines
   LineWriter(const LineWriter&) = delete;
   LineWriter& operator=(const LineWriter&) = delete;
 
-  // Takes one line or several, with their ends. False: there was no room for them, and they are dropped.
+  // Queues one or more newline-terminated lines. Returns false and drops them if the buffer is full.
   bool write(std::string_view lines) EXCLUDES(mutex_);
-  // Opens the file again by its name, after it has been moved away (log rotation). Lines written before go to
-  // the old file, which stays in use when the new one cannot be opened.
+  // Reopens the file by name after log rotation. Lines queued earlier go to the old file, which stays in use
+  // if the new one cannot be opened.
   void reopen() EXCLUDES(mutex_);
-  // How many calls of write() were lost, because the buffer was full; and how many writes the disk has
-  // refused.
+  // Returns the number of write() calls dropped because the buffer was full, plus the number of failed disk
+  // writes.
   std::uint64_t dropped_writes() const { return dropped_.load(std::memory_order_relaxed); }
-  // How many lines the disk has refused, a full one for example, since this was last asked.
+  // Returns and resets the number of lines lost to write errors, such as a full disk.
   std::uint64_t take_lost_lines() { return lost_lines_.exchange(0, std::memory_order_relaxed); }
 
  private:
@@ -44,14 +44,14 @@ class LineWriter {
 
   const std::string path_;
   const std::size_t buffer_bytes_;
-  int file_;                       // the thread's
-  bool has_partial_line_ = false;  // the file's last line is incomplete; the thread's
-  // Guards the lines that wait for the disk. Held while a line is appended or the buffer is swapped; the
-  // disk is written outside.
+  int file_;                       // used only by the writer thread
+  bool has_partial_line_ = false;  // the file's last line is incomplete; used only by the writer thread
+  // Guards the buffer of pending lines. Held to append a line or swap the buffer, never during disk writes.
   Mutex mutex_;
   CondVar wake_;
   std::string waiting_ GUARDED_BY(mutex_);
-  std::optional<std::size_t> reopen_at_ GUARDED_BY(mutex_);  // where in waiting_ the new file begins
+  // Offset in `waiting_` of the first line for the reopened file.
+  std::optional<std::size_t> reopen_at_ GUARDED_BY(mutex_);
   bool stopping_ GUARDED_BY(mutex_) = false;
   std::atomic<std::uint64_t> dropped_{0};
   std::atomic<std::uint64_t> lost_lines_{0};

@@ -3,7 +3,8 @@
 #include <condition_variable>
 #include <mutex>
 
-// clang's thread-safety analysis (the asan-ubsan preset builds with clang); nothing elsewhere.
+// Annotations for clang's thread-safety analysis (the asan-ubsan preset builds with clang). They expand to
+// nothing with other compilers.
 #if defined(__clang__)
 #define MERIDIAN_TSA(x) __attribute__((x))
 #else
@@ -15,8 +16,8 @@
 
 namespace meridian {
 
-// A std::mutex that the analysis can follow. The comment at each lock says what the lock guards, how long it
-// is held, and which locks may be taken before it.
+// A std::mutex annotated for thread-safety analysis. Document at each Mutex member what it guards, how long
+// it is held, and the lock order.
 class MERIDIAN_TSA(capability("mutex")) Mutex {
  public:
   void lock() MERIDIAN_TSA(acquire_capability()) { mutex_.lock(); }
@@ -38,7 +39,7 @@ class MERIDIAN_TSA(scoped_lockable) MutexLock {
   Mutex& mutex_;
 };
 
-// Waits on a Mutex.
+// Condition variable that works with Mutex.
 using CondVar = std::condition_variable_any;
 
 }  // namespace meridian

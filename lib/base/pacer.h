@@ -5,7 +5,7 @@
 
 namespace meridian {
 
-// Allows a message at once, and then at most once a minute. Any thread.
+// Rate limiter for log messages: allows the first message, then at most one per minute. Thread-safe.
 class LogRateLimiter {
  public:
   bool should_log(std::int64_t now_ms) {

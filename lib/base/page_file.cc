@@ -17,7 +17,7 @@
 namespace meridian {
 namespace {
 
-// Room for a body of unknown length.
+// Reservation size for a body of unknown length.
 constexpr std::size_t kUnknownRunBytes = std::size_t{256} << 10U;
 
 // Returns SIZE_MAX if the size is unknown.
@@ -44,7 +44,7 @@ std::size_t largest_shmem_page_bytes(const std::string& settings) {
 std::shared_ptr<PageFile> PageFile::create(const char* huge_page_settings) {
   const int fd = ::memfd_create("meridian-pages", MFD_CLOEXEC);
   if (fd < 0) return nullptr;
-  // With huge=within_size an empty file still reports small pages.
+  // Grow the file first: with huge=within_size, an empty file still reports small pages.
   if (::ftruncate(fd, static_cast<off_t>(kWindowBytes)) == 0) {
     const std::size_t page_bytes =
         std::max({static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)), block_bytes_of(fd),
@@ -86,8 +86,7 @@ std::size_t PageFile::remove_free_range(std::uint64_t offset) {
   return bytes;
 }
 
-// The smallest free room that is enough: large room stays whole for large bodies, and an empty window is the
-// last choice.
+// Uses best fit, so that large free ranges remain for large bodies and an empty window is used last.
 Ref<PageExtent> PageFile::reserve(std::size_t bytes) {
   if (block_bytes_of(fd_) > page_bytes_) return {};
   bytes = round_up_to_pages(std::clamp(bytes, std::size_t{1}, kRunMaxBytes));
@@ -108,7 +107,7 @@ Ref<PageExtent> PageFile::reserve(std::size_t bytes) {
 void PageFile::release_range(std::uint64_t offset, std::size_t bytes) {
   if (bytes == 0) return;
   MutexLock lock(mutex_);
-  // Room is joined with its neighbours, within its window: two windows lie apart in memory.
+  // Merge with adjacent free ranges, but only within a window, because windows are not contiguous in memory.
   const auto next = free_.lower_bound(offset);
   const bool joins_before = next != free_.begin() && offset % kWindowBytes != 0 &&
                             std::prev(next)->first + std::prev(next)->second == offset;
@@ -118,7 +117,7 @@ void PageFile::release_range(std::uint64_t offset, std::size_t bytes) {
   if (joins_before) bytes += remove_free_range(begin);
   const bool has_empty_window =
       !free_by_size_.empty() && std::prev(free_by_size_.end())->first == kWindowBytes;
-  // One empty window is kept, so that a single body that comes and goes does not map it each time.
+  // Keep one empty window mapped, to avoid remapping when a single body is repeatedly stored and freed.
   if (bytes < kWindowBytes || !has_empty_window) return add_free_range(begin, bytes);
   const auto window = windows_.find(begin);
   ::munmap(window->second, kWindowBytes);
@@ -155,7 +154,7 @@ void PageExtent::close() {
 }
 
 void PageExtent::destroy() const noexcept {
-  // Room whose pages cannot be given up is not written again: a socket may still hold them.
+  // If hole punching fails, never reuse the range: a socket may still reference its pages.
   const std::size_t written = file_->round_up_to_pages(size_);
   const bool is_free =
       written == 0 || ::fallocate(file_->fd_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,

@@ -15,13 +15,11 @@ namespace meridian {
 
 class PageExtent;
 
-// Memory that the kernel can send from without copying: pages of an unnamed file in memory. Pages are written
-// once and read through a mapping. Sockets take them by sendfile(), everything else reads them by address. A
-// written page is never written again. Freed pages are punched out of the file: a socket that still holds a
-// page keeps its content, and what is written at that place later gets a new page. The file is mapped one
-// window at a time. Freed room is handed out again before another window is opened, and a window in which
-// nothing is in use is unmapped: so the mappings grow with the data in use, and not with all data ever
-// written. Thread-safe.
+// An anonymous in-memory file (memfd) for zero-copy sending. Sockets read it with sendfile(), and all other
+// code reads it through a mapping. Pages are written only once. Freed pages are hole-punched, so a socket
+// that still references a page keeps its content and later writes at that offset get a new page. The file is
+// mapped in fixed-size windows. Free space is reused before a new window is mapped, and unused windows are
+// unmapped, so the mappings grow with live data only. Thread-safe.
 class PageFile : public std::enable_shared_from_this<PageFile> {
  public:
   // Returns nullptr if the kernel does not support such files, or gives them pages above kPageMaxBytes.
@@ -32,17 +30,19 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   PageFile(const PageFile&) = delete;
   PageFile& operator=(const PageFile&) = delete;
 
-  // Each run occupies whole pages, so larger pages would waste most of the memory.
+  // Largest supported page size. Each PageRun occupies whole pages, so larger pages would waste most of the
+  // memory.
   static constexpr std::size_t kPageMaxBytes = std::size_t{64} << 10U;
   static constexpr std::size_t kRunMaxBytes = std::size_t{16} << 20U;
 
-  // The largest page that the kernel may use for this file. Runs never share one: a hole in part of a page
-  // is zeroed in place and then overwritten, even while a socket still holds that page.
+  // Returns the largest page size that the kernel may use for this file. Two PageRuns never share a page: a
+  // hole in part of a page is zeroed in place and then overwritten, even while a socket still references that
+  // page.
   std::size_t page_bytes() const { return page_bytes_; }
 
-  // Reserves room for this many bytes (at most kRunMaxBytes). The room takes no memory until it is written.
-  // Returns an empty reference when the address space or the limits of the process are used up, or when
-  // huge pages have been enabled since the file was created.
+  // Reserves a range of `bytes` (at most kRunMaxBytes), which uses no memory until written. Returns null if
+  // the address space or a process limit is exhausted, or if huge pages were enabled after the file was
+  // created.
   Ref<PageExtent> reserve(std::size_t bytes);
 
  private:
@@ -56,17 +56,18 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   bool map_new_window() REQUIRES(mutex_);
   void add_free_range(std::uint64_t offset, std::size_t bytes) REQUIRES(mutex_);
   std::size_t remove_free_range(std::uint64_t offset) REQUIRES(mutex_);
-  // Frees the room, and punches its pages out of the file.
+  // Returns a range to the free list, and unmaps its window if that leaves a second one empty.
   void release_range(std::uint64_t offset, std::size_t bytes) EXCLUDES(mutex_);
 
   const int fd_;
   const std::size_t page_bytes_;
-  // Guards which room of the file is free. Held while room is handed out or given back; now and then while a
-  // window is mapped or unmapped.
+  // Guards the free lists and the windows. Held while a range is reserved or released, and occasionally while
+  // a window is mapped or unmapped.
   Mutex mutex_;
-  std::map<std::uint64_t, char*> windows_ GUARDED_BY(mutex_);  // where each is mapped, by its offset
-  std::uint64_t end_ GUARDED_BY(mutex_) = 0;                   // of the file
-  // The free room of all windows, twice: by offset and by size.
+  // Address of each mapped window, by file offset.
+  std::map<std::uint64_t, char*> windows_ GUARDED_BY(mutex_);
+  std::uint64_t end_ GUARDED_BY(mutex_) = 0;  // end offset of the last window
+  // The free ranges of all windows, indexed by offset and by size.
   std::map<std::uint64_t, std::size_t> free_ GUARDED_BY(mutex_);
   std::set<std::pair<std::size_t, std::uint64_t>> free_by_size_ GUARDED_BY(mutex_);
 };
@@ -75,11 +76,10 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
 // read-only at once, even while more are being written.
 class PageExtent final : public RefCounted {
  public:
-  // Copies as many of the bytes as fit, and returns a slice of the copy. The slice is empty when nothing
-  // fits.
+  // Copies as many bytes as fit and returns a reference to the copy, which is empty if nothing fits.
   SharedBytes append(std::string_view bytes);
   std::size_t remaining_bytes() const { return capacity_ - size_; }
-  // Call this when no more bytes will come: the unused room is for others.
+  // Releases the unused capacity. Call after the last append().
   void close();
 
   std::size_t footprint_bytes() const noexcept override;
@@ -99,10 +99,10 @@ class PageExtent final : public RefCounted {
   std::size_t size_ = 0;
 };
 
-// Copies a body into pages while it arrives, run after run.
+// Copies a body into a PageFile as it arrives, reserving PageRuns as needed.
 class PageWriter {
  public:
-  // `expected_bytes`: size of the whole body, if known.
+  // `expected_bytes` is the size of the whole body, if known.
   PageWriter(std::shared_ptr<PageFile> file, std::uint64_t expected_bytes)
       : file_(std::move(file)), expected_bytes_(expected_bytes) {}
   ~PageWriter() {
@@ -111,8 +111,8 @@ class PageWriter {
   PageWriter(const PageWriter&) = delete;
   PageWriter& operator=(const PageWriter&) = delete;
 
-  // Takes the first part of `bytes` and returns it: copied into pages if there is room, otherwise as it is.
-  // The rest stays in `bytes`.
+  // Removes a prefix from `bytes` and returns its copy in the page file. If no space is available, returns
+  // all of `bytes` uncopied.
   SharedBytes consume_prefix(SharedBytes& bytes);
 
  private:

@@ -14,7 +14,7 @@
 namespace meridian {
 namespace {
 
-// Closes a descriptor.
+// Owns a file descriptor and closes it on destruction.
 struct Fd {
   explicit Fd(int descriptor) : number(descriptor) {}
   ~Fd() {

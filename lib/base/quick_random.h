@@ -7,17 +7,17 @@
 
 namespace meridian {
 
-// Numbers for ids and choices, which need to be different, not secret: no system call for each. For use on
-// one thread.
+// Fast non-cryptographic random number generator for ids and random choices. Makes no system calls. Not
+// thread-safe.
 class QuickRandom {
  public:
   static constexpr std::size_t kDigits = 16;
 
   explicit QuickRandom(Random& seed) : state_{seed.u64(), seed.u64()} {}
-  // Another source, whose numbers are different.
+  // Returns a new generator seeded from this one.
   QuickRandom fork() { return {u64(), u64()}; }
 
-  // xorshift128+ (Vigna 2014).
+  // Returns the next value of xorshift128+ (Vigna 2014).
   std::uint64_t u64() {
     std::uint64_t a = state_[0];
     const std::uint64_t b = state_[1];
@@ -26,7 +26,7 @@ class QuickRandom {
     state_[1] = a ^ b ^ (a >> 17U) ^ (b >> 26U);
     return state_[1] + b;
   }
-  // Writes kDigits small hex digits.
+  // Writes kDigits random lowercase hex digits.
   void write_hex_digits(char* to) {
     const std::uint64_t bits = u64();
     write_eight_hex_digits(bits, to);
@@ -35,7 +35,7 @@ class QuickRandom {
 
  private:
   QuickRandom(std::uint64_t a, std::uint64_t b) : state_{a, b} {}
-  // Writes the low halves of eight bytes as hex digits: all at once, by arithmetic within each byte.
+  // Writes the low nibbles of eight bytes as hex digits, converting all eight in parallel.
   static void write_eight_hex_digits(std::uint64_t bits, char* to) {
     constexpr std::uint64_t kEach = 0x0101010101010101U;
     bits &= 0x0f * kEach;

@@ -5,15 +5,15 @@
 
 namespace meridian {
 
-// The source of random numbers, as an interface, so that a simulation can repeat a run. Use it for pauses,
-// ids and choices. Keys and tokens come only from fill_random() (lib/base/aead.h).
+// Random number source, as an interface so that simulations are reproducible. Use it for jitter, ids and
+// random choices. Keys and tokens must come from fill_random() (lib/base/aead.h).
 class Random {
  public:
   virtual ~Random() = default;
   virtual std::uint64_t u64() = 0;
 };
 
-// Unpredictable; any thread.
+// Returns the cryptographically secure, thread-safe random source.
 Random& system_random();
 
 }  // namespace meridian

@@ -6,9 +6,8 @@
 
 namespace meridian {
 
-// For objects of more than a kilobyte of which one is made for each request: malloc() keeps no blocks of that
-// size at hand. Memory of a destroyed T waits for the next one on the same thread. Under a sanitizer every
-// object gets memory of its own, so that a use after the end is found.
+// Base class that gives T a per-thread free list. Meant for per-request objects over 1 KB, a size that
+// malloc() does not cache. Disabled under sanitizers, so that use-after-free is detected.
 template <class T>
 class FreeListAllocated {
  public:

@@ -5,7 +5,7 @@
 
 namespace meridian {
 
-// An expected failure. Mark every function that returns one [[nodiscard]].
+// A value or a recoverable error. Mark every function that returns a Result [[nodiscard]].
 template <class T>
 using Result = Expected<T, Error>;
 

@@ -31,12 +31,12 @@ void notify_systemd(std::string_view lines) {
   if (path.size() < 2 || path.size() >= sizeof(address.sun_path)) return;
   address.sun_family = AF_UNIX;
   std::memcpy(address.sun_path, path.data(), path.size());
-  // A name outside of the file system.
+  // A leading '@' denotes an abstract socket address.
   if (path[0] == '@') address.sun_path[0] = '\0';
   const int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return;
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size());
-  // Who does not hear it waits until its own timeout.
+  // Ignore errors: if the notification is lost, systemd times out by itself.
   static_cast<void>(::sendto(fd, lines.data(), lines.size(), MSG_NOSIGNAL,
                              reinterpret_cast<const sockaddr*>(&address), size));
   ::close(fd);

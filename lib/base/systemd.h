@@ -5,11 +5,10 @@
 
 namespace meridian {
 
-// Sends the state of this process to systemd, as sd_notify(3) describes it: "READY=1", or several such lines.
-// Nothing happens in a process that systemd does not wait for.
+// Sends sd_notify(3) status lines, such as "READY=1", to systemd. Does nothing if NOTIFY_SOCKET is not set.
 void notify_systemd(std::string_view lines);
 
-// How often systemd expects "WATCHDOG=1", in milliseconds. 0: never.
+// Returns how often systemd expects "WATCHDOG=1", in milliseconds, or 0 if the watchdog is off.
 std::int64_t watchdog_interval_ms();
 
 }  // namespace meridian

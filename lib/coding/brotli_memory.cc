@@ -8,7 +8,7 @@
 namespace meridian::coding {
 namespace {
 
-// The allocator has smaller blocks at hand.
+// Smaller blocks are not cached, because malloc() already reuses them cheaply.
 constexpr std::size_t kMinKeptBytes = std::size_t{32} << 10U;
 
 }  // namespace

@@ -5,17 +5,18 @@
 
 namespace meridian::coding {
 
-// Keeps the memory of one brotli encoder for the next. The library cannot reset an encoder, and fresh memory
-// costs more than compressing a small body. On one thread; must outlive the encoders that use it.
+// Allocator that reuses the memory of one brotli encoder for the next. The library cannot reset an encoder,
+// and fresh memory costs more than compressing a small body. Not thread-safe; must outlive the encoders that
+// use it.
 class BrotliAllocator {
  public:
-  // `most_bytes`: of memory that no encoder uses.
+  // `most_bytes` limits the total size of the cached free blocks.
   explicit BrotliAllocator(std::size_t max_bytes) : max_bytes_(max_bytes) {}
   ~BrotliAllocator();
   BrotliAllocator(const BrotliAllocator&) = delete;
   BrotliAllocator& operator=(const BrotliAllocator&) = delete;
 
-  // For BrotliEncoderCreateInstance(), with a BrotliMemory as `self`.
+  // Allocation callbacks for BrotliEncoderCreateInstance(). `self` points to a BrotliMemory.
   static void* allocate(void* self, std::size_t bytes);
   static void deallocate(void* self, void* memory);
 

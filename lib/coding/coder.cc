@@ -15,11 +15,11 @@
 namespace meridian::coding {
 namespace {
 
-// The highest levels would take many seconds for a larger body.
+// Size limit for the highest compression levels, which would take many seconds on larger bodies.
 constexpr std::size_t kMaxForHighestLevel = std::size_t{1} << 20U;
 // Browsers refuse a zstd window above 8 MiB (RFC 9659; RFC 9842 section 5).
 constexpr int kMaxZstdWindowLog = 23;
-// A skippable frame of 32 bytes (RFC 9842 section 5).
+// The dcz magic number: the header of a 32-byte skippable zstd frame (RFC 9842 section 5).
 constexpr std::string_view kDeltaMagic("\x5e\x2a\x4d\x18\x20\x00\x00\x00", 8);
 
 struct Levels {
@@ -33,7 +33,7 @@ constexpr Levels kBrotliLevels = {5, 11, 9};
 constexpr Levels kZstdLevels = {6, 19, 12};
 constexpr Levels kDeltaLevels = {9, 19, 12};
 
-// A window that just spans the bytes saves memory at both ends.
+// Returns log2 of the smallest window that covers `bytes`, which saves encoder and decoder memory.
 int window_log(std::size_t bytes, int least, int most) {
   return std::clamp(static_cast<int>(std::bit_width(bytes + 16)), least, most);
 }
@@ -48,12 +48,12 @@ struct FreedBy {
 struct BodyCodec::LibraryContexts {
   std::optional<std::string> gzip(int level, std::string_view plain);
   std::optional<std::string> brotli(int level, std::string_view plain);
-  // Appends a frame to `coded`.
+  // Appends a zstd frame to `coded` and returns the result.
   std::optional<std::string> zstd(int level, std::string_view plain, std::string_view dictionary,
                                   std::string coded);
 
   using Deflater = std::unique_ptr<libdeflate_compressor, FreedBy<libdeflate_free_compressor>>;
-  std::array<Deflater, 13> deflaters;  // by level
+  std::array<Deflater, 13> deflaters;  // indexed by compression level
   std::unique_ptr<libdeflate_decompressor, FreedBy<libdeflate_free_decompressor>> inflater;
   std::unique_ptr<ZSTD_CCtx, FreedBy<ZSTD_freeCCtx>> zstd_encoder;
   std::unique_ptr<ZSTD_DCtx, FreedBy<ZSTD_freeDCtx>> zstd_decoder;
@@ -79,7 +79,7 @@ std::optional<std::string> BodyCodec::LibraryContexts::brotli(int level, std::st
     BrotliEncoderSetParameter(encoder.get(), what, static_cast<std::uint32_t>(value));
   };
   set(BROTLI_PARAM_QUALITY, level);
-  // Up to 16 the library takes a slower way to find matches.
+  // With a window of 16 bits or fewer, brotli uses a slower match finder.
   set(BROTLI_PARAM_LGWIN, window_log(plain.size(), 17, BROTLI_DEFAULT_WINDOW));
   set(BROTLI_PARAM_SIZE_HINT, plain.size());
   std::string coded;
@@ -107,7 +107,7 @@ std::optional<std::string> BodyCodec::LibraryContexts::zstd(int level, std::stri
   ZSTD_CCtx_setParameter(encoder, ZSTD_c_windowLog,
                          window_log(dictionary.size() + plain.size(), 10, kMaxZstdWindowLog));
   if (!dictionary.empty()) {
-    // The usual tables would forget the beginning of a large dictionary.
+    // Without long-distance matching, zstd would miss matches at the start of a large dictionary.
     if (dictionary.size() > kMaxForHighestLevel)
       ZSTD_CCtx_setParameter(encoder, ZSTD_c_enableLongDistanceMatching, 1);
     ZSTD_CCtx_refPrefix(encoder, dictionary.data(), dictionary.size());

@@ -12,12 +12,12 @@
 namespace meridian::coding {
 
 enum class CompressionEffort : std::uint8_t {
-  kFast,  // some milliseconds for 100 KB
-  kBest,  // up to a second for one body
+  kFast,  // a few milliseconds per 100 KB
+  kBest,  // up to one second per body
 };
 
-// Compresses and decompresses whole bodies, and keeps the libraries' states between calls. Calls take too
-// long for an event loop. The same input gives the same bytes. On one thread.
+// Compresses and decompresses whole bodies, reusing the library contexts between calls. Output is
+// deterministic. Calls are too slow for an event loop. Not thread-safe.
 class BodyCodec {
  public:
   BodyCodec();
@@ -25,12 +25,12 @@ class BodyCodec {
   BodyCodec(const BodyCodec&) = delete;
   BodyCodec& operator=(const BodyCodec&) = delete;
 
-  // `coding` is kGzip, kBrotli or kZstd. Returns nothing if memory is short.
+  // Compresses `plain` with kGzip, kBrotli or kZstd. Returns nullopt if out of memory.
   std::optional<std::string> encode(Coding coding, CompressionEffort effort, std::string_view plain);
-  // The coding dcz: a header with the SHA-256 of `dictionary`, and a zstd frame.
+  // Compresses with the dcz coding: a header with the SHA-256 of `dictionary`, then a zstd frame.
   std::optional<std::string> encode_delta(CompressionEffort effort, std::string_view plain,
                                           std::string_view dictionary);
-  // Reverses encode(). Returns nothing unless the result has exactly `plain_bytes`.
+  // Decompresses a body. Returns nullopt unless the result is exactly `plain_bytes` long.
   std::optional<std::string> decode(Coding coding, std::string_view coded, std::size_t plain_bytes);
 
  private:

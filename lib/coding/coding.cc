@@ -8,7 +8,7 @@ namespace {
 constexpr std::array<std::string_view, kCodings> kCodingNames = {"identity", "gzip", "br", "zstd", "dcz"};
 constexpr std::int16_t kFullWeight = 1000;
 
-// Besides text/*, */*+json and */*+xml.
+// Compressible media types in addition to text/*, */*+json and */*+xml.
 constexpr std::string_view kCompressibleTypes[] = {"application/javascript",
                                                    "application/json",
                                                    "application/xml",
@@ -29,7 +29,7 @@ constexpr std::string_view kCompressibleTypes[] = {"application/javascript",
                                                    "image/vnd.microsoft.icon",
                                                    "image/bmp"};
 
-// The weight in the parameters of a list member (RFC 9110 section 12.4.2). A malformed one counts as 0.
+// Parses a q-value (RFC 9110 section 12.4.2) into thousandths. Returns 0 if it is malformed.
 std::int16_t weight_in(std::string_view parameters) {
   const std::string_view text = http::trim(parameters);
   if (text.empty()) return kFullWeight;
@@ -79,7 +79,7 @@ AcceptedCodings::AcceptedCodings(const http::FieldList& request) {
       return true;
     });
   }
-  // Clients that send "*" rarely know more than gzip.
+  // Apply "*" to gzip only: clients that send it rarely support anything else.
   constexpr auto kGzipAt = static_cast<std::size_t>(Coding::kGzip);
   if (!is_named[kGzipAt]) weights_[kGzipAt] = of_others;
 }

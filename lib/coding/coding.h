@@ -8,10 +8,11 @@
 
 #include "lib/http/message.h"
 
-// Content codings (RFC 9110 section 8.4.1): their names, which ones a client accepts, and which types gain.
+// Content codings (RFC 9110 section 8.4.1): their names, Accept-Encoding negotiation, and compressible media
+// types.
 namespace meridian::coding {
 
-// Values go to disk and do not change.
+// These values are stored on disk and must not change.
 enum class Coding : std::uint8_t {
   kPlain,
   kGzip,
@@ -21,13 +22,13 @@ enum class Coding : std::uint8_t {
 };
 inline constexpr std::size_t kCodings = 5;
 
-// The name in Content-Encoding; "identity" for kPlain.
+// Returns the Content-Encoding token, which is "identity" for kPlain.
 std::string_view name_of(Coding coding);
-// Ignores case. Returns nothing for a coding that is not listed above.
+// Parses a content coding name, ignoring case. Returns nullopt for an unsupported coding.
 std::optional<Coding> parse_coding(std::string_view name);
 
-// The weights in a request's Accept-Encoding (RFC 9110 section 12.5.3). A request without the field accepts
-// no compression. The plain form is always accepted, as by other servers.
+// The q-values of a request's Accept-Encoding (RFC 9110 section 12.5.3). A request without the header accepts
+// no compression. The identity coding is always accepted, as other servers do.
 class AcceptedCodings {
  public:
   AcceptedCodings() = default;
@@ -35,11 +36,11 @@ class AcceptedCodings {
 
   bool accepts(Coding coding) const { return coding == Coding::kPlain || weight(coding) > 0; }
   bool accepts_compression() const { return best_for_storage() != Coding::kPlain; }
-  // The coding with the highest weight; among equals, the one with the smallest output. Never kDelta.
+  // Returns the coding with the highest q-value, breaking ties by the smallest output. Never returns kDelta.
   Coding best_for_storage() const {
     return highest_weighted({Coding::kBrotli, Coding::kZstd, Coding::kGzip});
   }
-  // The same, but among equals the fastest one.
+  // Returns the coding with the highest q-value, breaking ties by compression speed.
   Coding best_for_streaming() const {
     return highest_weighted({Coding::kZstd, Coding::kBrotli, Coding::kGzip});
   }
@@ -48,13 +49,14 @@ class AcceptedCodings {
   int weight(Coding coding) const { return weights_[static_cast<std::size_t>(coding)]; }
   Coding highest_weighted(const std::array<Coding, 3>& order) const;
 
-  std::array<std::int16_t, kCodings> weights_ = {};  // thousandths
+  std::array<std::int16_t, kCodings> weights_ = {};  // q-values in thousandths
 };
 
-// Whether bodies with this Content-Type are text, or shrink like text. Event streams are not.
+// Returns true if this Content-Type is text or compresses like text. Event streams are excluded.
 bool is_compressible_type(std::string_view content_type);
 
-// A smaller body fits into one packet with its head, so compression saves no time.
+// Minimum body size for compression. A smaller body fits into one packet with its headers, so compression
+// saves no time.
 inline constexpr std::uint64_t kMinCompressibleBytes = 1024;
 
 }  // namespace meridian::coding

@@ -7,7 +7,7 @@
 namespace meridian::coding {
 namespace {
 
-// RFC 9842 section 2.1.3.
+// Maximum length of a dictionary id (RFC 9842 section 2.1.3).
 constexpr std::size_t kMaxIdBytes = 1024;
 
 bool is_dictionary_id(std::string_view target) {
@@ -22,7 +22,7 @@ Digest to_digest(std::string_view bytes) {
   return digest;
 }
 
-// The text between the first and the last character, if both are `delimiter`.
+// Returns the field value without its enclosing `delimiter` characters, or "" if it is not enclosed.
 std::string_view enclosed_by(char delimiter, const http::Field* field) {
   const std::string_view value = field == nullptr ? std::string_view() : field->value;
   const bool is_enclosed = value.size() >= 2 && value.front() == delimiter && value.back() == delimiter;

@@ -10,26 +10,27 @@
 // The header fields of Compression Dictionary Transport (RFC 9842 section 2).
 namespace meridian::coding {
 
-// SHA-256.
+// A SHA-256 digest.
 using Digest = std::array<char, 32>;
 Digest digest_of(std::string_view bytes);
 
 inline constexpr std::string_view kAvailableDictionary = "Available-Dictionary";
 inline constexpr std::string_view kUseAsDictionary = "Use-As-Dictionary";
 
-// Whether browsers read the text as the edge does: a path in which "*" alone has a special meaning.
+// Returns true if browsers and the edge interpret the match pattern identically: a path whose only special
+// character is "*".
 bool is_dictionary_pattern(std::string_view pattern);
 
 // Appends a Use-As-Dictionary line whose id is `target`, the path and query of the response. Appends nothing
 // if the target is too long for an id, or has characters that would need escaping.
 void append_use_as_dictionary(std::string_view pattern, std::string_view target, std::string& lines);
 
-// The old copy that a client has.
+// A cached older response that the client offers as a compression dictionary.
 struct OfferedDictionary {
   Digest digest = {};
-  std::string_view target;  // path and query; a view of the request
+  std::string_view target;  // path and query; points into the request
 };
-// Returns nothing if Available-Dictionary or Dictionary-ID is absent or malformed.
+// Returns nullopt if Available-Dictionary or Dictionary-ID is absent or malformed.
 std::optional<OfferedDictionary> offered_dictionary(const http::FieldList& request);
 
 }  // namespace meridian::coding

@@ -13,7 +13,8 @@ constexpr std::size_t kMarkDigits = 12;
 constexpr std::string_view kStreamMark = "s";
 constexpr std::string_view kWeakMark = "w";
 
-// Takes the first member off a list of tags. A tag may hold commas, and a backslash in it escapes nothing.
+// Removes and returns the first entity tag of a list. A tag may contain commas, and a backslash is not an
+// escape.
 std::string_view pop_etag(std::string_view& list) {
   bool is_quoted = false;
   std::size_t end = 0;

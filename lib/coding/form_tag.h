@@ -7,32 +7,33 @@
 
 #include "lib/coding/coding.h"
 
-// Entity tags of compressed forms. Each holds the origin's tag, and can be turned back into it:
+// Entity tags of encoded variants. Each embeds the origin's tag and can be converted back to it:
 //
-//   origin    form
-//   "v1"      "v1~br~0123456789ab"   a stored form; the digits come from its bytes
-//   "v1"      W/"v1~br~s"            compressed while it streams, so its bytes are not known
+//   origin    variant
+//   "v1"      "v1~br~0123456789ab"   stored; the digits are a hash of its bytes
+//   "v1"      W/"v1~br~s"            compressed while streaming, so its bytes are unknown
 //   W/"v1"    W/"v1~br~w"
 namespace meridian::coding {
 
-// `mark`: a hash of a stored form's bytes; nothing for a stream. Appends a malformed `origin_tag` unchanged.
+// Appends the entity tag of an encoded variant. `mark` is the hash of a stored variant, or nullopt for a
+// stream. A malformed `origin_tag` is appended unchanged.
 void append_variant_etag(std::string_view origin_tag, Coding coding,
                          std::optional<std::uint64_t> content_hash, std::string& to);
 
-// An entity tag, taken apart. One without a suffix is the tag of the plain form.
+// A parsed entity tag. A tag without a coding suffix belongs to the uncompressed response.
 struct VariantEtag {
-  std::string_view opaque;  // of the origin's tag, without quotes
-  bool is_weak = false;     // the origin's tag
+  std::string_view opaque;  // the origin's tag, without quotes
+  bool is_weak = false;     // whether the origin's tag is weak
   Coding coding = Coding::kPlain;
 };
-// Returns nothing if the text is no entity tag.
+// Returns nullopt if the text is not a valid entity tag.
 std::optional<VariantEtag> parse_variant_etag(std::string_view text);
 
-// Appends the value of an If-Match or If-None-Match with the origin's tags in place of those of forms.
+// Appends an If-Match or If-None-Match value, replacing the tags of encoded variants with the origin's tags.
 void append_origin_etags(std::string_view list, std::string& to);
 
-// Returns the member of an If-None-Match that names a form of the response with the tag `etag`, in a coding
-// that the client accepts; a member in the coding `wanted` goes first. Empty: there is none.
+// Returns the If-None-Match member that matches a variant of `etag` in a coding that the client accepts,
+// preferring the coding `wanted`. Returns "" if there is none.
 std::string_view find_matching_variant_etag(std::string_view list, std::string_view etag,
                                             const AcceptedCodings& accepted, Coding wanted);
 

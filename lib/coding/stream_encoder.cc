@@ -12,7 +12,7 @@
 namespace meridian::coding {
 namespace {
 
-// 128 KiB. Larger windows save little, and each running stream has one.
+// A window of 128 KiB. Larger windows gain little, and every active stream allocates one.
 constexpr int kStreamWindowLog = 17;
 constexpr std::size_t kOutputBytes = std::size_t{16} << 10U;
 
@@ -32,7 +32,7 @@ class GzipStream final : public StreamEncoder {
   }
   bool write(std::string_view plain, bool is_last, std::string& to) override {
     const int flush = is_last ? Z_FINISH : Z_SYNC_FLUSH;
-    // zlib only reads what it is given.
+    // The const_cast is safe because zlib does not modify its input.
     stream_.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(plain.data()));
     stream_.avail_in = static_cast<uInt>(plain.size());
     std::array<char, kOutputBytes> out;
@@ -66,7 +66,8 @@ class BrotliStream final : public StreamEncoder {
     const BrotliEncoderOperation operation = is_last ? BROTLI_OPERATION_FINISH : BROTLI_OPERATION_FLUSH;
     const auto* in = reinterpret_cast<const std::uint8_t*>(plain.data());
     std::size_t in_bytes = plain.size();
-    // A flush may begin only when the output of the last block has been taken: go on until nothing comes.
+    // Loop until no output remains: brotli starts a flush only after the previous block's output has been
+    // consumed.
     for (std::size_t out_bytes = 1; in_bytes > 0 || out_bytes > 0;) {
       out_bytes = 0;
       if (BrotliEncoderCompressStream(state_, operation, &in_bytes, &in, &out_bytes, nullptr, nullptr) ==

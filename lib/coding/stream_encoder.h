@@ -8,20 +8,20 @@
 
 namespace meridian::coding {
 
-// Compresses one body after the other, each piece by piece, with a fast level and a small window. Keeps its
-// memory from body to body. On one thread at a time.
+// Compresses bodies incrementally, one at a time, with a fast level and a small window. Reuses its memory
+// between bodies. Use from one thread at a time.
 class StreamEncoder {
  public:
-  // `coding` is kGzip, kBrotli or kZstd.
+  // `coding` must be kGzip, kBrotli or kZstd.
   static std::unique_ptr<StreamEncoder> create(Coding coding);
   virtual ~StreamEncoder() = default;
   StreamEncoder(const StreamEncoder&) = delete;
   StreamEncoder& operator=(const StreamEncoder&) = delete;
 
-  // Begins a body; nothing of an earlier one remains. Returns false if memory is short.
+  // Resets the encoder for a new body. Returns false if out of memory.
   [[nodiscard]] virtual bool begin_body() = 0;
-  // Appends output to `to`, and flushes: the output so far decodes to all input so far. Returns false if
-  // memory is short; the body is broken then.
+  // Compresses `plain`, appends the output to `to` and flushes, so that all input so far can be decoded.
+  // Returns false if out of memory, which leaves the body corrupt.
   [[nodiscard]] virtual bool write(std::string_view plain, bool is_last, std::string& to) = 0;
 
  protected:

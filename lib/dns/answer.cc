@@ -17,7 +17,7 @@ constexpr std::size_t kMaxPointed = 0x3FFF;
 constexpr std::size_t kOptBytes = 11;
 constexpr std::size_t kOptionHeadBytes = 4;
 
-// The number of names in a record's data that may be compressed (RFC 3597 section 4).
+// Returns the number of names in a record's data that may be compressed (RFC 3597 section 4).
 int names_in(Type type) {
   if (type == Type::kSoa) return 2;
   return type == Type::kNs || type == Type::kCname || type == Type::kMx ? 1 : 0;
@@ -46,10 +46,10 @@ class Output {
 };
 
 void write_edns(const Query& query, const Reply& reply, std::size_t options, Output& to) {
-  to.bytes({"\0", 1});  // the name: the root
+  to.bytes({"\0", 1});  // owner name: the root
   to.u16(static_cast<std::size_t>(Type::kOpt));
   to.u16(kMaxUdpBytes);
-  to.u16((static_cast<std::size_t>(reply.rcode) >> 4U) << 8U);  // the upper half of the code; version 0
+  to.u16((static_cast<std::size_t>(reply.rcode) >> 4U) << 8U);  // extended RCODE bits, and EDNS version 0
   to.u16(query.wants_signatures ? 0x8000 : 0);
   to.u16(options);
   if (!query.subnet_option.empty()) {
@@ -67,7 +67,7 @@ void write_edns(const Query& query, const Reply& reply, std::size_t options, Out
   }
 }
 
-// `turn`: a number that is another one in each message.
+// Writes the records with the addresses rotated by `turn`, which should differ between messages.
 void write_rotated(const Answer& answer, std::size_t rotation, Output& to) {
   const std::string_view records = answer.records;
   const std::size_t size = records.size() / answer.answers;
@@ -110,7 +110,7 @@ AnswerBuilder& AnswerBuilder::add(const Record& record, std::uint16_t& count) {
   append_u16(to, 0);
   std::string_view data = record.data;
   if (record.type == Type::kMx) {
-    to += data.substr(0, 2);  // the preference
+    to += data.substr(0, 2);  // the 16-bit MX preference
     data.remove_prefix(2);
   }
   for (int i = 0; i < names_in(record.type); ++i) {
@@ -140,7 +140,7 @@ void AnswerBuilder::append_name(std::string_view wire) {
         answer_.pointers.push_back(static_cast<std::uint16_t>(to.size()));
       return append_u16(to, kPointer | known->second);
     }
-    // A longer question may move it by as much as a name can have.
+    // Record the offset only if a pointer can still reach it after the longest possible query name shifts it.
     const std::size_t at = begin_ + to.size();
     if (at + kMaxNameBytes <= kMaxPointed) name_offsets_.emplace(wire, at);
     const std::size_t label = static_cast<std::size_t>(wire[0]) + 1;

@@ -10,32 +10,35 @@
 
 namespace meridian::dns {
 
-// The records of an answer as messages have them behind the question: made once, then sent to many clients.
+// The records that follow the question in a DNS response, in wire format. Built once and sent to many
+// clients.
 struct Answer {
   std::string records;
   std::uint16_t answers = 0;
   std::uint16_t authority = 0;
-  std::uint16_t additional = 0;  // without that of EDNS
-  // Where `records` points to earlier names (RFC 1035 section 4.1.4). A longer question moves these names.
+  std::uint16_t additional = 0;  // excludes the EDNS OPT record
+  // Offsets of the compression pointers in `records` (RFC 1035 section 4.1.4), which must be adjusted for a
+  // longer question.
   std::vector<std::uint16_t> pointers;
-  // For an answer that has only addresses of one kind: this many at its beginning take turns in coming first,
-  // as some clients never try another one.
+  // Number of leading address records that are rotated round-robin, because some clients only try the first.
+  // Only for answers that hold addresses of a single family.
   std::uint16_t rotated_records = 0;
   // The size of the additional section if a reply may omit it to avoid truncation (RFC 2181 section 9).
   std::size_t optional_bytes = 0;
 };
 
-// Makes an answer to a question for one name, with its names compressed. The answer for a wildcard fits every
-// name that the wildcard matches: its owner stays the question's name under Reply::moved.
+// Builds the answer for one query name, with name compression. A wildcard's answer can be reused for every
+// matching name: its owner still points to the query name after the Reply::moved adjustment.
 class AnswerBuilder {
  public:
   explicit AnswerBuilder(const Name& question);
 
-  // First all answers, then all of the authority section, then the additional records.
+  // Add the records in section order: answer, authority, additional.
   AnswerBuilder& add_answer(const Record& record) { return add(record, answer_.answers); }
   AnswerBuilder& add_authority(const Record& record) { return add(record, answer_.authority); }
   AnswerBuilder& add_additional(const Record& record) { return add(record, answer_.additional); }
-  // An additional record that clients can do without. An answer has only these or only required ones.
+  // Adds an additional record that may be omitted to avoid truncation. Do not mix optional and required
+  // additional records.
   AnswerBuilder& add_optional_additional(const Record& record);
   Answer finish() { return std::move(answer_); }
 
@@ -43,27 +46,28 @@ class AnswerBuilder {
   AnswerBuilder& add(const Record& record, std::uint16_t& count);
   void append_name(std::string_view wire);
 
-  const std::size_t begin_;  // of the records in the message
+  const std::size_t begin_;  // offset of the first record in the message
   const bool is_wildcard_;
   Answer answer_;
-  std::map<std::string, std::size_t, std::less<>> name_offsets_;  // of names in the message
+  // Message offset of each name written, for compression.
+  std::map<std::string, std::size_t, std::less<>> name_offsets_;
 };
 
 // The content of a reply besides the question.
 struct Reply {
   Rcode rcode = Rcode::kNoError;
   bool is_authoritative = false;
-  bool is_truncated = false;         // the client is to ask again by TCP
-  const Answer* answer = nullptr;    // nullptr: no records
-  std::size_t pointer_shift = 0;     // by how much the question is longer than the one of the AnswerBuilder
-  std::uint8_t scope = 0;            // the prefix of the networks that get the same answer (RFC 7871)
-  std::string_view server_cookie{};  // empty: none
+  bool is_truncated = false;         // sets the TC flag, so that the client retries over TCP
+  const Answer* answer = nullptr;    // nullptr if the reply has no records
+  std::size_t pointer_shift = 0;     // bytes by which the query name is longer than the AnswerBuilder's
+  std::uint8_t scope = 0;            // client subnet scope prefix length (RFC 7871)
+  std::string_view server_cookie{};  // empty if no cookie is sent
 };
 
-// Writes the message and returns its size. Records that do not fit into `room` (at least kLeastUdpBytes) are
-// left out, and the client is told to ask again by TCP.
+// Writes the response and returns its size. If the records exceed `room` (at least kLeastUdpBytes), omits
+// them and sets the TC flag so that the client retries over TCP.
 std::size_t write_reply(const Query& query, const Reply& reply, std::size_t capacity, char* to);
-// Whether a message tells the client to ask again by TCP.
+// Returns true if the message has the TC (truncated) flag set.
 inline bool is_truncated(const char* message) { return (message[2] & 2) != 0; }
 
 }  // namespace meridian::dns

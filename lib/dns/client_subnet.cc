@@ -12,7 +12,7 @@ std::optional<ClientSubnet> parse_client_subnet(std::string_view option) {
   ClientSubnet subnet;
   subnet.source_bits = static_cast<std::uint8_t>(option[2]);
   const std::string_view address = option.substr(4);
-  // Resolvers that tell nothing may leave out the family too.
+  // A resolver that withholds the subnet may also send family 0.
   if (family == 0 && subnet.source_bits == 0 && address.empty()) return subnet;
   if (family != 1 && family != 2) return std::nullopt;
   subnet.address.size = family == 1 ? 4 : 16;

@@ -8,16 +8,16 @@
 
 namespace meridian::dns {
 
-// The option of RFC 7871 by which a resolver tells from which network its own client asks.
+// The EDNS Client Subnet option (RFC 7871), in which a resolver sends its client's network.
 struct ClientSubnet {
-  IpBytes address;               // the bits behind `source_bits` are 0; size 0: the resolver tells nothing
-  std::uint8_t source_bits = 0;  // 0 with an address: nothing either
+  IpBytes address;               // bits after `source_bits` are 0; size 0 if the resolver sent no subnet
+  std::uint8_t source_bits = 0;  // source prefix length; 0 means no subnet, even if there is an address
 
   bool has_prefix() const { return source_bits > 0; }
 };
 
-// Reads the option's data. Returns nothing if a server has to answer FORMERR: an unknown family, an address
-// that is longer or shorter than its prefix, bits behind the prefix, or a scope, which only answers have.
+// Parses the option data. Returns nullopt if the server must answer FORMERR: an unknown family, an address
+// length that does not match the prefix, bits set after the prefix, or a nonzero scope.
 std::optional<ClientSubnet> parse_client_subnet(std::string_view option);
 
 }  // namespace meridian::dns

@@ -10,11 +10,11 @@
 
 namespace meridian::dns {
 
-// An address without its port, as messages and hashes have it. An IPv4 address within an IPv6 one
-// (::ffff:192.0.2.1) comes out as IPv4.
+// The raw bytes of an IP address, for DNS messages and hashing. An IPv4-mapped IPv6 address
+// (::ffff:192.0.2.1) is converted to IPv4.
 struct IpBytes {
   std::array<unsigned char, 16> bytes{};
-  std::uint8_t size = 0;  // 4 or 16; 0: none
+  std::uint8_t size = 0;  // 4 or 16, or 0 if there is no address
 
   static IpBytes from_sockaddr(const sockaddr* address) {
     IpBytes ip;

@@ -53,7 +53,7 @@ Result<Name> Name::parse(std::string_view text, const Name& origin) {
 
 Result<Name> Name::parse_owner(std::string_view text, const Name& origin) {
   if (text != "*" && !text.starts_with("*.")) return parse(text, origin);
-  // A placeholder of the same length passes the check of the label's characters.
+  // Replace "*" with a letter, so that the label passes the character check.
   Result<Name> name = parse(std::string("x").append(text.substr(1)), origin);
   if (!name) return bad_name(text, "\"*.\" must be followed by a valid name");
   name->wire_[1] = '*';
@@ -82,7 +82,7 @@ Name Name::parent() const {
 
 bool is_within(std::string_view name, std::string_view zone) {
   if (name.size() < zone.size() || !name.ends_with(zone)) return false;
-  // The zone must begin where a label does.
+  // The matching suffix must start at a label boundary.
   std::size_t at = 0;
   while (at < name.size() - zone.size()) at += static_cast<std::size_t>(name[at]) + 1;
   return at == name.size() - zone.size();
@@ -94,7 +94,7 @@ std::size_t end_of_name(std::string_view message, std::size_t at) {
     const auto size = static_cast<unsigned char>(message[at]);
     if (size == 0) return at + 1;
     if (size >= 0xC0) return at + 2 <= message.size() ? at + 2 : std::string_view::npos;
-    // What begins with 01 or 10 was never given a meaning that lasted.
+    // Reject the obsolete label types, whose top bits are 01 or 10.
     if (size > kMaxLabelBytes) return std::string_view::npos;
     at += size + 1U;
     if (at - begin >= kMaxNameBytes) return std::string_view::npos;

@@ -6,13 +6,13 @@ namespace meridian::dns {
 namespace {
 
 constexpr std::uint16_t kIsResponse = 0x8000;
-constexpr std::uint16_t kWantsSignatures = 0x8000;  // of the flags of EDNS
+constexpr std::uint16_t kWantsSignatures = 0x8000;  // the DO bit of the EDNS flags
 constexpr unsigned kQueryOpcode = 0;
 constexpr unsigned kNotifyOpcode = 4;
 constexpr unsigned kUpdateOpcode = 5;
 constexpr unsigned kSubnetOption = 8;
 constexpr unsigned kCookieOption = 10;
-constexpr std::size_t kRecordHeadBytes = 10;  // type, class, TTL and size of the data
+constexpr std::size_t kRecordHeadBytes = 10;  // TYPE, CLASS, TTL and RDLENGTH
 
 bool is_cookie_size(std::size_t size) { return size == 8 || (size >= 16 && size <= 40); }
 
@@ -37,7 +37,7 @@ bool read_options(std::string_view options, Query& to) {
   return true;
 }
 
-// `at`: where the record begins, and then where it ends.
+// Parses the record at offset `at` and advances `at` past it.
 Rcode read_record(std::size_t& at, bool is_additional, Query& to) {
   const std::string_view message = to.message;
   const std::size_t name_end = end_of_name(message, at);
@@ -58,7 +58,7 @@ Rcode read_record(std::size_t& at, bool is_additional, Query& to) {
   return read_options(message.substr(data, size), to) ? Rcode::kNoError : Rcode::kFormErr;
 }
 
-// What follows the question.
+// Parses the records that follow the question.
 Rcode read_records(std::size_t at, Query& to) {
   const char* counts = to.message.data() + 6;
   const std::size_t before = static_cast<std::size_t>(read_u16(counts)) + read_u16(counts + 2);
@@ -87,7 +87,7 @@ std::optional<Rcode> parse_query(std::string_view message, Query& to) {
   to.type = read_u16(message.data() + end - 4);
   to.record_class = read_u16(message.data() + end - 2);
   const Rcode code = read_records(end, to);
-  // Options of which one is malformed are not answered.
+  // Echo no EDNS options in an error response.
   if (code != Rcode::kNoError) to.subnet_option = to.cookie_option = {};
   return code;
 }

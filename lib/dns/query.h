@@ -11,26 +11,27 @@
 
 namespace meridian::dns {
 
-// A question as a client has sent it. The views point into the message.
+// A parsed DNS query. The views point into the message.
 struct Query {
   std::string_view message;
-  std::string_view question;  // name, type and class, byte for byte; empty if there is no whole one
+  std::string_view question;  // raw name, type and class; empty if the question is incomplete
   std::uint16_t type = 0;
   std::uint16_t record_class = 0;
-  bool has_edns = false;  // RFC 6891; without it the fields below have these values
+  bool has_edns = false;  // RFC 6891; if false, the EDNS fields below keep their defaults
   bool wants_signatures = false;
-  std::uint16_t udp_bytes = kMinUdpBytes;  // that the client takes
-  std::string_view subnet_option;          // RFC 7871; empty: none
+  std::uint16_t udp_bytes = kMinUdpBytes;  // largest UDP payload that the client accepts
+  std::string_view subnet_option;          // raw Client Subnet option (RFC 7871); empty if absent
   ClientSubnet subnet;
-  std::string_view cookie_option;  // RFC 7873; empty: none
+  std::string_view cookie_option;  // raw cookie option (RFC 7873); empty if absent
   std::size_t name_bytes = 0;
-  std::array<char, kMaxNameBytes> name_buffer;  // not set up, because that would take longer than reading
+  // Left uninitialized, because zeroing would cost more than parsing.
+  std::array<char, kMaxNameBytes> name_buffer;
 
-  std::string_view name() const { return {name_buffer.data(), name_bytes}; }  // in small letters
+  std::string_view name() const { return {name_buffer.data(), name_bytes}; }  // lowercase wire format
 };
 
-// Reads a message into a new Query. Returns kNoError if there is a question to answer, another code if that
-// is the answer, and nothing if the message must not be answered: a response, or less than a header.
+// Parses a message into a fresh Query. Returns kNoError for a valid query, another code to send as the error
+// response, or nullopt if the message must be ignored (a response, or shorter than a header).
 std::optional<Rcode> parse_query(std::string_view message, Query& to);
 
 }  // namespace meridian::dns

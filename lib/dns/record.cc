@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kMaxStringBytes = 255;
 constexpr std::size_t kMaxTextBytes = 4096;
-// For servers that copy the zone, of which there are none: once a day, once an hour, a fortnight.
+// SOA timers for secondary servers, which this zone does not have: one day, one hour, two weeks.
 constexpr std::uint32_t kRefresh_s = 86'400;
 constexpr std::uint32_t kRetry_s = 3600;
 constexpr std::uint32_t kExpire_s = 1'209'600;
@@ -43,7 +43,7 @@ Result<std::string> address_data(Type type, std::string_view text) {
   const int family = type == Type::kA ? AF_INET : AF_INET6;
   if (!address || address->family() != family)
     return bad_data(family == AF_INET ? "an IPv4 address is needed" : "an IPv6 address is needed");
-  // An IPv4 address within IPv6 stays what it is.
+  // Bypass IpBytes, which would convert an IPv4-mapped address to IPv4.
   if (family == AF_INET6) {
     const auto& v6 = reinterpret_cast<const sockaddr_in6*>(address->raw())->sin6_addr;
     return std::string(reinterpret_cast<const char*>(v6.s6_addr), 16);
@@ -57,7 +57,7 @@ Result<std::string> name_data(std::string_view text, const Name& origin) {
   return std::string(name->wire());
 }
 
-// Each number has 16 bits. Returns nullopt for a type without a target.
+// Returns the number of 16-bit fields before the target name, or nullopt for a type without a target.
 std::optional<std::size_t> numbers_before_target(Type type) {
   if (type == Type::kCname || type == Type::kNs) return 0;
   if (type == Type::kHttps || type == Type::kMx) return 1;
@@ -65,7 +65,7 @@ std::optional<std::size_t> numbers_before_target(Type type) {
   return std::nullopt;
 }
 
-// The data of MX and SRV records: numbers, then a host. `usage` is the error for any other form.
+// Parses MX or SRV data: numbers, then a host. `usage` is the error message for malformed text.
 Result<std::string> host_data(Type type, std::string_view text, const Name& origin, std::string_view usage) {
   std::string data;
   for (std::size_t left = numbers_before_target(type).value_or(0); left > 0; --left) {
@@ -108,7 +108,7 @@ Result<std::string> caa_data(std::string_view text) {
   return data.append(tag).append(text);
 }
 
-// The parameters of RFC 9460 that HTTPS records may have here, with their numbers.
+// The supported HTTPS record parameters (RFC 9460) and their key numbers.
 constexpr std::pair<std::string_view, std::uint16_t> kServiceKeys[] = {
     {"alpn", 1}, {"no-default-alpn", 2}, {"port", 3}, {"ech", 5}};
 

@@ -15,10 +15,10 @@ struct Record {
   Name owner;
   Type type = Type::kA;
   std::uint32_t ttl_s = 0;
-  std::string data;  // as messages have it, names without compression
+  std::string data;  // RDATA in wire format, with uncompressed names
 };
 
-// The data of a record, from text as zone files have it:
+// Parses a record's data from zone file syntax:
 //
 //   A, AAAA     192.0.2.1
 //   CAA         0 issue "ca.example.test"
@@ -28,18 +28,19 @@ struct Record {
 //   SRV         0 5 5060 sip                       priority, weight, port, host
 //   TXT         any text, without quotes around it
 //
-// HTTPS takes no addresses: clients would keep to them when the answer to A has changed. Names without
-// a final dot are relative to `origin`.
+// HTTPS address hints are rejected, because clients would keep using them after the A records change. Names
+// without a trailing dot are relative to `origin`.
 [[nodiscard]] Result<std::string> parse_record_data(Type type, std::string_view text,
                                                     const Name& origin = Name());
 
 // Returns the name that a CNAME, HTTPS, MX, NS or SRV record points to, as `text` spells it. Returns "" for
 // other types.
 std::string_view target_text(Type type, std::string_view text);
-// The same in wire format, from the data of a record.
+// Returns the record's target name in wire format, or "" if its type has no target.
 std::string_view record_target(const Record& record);
 
-// `serial` identifies a version of the zone. Clients keep a negative answer for `negative_ttl_s`.
+// Builds the data of an SOA record. `serial` is the zone version, and resolvers cache negative answers for
+// `negative_ttl_s`.
 std::string build_soa_data(const Name& first_server, const Name& contact, std::uint32_t serial,
                            std::uint32_t negative_ttl_s);
 

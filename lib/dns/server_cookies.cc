@@ -10,11 +10,11 @@
 namespace meridian::dns {
 namespace {
 
-constexpr std::size_t kHeadBytes = 8;  // version, three reserved bytes, time
+constexpr std::size_t kHeadBytes = 8;  // version, three reserved bytes, timestamp
 constexpr std::int32_t kOldest_s = 3600;
-constexpr std::int32_t kAhead_s = 300;  // by which another server's clock may be ahead
+constexpr std::int32_t kAhead_s = 300;  // tolerated clock skew of other servers
 
-// `head`: what stands in a server's cookie before the hash.
+// `head` is the part of the server cookie that precedes the hash.
 std::uint64_t cookie_hash(const SipKey& secret, std::string_view client_cookie, std::string_view head,
                           const IpBytes& client) {
   std::array<char, kClientCookieBytes + kHeadBytes + 16> bytes;
@@ -64,7 +64,7 @@ bool ServerCookies::is_valid(std::string_view option, const IpBytes& client, std
   if (own[0] != 1) return false;
   const std::uint32_t made_s =
       (static_cast<std::uint32_t>(read_u16(own.data() + 4)) << 16U) | read_u16(own.data() + 6);
-  // Seconds wrap in 2106 (RFC 1982).
+  // Use serial number arithmetic (RFC 1982), because the timestamp wraps in 2106.
   const auto age_s = static_cast<std::int32_t>(now_s - made_s);
   if (age_s > kOldest_s || age_s < -kAhead_s) return false;
   std::uint64_t hash = 0;

@@ -13,19 +13,21 @@ namespace meridian::dns {
 inline constexpr std::size_t kClientCookieBytes = 8;
 inline constexpr std::size_t kServerCookieBytes = 16;
 
-// Cookies by which a client shows that it has received an earlier answer, so that its address is not forged
-// (RFC 7873), in the form of RFC 9018: servers with the same secrets accept each other's. Immutable.
+// DNS server cookies (RFC 7873), with which a client proves that its source address is not spoofed. Uses the
+// RFC 9018 format, so servers with the same secrets accept each other's cookies. Immutable.
 class ServerCookies {
  public:
-  // The first secret makes cookies; all are accepted. At least one.
+  // New cookies use the first secret, and all secrets are accepted for validation. `secrets` must not be
+  // empty.
   explicit ServerCookies(std::vector<SipKey> secrets) : secrets_(std::move(secrets)) {}
-  // Each line has one secret of 32 hex digits.
+  // Parses a secrets file, which has one secret of 32 hex digits per line.
   [[nodiscard]] static Result<ServerCookies> parse(std::string_view text);
 
-  // Writes kServerCookieBytes.
+  // Writes a new server cookie of kServerCookieBytes bytes to `to`.
   void write_cookie(std::string_view client_cookie, const IpBytes& client, std::uint32_t now_s,
                     char* to) const;
-  // `option`: the client's cookie with the one that it got. False also for a cookie older than an hour.
+  // Validates `option`, the client cookie followed by the server cookie. Returns false if it is invalid or
+  // more than an hour old.
   bool is_valid(std::string_view option, const IpBytes& client, std::uint32_t now_s) const;
 
  private:

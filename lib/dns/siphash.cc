@@ -6,7 +6,7 @@
 namespace meridian::dns {
 namespace {
 
-// Up to eight bytes, the first one lowest.
+// Reads up to eight bytes as a little-endian integer.
 std::uint64_t little_endian(const unsigned char* at, std::size_t size) {
   std::uint64_t value = 0;
   for (std::size_t i = 0; i < size; ++i) value |= static_cast<std::uint64_t>(at[i]) << (8 * i);

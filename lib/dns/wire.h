@@ -5,14 +5,14 @@
 #include <string>
 #include <string_view>
 
-// Numbers and constants of DNS messages (RFC 1035).
+// Constants and big-endian integer encoding of DNS messages (RFC 1035).
 namespace meridian::dns {
 
 inline constexpr std::size_t kHeaderBytes = 12;
 inline constexpr std::size_t kMaxMessageBytes = 65535;
-// By UDP nothing longer is sent, because longer packets are often cut into fragments and lost.
+// Largest UDP response sent. Longer packets are often fragmented and lost.
 inline constexpr std::size_t kMaxUdpBytes = 1232;
-inline constexpr std::size_t kMinUdpBytes = 512;  // every client takes as much
+inline constexpr std::size_t kMinUdpBytes = 512;  // UDP payload size that every client accepts
 
 enum class Type : std::uint16_t {
   kA = 1,
@@ -33,7 +33,7 @@ enum class Type : std::uint16_t {
   kCaa = 257,
 };
 
-inline constexpr std::uint16_t kClassInternet = 1;  // the class
+inline constexpr std::uint16_t kClassInternet = 1;  // the record class IN
 
 enum class Rcode : std::uint8_t {
   kNoError = 0,

@@ -9,7 +9,7 @@ namespace meridian::geo {
 namespace {
 
 constexpr std::size_t kTarBlock = 512;
-// Real databases shrink by a factor of 2 to 20. Small files may have any factor.
+// Compression ratio limit. Real databases have a ratio of 2 to 20; small files are exempt.
 constexpr std::uint64_t kMaxExpansion = 100;
 constexpr std::uint64_t kAlwaysAllowedBytes = 32 * 1024 * 1024;
 
@@ -45,7 +45,7 @@ Result<void> inflate_all(z_stream& stream, std::string_view rest, const std::str
   }
 }
 
-// A field of a tar header ends at a NUL or at its own end.
+// Returns a tar header field, which is NUL-terminated unless it fills its full width.
 std::string_view tar_field(std::string_view header, std::size_t begin, std::size_t size) {
   const std::string_view field = header.substr(begin, size);
   return field.substr(0, field.find('\0'));

@@ -8,17 +8,18 @@
 #include "lib/base/result.h"
 #include "lib/geo/memory_file.h"
 
-// The containers in which databases are distributed. `name` is the container's name in errors.
+// Readers for the gzip and tar files in which geolocation databases are distributed. `name` identifies the
+// file in error messages.
 namespace meridian::geo {
 
 bool is_gzip(std::string_view bytes);
-// Decompresses all members of a gzip file (RFC 1952). Fails if the result exceeds `most_bytes`, or is far
-// larger than real data of this compressed size would be.
+// Decompresses all members of a gzip file (RFC 1952). Fails if the result exceeds `most_bytes` or the
+// compression ratio is implausibly high.
 [[nodiscard]] Result<MemoryFile> gunzip(std::string_view bytes, const std::string& name,
                                         std::uint64_t max_bytes);
 
 struct TarEntry {
-  std::string_view name;  // without folders
+  std::string_view name;  // file name without directories
   std::string_view content;
 };
 bool is_tar(std::string_view bytes);

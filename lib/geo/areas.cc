@@ -30,11 +30,11 @@ std::vector<Area> make_areas() {
   return made;
 }
 
-// They lie together, as the table is in the order of names.
+// A country's areas are contiguous, because the table is sorted by name.
 std::span<const Area> areas_of(Country country) {
   const std::span<const Area> all = areas();
   if (country.is_unknown()) return all;
-  const auto end = all.end() - 1;  // the last one has no country
+  const auto end = all.end() - 1;  // exclude the last area, which has no country
   const auto first = std::lower_bound(all.begin(), end, country,
                                       [](const Area& each, Country c) { return each.country < c; });
   return {first, std::upper_bound(first, end, country,

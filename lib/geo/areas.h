@@ -10,33 +10,34 @@
 
 namespace meridian::geo {
 
-// In degrees: north and east are positive.
+// A geographic position in degrees. North and east are positive.
 struct Coordinates {
   float latitude = 0;
   float longitude = 0;
   auto operator<=>(const Coordinates&) const = default;
 };
-// The shortest way over the Earth's surface.
+// Returns the great-circle distance in kilometres.
 double distance_km(const Coordinates& a, const Coordinates& b);
 
-// A piece of the world whose clients steering treats alike.
+// A geographic unit of steering: all clients in one area are routed alike.
 struct Area {
-  std::string_view name;              // "US-texas-north"; "DE"
-  std::string_view continent;         // as of its country
-  Coordinates centre;                 // roughly, of the people and not of the land
-  std::uint32_t users_thousands = 0;  // online, in thousands, roughly
+  std::string_view name;              // for example "US-texas-north" or "DE"
+  std::string_view continent;         // continent code of the area's country
+  Coordinates centre;                 // approximate centre of population
+  std::uint32_t users_thousands = 0;  // approximate number of internet users, in thousands
   Country country;
 };
 
-// An index within areas() of this release. Texts, and whatever another program reads, have the name.
+// An index into areas(), valid only within this release. Text formats and other programs use the area name
+// instead.
 using AreaId = std::uint16_t;
 
-// Every country in one area or several, in the order of their names. The last one stands for addresses of no
-// known country.
+// Returns all areas, sorted by name. Every country has at least one. The last area is for addresses of
+// unknown country.
 std::span<const Area> areas();
 std::optional<AreaId> find_area(std::string_view name);
-// The nearest area of the country; without coordinates the one with the most people. For an unknown country
-// it is the nearest area of all, and without coordinates the last one.
+// Returns the country's area nearest to `at`, or its most populous area if there are no coordinates. For an
+// unknown country, returns the nearest area worldwide, or the last area if there are no coordinates.
 AreaId nearest_area(Country country, const std::optional<Coordinates>& at);
 
 }  // namespace meridian::geo

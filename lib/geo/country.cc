@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kLetters = 26;
 
-// Of every pair of letters; "" where no country has them.
+// Continent code for each two-letter country code; "" for unassigned codes.
 constexpr auto kContinents = [] {
   std::array<std::string_view, kLetters * kLetters> continents{};
   const auto put = [&continents](std::string_view area, std::string_view continent) {

@@ -7,24 +7,24 @@
 
 namespace meridian::geo {
 
-// "AF", "AN", "AS", "EU", "NA", "OC" or "SA", as a text that stays; "" for anything else.
+// Returns a static copy of `code` if it is "AF", "AN", "AS", "EU", "NA", "OC" or "SA", and "" otherwise.
 std::string_view parse_continent(std::string_view code);
 
-// A country of ISO 3166-1, or none. Small enough to copy and compare as a number.
+// An ISO 3166-1 country code, or "unknown". Stored as an integer, so it is cheap to copy and compare.
 class Country {
  public:
   constexpr Country() = default;
-  // Takes two capital letters: "DE". Any other text, and letters that are no country's, give an unknown one.
-  // Kosovo is "XK", as in all databases.
+  // Parses a two-letter uppercase code such as "DE". Returns the unknown country for any other text or an
+  // unassigned code. Kosovo is "XK", as in all databases.
   static Country parse(std::string_view code);
 
   bool is_unknown() const { return letters_ == 0; }
-  std::string text() const;            // "DE"; "" for an unknown one
-  std::string_view continent() const;  // "" for an unknown one
+  std::string text() const;            // for example "DE"; "" if the country is unknown
+  std::string_view continent() const;  // "" if the country is unknown
   auto operator<=>(const Country&) const = default;
 
  private:
-  std::uint16_t letters_ = 0;  // the first one in the higher byte
+  std::uint16_t letters_ = 0;  // the two letters of the code, the first in the high byte
 };
 
 }  // namespace meridian::geo

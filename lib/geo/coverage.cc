@@ -38,7 +38,7 @@ void DataCoverage::add(const DataCoverage& other) {
 }
 
 std::string_view DataCoverage::missing_family() const {
-  // A short list of own networks need not have both.
+  // A short list of the operator's own networks need not cover both families.
   constexpr std::size_t kLarge = 1000;
   if (ipv4_ranges_ == 0 && ipv6_ranges_ >= kLarge) return "IPv4";
   return ipv6_ranges_ == 0 && ipv4_ranges_ >= kLarge ? "IPv6" : "";

@@ -9,7 +9,7 @@
 
 namespace meridian::geo {
 
-// The fields that one or several sources have data for.
+// Summarizes which fields (country, continent, ASN, coordinates) a set of geolocation sources provides.
 class DataCoverage {
  public:
   DataCoverage() = default;
@@ -19,7 +19,7 @@ class DataCoverage {
   bool has_countries() const { return !countries_.empty(); }
   bool has_continents() const { return has_continents_; }
   bool has_asns() const { return has_asns_; }
-  // Returns "IPv4" or "IPv6" if large data have countries only for the other family, and else "".
+  // Returns "IPv4" or "IPv6" if a large data set has countries only for the other family, and "" otherwise.
   std::string_view missing_family() const;
   // Returns true if a quarter or more of the country's address ranges have coordinates. A short geofeed next
   // to a country database does not reach that.
@@ -31,7 +31,7 @@ class DataCoverage {
     std::size_t with_coordinates = 0;
   };
   std::map<Country, Counts> countries_;
-  std::size_t ipv4_ranges_ = 0;  // with a country
+  std::size_t ipv4_ranges_ = 0;  // number of IPv4 ranges that have a country
   std::size_t ipv6_ranges_ = 0;
   bool has_continents_ = false;
   bool has_asns_ = false;

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::int64_t kMaxAgeDays = 90;
 
-// The search tree at the start of an MMDB file always has NUL bytes.
+// Distinguishes a geofeed from an MMDB file, whose leading search tree always contains NUL bytes.
 bool is_text(std::string_view bytes) {
   return !bytes.empty() && bytes.substr(0, 4096).find('\0') == std::string_view::npos;
 }
@@ -25,7 +25,7 @@ Result<MemoryFile> memory_file_with(std::string_view bytes) {
   return file;
 }
 
-// Returns the only MMDB file of an archive, or without one the only CSV file.
+// Extracts the archive's single MMDB file or, if it has none, its single CSV file.
 Result<MemoryFile> database_in(std::string_view archive, const std::string& name) {
   const Result<std::vector<TarEntry>> entries = tar_entries(archive, name);
   if (!entries) return Failure(entries.error());

@@ -13,20 +13,20 @@
 
 namespace meridian::geo {
 
-// The content of a database file, read and checked at once; nothing refers to the file afterwards.
+// The contents of a geolocation database file, fully loaded and validated. Keeps no reference to the file.
 struct Database {
-  std::shared_ptr<const LocationTable> layer;  // nullptr: nothing has been read
-  std::string type;                            // in the file's own words, such as "DBIP-Country-Lite"
-  std::int64_t built_s = 0;                    // wall clock; 0: the file has no date
-  std::size_t networks = 0;                    // ranges of addresses with the same place
+  std::shared_ptr<const LocationTable> layer;  // nullptr if nothing has been loaded
+  std::string type;          // database type from the file's metadata, such as "DBIP-Country-Lite"
+  std::int64_t built_s = 0;  // build time in Unix seconds; 0 if the file has no date
+  std::size_t networks = 0;  // number of address ranges
   DataCoverage coverage;
-  std::string warning;  // about the lines of a geofeed that were skipped
+  std::string warning;  // describes the geofeed lines that were skipped
 };
 
-// Reads an MMDB file or a geofeed, which may be compressed with gzip and packed in a tar archive. The content
-// decides the format. `most_bytes` applies before and after decompression.
+// Reads an MMDB file or a geofeed, optionally gzipped or in a tar archive. The format is detected from the
+// content. `most_bytes` applies before and after decompression.
 [[nodiscard]] Result<Database> read_database(const std::string& path, std::uint64_t max_bytes);
-// The same for a file's bytes. `name` is for messages.
+// Like read_database(), but parses bytes in memory. `name` identifies them in messages.
 [[nodiscard]] Result<Database> parse_database(std::string_view bytes, const std::string& name = "the text");
 
 // Returns a warning if the data are more than 90 days old.

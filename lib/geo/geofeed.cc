@@ -27,7 +27,7 @@ std::string_view split_off(std::string_view& rest, char separator) {
   return first;
 }
 
-// Only the city may contain a quoted comma, and the city is not read.
+// Splitting at commas is safe: only the city may contain a quoted comma, and the city is not parsed.
 std::string_view next_field(std::string_view& line) { return without_padding(split_off(line, ',')); }
 
 std::string in_capitals(std::string_view text) {
@@ -62,7 +62,7 @@ Result<NetworkLocation> parse_feed_line(std::string_view line) {
   return NetworkLocation{Cidr::containing(network->base_address(), network->prefix_length()), place};
 }
 
-// Counts the skipped lines, and describes the first ones.
+// Counts the skipped lines and describes the first few.
 struct SkippedLines {
   std::size_t count = 0;
   std::string text;

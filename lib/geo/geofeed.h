@@ -8,9 +8,10 @@
 
 namespace meridian::geo {
 
-// Reads a geofeed (RFC 8805): lines of "prefix,country,region,city,postal code". A known region code gives
-// the centre of its area as coordinates. Invalid and repeated lines are skipped, as the RFC asks, and named
-// in `warning`. Fails if most lines are invalid. Sets `layer`, `type` and `warning`. `name` is for messages.
+// Parses a geofeed (RFC 8805): lines of "prefix,country,region,city,postal code". A known region code yields
+// the centre of its area as coordinates. Invalid and duplicate lines are skipped, as the RFC requires, and
+// listed in `warning`. Fails if most lines are invalid. Sets `layer`, `type` and `warning`. `name` identifies
+// the file in messages.
 [[nodiscard]] Result<Database> read_geofeed(std::string_view text, const std::string& name);
 
 }  // namespace meridian::geo

@@ -56,7 +56,7 @@ void DatabaseReloader::store_sources(const Sources& sources) {
   if (!files_.empty()) poll_timer_.arm(kFilePollIntervalMs);
 }
 
-// A file that was changed since the last look may still be being written.
+// Reloads a changed file only once it is unchanged between two polls, because it may still be being written.
 void DatabaseReloader::poll_files() {
   for (WatchedFile& file : files_) {
     warn_if_old(file);
@@ -92,7 +92,7 @@ void DatabaseReloader::apply_load_result(WatchedFile& file, Result<Database> rea
   }
   ++file.failed_loads;
   file.load_error = read.error().context;
-  // It changes again before it is complete.
+  // The file is still being written, so retry at the next poll.
   if (read.error().retryable) file.tried = {};
   say_(file.load_error +
        (file.database.layer ? "; the previous data stay in use" : "; the places in this file stay unknown"));

@@ -17,42 +17,43 @@
 
 namespace meridian::geo {
 
-// Keeps a Locator for a program that is running: reads the database files, and reads each again when it has
-// changed. A file that cannot be used changes nothing: the previous data stay in use. On one loop.
+// Loads the geolocation database files, reloads each when it changes, and publishes a new Locator. If a file
+// is unusable, its previous data stay in use. Use from one event loop only.
 class DatabaseReloader {
  public:
   struct Sources {
-    std::vector<NetworkLocation> configured_networks;  // before all files
-    std::vector<std::string> files;                    // each fills the gaps of the earlier ones
-    std::uint64_t max_bytes = 0;                       // of one file
+    // Configured networks, which take precedence over all files.
+    std::vector<NetworkLocation> configured_networks;
+    std::vector<std::string> files;  // each file fills the gaps of the earlier ones
+    std::uint64_t max_bytes = 0;     // size limit per file
   };
   struct WatchedFile {
     std::string path;
-    Database database;               // without a layer: nothing has been read yet
-    std::string load_error;          // why the file, as it is now, is not in use; "": it is
-    std::uint64_t failed_loads = 0;  // how often it could not be used
-    FileStamp seen = {};             // at the last look
-    FileStamp tried = {};            // when it was last read
+    Database database;               // `layer` is null until the first successful load
+    std::string load_error;          // why the current version of the file was rejected; "" if it is in use
+    std::uint64_t failed_loads = 0;  // number of failed loads
+    FileStamp seen = {};             // file stamp at the last poll
+    FileStamp tried = {};            // file stamp at the last load attempt
     bool is_age_logged = false;
   };
-  // Gets each new Locator.
+  // Callback that receives each new Locator.
   using LocatorCallback = std::function<void(std::shared_ptr<const Locator>)>;
-  // Prints a message for operators.
+  // Logs a message for operators.
   using Say = std::function<void(const std::string&)>;
 
   DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Say say);
   DatabaseReloader(const DatabaseReloader&) = delete;
   DatabaseReloader& operator=(const DatabaseReloader&) = delete;
 
-  // At the start: returns when all files have been read.
+  // Loads all files synchronously. Call once at startup.
   void load_initial(const Sources& sources);
-  // Changes the sources later. Configured networks apply at once, and changed files as soon as they have been
-  // read.
+  // Replaces the sources. Configured networks apply immediately, and changed files as soon as they have been
+  // loaded.
   void update_sources(const Sources& sources);
-  // Reads the files that have changed or could not be used, without waiting for the next periodic check.
+  // Reloads the files that changed or failed to load, without waiting for the next periodic check.
   void check_files();
   const std::vector<WatchedFile>& files() const { return files_; }
-  // Returns the fields of the files in use, or nullopt while a file awaits its first reading.
+  // Returns the combined coverage of the loaded files, or nullopt while a file awaits its first load.
   std::optional<DataCoverage> coverage() const;
 
  private:
@@ -70,7 +71,7 @@ class DatabaseReloader {
   std::vector<WatchedFile> files_;
   std::uint64_t max_bytes_ = 0;
   Timer poll_timer_;
-  std::unique_ptr<BlockingThread> thread_;  // from the first file that has changed on
+  std::unique_ptr<BlockingThread> thread_;  // started when the first reload is needed
 };
 
 }  // namespace meridian::geo

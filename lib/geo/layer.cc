@@ -14,7 +14,8 @@ struct Block {
   std::uint32_t value;
 };
 
-// Blocks lie within each other or apart: those that are open hold the place that is being described.
+// Flattens blocks, which are either nested or disjoint, into ranges. `open` is the stack of blocks that
+// enclose the current address.
 template <class Number>
 void fill(std::vector<Block<Number>> blocks, AddressRangeMap<Number>& to) {
   std::stable_sort(blocks.begin(), blocks.end(), [](const Block<Number>& a, const Block<Number>& b) {
@@ -51,7 +52,7 @@ std::shared_ptr<const LocationTable> table_from_networks(const std::vector<Netwo
       layer->places.back().region = *layer->regions.emplace(each.place.region).first;
     }
     const unsigned bits = each.network.prefix_length();
-    // "10.0.0.7/8" begins with 10.0.0.0.
+    // Clear the host bits: "10.0.0.7/8" starts at 10.0.0.0.
     const SocketAddress first = Cidr::containing(each.network.base_address(), bits).base_address();
     if (first.family() == AF_INET)
       v4.push_back({ipv4_to_number(first), last_address_in_network(ipv4_to_number(first), bits), value});

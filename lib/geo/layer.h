@@ -10,13 +10,14 @@
 
 namespace meridian::geo {
 
-// One source's data on every address: a database file, or entries that were configured by hand. Immutable
-// once it is shared.
+// The address-to-location table of one source: a database file, or the configured networks. Immutable once
+// shared.
 struct LocationTable {
-  std::vector<Place> places = {Place()};  // the values of the ranges are indices here; 0: unknown
+  // Indexed by the values in `v4` and `v6`; index 0 is the unknown place.
+  std::vector<Place> places = {Place()};
   AddressRangeMap<V4> v4;
   AddressRangeMap<V6> v6;
-  std::set<std::string> regions = {};  // of `places`
+  std::set<std::string> regions = {};  // owns the region names that `places` point to
 };
 
 struct NetworkLocation {
@@ -24,7 +25,7 @@ struct NetworkLocation {
   Place place;
   bool operator==(const NetworkLocation&) const = default;
 };
-// Among nested networks the narrowest one counts, and among equal ones the last.
+// Builds a layer from configured networks. The longest prefix wins, and among equal prefixes the last entry.
 std::shared_ptr<const LocationTable> table_from_networks(const std::vector<NetworkLocation>& networks);
 
 }  // namespace meridian::geo

@@ -5,7 +5,7 @@
 
 namespace meridian::geo {
 
-// A place, and the addresses around the one in question that have it.
+// A lookup result: the place, and the surrounding address range that shares it.
 template <class Number>
 struct Locator::RangeMatch {
   Place place;
@@ -38,7 +38,7 @@ int leading_zeros(V6 number) {
   return high != 0 ? std::countl_zero(high) : 64 + std::countl_zero(static_cast<std::uint64_t>(number));
 }
 
-// The prefix of the widest network around the address that has no address outside of the range.
+// Returns the prefix length of the widest network that contains `address` and lies within [first, last].
 template <class Number>
 unsigned widest(Number address, Number first, Number last) {
   int bits = 0;
@@ -85,7 +85,7 @@ void Locator::visit_networks(const OnNetwork& call) const {
   RangeMatch<Number> found = look_up(Number{0});
   while (true) {
     RangeMatch<Number> next;
-    // Layers may divide what has one place.
+    // Merge adjacent ranges that have the same place but are split by layer boundaries.
     while (found.last != AddressRangeMap<Number>::kLast) {
       next = look_up(static_cast<Number>(found.last + 1));
       if (next.place != found.place) break;

@@ -10,19 +10,20 @@
 
 namespace meridian::geo {
 
-// Finds where addresses are. Immutable; any thread. A lookup allocates nothing.
+// Maps IP addresses to locations. Immutable and thread-safe. Lookups do not allocate.
 class Locator {
  public:
-  // A locator without data.
+  // Constructs a locator with no data.
   Locator() = default;
-  // The first layer takes precedence. Each further one fills the remaining gaps, but never details of another
-  // country than the one that is known by then.
+  // The first layer takes precedence. Later layers fill in missing fields, unless they contradict the country
+  // found so far.
   explicit Locator(std::vector<std::shared_ptr<const LocationTable>> layers) : layers_(std::move(layers)) {}
 
-  // An IPv6 address that has an IPv4 address in it (embedded_v4()) is looked up as that one, whatever is said
-  // of its IPv6 network.
+  // Looks up an address. An IPv6 address that embeds an IPv4 address (see embedded_v4()) is looked up as
+  // IPv4, ignoring any data for its IPv6 network.
   LocatedNetwork find(const SocketAddress& address) const;
-  // Calls for networks that together are all addresses of the family (AF_INET or AF_INET6), in their order.
+  // Callback of for_each_network(), which covers the whole address space of `family` (AF_INET or AF_INET6) in
+  // ascending order.
   using OnNetwork = std::function<void(const Cidr&, const Place&)>;
   void for_each_network(int family, const OnNetwork& call) const;
 

@@ -64,7 +64,7 @@ Result<MemoryFile> MemoryFile::create() {
 }
 
 Result<MemoryFile> MemoryFile::copy_of(const std::string& path, std::uint64_t max_bytes) {
-  // Not to wait for the other end of a pipe.
+  // O_NONBLOCK keeps open() from blocking if the path is a FIFO.
   const int from = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (from < 0) return io_failure("cannot read " + path);
   Result<MemoryFile> made = copy(from, path, max_bytes);

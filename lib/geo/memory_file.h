@@ -7,21 +7,21 @@
 
 namespace meridian::geo {
 
-// A file that lies in memory and belongs to this process alone. libmaxminddb maps what it reads, and a mapped
-// file on disk that another program cuts ends the process.
+// An in-memory file (memfd) private to this process. libmaxminddb maps its input, and the process would crash
+// if another program truncated a mapped disk file.
 class MemoryFile {
  public:
   [[nodiscard]] static Result<MemoryFile> create();
-  // Fails if the file has more bytes than that, or changes meanwhile.
+  // Copies a file into memory. Fails if it is larger than `most_bytes` or changes during the copy.
   [[nodiscard]] static Result<MemoryFile> copy_of(const std::string& path, std::uint64_t max_bytes);
   ~MemoryFile();
   MemoryFile(MemoryFile&& other) noexcept;
   MemoryFile& operator=(MemoryFile&& other) noexcept;
 
   [[nodiscard]] Result<void> append(std::string_view bytes);
-  // Returns the content, which stays valid as long as the file. Nothing may be appended afterwards.
+  // Maps the content, which stays valid for the lifetime of this object. Do not append afterwards.
   [[nodiscard]] Result<std::string_view> map();
-  // For functions that take a path.
+  // Returns a /proc/self/fd path, for APIs that need a file name.
   std::string path() const;
 
  private:

@@ -13,7 +13,7 @@
 
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
-// libmaxminddb 1.7 loses a few KB when it refuses a file for what the file says of itself.
+// libmaxminddb 1.7 leaks a few KB when it rejects a file's metadata.
 extern "C" const char* known_leaks() __asm__("__lsan_default_suppressions");
 extern "C" const char* known_leaks() { return "leak:libmaxminddb"; }
 #endif
@@ -22,8 +22,8 @@ extern "C" const char* known_leaks() { return "leak:libmaxminddb"; }
 namespace meridian::geo {
 namespace {
 
-// The places of each field in the known layouts, in the order in which they are tried: nested as in GeoIP2
-// and DB-IP, then flat as in IPinfo and ip-location-db.
+// Lookup paths of each field, in the order tried: nested as in GeoIP2 and DB-IP, then flat as in IPinfo and
+// ip-location-db.
 using Path = std::array<const char*, 3>;
 constexpr Path kCountry[] = {{"country", "iso_code"}, {"country_code"}, {"country"}};
 constexpr Path kRegisteredCountry[] = {{"registered_country", "iso_code"}};
@@ -33,11 +33,11 @@ constexpr Path kLongitude[] = {{"location", "longitude"}, {"longitude"}, {"lng"}
 constexpr Path kRadius[] = {{"location", "accuracy_radius"}, {"radius"}};
 constexpr Path kAsn[] = {{"autonomous_system_number"}, {"traits", "autonomous_system_number"}, {"asn"}};
 
-// In kilometres. Coordinates that are less exact are the middle of a large country, which may be far from all
-// of its people.
+// Accuracy radius, in kilometres, from which coordinates are ignored. Such coordinates are the middle of a
+// large country, which may be far from its population.
 constexpr double kMaxAccuracyRadiusKm = 500;
 
-// One record of the file.
+// Decodes one MMDB data record into a Place.
 class Record {
  public:
   explicit Record(const MMDB_entry_s& entry) : entry_(entry) {}
@@ -48,7 +48,8 @@ class Record {
     if (place.country.is_unknown()) {
       place.continent = parse_continent(text(kContinent));
       const Country registered = Country::parse(text(kRegisteredCountry));
-      // A network may be used far from the country of its owner.
+      // Fall back to the registered country only if the continent agrees: a network may be used far from its
+      // owner's country.
       if (place.continent.empty() || place.continent == registered.continent()) place.country = registered;
     }
     if (!place.country.is_unknown()) place.continent = place.country.continent();
@@ -78,7 +79,7 @@ class Record {
     return find(paths) ? found_text() : std::string_view();
   }
 
-  // IPinfo writes numbers as text: "47.6", and "AS13335" with `prefix`.
+  // Also parses numbers stored as text, as IPinfo does: "47.6", or "AS13335" with `prefix`.
   std::optional<double> number(std::span<const Path> paths, std::string_view prefix = {}) {
     if (!find(paths)) return std::nullopt;
     if (found_.type == MMDB_DATA_TYPE_DOUBLE) return found_.double_value;
@@ -117,14 +118,13 @@ class Record {
   bool is_broken_ = false;
 };
 
-// Reads the search tree, which has one bit of the address at each level, from the lowest address to the
-// highest.
+// Traverses the MMDB binary search tree in ascending address order and fills a Layer.
 class Tree {
  public:
   Tree(const MMDB_s& file, LocationTable& to)
       : file_(file), to_(to), depth_(file.metadata.ip_version == 6 ? 128 : 32) {}
 
-  // Returns what is wrong with the file, or "".
+  // Returns an error message, or "" on success.
   std::string_view read() {
     visit_node(0, 0, 0);
     if (wrong_.empty() && to_.places.size() == 1)
@@ -134,7 +134,7 @@ class Tree {
 
  private:
   void visit_node(std::uint32_t node, V6 address, unsigned depth) {
-    // A tree visits each node once. One that is written over, or has lost a part, leads back into itself.
+    // Detect cycles in a corrupt or truncated file: in a valid tree, each node is visited once.
     if (depth == depth_ || ++visited_ > file_.metadata.node_count) wrong_ = "its search tree is damaged";
     MMDB_search_node_s read;
     if (wrong_.empty() && MMDB_read_node(&file_, node, &read) != MMDB_SUCCESS)
@@ -151,7 +151,7 @@ class Tree {
     if (!wrong_.empty()) return;
     switch (type) {
       case MMDB_RECORD_TYPE_SEARCH_NODE:
-        // Files may show their IPv4 networks again at the addresses that stand for them in IPv6.
+        // Skip aliases of the IPv4 subtree at IPv6 prefixes that embed IPv4 addresses.
         if (depth_ == 128 && address != 0 && record == file_.ipv4_start_node.node_value)
           return begin(address, depth, 0);
         return visit_node(static_cast<std::uint32_t>(record), address, depth);
@@ -164,7 +164,7 @@ class Tree {
     }
   }
 
-  // IPv4 lies in the first 2^32 addresses of a file for both.
+  // In a dual-stack file, IPv4 occupies the first 2^32 addresses.
   void begin(V6 address, unsigned depth, std::uint32_t value) {
     const bool is_v4 = depth_ == 32 || (address >> 32U) == 0;
     if (is_v4) to_.v4.assign_from(static_cast<V4>(address), value);
@@ -187,11 +187,12 @@ class Tree {
   const unsigned depth_;
   std::uint64_t visited_ = 0;
   std::string_view wrong_;
-  std::unordered_map<std::uint32_t, std::uint32_t> values_;  // by where the record lies
+  std::unordered_map<std::uint32_t, std::uint32_t> values_;  // place index, keyed by record offset
   std::map<Place, std::uint32_t> places_ = {{Place(), 0}};
 };
 
-// A copy that was cut short, or is not complete yet, has whole pages of zeros. No sound file does.
+// Returns true if the file has an all-zero page, which indicates a truncated or incomplete copy. Valid files
+// have none.
 bool has_hole(const MMDB_s& file) {
   constexpr std::size_t kPageBytes = 4096;
   static constexpr std::array<std::uint8_t, kPageBytes> kZeros{};

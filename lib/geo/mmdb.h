@@ -8,8 +8,8 @@
 
 namespace meridian::geo {
 
-// Reads countries, continents, coordinates and AS numbers from a file in the MaxMind DB format, with the
-// field names of GeoIP2, DB-IP, IPinfo and ip-location-db. Sets `layer`, `type` and `built_s`. `name` is for
+// Reads countries, continents, coordinates and AS numbers from a MaxMind DB file, using the field names of
+// GeoIP2, DB-IP, IPinfo and ip-location-db. Sets `layer`, `type` and `built_s`. `name` identifies the file in
 // errors.
 [[nodiscard]] Result<Database> read_mmdb(const MemoryFile& copy, const std::string& name);
 

@@ -11,21 +11,21 @@
 
 namespace meridian::geo {
 
-// Where a client is, as far as that is known.
+// A client's location. Any field may be unknown.
 struct Place {
   Country country;
-  std::string_view continent;     // "EU"; may be known without a country. "": unknown
-  std::optional<Coordinates> at;  // of the place, not of the client
-  std::uint32_t asn = 0;          // number of the client's network (AS); 0: unknown
-  // The region that has to serve these clients, if the configuration names one. The text belongs to the
-  // Locator that the place is from.
+  std::string_view continent;     // for example "EU"; "" if unknown; may be set without a country
+  std::optional<Coordinates> at;  // coordinates of the locality, not of the individual client
+  std::uint32_t asn = 0;          // autonomous system number; 0 if unknown
+  // The region that must serve these clients, if the configuration names one. Points into the Locator that
+  // returned this place.
   std::string_view region;
   auto operator<=>(const Place&) const = default;
 };
 
 struct LocatedNetwork {
   Place place;
-  Cidr network;  // the widest one around the address for which all of this holds
+  Cidr network;  // widest network around the address that has the same place
 };
 
 }  // namespace meridian::geo

@@ -9,7 +9,7 @@
 
 namespace meridian::geo {
 
-// Addresses as numbers, in which neighbours follow each other.
+// IP addresses as host-order integers, for range arithmetic.
 using V4 = std::uint32_t;
 using V6 = unsigned __int128;
 
@@ -18,15 +18,15 @@ V6 ipv6_to_number(const SocketAddress& address);
 SocketAddress number_to_address(V4 number);
 SocketAddress number_to_address(V6 number);
 
-// The last address of the network that begins with `first`.
+// Returns the last address of the network with the base `first` and the prefix length `bits`.
 template <class Number>
 constexpr Number last_address_in_network(Number first, unsigned bits) {
   constexpr auto kAll = static_cast<Number>(~Number{0});
   return bits == 0 ? kAll : bits == 8 * sizeof(Number) ? first : static_cast<Number>(first | (kAll >> bits));
 }
 
-// A value for every address of one family. Filled from the first address to the last; 0 holds where nothing
-// else was said.
+// Maps every address of one family to a value, stored as sorted ranges. Must be filled in ascending order.
+// Unset addresses map to 0.
 template <class Number>
 class AddressRangeMap {
  public:
@@ -37,7 +37,7 @@ class AddressRangeMap {
   };
   static constexpr Number kLast = static_cast<Number>(~Number{0});
 
-  // The value holds from this address on, which must not be below that of the last call.
+  // Assigns `value` to all addresses from `first` on. `first` must not be lower than in the previous call.
   void assign_from(Number first, std::uint32_t value) {
     if (firsts_.back() == first) {
       values_.back() = value;

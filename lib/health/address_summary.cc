@@ -12,7 +12,7 @@ using wire::RegionState;
 
 struct FamilyEvidence {
   bool exists = false;
-  bool has_answered = false;  // ever
+  bool has_answered = false;  // at any time since startup
   bool answers = false;
 };
 
@@ -34,7 +34,7 @@ bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily fami
   for (const RegionProbeResults& region : regions) {
     const FamilyEvidence evidence = evidence_of(region, family), other = evidence_of(region, other_family);
     other_has_answered = other_has_answered || other.has_answered;
-    // An answer from the observer's own network proves nothing about its route to other regions.
+    // A response from the observer's own network proves nothing about its route to other regions.
     if (region.is_own && regions.size() > 1) continue;
     if (evidence.answers) return false;
     has_answered = has_answered || evidence.has_answered;
@@ -51,13 +51,13 @@ AddressFamily unproven_family(const RegionProbeResults& readings) {
 
 // The best result among the ports of one address.
 struct HostState {
-  std::optional<RegionState> state;  // nullopt: no port has a result yet
+  std::optional<RegionState> state;  // nullopt until a port has a result
   std::string why;
   bool has_unknown_port = false;
   bool is_draining = false;
-  bool is_steady = false;         // some port
-  bool answers_steadily = false;  // some port
-  bool is_improving = false;      // some port
+  bool is_steady = false;         // true if it holds for any port
+  bool answers_steadily = false;  // true if it holds for any port
+  bool is_improving = false;      // true if it holds for any port
 
   void add(const AddressProbeResults& reading) {
     const ProbeState& probes = *reading.probes;
@@ -66,7 +66,8 @@ struct HostState {
     is_steady = is_steady || probes.is_stably_healthy();
     answers_steadily = answers_steadily || (probes.responds_consistently() && !probes.has_just_recovered());
     is_improving = is_improving || probes.last_probe_succeeded();
-    // Short outages make the addresses of a region ill at slightly different times, which must overlap.
+    // Treat a just-recovered address as still ill. A short outage hits a region's addresses at slightly
+    // different times, and their ill periods must overlap.
     const RegionState seen = probes.has_just_recovered() ? RegionState::kIll : probes.state();
     if (state && *state <= seen) return;
     state = seen;
@@ -81,8 +82,8 @@ void list_faults(const HostStates& hosts, wire::Observation& to) {
   const auto any = [&](const auto& test) {
     return std::any_of(hosts.begin(), hosts.end(), [&](const auto& each) { return test(each.second); });
   };
-  // Without a steady address, the whole region or the path to it may be failing or recovering. In an ill
-  // region, steady errors are enough.
+  // Report faults only if another address is stable; otherwise the whole region or the path to it may be
+  // failing or recovering. In an ill region, an address that consistently returns errors counts as stable.
   const bool has_reference = any([&to](const HostState& host) {
     return to.state == RegionState::kIll ? host.answers_steadily : host.is_steady;
   });
@@ -121,7 +122,7 @@ std::optional<wire::Observation> summarize_region(const RegionProbeResults& read
   HostStates hosts;
   if (unusable == AddressFamily::kNone && readings.needs_history) unusable = unproven_family(readings);
   for (const AddressProbeResults& address : readings.addresses) {
-    // An address that answers is usable, whatever is known of its family.
+    // An address that responds is usable, even if its family is considered unusable.
     const bool is_unusable_here = unusable != AddressFamily::kNone &&
                                   address_family_of(address.host) == unusable &&
                                   !address.probes->last_probe_answered();
@@ -161,7 +162,7 @@ std::optional<wire::Observation> summarize_region(const RegionProbeResults& read
 
 bool probes_contradict_state(const RegionProbeResults& readings, RegionState state) {
   const auto& all = readings.addresses;
-  // One steady address confirms that a region lives, and one answer contradicts its death.
+  // One stable address confirms that a region is alive, and a single response contradicts the dead state.
   if (state == RegionState::kDead)
     return std::any_of(all.begin(), all.end(),
                        [](const AddressProbeResults& each) { return each.probes->last_probe_answered(); });

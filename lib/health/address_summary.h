@@ -9,36 +9,37 @@
 #include "lib/health/mind.h"
 #include "lib/wire/verdict.h"
 
-// Turns one observer's probes of single addresses into its observation of a region. Pure functions.
+// Pure functions that aggregate one observer's per-address probe results into an observation of a region.
 namespace meridian::health {
 
-enum class AddressFamily : std::uint8_t { kNone, kIpv4, kIpv6 };  // kNone: a host name
+enum class AddressFamily : std::uint8_t { kNone, kIpv4, kIpv6 };  // kNone is for host names
 AddressFamily address_family_of(const std::string& host);
 
 // The probe results for one port of one address.
 struct AddressProbeResults {
   std::string host;  // an IP address or a host name; empty if the probes alternate between several
   const ProbeState* probes = nullptr;
-  bool is_draining = false;  // according to the last answer
+  bool is_draining = false;  // as reported in the last probe response
 };
 
 struct RegionProbeResults {
   std::string region;
   std::vector<AddressProbeResults> addresses;
   bool is_own = false;  // the observer is in this region
-  // The observer does not know its region, so that an answer from some region may have come over its own
-  // network. It then abstains on a family that has never answered from this region, if the other one has.
+  // True if the observer does not know its own region, so that any response may have come over its local
+  // network. The observer then abstains on an address family that has never responded from this region, if
+  // the other family has.
   bool needs_history = false;
 };
 
-// Returns the address family that this observer cannot use, or kNone. A family is unusable if the other one
-// works, none of its addresses in other regions answers, and either none has ever answered or it is silent in
-// at least two regions that answer by the other family.
+// Returns the address family that this observer cannot use, or kNone. A family is unusable if the other
+// family works, none of its addresses in other regions responds, and it either has never responded or is
+// silent in at least two regions that respond over the other family.
 AddressFamily unusable_family(std::span<const RegionProbeResults> regions);
 
-// Returns the observation of a region, or nullopt while the observer has no opinion. A region is as healthy
-// as its best address, and every worse address is a fault. `site_faults` are the results of site probes; one
-// without a site makes its address fail for all sites.
+// Returns the observation of a region, or nullopt if there are too few results. A region is as healthy as its
+// best address, and every worse address is reported as a fault. `site_faults` are the results of site probes;
+// a fault without a site fails its address for all sites.
 std::optional<wire::Observation> summarize_region(const RegionProbeResults& readings, AddressFamily unusable,
                                                   std::span<const wire::AddressFault> site_faults);
 

@@ -8,7 +8,7 @@ namespace {
 
 using wire::RegionState;
 
-// How many of the last `count` probes have their bit set.
+// Counts the set bits among the last `count` probes.
 unsigned among_last(std::uint64_t bits, unsigned count) {
   return static_cast<unsigned>(std::popcount(bits & ((std::uint64_t{1} << count) - 1)));
 }
@@ -42,7 +42,8 @@ void ProbeState::record_probe(const ProbeResult& probe) {
 
 void ProbeState::update_latency_baseline(const ProbeResult& probe, bool is_good) {
   if (is_good) {
-    // Down at once, and up slowly: what is usual must not follow a region that becomes slow.
+    // Lower the baseline immediately but raise it slowly, so that it does not track a region that is slowing
+    // down.
     const bool is_quicker = !baseline_ms_ || probe.latency_ms < *baseline_ms_;
     baseline_ms_ = is_quicker ? probe.latency_ms : *baseline_ms_ + (probe.latency_ms - *baseline_ms_) / 32;
     has_ever_succeeded_ = true;

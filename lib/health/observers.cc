@@ -29,7 +29,7 @@ std::vector<std::string> ObserverAssignment::observers_of(std::string_view regio
   std::partial_sort(others.begin(), others.begin() + static_cast<std::ptrdiff_t>(nearest), others.end());
   others.resize(nearest);
   std::vector<std::string> chosen;
-  // One of each region, then a second of each, and so on.
+  // Pick round-robin: one member from each region, then a second from each, and so on.
   for (std::size_t round = 0; !others.empty(); ++round) {
     std::erase_if(others, [round](const auto& other) { return other.second->size() <= round; });
     for (const auto& [hash, members] : others) {
@@ -42,7 +42,7 @@ std::vector<std::string> ObserverAssignment::observers_of(std::string_view regio
 
 std::vector<std::string> ObserverAssignment::regions_observed_by(std::string_view member) const {
   std::vector<std::string> seen;
-  // Of a region only the first few are ever chosen.
+  // Only the first kMost members of a region are ever chosen.
   const bool may_observe = std::any_of(regions_.begin(), regions_.end(), [member](const auto& region) {
     const std::vector<std::string>& names = region.second;
     const auto end = names.begin() + static_cast<std::ptrdiff_t>(std::min(names.size(), kMaxPerRegion));

@@ -9,27 +9,27 @@
 
 namespace meridian::health {
 
-// A program that may observe regions.
+// A node that may act as an observer of regions.
 struct ObserverCandidate {
   std::string name;
   std::string region;
   bool operator==(const ObserverCandidate&) const = default;
 };
 
-// The observers of each region, from one group: at most kMost, from as many other regions as possible, so
-// that probes do not grow with the fleet. Chosen by hash: the same members always give the same
-// choice, and a small change of the group changes little. In each region the same few members do all the
-// observing. So an observer sees several regions, and can tell whether one of them is lost or the observer
-// itself is. The edges are one group; control nodes and name servers that are neighbours are another one.
+// Assigns observers to regions from one group of nodes: at most kMost per region, from as many other regions
+// as possible, so that probe traffic does not grow with the fleet. The choice is hash-based, so it is
+// deterministic and changes little when the group changes. The same few members of each region do all its
+// observing, so an observer probes several regions and can distinguish a region's outage from its own. The
+// edges form one group; neighbouring control nodes and name servers form another.
 class ObserverAssignment {
  public:
   static constexpr std::size_t kMaxPerRegion = 5;
 
   explicit ObserverAssignment(std::span<const ObserverCandidate> members);
 
-  // Names of members. The region itself need not have any.
+  // Returns the names of the members that observe `region`. The region need not have members itself.
   std::vector<std::string> observers_of(std::string_view region) const;
-  // Names of regions that have members.
+  // Returns the regions that `member` observes, among those that have members.
   std::vector<std::string> regions_observed_by(std::string_view member) const;
 
  private:

@@ -6,12 +6,12 @@
 
 namespace meridian::health {
 
-// The facts about a site that an observer needs to request it.
+// The settings that an observer needs to probe a site.
 struct ProbedSite {
   std::string name;
-  std::string host;                   // for Host and SNI
-  std::string path = "/";             // may have a query
-  std::vector<std::string> regions;   // that may serve the site; empty: all
+  std::string host;                   // sent as Host and SNI
+  std::string path = "/";             // may include a query
+  std::vector<std::string> regions;   // regions that may serve the site; empty means all
   std::vector<std::uint64_t> tokens;  // config::site_token() of each of its hosts
 };
 

@@ -7,7 +7,7 @@
 namespace meridian::health {
 namespace {
 
-// `fall` failures among so many results count, as for the probes of a region.
+// Returns the number of recent results in which `fall` failures count as a fault, as for region probes.
 unsigned window_of(const HealthCheckRules& rules) { return 2 * rules.fall - 1; }
 
 }  // namespace

@@ -23,7 +23,7 @@ void StartupCheck::update(std::span<const wire::Observation> observations,
     if (each.state == wire::RegionState::kDead) pending_.erase(each.region);
   }
   if (now_ms >= end_at_ms_) pending_.clear();
-  // An address that has failed, or not answered yet, may be about to get a verdict.
+  // Keep waiting if an address has failed or not responded yet, because its verdict may be imminent.
   const bool has_doubt = std::any_of(observations.begin(), observations.end(), [](const auto& each) {
     return each.state != wire::RegionState::kDead &&
            (!each.abstains.empty() || (each.faults && !each.faults->empty()));

@@ -10,25 +10,26 @@
 
 namespace meridian::health {
 
-// Covers the time between the start of a name server and its first verdicts, which take several probe
-// timeouts for a region that drops packets. Until then the node leaves out the regions that have answered
-// neither it nor a neighbour. Pure; the caller gives the time, by a monotonic clock.
+// Covers the time between a name server's startup and its first verdicts, which take several probe timeouts
+// for a region that drops packets. Until then, the node excludes regions that have responded neither to it
+// nor to a neighbour. Does no I/O; the caller passes monotonic time.
 class StartupCheck {
  public:
   // The longest delay of a node's first DNS answer.
   static constexpr std::int64_t kMaxWaitMs = 2000;
 
-  // A check that has nothing to wait for.
+  // Constructs a check that is already complete.
   StartupCheck() = default;
   StartupCheck(std::set<std::string> regions, const HealthCheckRules& rules, std::int64_t now_ms);
 
-  // Takes the current observations of this node and its neighbours, and the verdicts in force.
+  // Applies the current observations of this node and its neighbours, and the current verdicts.
   void update(std::span<const wire::Observation> observations, std::span<const wire::Verdict> verdicts,
               std::int64_t now_ms);
 
-  // Whether the node may begin to answer.
+  // Returns true once the node may answer DNS queries.
   bool may_answer_queries() const { return may_answer_; }
-  // The regions to treat as dead for now. Empty while no region has answered, as the fault may be local.
+  // Returns the regions to treat as dead for now. Empty until some region has responded, because the fault
+  // may be local.
   std::set<std::string> excluded_regions() const { return has_answer_ ? pending_ : std::set<std::string>(); }
 
  private:

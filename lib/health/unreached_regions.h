@@ -11,12 +11,12 @@
 
 namespace meridian::health {
 
-// Decides whether a name server votes on a region that has not answered it since its start. Such a region is
-// either dead or behind a firewall. The node assumes that it is dead if the node reaches another region and
-// no neighbour reaches this one. Pure; the caller gives the time, by a monotonic clock.
+// Decides whether a name server votes on a region that has not responded to it since startup. Such a region
+// is either dead or firewalled. The node assumes that it is dead if the node reaches another region and no
+// neighbour reaches this one. Does no I/O; the caller passes monotonic time.
 class UnreachedRegions {
  public:
-  // A neighbour that reaches a region for this long while this node does not indicates a firewall.
+  // A region counts as firewalled if a neighbour reaches it for this long while this node does not.
   static constexpr std::int64_t kFirewallMs = 10'000;
 
   // Sets the regions that this node should be able to reach. The node abstains on other unreached regions.

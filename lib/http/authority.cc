@@ -25,7 +25,7 @@ std::string_view without_trailing_dot(std::string_view host) {
   return host;
 }
 
-// -1: no port number.
+// Returns -1 if the text is not a valid port number.
 int port_number(std::string_view port) {
   int value = 0;
   for (char c : port) {
@@ -36,7 +36,7 @@ int port_number(std::string_view port) {
   return value;
 }
 
-// A name that is in normal form already, as nearly all are: one pass tells.
+// Fast path: returns true if the name is already normalized, as nearly all are.
 bool is_normal_name(std::string_view authority) {
   char previous = '.';
   for (char c : authority) {

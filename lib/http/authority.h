@@ -11,8 +11,8 @@ namespace meridian::http {
 // empty authority is an empty host (HTTP/1.0 has no Host).
 bool split_authority(std::string_view authority, std::string_view& host, std::string_view& port);
 
-// Appends the normal form: host in lower case without a trailing dot, the port without leading zeros unless
-// it is `default_port`. False, with nothing meaningful appended, when split_authority() fails.
+// Appends the normalized authority: a lowercase host without a trailing dot, and the port without leading
+// zeros unless it is `default_port`. Returns false if split_authority() fails.
 bool append_authority(std::string_view authority, int default_port, std::string& to);
 
 }  // namespace meridian::http

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string_view>
 
-// The reasons for refusing a message: declared once in bad_message.def, shown everywhere under the same
-// tokens.
+// Reasons for rejecting an HTTP message. Each is declared in bad_message.def, with the token used wherever it
+// is reported.
 namespace meridian::http {
 
 enum class BadMessage : std::uint8_t {
@@ -21,6 +21,6 @@ inline constexpr std::size_t kBadMessageCount = 0
 
 std::string_view token_of(BadMessage reason);
 std::string_view explanation_of(BadMessage reason);
-int status_of(BadMessage reason);  // for a request; a response that is refused makes a 502
+int status_of(BadMessage reason);  // status for a rejected request; a rejected response yields 502
 
 }  // namespace meridian::http

@@ -4,8 +4,8 @@
 
 namespace meridian::http {
 
-// The token of an Authorization field of the scheme Bearer (RFC 6750, section 2.1), whose name may be written
-// in any case; "" when there is none.
+// Returns the token of a Bearer Authorization header (RFC 6750, section 2.1), or "" if there is none. The
+// scheme name is case-insensitive.
 std::string_view bearer_token(std::string_view authorization);
 
 }  // namespace meridian::http

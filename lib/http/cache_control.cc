@@ -9,8 +9,8 @@
 namespace meridian::http {
 namespace {
 
-// One directive and where it is kept: a flag, seconds, field names, or a flag with one of these as its
-// argument.
+// Maps a directive name to its CacheControl members: a flag, seconds, field names, or a flag plus one of the
+// other two.
 struct Directive {
   std::string_view name;
   bool CacheControl::*flag;
@@ -46,15 +46,15 @@ const Directive* find_directive(std::string_view name) {
   return nullptr;
 }
 
-// Both forms of an argument are taken: token and quoted-string (RFC 9111 section 5.2). Numbers and field
-// names need no escapes, so a quoted-string with one is left as it is and found wanting later.
+// Strips the quotes, because an argument may be a token or a quoted-string (RFC 9111 section 5.2). Numbers
+// and field names need no escapes, so any escape is left in place and rejected later.
 std::string_view unquote(std::string_view text) {
   if (text.size() >= 2 && text.front() == '"' && text.back() == '"') return text.substr(1, text.size() - 2);
   return text;
 }
 
-// Adds the field names; false when there are none or one is no name: the directive then holds for the whole
-// response, which is the careful reading.
+// Appends the listed field names. Returns false if the list is empty or has an invalid name; the caller then
+// conservatively applies the directive to the whole response.
 bool add_names(std::string_view list, std::vector<std::string>& to) {
   bool good = true;
   bool any = false;
@@ -80,8 +80,8 @@ void apply(const Directive& directive, std::string_view argument, bool has_argum
   to.*directive.flag = true;
 }
 
-// The argument of a targeted field's member in the terms of apply(); false when its type is wrong (RFC 9213
-// section 2.1).
+// Applies one dictionary member of a targeted field. Returns false if its type is wrong (RFC 9213 section
+// 2.1).
 bool apply_member(const Directive& directive, const sf::Member& member, CacheControl& to) {
   if (member.is_inner_list) return false;
   const sf::BareItem& value = member.value;
@@ -111,7 +111,7 @@ std::optional<std::int64_t> parse_delta_seconds(std::string_view text) {
 }
 
 void parse_cache_control(std::string_view value, CacheControl& to) {
-  // A response that is not stored often has one word here, which needs no splitting.
+  // Fast path: uncacheable responses often have a single directive, which needs no splitting.
   if (const Directive* const alone = find_directive(value)) return apply(*alone, {}, false, to);
   for_each_member(value, [&](std::string_view member) {
     const std::size_t equals = member.find('=');

@@ -10,13 +10,13 @@
 namespace meridian::http {
 namespace {
 
-// Appends to a fixed buffer, one parameter at a time: a parameter that does not fit leaves no trace.
+// Appends parameters to a fixed buffer, discarding any parameter that does not fit completely.
 class Writer {
  public:
   explicit Writer(std::span<char> out) : out_(out) {}
 
   std::string_view view() const { return {out_.data(), kept_}; }
-  // Inline: most texts are constants, which then need no call of memcpy.
+  // Inlined because most arguments are constants, which then need no memcpy call.
   [[gnu::always_inline]] void text(std::string_view text) {
     if (text.size() > out_.size() - used_) {
       fits_ = false;
@@ -33,7 +33,7 @@ class Writer {
     }
     used_ = static_cast<std::size_t>(end - out_.data());
   }
-  // An sf-string (RFC 8941 section 4.1.6), which holds only ASCII.
+  // Appends an sf-string (RFC 8941 section 4.1.6), which allows only printable ASCII.
   void quoted(std::string_view value) {
     text("\"");
     for (const char& c : value) {
@@ -43,7 +43,7 @@ class Writer {
     }
     text("\"");
   }
-  // Ends a parameter: keeps it, or takes it back.
+  // Ends the current parameter, rolling it back if it did not fit.
   void commit() {
     if (fits_) kept_ = used_;
     used_ = kept_;

@@ -7,25 +7,25 @@
 
 #include "lib/http/reuse.h"
 
-// Our member of the Cache-Status field (RFC 9211).
+// This cache's entry in the Cache-Status header (RFC 9211).
 namespace meridian::http {
 
 struct CacheStatus {
   bool hit = false;
-  MissReason fwd = MissReason::kNone;  // when not a hit; its finer token becomes the detail if none is given
-  int fwd_status = 0;                  // 0: not said
-  std::optional<std::int64_t> ttl_s;   // negative once stale
+  MissReason fwd = MissReason::kNone;  // reason for a miss; its more specific token is the default `detail`
+  int fwd_status = 0;                  // 0 omits the parameter
+  std::optional<std::int64_t> ttl_s;   // negative if the response is stale
   bool stored = false;
   bool collapsed = false;
-  std::string_view key;     // "": not shown
-  std::string_view detail;  // a token or any text; "": none
+  std::string_view key;     // "" omits the parameter
+  std::string_view detail;  // a token or any text; "" omits the parameter
 };
 
 inline constexpr std::size_t kCacheStatusBytes = 512;
 
-// Writes "meridian; hit; ttl=30" into `out` and returns what was written. A parameter that does not fit, or
-// whose characters a structured field cannot hold, is left out. `cache_name`: a token. An upstream's own
-// Cache-Status lines stay in front: add this one as a further line (section 2).
+// Writes a value such as "meridian; hit; ttl=30" into `out` and returns it. Omits any parameter that does not
+// fit or has characters invalid in a structured field. `cache_name` must be a token. Add the value after any
+// upstream Cache-Status lines (section 2).
 std::string_view write_cache_status(const CacheStatus& status, std::string_view cache_name,
                                     std::span<char> out);
 

@@ -9,8 +9,8 @@
 #include <emmintrin.h>
 #endif
 
-// Classes of characters (RFC 9110 section 5.6.2, RFC 5234) and the scans that the parsers live on. Every scan
-// returns the first byte that ends it, or `end`.
+// Character classes (RFC 9110 section 5.6.2, RFC 5234) and scanning functions for the HTTP parsers. Each scan
+// returns a pointer to the byte that stops it, or `end`.
 namespace meridian::http {
 
 inline constexpr std::array<bool, 256> kTokenChars = [] {
@@ -27,19 +27,19 @@ inline bool is_digit(char c) { return c >= '0' && c <= '9'; }
 inline bool is_blank(char c) { return c == ' ' || c == '\t'; }
 inline bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 inline char to_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
-// -1: no hex digit.
+// Returns the value of a hex digit, or -1 for any other character.
 inline int hex_value(char c) {
   if (is_digit(c)) return c - '0';
   const char lower = to_lower(c);
   return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
-// Bytes allowed in a request target: no control characters, no space, and not the fragment's '#'. Bytes
-// beyond ASCII are no part of a URI, and yet clients send them.
+// Returns true for bytes allowed in a request target: all but control characters, space and '#'. Non-ASCII
+// bytes are invalid in a URI, but are accepted because clients send them.
 inline bool is_target_char(char c) {
   const auto u = static_cast<unsigned char>(c);
   return u > 0x20 && u != 0x7f && c != '#';
 }
-// Characters that are allowed in a field value: visible characters, obs-text, space and tab.
+// Returns true for bytes allowed in a field value: visible characters, obs-text, space and tab.
 inline bool is_value_char(char c) {
   const auto u = static_cast<unsigned char>(c);
   return (u >= 0x20 && u != 0x7f) || u == '\t';

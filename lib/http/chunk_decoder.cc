@@ -7,10 +7,10 @@
 namespace meridian::http {
 namespace {
 
-constexpr std::ptrdiff_t kSizeDigits = 15;        // below 2^60
-constexpr std::ptrdiff_t kExtensionBytes = 1024;  // in one line
-// Extensions of all chunks together: a fixed part and a share of the data, as some signers put one on each
-// chunk.
+constexpr std::ptrdiff_t kSizeDigits = 15;        // keeps chunk sizes below 2^60
+constexpr std::ptrdiff_t kExtensionBytes = 1024;  // limit per chunk-size line
+// The total size of chunk extensions is limited to a fixed budget plus a fraction of the data, because some
+// signing schemes add one to each chunk.
 constexpr std::uint64_t kExtensionBudget = 8192;
 constexpr std::uint64_t kExtensionShare = 16;
 
@@ -23,8 +23,8 @@ const char* skip_quoted(const char* p, const char* end) {
   return nullptr;
 }
 
-// RFC 9112 section 7.1.1: *( BWS ";" BWS name [ BWS "=" BWS ( token / quoted-string ) ] ), and nothing behind
-// it.
+// Validates chunk extensions (RFC 9112 section 7.1.1): *( BWS ";" BWS name [ BWS "=" BWS ( token /
+// quoted-string ) ] ), with no trailing bytes.
 bool is_extension(const char* p, const char* end) {
   while (p != end) {
     p = skip_blanks(p, end);
@@ -42,8 +42,8 @@ bool is_extension(const char* p, const char* end) {
   return true;
 }
 
-// Fields that a trailer section must not have (RFC 9110 section 6.5.1): framing, routing, modifiers of the
-// request, authentication, and what says how the content is to be processed.
+// Fields forbidden in trailers (RFC 9110 section 6.5.1): framing, routing, request modifiers, authentication
+// and content processing.
 constexpr FieldSet kNotInTrailers = {
     FieldId::kTransferEncoding,
     FieldId::kContentLength,
@@ -118,7 +118,7 @@ ChunkDecoder::Step ChunkDecoder::error_step(BadMessage reason) {
   return {ParseState::kBad, 0, {}, token_of(reason)};
 }
 
-// Reads "size [extensions] CRLF" when it is whole; `p` is moved behind it.
+// Parses the line "size [extensions] CRLF" and advances `p` past it, if the line is complete.
 ChunkDecoder::Step ChunkDecoder::read_size(const char*& p, const char* end) {
   const char* const digits = p;
   const char* at = digits;

@@ -12,7 +12,7 @@ namespace meridian::http {
 namespace {
 
 constexpr int kAnswerReadsPerTurn = 8;
-// More interim responses than this before one response are an attack or a fault.
+// Limit on 1xx responses before the final response. More indicate an attack or a broken server.
 constexpr unsigned kMaxInformational = 16;
 
 std::string request_bytes(const ClientRequest& request, const ServerEndpoint& server) {
@@ -56,8 +56,9 @@ Result<ServerEndpoint> parse_server_url(std::string_view url, std::shared_ptr<Tl
   return server;
 }
 
-// One request and its response: address, connection, head, body, each when the one before is there. Owned by
-// the caller, on the client's loop. A callback may destroy the exchange, so no member is used after one.
+// Runs one request: resolves the host, connects, then reads the response head and body. Owned by the caller
+// and runs on the client's loop. A callback may destroy the exchange, so no member is accessed after a
+// callback.
 class Client::Exchange final : public Operation, private StreamHandler {
  public:
   Exchange(Client& client, ClientRequest request, StreamHandlers handlers, bool is_stream)
@@ -118,7 +119,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
       const iovec part{out_.data() + sent_, out_.size() - sent_};
       const IoResult result = stream_->write(&part, 1);
       if (result.kind == IoResult::Kind::kWouldBlock) break;
-      // The answer to a request that was not wanted whole may be there already.
+      // Keep reading after a write error: the server may have responded before reading the whole request.
       if (result.kind != IoResult::Kind::kOk) break;
       sent_ += result.bytes;
     }
@@ -140,7 +141,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
     }
   }
 
-  // False: ended, and perhaps destroyed.
+  // Processes buffered input. Returns false if the exchange has ended and may have been destroyed.
   bool run(const DestructionGuard::Scope& scope) {
     while (phase_ == Phase::kHead) {
       const HeadProgress took = consume_head(scope);
@@ -248,7 +249,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
   void end(Result<void> result) {
     phase_ = Phase::kEnded;
     deadline_.cancel();
-    // If the caller keeps the exchange longer, a connection that opens or fails later is not reported.
+    // Cancel pending work, so that no connect callback fires if the caller keeps the exchange alive.
     soon_.cancel();
     operation_.reset();
     if (stream_ != nullptr) {
@@ -260,7 +261,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
   }
 
   Client& client_;
-  // Held during each call, because the call may destroy the operation.
+  // Shared so that it stays alive during a callback, which may destroy the operation.
   const std::shared_ptr<StreamHandlers> handlers_;
   std::string out_;
   std::size_t sent_ = 0;

@@ -18,50 +18,49 @@ namespace meridian::http {
 
 // The server that a client connects to.
 struct ServerEndpoint {
-  std::string host;  // a name or an address
+  std::string host;  // host name or IP address
   std::uint16_t port = 80;
-  std::shared_ptr<TlsClientContext> tls;  // nullptr: plain
-  std::string server_name = {};           // the name that its certificate must have; empty: the host
-  SocketAddress source = {};              // the address to connect from; see ConnectOptions
-  std::string site = {};                  // the value of Host; empty: authority()
-  // In Host and in messages: "host:port", without the port where it is the scheme's own.
+  std::shared_ptr<TlsClientContext> tls;  // nullptr for plaintext HTTP
+  std::string server_name = {};           // name expected in the server's certificate; defaults to `host`
+  SocketAddress source = {};              // local address to connect from; see ConnectOptions
+  std::string site = {};                  // value of the Host header; defaults to authority()
+  // Returns "host:port" for the Host header and for messages, omitting the scheme's default port.
   std::string authority() const;
 };
-// "http://host[:port]" or "https://host[:port]" and nothing behind; a context is needed for https.
+// Parses "http://host[:port]" or "https://host[:port]", with no path. `tls` is required for https.
 [[nodiscard]] Result<ServerEndpoint> parse_server_url(std::string_view url,
                                                       std::shared_ptr<TlsClientContext> tls);
 
 struct ClientRequest {
   std::string method = "GET";
   std::string target = "/";
-  std::string fields;  // a block (append_field), without Host and framing
+  std::string fields;  // serialized header lines (see append_field()), without Host and framing headers
   std::string body;
-  std::int64_t timeout_ms = 5000;    // for all of it; of a stream, until its head has come
-  std::int64_t idle_timeout_ms = 0;  // of a stream: between two pieces; 0: it may be silent for ever
+  std::int64_t timeout_ms = 5000;    // total timeout; for a streamed response, until the headers arrive
+  std::int64_t idle_timeout_ms = 0;  // idle timeout of a streamed body; 0 means no limit
 };
 
 struct ClientResponse {
   int status = 0;
   std::string content_type;
   std::string retry_after;
-  std::string log_format;  // of a control node; see lib/wire/report.h
+  std::string log_format;  // log format header sent by control nodes; see lib/wire/report.h
   std::string body;
 };
 
-// A client of one server, for programs that talk to their own servers: a control plane to its store, the
-// command line tool to a control plane. The edge uses origin/upstream for its origins, whose needs are
-// different. HTTP/1.1, one request at a time on a connection. Connections are kept open for a while and
-// reused. On one loop. Strict parsing, bounded memory.
+// An HTTP/1.1 client for one server, for internal traffic such as control plane to store, or CLI to control
+// plane. Origin fetches use origin/upstream instead. Sends one request at a time per connection and reuses
+// idle connections. Parses strictly and bounds its memory. Use from one event loop only.
 //
-// An error says whether the request can have had an effect: `retryable` is set while no byte of the request
-// had been sent. kTls: the server could not prove its identity, or did not accept the client's.
+// An error is `retryable` only if no byte of the request was sent. kTls means that the server's certificate
+// was invalid, or that the server rejected the client's.
 class Client {
  public:
   struct Limits {
     HeadLimits head;
-    std::size_t body_bytes = 64 * 1024 * 1024;  // of a response that is collected
+    std::size_t body_bytes = 64 * 1024 * 1024;  // size limit for a buffered response body
   };
-  // Connections that are kept idle, and for how long.
+  // Size and timeout of the idle connection pool.
   static constexpr std::size_t kMaxIdle = 4;
   static constexpr std::int64_t kIdleMs = 30'000;
 
@@ -73,20 +72,20 @@ class Client {
   Client& operator=(const Client&) = delete;
 
   const ServerEndpoint& server() const { return server_; }
-  // Makes later requests open new connections, because the client's certificate has changed. Running requests
-  // may finish.
+  // Stops reusing existing connections, for use after the client certificate changes. Requests in flight may
+  // finish.
   void discard_connections() { idle_.clear(), ++generation_; }
 
   using Done = std::function<void(Result<ClientResponse>)>;
-  // A response with any status counts as success. `done` is called once, never inside send(); it may drop the
-  // operation, which outlives no client.
+  // Sends a request and buffers the response. Any HTTP status counts as success. `done` is called once, never
+  // synchronously, and may destroy the operation. The operation must not outlive the client.
   [[nodiscard]] std::unique_ptr<Operation> send(ClientRequest request, Done done);
 
-  // For a response that is read while it arrives. Every call may drop the operation.
+  // Callbacks for a streamed response. Each may destroy the operation.
   struct StreamHandlers {
     std::function<void(const ResponseHead&)> on_head;
     std::function<void(std::string_view)> on_bytes;
-    std::function<void(Result<void>)> on_end;  // once, the last call
+    std::function<void(Result<void>)> on_end;  // called once, as the last callback
   };
   [[nodiscard]] std::unique_ptr<Operation> send_streaming(ClientRequest request, StreamHandlers handlers);
 
@@ -105,7 +104,7 @@ class Client {
   const Limits limits_;
   UnresponsiveAddresses unanswered_;
   std::vector<IdleConnection> idle_;
-  std::uint64_t generation_ = 0;  // of connections that are kept
+  std::uint64_t generation_ = 0;  // only connections of the current generation are pooled
 };
 
 }  // namespace meridian::http

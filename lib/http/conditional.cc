@@ -12,7 +12,7 @@ Condition condition(bool holds) { return holds ? Condition::kTrue : Condition::k
 
 bool is_star(std::string_view list) { return trim(list) == "*"; }
 
-// RFC 9110 section 13.1.1.
+// Evaluates If-Match (RFC 9110 section 13.1.1).
 Condition if_match(const FieldList& request, const Validators& validators) {
   if (!request.has(FieldId::kIfMatch)) return Condition::kAbsent;
   std::string scratch;
@@ -21,7 +21,7 @@ Condition if_match(const FieldList& request, const Validators& validators) {
   return condition(etag_list_contains(list, validators.etag, EtagComparison::kStrong));
 }
 
-// RFC 9110 section 13.1.2.
+// Evaluates If-None-Match (RFC 9110 section 13.1.2).
 Condition if_none_match(const FieldList& request, const Validators& validators) {
   if (!request.has(FieldId::kIfNoneMatch)) return Condition::kAbsent;
   std::string scratch;
@@ -30,14 +30,15 @@ Condition if_none_match(const FieldList& request, const Validators& validators) 
   return condition(!etag_list_contains(list, validators.etag, EtagComparison::kWeak));
 }
 
-// The date in a field that must be there once and valid to count (RFC 9110 sections 13.1.3 and 13.1.4).
+// Returns the header's date, or nullopt unless the header occurs exactly once and is valid (RFC 9110 sections
+// 13.1.3 and 13.1.4).
 std::optional<std::int64_t> only_date(const FieldList& request, FieldId id, std::int64_t now_s) {
   if (!request.has(id) || request.count(id) != 1) return std::nullopt;
   return parse_http_date(request.value(id), now_s);
 }
 
-// When the representation last changed. A cache that does not know takes the time of its Date or of receipt
-// (RFC 9111 section 4.3.2).
+// Returns the last modification time. Without Last-Modified, a cache uses Date or the time of receipt (RFC
+// 9111 section 4.3.2).
 std::optional<std::int64_t> modified_at(const Validators& validators, EvaluationRole role, std::int64_t now_s,
                                         std::int64_t received_s) {
   if (!validators.last_modified.empty()) return parse_http_date(validators.last_modified, now_s);
@@ -45,7 +46,8 @@ std::optional<std::int64_t> modified_at(const Validators& validators, Evaluation
   return parse_http_date(validators.date, now_s).value_or(received_s);
 }
 
-// If-Match, or in its absence If-Unmodified-Since (RFC 9110 section 13.2.2, steps 1 and 2).
+// Returns true if If-Match fails or, in its absence, If-Unmodified-Since fails (RFC 9110 section 13.2.2,
+// steps 1 and 2).
 bool origin_refuses(const FieldList& request, const Validators& validators, std::int64_t now_s) {
   const Condition match = if_match(request, validators);
   if (match != Condition::kAbsent) return match == Condition::kFalse;

@@ -10,7 +10,7 @@
 namespace meridian::http {
 namespace {
 
-// Calls for each cookie, "name=value". fn(std::string_view) -> bool: false stops.
+// Calls `fn` with each "name=value" cookie until it returns false.
 template <class Fn>
 void for_each_cookie(const FieldList& request, const Fn& fn) {
   if (!request.has(FieldId::kCookie)) return;

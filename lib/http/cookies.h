@@ -5,24 +5,24 @@
 
 #include "lib/http/message.h"
 
-// The cookies of a request (RFC 6265 section 4.2), and whether they make its response personal. `names` are
-// patterns; see lib/http/pattern.h.
+// Functions that inspect a request's cookies (RFC 6265 section 4.2) and decide whether its response may be
+// personalized. `names` are patterns; see lib/http/pattern.h.
 namespace meridian::http {
 
 bool has_cookie(const FieldList& request, const std::vector<std::string>& names);
-// Appends all cookies but those of these names, as the value of one Cookie field. False: there are none.
+// Appends all cookies that do not match `names`, as one Cookie header value. Returns false if none remain.
 bool append_cookies_without(const std::vector<std::string>& names, const FieldList& request, std::string& to);
 
-// The fields by which an app identifies its visitors.
+// The request headers that carry user credentials.
 inline constexpr FieldSet kCredentialFields = {FieldId::kAuthorization, FieldId::kCookie};
-// Whether the answer may be for this client alone although nothing says so: the request has credentials, or a
-// cookie other than the `ignored` ones.
+// Returns true if the request has Authorization or a cookie not listed in `ignored`. Its response may then be
+// personalized without being marked private.
 bool has_credentials(const FieldList& request, const std::vector<std::string>& ignored);
 inline bool may_be_personal(const FieldList& request, const std::vector<std::string>& ignored) {
   return request.present_ids().intersects(kCredentialFields) && has_credentials(request, ignored);
 }
 
-// Whether another field looks like a credential by its name, as X-Api-Key and PRIVATE-TOKEN.
+// Returns true if a nonstandard header's name suggests a credential, such as X-Api-Key or PRIVATE-TOKEN.
 bool has_token_header(const FieldList& request);
 
 }  // namespace meridian::http

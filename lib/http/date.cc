@@ -23,8 +23,8 @@ struct Civil {
   int hour = 0, minute = 0, second = 0;
 };
 
-// Days since 1970-01-01 of a day of the proleptic Gregorian calendar: years are counted from March, so that
-// the leap day comes last, and in eras of 400 years, which are all alike.
+// Returns the days since 1970-01-01 in the proleptic Gregorian calendar. Counts years from March, so that the
+// leap day comes last, and in identical 400-year cycles.
 std::int64_t days_from_civil(std::int64_t year, int month, int day) {
   year -= month <= 2 ? 1 : 0;
   const std::int64_t era = (year >= 0 ? year : year - 399) / 400;
@@ -57,7 +57,7 @@ int days_in_month(int year, int month) {
   return kLengths[static_cast<std::size_t>(month - 1)];
 }
 
-// Takes a date apart from the left; after a failure every further step fails.
+// Parses a date from left to right. After one step fails, all later steps fail.
 class Reader {
  public:
   explicit Reader(std::string_view text) : text_(text) {}
@@ -92,7 +92,7 @@ class Reader {
     }
     return fail(), 1;
   }
-  // A day name; `full` tells whether it was the long form.
+  // Consumes a day name, and sets `full` if it was the long form.
   void day_name(bool& full) {
     for (std::string_view day : kDays) {
       if (!starts_with(day.substr(0, 3))) continue;
@@ -114,7 +114,7 @@ class Reader {
   bool ok_ = true;
 };
 
-// "Sun, 06 Nov 1994 08:49:37 GMT", behind the comma.
+// Parses "Sun, 06 Nov 1994 08:49:37 GMT", starting after the comma.
 void read_imf(Reader& in, Civil& to) {
   in.skip(" "), to.day = in.digits(2);
   in.skip(" "), to.month = in.month();
@@ -123,7 +123,7 @@ void read_imf(Reader& in, Civil& to) {
   in.skip(" "), in.zone();
 }
 
-// "Sunday, 06-Nov-94 08:49:37 GMT", behind the comma. The year has yet to get its century.
+// Parses "Sunday, 06-Nov-94 08:49:37 GMT", starting after the comma. The year is left without its century.
 void read_rfc850(Reader& in, Civil& to) {
   in.skip(" "), to.day = in.digits(2);
   in.skip("-"), to.month = in.month();
@@ -132,7 +132,7 @@ void read_rfc850(Reader& in, Civil& to) {
   in.skip(" "), in.zone();
 }
 
-// "Sun Nov  6 08:49:37 1994", behind the day name.
+// Parses "Sun Nov  6 08:49:37 1994", starting after the day name.
 void read_asctime(Reader& in, Civil& to) {
   in.skip(" "), to.month = in.month(), in.skip(" ");
   if (in.next_is(' ')) {
@@ -144,7 +144,8 @@ void read_asctime(Reader& in, Civil& to) {
   in.skip(" "), to.year = in.digits(4);
 }
 
-// RFC 9110 section 5.6.7: what would lie more than 50 years ahead is the latest past year with these digits.
+// Expands a two-digit year. A year more than 50 years ahead is taken as the most recent past year with these
+// digits (RFC 9110 section 5.6.7).
 int with_century(int two_digits, std::int64_t now_s) {
   const int this_year = civil_from_days(now_s / kDayS).year;
   const int year = this_year - this_year % 100 + two_digits;
@@ -152,7 +153,7 @@ int with_century(int two_digits, std::int64_t now_s) {
   return year <= this_year - 50 ? year + 100 : year;
 }
 
-// 60 is a leap second and counts as the second behind it.
+// Second 60 is a leap second and is treated as the following second.
 bool in_range(const Civil& c) {
   return c.month >= 1 && c.year >= 1 && c.day >= 1 && c.day <= days_in_month(c.year, c.month) &&
          c.hour < 24 && c.minute < 60 && c.second <= 60;
@@ -163,7 +164,7 @@ constexpr std::uint32_t packed(char a, char b, char c) {
          static_cast<std::uint32_t>(static_cast<unsigned char>(b)) << 8U | static_cast<unsigned char>(c);
 }
 
-// The first three letters of each name as one number, so that a name is found by comparing numbers.
+// Packs the first three letters of each name into an integer, for fast comparison.
 template <std::size_t kCount>
 constexpr std::array<std::uint32_t, kCount> packed_names(const std::array<std::string_view, kCount>& names) {
   std::array<std::uint32_t, kCount> all{};
@@ -173,7 +174,8 @@ constexpr std::array<std::uint32_t, kCount> packed_names(const std::array<std::s
 constexpr auto kPackedDays = packed_names(kDays);
 constexpr auto kPackedMonths = packed_names(kMonths);
 
-// The index of a name's first three letters, case and all; the count of names when there is none.
+// Returns the index of the name that starts with these three letters (case-sensitive), or kCount if there is
+// none.
 template <std::size_t kCount>
 std::size_t index_of(const char* letters, const std::array<std::uint32_t, kCount>& names) {
   const std::uint32_t wanted = packed(letters[0], letters[1], letters[2]);
@@ -182,7 +184,7 @@ std::size_t index_of(const char* letters, const std::array<std::uint32_t, kCount
   return index;
 }
 
-// Nearly every date is an IMF-fixdate to the letter, with everything at its place. False: it is not one.
+// Fast path for an exact IMF-fixdate, the format of nearly every date. Returns false for anything else.
 bool read_fixdate(std::string_view text, Civil& to) {
   if (text.size() != kHttpDateBytes || text[3] != ',' || text[4] != ' ' || text[7] != ' ' ||
       text[11] != ' ' || text[16] != ' ' || text[19] != ':' || text[22] != ':' || text[25] != ' ' ||
@@ -217,14 +219,14 @@ void put_two_digits(char* out, int value) {
   out[1] = static_cast<char>('0' + value % 10);
 }
 
-// The date that this thread has read last: responses of one second have the same.
+// Per-thread cache of the last parsed date. Responses within the same second share it.
 struct ParsedDate {
   std::array<char, kHttpDateBytes> text = {};
-  std::optional<std::int64_t> unix_s;  // nothing: none was read yet
+  std::optional<std::int64_t> unix_s;  // nullopt until a date has been parsed
 };
 
-// A date up to its time of day, as of the day that this thread has formatted last: a hit needs the date of
-// what is stored, and most of that is of a few days.
+// Per-thread cache of the last formatted day, without the time. Cache hits format the dates of stored
+// responses, most of which fall within a few days.
 struct FormattedDay {
   std::int64_t days = INT64_MIN;
   std::array<char, 17> text = {};

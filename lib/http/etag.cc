@@ -5,13 +5,13 @@
 namespace meridian::http {
 namespace {
 
-// etagc of RFC 9110 section 8.8.3: visible ASCII but the quote, and obs-text.
+// Returns true for etagc (RFC 9110 section 8.8.3): visible ASCII except the double quote, and obs-text.
 bool is_etag_char(char c) {
   const auto byte = static_cast<unsigned char>(c);
   return byte == 0x21 || (byte >= 0x23 && byte != 0x7f);
 }
 
-// Takes one entity tag off the front of `text`.
+// Parses and removes one entity tag from the front of `text`.
 std::optional<EntityTag> consume_etag(std::string_view& text) {
   EntityTag tag;
   std::size_t i = 0;
@@ -36,7 +36,7 @@ std::optional<EntityTag> parse_etag(std::string_view text) {
   return tag && text.empty() ? tag : std::nullopt;
 }
 
-// Not by for_each_member(): in an entity tag a backslash is a character like any other.
+// Does not use for_each_member(), because a backslash is not an escape in an entity tag.
 bool etag_list_contains(std::string_view list, std::string_view etag, EtagComparison comparison) {
   const std::optional<EntityTag> own = parse_etag(etag);
   while (!list.empty()) {
@@ -51,7 +51,7 @@ bool etag_list_contains(std::string_view list, std::string_view etag, EtagCompar
       }
       list = rest;
     } else {
-      // Behind a tag with junk the member goes on to the next comma; without a tag, it begins at the front.
+      // Skip the malformed member up to the next comma, searching from the end of its tag if it has one.
       const std::string_view junk = member ? rest : list;
       const std::string_view raw = junk.substr(0, junk.find(','));
       if (!own && !member && !etag.empty() && comparison == EtagComparison::kWeak && trim(raw) == etag)

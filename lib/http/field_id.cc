@@ -3,8 +3,8 @@
 
 #include "lib/http/message.h"
 
-// Known field names by a perfect hash that is found when this file is compiled: of a name's length and three
-// of its letters. A hit is then compared as a whole, without regard to case.
+// Looks up known header names with a compile-time perfect hash of the name's length and three of its letters.
+// The candidate is then compared in full, ignoring case.
 namespace meridian::http {
 namespace {
 
@@ -42,7 +42,7 @@ constexpr bool is_perfect(std::uint32_t factor) {
 
 constexpr std::uint32_t find_factor() {
   std::uint32_t factor = 0x9e3779b1U;
-  while (!is_perfect(factor)) factor += 0x3c6ef372U;  // an even step keeps it odd
+  while (!is_perfect(factor)) factor += 0x3c6ef372U;  // an even step keeps the factor odd
   return factor;
 }
 constexpr std::uint32_t kFactor = find_factor();
@@ -56,8 +56,8 @@ constexpr auto kSlots = [] {
   return slots;
 }();
 
-// A name equals a known one if (name | fold) == lower in every byte: fold is 0x20 for letters, and 0 for all
-// else, which must be the same.
+// A name matches a known name if (name | fold) == lower in every byte. `fold` is 0x20 for letters and 0 for
+// other characters, which must match exactly.
 struct Folded {
   char lower[kLongest] = {};
   char fold[kLongest] = {};
@@ -96,7 +96,7 @@ bool same_at(const char* name, const Folded& known, std::size_t at) {
   return static_cast<Word>(a | fold) == lower;
 }
 
-// Compares in words that overlap at the end, so that no byte outside of the name is read.
+// Compares word by word. The last word overlaps the previous one, to avoid reading past the name.
 template <class Word>
 bool same_in_words(const char* name, const Folded& known) {
   std::size_t at = 0;

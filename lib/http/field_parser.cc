@@ -32,7 +32,7 @@ struct Name {
   std::string_view text = {};
 };
 
-// A name that is known is a token: only others are looked at letter by letter.
+// Known names are valid tokens, so only unknown names are validated character by character.
 Name parse_name(const char* p, const char* end, SpaceBeforeColon space) {
   const char* colon = find_colon(p, end);
   if (colon != end) {

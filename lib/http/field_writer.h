@@ -9,8 +9,8 @@
 
 namespace meridian::http {
 
-// Copies a text and returns the end of the copy. Most names and values are short, and a call of memcpy would
-// cost more than their bytes: up to 32 bytes are copied as two words, which may overlap.
+// Copies `text` and returns the end of the copy. Up to 32 bytes are copied as two possibly overlapping words,
+// because most names and values are too short to justify a memcpy call.
 [[gnu::always_inline]] inline char* copy_text(char* to, std::string_view text) {
   const char* const from = text.data();
   const std::size_t size = text.size();
@@ -35,12 +35,12 @@ namespace meridian::http {
   return to + size;
 }
 
-// Appends field lines to a block. Room for all of them is made at once, so that a line costs no more than the
-// copying of its bytes: some twenty are written for each request that an origin answers. The destructor sets
-// the block to its final size. No other code may use the block before that.
+// Appends header lines to a string, reserving space once so that each line costs only a copy. About twenty
+// lines are written per origin request. The destructor trims the string to its final size; no other code may
+// use it until then.
 class FieldWriter {
  public:
-  // `room`: about how much will be added; more is possible.
+  // `room` is an estimate of the bytes to be added. The string grows if they exceed it.
   FieldWriter(std::string& block, std::size_t estimated_bytes) : block_(block), at_(block.size()) {
     block_.resize(at_ + estimated_bytes);
   }
@@ -48,14 +48,15 @@ class FieldWriter {
   FieldWriter(const FieldWriter&) = delete;
   FieldWriter& operator=(const FieldWriter&) = delete;
 
-  // Inline, as are the next two: a request writes some twenty lines, and a call costs as much as the copy.
+  // Inlined, like begin() and text(): a request writes about twenty lines, and a call costs as much as the
+  // copy.
   [[gnu::always_inline]] void write_field(std::string_view name, std::string_view value) {
     char* to = copy_text(reserve_bytes(name.size() + value.size() + 4), name);
     *to++ = ':', *to++ = ' ';
     to = copy_text(to, value);
     *to++ = '\r', *to = '\n';
   }
-  // A line whose value comes in pieces: begin(), text() ..., end().
+  // Starts a header line whose value is written in pieces with text() and finished with end().
   [[gnu::always_inline]] void begin_field(FieldId id) {
     const std::string_view name = field_name(id);
     char* to = copy_text(reserve_bytes(name.size() + 2), name);
@@ -77,7 +78,7 @@ class FieldWriter {
   }
 
   std::string& block_;
-  std::size_t at_;  // the end of what was written
+  std::size_t at_;  // end offset of the bytes written so far
 };
 
 }  // namespace meridian::http

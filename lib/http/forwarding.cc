@@ -22,7 +22,7 @@ std::string_view version_text(Version version) {
   return "1.1";
 }
 
-// A node of RFC 7239 section 6: an IPv6 address stands in brackets and quotes.
+// Writes a node identifier (RFC 7239 section 6), with an IPv6 address in brackets and quotes.
 void write_node(std::string_view address, FieldWriter& to) {
   const bool v6 = address.find(':') != std::string_view::npos;
   if (v6) to.append_value("\"[");
@@ -30,7 +30,7 @@ void write_node(std::string_view address, FieldWriter& to) {
   if (v6) to.append_value("]\"");
 }
 
-// A value of RFC 7239 section 4: a token, or else a quoted-string.
+// Writes a parameter value (RFC 7239 section 4) as a token if possible, otherwise as a quoted-string.
 void write_forwarded_value(std::string_view value, FieldWriter& to) {
   if (is_token(value)) return to.append_value(value);
   to.append_value("\"");
@@ -41,8 +41,7 @@ void write_forwarded_value(std::string_view value, FieldWriter& to) {
   to.append_value("\"");
 }
 
-// The values that the list has under this name, in front of one more that follows. Returns false if there
-// are none.
+// Writes the existing values of a list header, each followed by a comma. Returns false if there are none.
 bool write_existing_values(const FieldList& fields, FieldId id, FieldWriter& to) {
   if (!fields.has(id)) return false;
   bool has_written = false;
@@ -108,7 +107,7 @@ void write_forwarded(const RequestHead& request, const ForwardPolicy& policy,
   to.end_field();
 }
 
-// The port that the client asked for: it is part of the key, as host and scheme are.
+// Returns the port that the client requested, which is part of the cache key like the host and scheme.
 std::string_view port_of(const ForwardedClientInfo& client_info) {
   const std::string_view host = client_info.host;
   std::size_t digits_at = host.size();
@@ -149,11 +148,12 @@ void write_via(const FieldList& fields, Version version, std::string_view via_na
   to.end_field();
 }
 
-// Known fields that do not pass as they came: they are written again below or by the wire layer, or are not
-// wanted.
+// Returns the known headers that are not copied, because they are rewritten here or by the protocol layer, or
+// are dropped.
 FieldSet fields_not_copied(const ForwardPolicy& policy, const ForwardedClientInfo& client_info,
                            const FieldSet& without) {
-  // Headers between edges must not reach anyone else; they are written separately for each edge.
+  // Headers used between edges must not leak to other servers. They are written separately for each peer
+  // request.
   constexpr FieldSet kRewritten = {FieldId::kHost,        FieldId::kContentLength, FieldId::kExpect,
                                    FieldId::kVia,         FieldId::kMeridianFill,  FieldId::kMeridianHop,
                                    FieldId::kMeridianTags};
@@ -168,7 +168,8 @@ FieldSet fields_not_copied(const ForwardPolicy& policy, const ForwardedClientInf
   return set;
 }
 
-// The fields of is_untrusted_forwarding_field() that only name the client.
+// Returns true for the forwarding headers that only identify the client; a subset of
+// is_untrusted_forwarding_field().
 bool names_client(const Field& field) {
   return (field.id != FieldId::kForwarded && is_client_address_field(field)) ||
          equals_ignoring_case(field.name.substr(0, 11), "Client-Cert");
@@ -185,7 +186,7 @@ bool is_trusted_field(const Field& field, const ForwardPolicy& policy) {
   return policy.trusted_client && (!policy.for_cache || names_client(field));
 }
 
-// Servers that give headers to an application as variables take X_Forwarded_Host for X-Forwarded-Host.
+// Detects underscore aliases: CGI-style servers treat X_Forwarded_Host as X-Forwarded-Host.
 bool shadows_forwarding_field(const Field& field) {
   if (field.id != FieldId::kOther || field.name.find('_') == std::string_view::npos) return false;
   std::string name(field.name);

@@ -12,22 +12,22 @@
 // RFC 7239, RFC 8586).
 namespace meridian::http {
 
-// --- to the origin
+// Requests forwarded to the origin.
 
 struct ForwardPolicy {
-  std::string_view via_name = "meridian";  // pseudonym in Via and CDN-Loop: a token
+  std::string_view via_name = "meridian";  // pseudonym in Via and CDN-Loop; must be a token
   bool forwarded = true;                   // adds Forwarded (RFC 7239)
   bool x_forwarded = true;                 // adds X-Forwarded-For, -Proto, -Host, -Port
-  // The client is a trusted proxy: the addresses that it names, in X-Forwarded-For, Forwarded, X-Real-IP and
-  // their like, are kept and added to. Otherwise all of that family is dropped: a header that a client can
-  // set, and that is not part of the cache key, must not reach the origin.
+  // True if the client is a trusted proxy, whose X-Forwarded-For, Forwarded, X-Real-IP and similar headers
+  // are kept and extended. Otherwise they are all dropped: a header that a client can set, and that is not
+  // part of the cache key, must not reach the origin.
   bool trusted_client = false;
-  // The response may be sent to other clients. A trusted proxy forwards whatever its own clients send, so
-  // only headers that do not change the resource are accepted from it. Host, scheme and port are always those
-  // of the cache key.
+  // True if the response may be served to other clients. A trusted proxy forwards whatever its own clients
+  // send, so only headers that do not change the resource are accepted from it. Host, scheme and port are
+  // always those of the cache key.
   bool for_cache = true;
-  // Whether to add this CDN to CDN-Loop. Only the edge that asks the origin does; between edges of one CDN
-  // the field stays unchanged.
+  // Whether to add this CDN to CDN-Loop. Only the edge that contacts the origin does; peer requests leave the
+  // header unchanged.
   bool cdn_loop = true;
   // The header in which trusted proxies name the client; empty for X-Forwarded-For. If set, all other address
   // headers are dropped, because the proxy may have passed them on from its client.
@@ -35,10 +35,10 @@ struct ForwardPolicy {
 };
 
 struct ForwardedClientInfo {
-  std::string_view client_address;  // without port; IPv6 without brackets
-  std::string_view scheme;          // how the client reached us: "http" or "https"
-  std::string_view host;            // the Host it asked for, perhaps with a port
-  std::string_view request_id;      // "": none is added
+  std::string_view client_address;  // IP address without port or IPv6 brackets
+  std::string_view scheme;          // scheme of the client's request: "http" or "https"
+  std::string_view host;            // the client's Host value, possibly with a port
+  std::string_view request_id;      // "" omits X-Request-ID
   // The client behind a trusted proxy: an address or "unknown". Empty if there is none. Becomes the first hop
   // of X-Forwarded-For and Forwarded where the proxy supplies no hops for them.
   std::string_view proxied_client = {};
@@ -48,31 +48,32 @@ struct ForwardedClientInfo {
 // CF-Connecting-IP and similar ones.
 bool is_client_address_field(const Field& field);
 
-// Fields that are dropped on the way to the origin unless the client is trusted: X-Forwarded-*, X-Real-IP,
-// Forwarded, X-Original-URL, X-Rewrite-URL, X-HTTP-Method-Override and their like.
+// Returns true for headers that are stripped from origin requests unless the client is trusted:
+// X-Forwarded-*, X-Real-IP, Forwarded, X-Original-URL, X-Rewrite-URL, X-HTTP-Method-Override and similar.
 bool is_untrusted_forwarding_field(const Field& field);
-// Fields by which a client asks for another method than its own: X-HTTP-Method-Override and its like. They go
-// to the origin where the cache takes no part.
+// Returns true for X-HTTP-Method-Override and similar headers. They are forwarded only on requests that
+// bypass the cache.
 bool is_method_override(const Field& field);
 
-// Appends all fields of the request that go to the origin: end-to-end ones without `without`, then Via, the
-// forwarding family, CDN-Loop and X-Request-ID. Host, Content-Length and Transfer-Encoding are the wire
-// layer's and left out, as is Expect.
+// Appends the headers for the origin request: the end-to-end headers except `without`, then Via, Forwarded,
+// X-Forwarded-*, CDN-Loop and X-Request-ID. Omits Expect, and omits Host, Content-Length and
+// Transfer-Encoding, which the protocol layer writes.
 void append_origin_request_fields(const RequestHead& request, const ForwardPolicy& policy,
                                   const ForwardedClientInfo& client_info, const FieldSet& without,
                                   std::string& block);
 
-// How often the request's CDN-Loop names this CDN (RFC 8586): more than once or twice is a loop.
+// Returns how often this CDN appears in the request's CDN-Loop (RFC 8586). More than once or twice indicates
+// a loop.
 std::size_t cdn_loop_count(const FieldList& fields, std::string_view via_name);
 
-// --- to the client
+// Responses forwarded to the client.
 
-// Appends the origin's fields for the client and the store: end-to-end, without Age, our own targeted field
-// and the names in `strip`; with Date if it lacks one (RFC 9110 section 6.6.1) and with our Via.
+// Appends the origin's end-to-end headers for the client and the cache, except Age, Meridian's own headers
+// and those in `strip`. Adds Via, and Date if it is missing (RFC 9110 section 6.6.1).
 void append_client_response_fields(const ResponseHead& response, std::string_view via_name,
                                    std::string_view date, const FieldNames& strip, std::string& block);
 
-// "Age: 123\r\n" into `out`; returns what was written.
+// Writes a CRLF-terminated Age header line into `out` and returns it.
 std::string_view write_age(std::int64_t age_s, std::span<char, 32> out);
 
 // Max-Forwards for TRACE and OPTIONS (RFC 9110 section 7.6.2).

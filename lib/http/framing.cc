@@ -5,13 +5,13 @@
 #include "lib/http/field_parser.h"
 #include "lib/http/http1.h"
 
-// How a body is delimited (RFC 9112 section 6) and whether the connection persists (section 9.3).
+// Determines how a body is delimited (RFC 9112 section 6) and whether the connection persists (section 9.3).
 namespace meridian::http {
 namespace {
 
 constexpr ParseResult kGood = {ParseState::kDone};
 
-// A length that a signed 64-bit offset can hold: nothing else in the program needs to fear overflow.
+// Parses a length that fits a signed 64-bit offset, so that other code need not check for overflow.
 bool parse_length(std::string_view text, std::uint64_t& length) {
   constexpr std::uint64_t kMax = std::numeric_limits<std::int64_t>::max();
   if (text.empty()) return false;
@@ -36,7 +36,7 @@ enum class Coding : std::uint8_t {
   kUnsupported
 };
 
-// Codings that change the bytes (RFC 9112 section 7.2). We never ask for them and do not undo them.
+// Returns true for compressing transfer codings (RFC 9112 section 7.2), which are never requested or decoded.
 bool is_compression(std::string_view coding) {
   for (std::string_view known : {"gzip", "x-gzip", "deflate", "compress", "x-compress"}) {
     if (equals_ignoring_case(coding, known)) return true;
@@ -44,7 +44,8 @@ bool is_compression(std::string_view coding) {
   return false;
 }
 
-// Looks at members with empty ones kept: a list like ", chunked" is read differently by different recipients.
+// Summarizes a Transfer-Encoding list. Empty members are kept, because recipients disagree on lists such as
+// ", chunked".
 struct CodingList {
   std::size_t members = 0;
   std::size_t chunked = 0;
@@ -64,7 +65,7 @@ struct CodingList {
     ++members;
     chunked_last = equals_ignoring_case(member, "chunked");
     if (chunked_last) ++chunked;
-    // A parameter may follow another coding's name; chunked has none (RFC 9112 section 7).
+    // Other codings may have parameters, but chunked may not (RFC 9112 section 7).
     const std::string_view name = trim(member.substr(0, member.find(';')));
     if (is_compression(name)) compressed = true;
     if (!is_token(name) || (!chunked_last && equals_ignoring_case(name, "chunked"))) malformed = true;
@@ -90,7 +91,8 @@ ParseResult coding_framing(const FieldList& fields, Version version, bool is_res
     case Coding::kMalformed:
       return parse_error_result(BadMessage::kBadCoding);
     case Coding::kChunkedAgain:
-      // Frameworks that copy the fields of another response say it twice, and have done it once.
+      // Tolerate a repeated "chunked" in responses: frameworks that copy another response's headers list it
+      // twice but apply it once.
       if (is_response) break;
       [[fallthrough]];
     case Coding::kUnknown:
@@ -105,8 +107,8 @@ ParseResult coding_framing(const FieldList& fields, Version version, bool is_res
   return kGood;
 }
 
-// The one length that is said several times, on lines of their own or in a list (RFC 9112 section 6.3, rule
-// 5). Empty: they differ.
+// Returns the Content-Length value if all its repetitions, across lines or in a list, are equal (RFC 9112
+// section 6.3, rule 5), and "" otherwise.
 std::string_view repeated_length(const FieldList& fields) {
   const std::string_view first = fields.value(FieldId::kContentLength);
   const std::string_view length = trim(first.substr(0, first.find(',')));
@@ -121,7 +123,8 @@ std::string_view repeated_length(const FieldList& fields) {
   return length;
 }
 
-// Who sends a request may want it to be read in two ways: there even equal lengths are refused.
+// A repeated Content-Length is rejected in requests even if the values are equal, to prevent request
+// smuggling.
 ParseResult length_framing(const FieldList& fields, bool is_response, Framing& framing) {
   const std::string_view value = fields.value(FieldId::kContentLength);
   const bool is_single = fields.count(FieldId::kContentLength) == 1;
@@ -173,8 +176,8 @@ ParseResult request_framing(const RequestHead& head, Framing& framing) {
 
 namespace {
 
-// A response whose one coding is a word that we do not know: RFC 9112 section 6.3, rule 4, ends it with the
-// connection, and everybody who gets such messages passes the bytes on as they are.
+// Returns true if the response's only transfer coding is unknown. Its body then ends when the connection
+// closes (RFC 9112 section 6.3, rule 4) and is passed on unchanged, as other implementations do.
 bool ends_with_connection(const ResponseHead& head) {
   return head.fields.has(FieldId::kTransferEncoding) && !head.fields.has(FieldId::kContentLength) &&
          head.version != Version::kHttp10 && coding_of(head.fields) == Coding::kUnknown;
@@ -192,7 +195,8 @@ ParseResult response_framing(const ResponseHead& head, bool to_head, Framing& fr
   }
   const bool no_body = to_head || head.status < 200 || head.status == 204 || head.status == 304;
   if (no_body) {
-    framing.kind = Framing::Kind::kNone;  // the length stays: it tells what a GET would bring
+    // Keep the length, which is the size of the body that a GET would return.
+    framing.kind = Framing::Kind::kNone;
   } else if (framing.kind == Framing::Kind::kNone) {
     framing.kind = Framing::Kind::kUntilClose;
     framing.keep_alive = false;

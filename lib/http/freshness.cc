@@ -9,7 +9,7 @@ namespace {
 
 std::int64_t bounded(std::int64_t seconds) { return std::clamp(seconds, std::int64_t{0}, kMaxDeltaSeconds); }
 
-// The time the origin says it made the response; the time of receipt where it does not say.
+// Returns the Date header's time, or the time of receipt if it is missing or invalid.
 std::int64_t date_of(const FieldList& fields, std::int64_t response_time_s) {
   if (!fields.has(FieldId::kDate)) return response_time_s;
   return parse_http_date(fields.value(FieldId::kDate), response_time_s).value_or(response_time_s);
@@ -22,7 +22,7 @@ Freshness by_expires(const FieldList& fields, std::int64_t response_time_s) {
   return {bounded(*expires - date_of(fields, response_time_s)), LifetimeSource::kExpires};
 }
 
-// Section 4.2.2: a share of the time that the response has been as it is.
+// Returns a percentage of the time since the last modification (RFC 9111 section 4.2.2).
 Freshness by_heuristic(const FieldList& fields, std::int64_t response_time_s, const FreshnessPolicy& policy) {
   const std::optional<std::int64_t> modified =
       parse_http_date(fields.value(FieldId::kLastModified), response_time_s);

@@ -10,7 +10,7 @@ constexpr std::size_t kGrpcTimeoutDigits = 8;
 constexpr std::int64_t kMaxGrpcTimeout = 99'999'999;
 constexpr std::string_view kGrpcStatusField = "grpc-status";
 
-// Digits only.
+// Parses an unsigned decimal number. Returns nullopt for anything but digits.
 std::optional<std::uint32_t> grpc_number(std::string_view text) {
   std::uint32_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
@@ -65,7 +65,7 @@ std::optional<GrpcCode> parse_grpc_status(const FieldList& fields) {
   return is_code ? static_cast<GrpcCode>(*number) : GrpcCode::kUnknown;
 }
 
-// As clients of gRPC read these statuses, and the nearest code for those that they do not know.
+// Follows the mapping of gRPC clients, and uses the closest code for statuses that they do not map.
 GrpcCode grpc_code_for_status(int status) {
   switch (status) {
     case 401:

@@ -11,26 +11,28 @@
 // The parts of gRPC that a proxy must know ("gRPC over HTTP2" of the gRPC project), as pure functions.
 namespace meridian::http {
 
-// The values are gRPC's numbers.
+// The enumerator values equal the gRPC status codes.
 using GrpcCode = stats::GrpcCode;
 
 inline constexpr std::string_view kGrpcType = "application/grpc";
 inline constexpr std::string_view kGrpcTimeoutField = "grpc-timeout";
 
-// `type` is the value of Content-Type. gRPC-Web is ordinary HTTP, and has another type.
+// Returns true if the Content-Type `type` denotes gRPC. gRPC-Web has a different type and is treated as
+// ordinary HTTP.
 bool is_grpc_type(std::string_view type);
-// A POST over HTTP/2 with that type.
+// Returns true for an HTTP/2 POST with a gRPC content type.
 bool is_grpc_call(const RequestHead& request);
 
-// The value of grpc-timeout in milliseconds, rounded up. Returns nullopt if the value is malformed.
+// Parses a grpc-timeout value into milliseconds, rounding up. Returns nullopt if it is malformed.
 std::optional<std::int64_t> parse_grpc_timeout(std::string_view value);
-// The reverse, in the finest unit from milliseconds on that has room for it. `ms` is not negative.
+// Formats a grpc-timeout value in the finest unit that fits, starting with milliseconds. `ms` must not be
+// negative.
 std::string format_grpc_timeout(std::int64_t ms);
 
-// The code in grpc-status. Returns nullopt if there is no such field, and kUnknown if its value is not a
+// Parses the grpc-status field. Returns nullopt if it is absent, and kUnknown if its value is not a valid
 // code.
 std::optional<GrpcCode> parse_grpc_status(const FieldList& fields);
-// The code for a refusal with this status of HTTP.
+// Maps an HTTP error status to a gRPC status code.
 GrpcCode grpc_code_for_status(int status);
 // Appends grpc-status and grpc-message.
 void append_grpc_status(GrpcCode code, std::string_view message, std::string& block);

@@ -5,8 +5,8 @@
 
 namespace meridian::http {
 
-// The content coding gzip (RFC 9110 section 8.4.1.3), quick rather than small: for texts that are made for
-// one client and not kept. Empty: there is no memory for it.
+// Compresses with gzip (RFC 9110 section 8.4.1.3) at the fastest level, for responses that are sent once and
+// not cached. Returns "" if out of memory.
 std::string gzip(std::string_view text);
 
 }  // namespace meridian::http

@@ -11,10 +11,10 @@ namespace meridian::http {
 namespace {
 
 constexpr std::int64_t kLingerMs = 2000;
-// How long a connection that is being drained waits for its very first request.
+// How long a draining connection waits for its first request.
 constexpr std::int64_t kFirstRequestGraceMs = 2000;
-// A client that has ended its side may still read (RFC 9112 section 9.6 lets it), or be gone: only a write
-// tells. This long it is waited upon while there is nothing to write.
+// How long to keep a half-closed connection while there is nothing to write. The client may still be reading
+// (RFC 9112 section 9.6) or may have disconnected; only a write reveals which.
 constexpr std::int64_t kHalfClosedMs = 5000;
 constexpr std::size_t kLingerBytes = 1024 * 1024;
 
@@ -53,10 +53,10 @@ void H1Connection::drain() {
   if (requests_ == 0 && !head_begun_) {
     set_deadline(read_deadline_ms_, std::min(limits_.idle_timeout_ms, kFirstRequestGraceMs));
   }
-  schedule_run();  // not at once: the host may be walking over its connections
+  schedule_run();  // deferred, because the host may be iterating over its connections
 }
 
-// Has run() look at what has changed, unless it will anyway.
+// Schedules run(), unless it is already running.
 void H1Connection::schedule_run() {
   if (!running_) soon_.schedule();
 }
@@ -107,14 +107,15 @@ H1Connection::StepResult H1Connection::run_one_step() {
   return StepResult::kGone;
 }
 
-// Writes what the turn has brought, tells a sender that waited, and sees to interest. False: gone.
+// Flushes output, resumes a blocked sender and updates the poll events. Returns false if the connection was
+// closed or destroyed.
 bool H1Connection::flush_and_update_events() {
   if (!flush()) return close() != StepResult::kGone;
   if (phase_ == Phase::kExchange && above_water_ && out_.size() <= low_water_) {
     above_water_ = false;
     if (handler_ != nullptr && is_response_writable()) {
       DestructionGuard guard(*this);
-      soon_.schedule();  // for what it sends now; the loop gets to others first
+      soon_.schedule();  // flush the handler's new output later, after other connections have run
       handler_->on_drained();
       if (guard.is_destroyed()) return false;
     }
@@ -124,8 +125,8 @@ bool H1Connection::flush_and_update_events() {
   return true;
 }
 
-// Without this an exchange that is silent (server-sent events, a long poll) would outlive its client until
-// the origin speaks, and the app would take the client for present.
+// Times out a half-closed connection. Otherwise a silent exchange (server-sent events, a long poll) would
+// outlive its client until the origin sends data, and the application would consider the client connected.
 void H1Connection::update_half_close_deadline() {
   if (!client_ended_ || phase_ != Phase::kExchange || !out_.empty()) {
     half_close_deadline_ms_ = 0;
@@ -134,7 +135,7 @@ void H1Connection::update_half_close_deadline() {
   }
 }
 
-// Says goodbye with a page of the host; the client gets time to read it.
+// Sends the host's error page, then starts a lingering close so that the client can read it.
 H1Connection::StepResult H1Connection::reject_request(int status, std::string_view reason) {
   const std::string_view page = host_.on_bad_request({status, reason}, stream_->peer());
   char date[kHttpDateBytes];
@@ -160,8 +161,8 @@ void H1Connection::begin_lingering_close() {
   in_.consume(in_.size());
 }
 
-// All is said. A close right now would make the kernel send RST for what the client still sends, and that may
-// overtake the answer: so FIN first, and the rest is dropped for a while (RFC 9112 section 9.6).
+// Performs a lingering close: sends FIN, then discards input for a while (RFC 9112 section 9.6). An immediate
+// close would make the kernel answer further input with RST, which may overtake the response.
 H1Connection::StepResult H1Connection::continue_lingering_close() {
   if (!flush()) return close();
   if (!out_.empty()) return StepResult::kWait;
@@ -173,7 +174,8 @@ H1Connection::StepResult H1Connection::continue_lingering_close() {
   return client_ended_ || lingered_bytes_ > kLingerBytes ? close() : StepResult::kWait;
 }
 
-// A response that was cut off ends in RST, so that it cannot pass for a whole one (RFC 9112 section 8).
+// Closes the connection. An incomplete response ends with RST, so that it cannot be mistaken for a complete
+// one (RFC 9112 section 8).
 H1Connection::StepResult H1Connection::close() {
   flush_batched();
   const bool cut = !out_.empty() || (phase_ == Phase::kExchange && response_.started());
@@ -192,7 +194,7 @@ H1Connection::StepResult H1Connection::close() {
   return StepResult::kGone;
 }
 
-// The stream has a new owner: nothing is left to do here.
+// Releases the connection after its stream was handed to a tunnel.
 H1Connection::StepResult H1Connection::release_after_upgrade() {
   ending_ = EarlyEnd::kNone;
   soon_.cancel();
@@ -239,8 +241,9 @@ void H1Connection::on_timer() {
   if (is_stalled) notify_if_stalled();
 }
 
-// The deadline stays where it was when all has been taken since: that costs a response nothing. What leaves
-// with the batch of this turn has not been offered to the client yet.
+// Calls on_stalled() if output is still waiting for the client. The stall deadline is not cleared when the
+// queue drains, to keep that path cheap, so the queue is checked here. Data in the current write batch has
+// not been offered to the client yet.
 void H1Connection::notify_if_stalled() {
   stall_ms_ = 0;
   if (out_.empty() || batched_.scheduled() || phase_ != Phase::kExchange || handler_ == nullptr) return;
@@ -249,8 +252,8 @@ void H1Connection::notify_if_stalled() {
   handler_->on_stalled(still_ms);
 }
 
-// The kernel asks for more only when much of what it holds has gone. A client on a bad line may take longer
-// for that than a write may last, and is none the less there.
+// Returns true if the client acknowledged enough data since the last sample. The kernel reports writability
+// only after much of its buffer drains, which can exceed the write timeout on a slow but live connection.
 bool H1Connection::is_client_acknowledging() {
   const std::size_t before = unconfirmed_bytes_;
   unconfirmed_bytes_ = stream_->unacked_bytes();

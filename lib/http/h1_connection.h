@@ -18,13 +18,12 @@
 
 namespace meridian::http {
 
-// The server's side of an HTTP/1.1 connection (RFC 9112), which is also its only exchange and is reused for
-// every request. Owned by its host, on one loop.
+// The server side of an HTTP/1.1 connection (RFC 9112). It also serves as the Exchange, reused for every
+// request. Owned by its ConnectionHost and used on one event loop.
 //
-// All progress happens in run(), which is entered only from outside: by a ready stream, a deadline, or soon_.
-// Calls by a handler change the state and leave the rest to run(), so that no handler is called inside its
-// own call. The host may destroy the connection in any callback: code that calls one checks a Guard
-// afterwards.
+// All progress happens in run(), which is entered only from the loop: on stream readiness, a deadline, or
+// `soon_`. Calls from a handler only change state and leave the rest to run(), so handlers are never
+// re-entered. The host may destroy the connection in any callback, so callers check a Guard afterwards.
 class H1Connection final : public ServerConnection,
                            public Exchange,
                            private StreamHandler,
@@ -36,17 +35,17 @@ class H1Connection final : public ServerConnection,
   H1Connection(const H1Connection&) = delete;
   H1Connection& operator=(const H1Connection&) = delete;
 
-  // Before anything else: a few bytes that were read from the stream already.
+  // Supplies a few bytes that were already read from the stream. Call before any other method.
   void prefill_input(std::string_view bytes);
 
-  // ServerConnection
+  // Implementation of ServerConnection.
   void drain() override;
   bool idle() const override { return phase_ == Phase::kHead && in_.empty() && out_.empty(); }
   std::optional<std::int64_t> idle_since_ms() const override {
     return idle() ? std::optional(read_deadline_ms_ - limits_.idle_timeout_ms) : std::nullopt;
   }
 
-  // Exchange
+  // Implementation of Exchange.
   const RequestHead& request() const override { return head_; }
   void set_handler(ExchangeHandler* handler) override { handler_ = handler; }
   EventLoop& loop() override { return loop_; }
@@ -74,14 +73,14 @@ class H1Connection final : public ServerConnection,
   Tunnel upgrade(const ResponseStart& start) override;
   std::uint64_t bytes_sent() const override;
   std::uint64_t body_bytes_sent() const override;
-  // Bytes that are not used yet are reported later, or by the tunnel that takes them over.
+  // Excludes unconsumed bytes, which are reported later or by the tunnel that takes them over.
   std::uint64_t take_bytes_received() override {
     return std::exchange(received_bytes_, in_.size()) - in_.size();
   }
   std::int64_t started_ms() const override { return started_ms_; }
 
  private:
-  // An object on the stack that shows whether the connection still exists.
+  // A stack object that detects whether a callback destroyed the connection.
   class DestructionGuard {
    public:
     explicit DestructionGuard(H1Connection& connection)
@@ -102,31 +101,31 @@ class H1Connection final : public ServerConnection,
   };
 
   enum class Phase : std::uint8_t {
-    kHead,      // waits for a request's head, or has a part of it
+    kHead,      // waiting for a request head, or for the rest of it
     kExchange,  // a request is being answered
-    kLinger,  // the response is complete; further input is dropped, so that the client can read the response
-    kClosed,  // the stream is closed, or about to be
+    kLinger,    // lingering close: input is discarded so that the client can read the complete response
+    kClosed,    // the stream is closed, or about to be
   };
   // How the exchange ends if its handler did not finish the response.
   enum class EarlyEnd : std::uint8_t { kNone, kAbort, kTruncate, kTunnel };
   enum class StepResult : std::uint8_t { kAgain, kWait, kGone };
 
-  // Addresses of a stream that has a new owner, for a handler that still writes its log.
+  // The socket addresses, saved for logging after the stream is handed to a tunnel.
   struct SavedAddresses {
     SocketAddress peer;
     SocketAddress local;
   };
 
-  // StreamHandler
+  // Implementation of StreamHandler.
   void on_readable() override;
   void on_writable() override;
-  // BatchedSend::Owner
+  // Implementation of BatchedSend::Owner.
   BatchedSend::Message pending_message() override { return out_.front(); }
   void on_sent(const IoResult& result) override;
   void on_timer();
 
-  // The steps of a connection. Functions that return a Step or bool call handlers or the host: after kGone or
-  // false nothing of the connection may be touched.
+  // The connection's state machine. Functions that return a Step or bool may invoke callbacks: after kGone or
+  // false, the connection may be destroyed and must not be accessed.
   void run_state_machine();
   StepResult run_one_step();
   bool flush_and_update_events();
@@ -153,7 +152,7 @@ class H1Connection final : public ServerConnection,
   void skip_body();
   void begin_lingering_close();
 
-  // Bytes in and out.
+  // Socket reads and writes.
   void read_input();
   bool read_once();
   std::size_t max_buffered_input() const;
@@ -163,7 +162,8 @@ class H1Connection final : public ServerConnection,
   void flush_batched();
   void update_poll_events();
 
-  // Deadlines; zero: none. One timer serves all, and is moved only when it would come too late.
+  // Deadline handling; 0 means no deadline. One timer serves all deadlines and is rearmed only for an earlier
+  // one.
   void set_deadline(std::int64_t& deadline_ms, std::int64_t delay_ms);
   void arm_timer_at(std::int64_t deadline_ms);
   void update_half_close_deadline();
@@ -172,7 +172,7 @@ class H1Connection final : public ServerConnection,
 
   EventLoop& loop_;
   std::unique_ptr<Stream> stream_;
-  std::unique_ptr<SavedAddresses> saved_addresses_;  // once stream_ is given away
+  std::unique_ptr<SavedAddresses> saved_addresses_;  // set once `stream_` is handed to a tunnel
   const ServerLimits limits_;
   ConnectionHost& host_;
   DestructionGuard* guard_ = nullptr;
@@ -180,38 +180,39 @@ class H1Connection final : public ServerConnection,
 
   InputBuffer in_;
   OutputQueue out_;
-  BatchedSend batched_;   // of out_
-  bool is_full_ = false;  // the stream took less than it was given
+  BatchedSend batched_;   // sends `out_` in the event loop's write batch
+  bool is_full_ = false;  // the last write was partial or would block
   Timer timer_;
   DeferredCall soon_;
-  std::int64_t wake_ms_ = 0;  // the timer's deadline
+  std::int64_t wake_ms_ = 0;  // time at which `timer_` fires
   std::int64_t read_deadline_ms_ = 0;
   std::int64_t write_deadline_ms_ = 0;
   std::int64_t half_close_deadline_ms_ = 0;
-  std::int64_t ack_sample_ms_ = 0;     // when unconfirmed_bytes_ is to be read
+  std::int64_t ack_sample_ms_ = 0;     // when to sample `unconfirmed_bytes_`
   std::int64_t stall_ms_ = 0;          // when on_stalled() is due
   std::int64_t last_progress_ms_ = 0;  // when the client last accepted data, while more is queued
-  std::size_t unconfirmed_bytes_ = 0;  // see takes_what_was_written()
+  // Last sample of the bytes not yet acknowledged; see takes_what_was_written().
+  std::size_t unconfirmed_bytes_ = 0;
 
   Phase phase_ = Phase::kHead;
   bool running_ = false;
   bool draining_ = false;
-  bool client_ended_ = false;   // the client will send no more
-  bool failed_ = false;         // the stream is broken
+  bool client_ended_ = false;   // the client has closed its sending side
+  bool failed_ = false;         // the stream failed or timed out
   bool read_expired_ = false;   // the read deadline has passed
-  bool head_begun_ = false;     // a part of a head has come, and its deadline runs
-  bool write_ended_ = false;    // FIN is sent
-  bool client_closes_ = false;  // the client has said that this is its last request
+  bool head_begun_ = false;     // part of a request head has arrived and the header timeout is running
+  bool write_ended_ = false;    // FIN has been sent
+  bool client_closes_ = false;  // the client indicated that this is its last request
   bool want_read_ = false;
   bool want_write_ = false;
-  std::size_t parsed_bytes_ = 0;  // of a head that was not whole: how many bytes have been looked at
+  std::size_t parsed_bytes_ = 0;  // bytes of an incomplete request head that were already parsed
   std::size_t lingered_bytes_ = 0;
   std::uint64_t received_bytes_ = 0;  // not yet reported by take_bytes_received()
   std::uint64_t requests_ = 0;
-  TransferRateMeter upload_rate_;    // of the client's bodies
-  TransferRateMeter download_rate_;  // of the client's reading
+  TransferRateMeter upload_rate_;    // measures the upload rate of request bodies
+  TransferRateMeter download_rate_;  // measures the rate at which the client reads responses
 
-  // The exchange.
+  // State of the current exchange.
   RequestHead head_;
   ExchangeHandler* handler_ = nullptr;
   RequestBodyDecoder body_;
@@ -221,9 +222,9 @@ class H1Connection final : public ServerConnection,
   bool close_after_ = false;
   bool expects_continue_ = false;
   bool body_wanted_ = false;
-  bool body_read_ = false;     // the handler has asked for it at least once
-  bool above_water_ = false;   // on_drained() is owed
-  std::size_t low_water_ = 0;  // when no more is queued
+  bool body_read_ = false;     // the handler has called read_body() at least once
+  bool above_water_ = false;   // an on_drained() callback is pending
+  std::size_t low_water_ = 0;  // on_drained() fires when at most this many bytes are queued
   bool is_event_stream_ = false;
   std::int64_t started_ms_ = 0;
 };

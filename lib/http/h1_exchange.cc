@@ -4,7 +4,7 @@
 #include "lib/base/check.h"
 #include "lib/http/h1_connection.h"
 
-// The functions that a handler calls on its exchange. None of them calls a handler; run() does that later.
+// The Exchange methods of an HTTP/1.1 connection. None of them calls the handler; run() does that later.
 namespace meridian::http {
 namespace {
 
@@ -19,13 +19,13 @@ std::optional<std::uint64_t> H1Connection::request_length() const {
 void H1Connection::read_body() {
   if (phase_ != Phase::kExchange || ending_ != EarlyEnd::kNone) return;
   body_read_ = body_wanted_ = true;
-  // A client that has begun with its body does not wait any more (RFC 9110 section 10.1.1).
+  // Skip 100 Continue if the client has already started sending the body (RFC 9110 section 10.1.1).
   if (std::exchange(expects_continue_, false) && in_.empty()) send_informational(100, {});
   schedule_run();
 }
 
 void H1Connection::send_informational(int status, std::string_view block) {
-  // A client of HTTP/1.0 does not know them (RFC 9110 section 15.2); 101 is upgrade()'s.
+  // HTTP/1.0 clients do not support 1xx responses (RFC 9110 section 15.2), and 101 is sent only by upgrade().
   if (!is_response_writable() || response_.started() || head_.version == Version::kHttp10 || status < 100 ||
       status > 199 || status == 101) {
     return;
@@ -44,8 +44,7 @@ void H1Connection::send_head(const ResponseStart& start) {
       keep_alive_ && !close_after_ && !draining_ && (body_read_ || is_body_fully_buffered());
   keep_alive_ = response_.write_head(start, persists, out_);
   is_event_stream_ = start.is_event_stream;
-  // A head can be larger than the limit for queued data. The sender of the body then waits until the head is
-  // sent.
+  // The response head alone may exceed the high-water mark. The body's sender then waits until it is sent.
   if (out_.size() >= kHighWater) notify_when_drained_to(kLowWater);
   schedule_run();
 }
@@ -99,7 +98,7 @@ Exchange::Tunnel H1Connection::upgrade(const ResponseStart& start) {
   append_status_line(start.status, start.reason, out_);
   for (std::string_view block : start.blocks) out_.append(block);
   out_.append("\r\n");
-  // A failure shows when the tunnel uses the stream.
+  // Ignore write errors here: they surface when the tunnel uses the stream.
   if (batched_.scheduled())
     flush_batched();
   else

@@ -2,20 +2,20 @@
 
 #include "lib/http/h1_connection.h"
 
-// The bytes of an HTTP/1.1 connection: when to read, how much, and writing.
+// Socket I/O of an HTTP/1.1 connection: when and how much to read, and how output is flushed.
 namespace meridian::http {
 namespace {
 
-// How much is read ahead of the request that is being answered: enough to notice a client that leaves, and
-// for a few pipelined requests.
+// Read-ahead limit while a request is being answered: enough to detect a disconnect and to hold a few
+// pipelined requests.
 constexpr std::size_t kReadAheadBytes = 4096;
-// Memory for a request body on its way to the handler.
+// Buffer size for a request body being passed to the handler.
 constexpr std::size_t kBodyBufferBytes = 64 * 1024;
-// Beyond the limits of line and fields: empty lines in front, and the ends of line and head.
+// Buffer space beyond the line and header limits, for leading empty lines and line terminators.
 constexpr std::size_t kSlackBytes = 64;
-// Reads in one turn, so that one client cannot hold the loop.
+// Maximum reads per event loop iteration, so that one client cannot starve the others.
 constexpr int kReadsPerTurn = 4;
-// A client that has taken nothing for so long stands still.
+// A client that has read nothing for this long counts as stalled.
 constexpr std::int64_t kStallMs = 1000;
 
 }  // namespace
@@ -54,14 +54,14 @@ std::size_t H1Connection::max_buffered_input() const {
   return body_wanted_ ? std::max(kBodyBufferBytes, limits_.header_bytes + kSlackBytes) : kReadAheadBytes;
 }
 
-// False: there is no more now.
+// Reads once from the stream. Returns true if more data may be available.
 bool H1Connection::read_once() {
   const std::span<char> room = in_.writable_space(max_buffered_input());
   if (room.empty()) return false;
   const IoResult result = stream_->read(room.data(), room.size());
   if (result.kind == IoResult::Kind::kEof) client_ended_ = true;
   if (result.kind == IoResult::Kind::kError) {
-    // A request that has arrived completely is delivered, however the connection ends behind it.
+    // Still deliver a fully received request, even if the connection failed after it.
     const bool has_unparsed_request =
         phase_ == Phase::kHead ? !in_.empty()
                                : phase_ == Phase::kExchange && !body_.done() && is_body_fully_buffered();
@@ -79,7 +79,7 @@ bool H1Connection::read_once() {
   return result.bytes == room.size();
 }
 
-// Writes what is queued, or has it sent with the batch of this turn. False: the stream is broken.
+// Writes the queued output, or adds it to the event loop's write batch. Returns false if the stream failed.
 bool H1Connection::flush() {
   if (out_.empty() || batched_.scheduled()) return true;
   if (batched_.can_batch() && !is_full_ && out_.fits_batched_send(stream_->min_sendfile_bytes())) {
@@ -90,20 +90,22 @@ bool H1Connection::flush() {
   return record_write_result(before, out_.flush(*stream_));
 }
 
-// For a connection that ends before its turn does.
+// Sends batched output immediately, for a connection that ends before the event loop iteration does.
 void H1Connection::flush_batched() {
   if (!batched_.scheduled()) return;
   if (out_.record_sent(batched_.cancel()) != IoResult::Kind::kError) out_.flush(*stream_);
 }
 
-// `before`: how much was queued. False: the stream is broken.
+// Updates the write deadlines and rate after a write. `before` is the queue size before the write. Returns
+// false if the stream failed or the client reads too slowly.
 bool H1Connection::record_write_result(std::size_t before, IoResult::Kind how) {
   if (how == IoResult::Kind::kError) {
     failed_ = true;
     return false;
   }
   is_full_ = how == IoResult::Kind::kWouldBlock;
-  if (out_.size() != before) half_close_deadline_ms_ = 0;  // it may still be reading
+  // Progress shows that a half-closed client may still be reading.
+  if (out_.size() != before) half_close_deadline_ms_ = 0;
   if (out_.empty()) {
     write_deadline_ms_ = ack_sample_ms_ = 0;
     if (download_rate_.is_waiting()) {

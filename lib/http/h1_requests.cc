@@ -3,18 +3,18 @@
 #include "lib/http/h1_connection.h"
 #include "lib/http/hop_by_hop.h"
 
-// The requests of an HTTP/1.1 connection: from bytes to an exchange, its body, and its end.
+// Request handling of an HTTP/1.1 connection: parsing the head, delivering the body and ending the exchange.
 namespace meridian::http {
 namespace {
 
-// Answers to pipelined requests are gathered up to this much before they are written.
+// Responses to pipelined requests are coalesced up to this size before they are written.
 constexpr std::size_t kBatchBytes = 64 * 1024;
-// A head that was not whole is looked at again when a line has ended or this much has come.
+// An incomplete request head is parsed again when a line ends or this many more bytes arrive.
 constexpr std::size_t kParseAgainBytes = 1024;
 
 }  // namespace
 
-// Keeps a client that sends byte by byte from having its head parsed as often.
+// Avoids reparsing the request head for every byte from a client that sends one byte at a time.
 bool H1Connection::should_parse_head() const {
   const std::string_view unread = in_.unread();
   return parsed_bytes_ == 0 || unread.size() >= limits_.header_bytes ||
@@ -39,7 +39,7 @@ H1Connection::StepResult H1Connection::parse_next_request() {
       set_deadline(read_deadline_ms_, limits_.header_timeout_ms);
     }
   }
-  // A client that has just connected has its request on the way: it is still served.
+  // While draining, still serve a new connection's first request, which may be in transit.
   if (client_ended_ || (draining_ && in_.empty() && requests_ > 0)) {
     if (!flush()) return close();
     if (out_.empty()) return close();
@@ -83,7 +83,7 @@ std::optional<BadMessage> H1Connection::check_request(const Framing& framing) {
   head_.scheme = scheme;
   if (limits_.body_bytes != 0 && framing.length > limits_.body_bytes) return BadMessage::kBodyTooLarge;
   expects_continue_ = false;
-  // In HTTP/1.0 an expectation means nothing (RFC 9110 section 10.1.1), and an empty one expects nothing.
+  // Ignore Expect in HTTP/1.0 (RFC 9110 section 10.1.1), and ignore an empty value.
   if (head_.fields.has(FieldId::kExpect) && head_.version != Version::kHttp10) {
     const std::string_view expected = head_.fields.value(FieldId::kExpect);
     const bool known = head_.fields.count(FieldId::kExpect) == 1 &&
@@ -94,7 +94,7 @@ std::optional<BadMessage> H1Connection::check_request(const Framing& framing) {
   return std::nullopt;
 }
 
-// Hands one piece of the body to the handler that asked for it.
+// Delivers one piece of the request body to the handler.
 H1Connection::StepResult H1Connection::deliver_body() {
   const RequestBodyDecoder::Step piece = body_.decode_next(in_.unread());
   if (piece.state == ParseState::kBad) return fail_body(piece.status, piece.reason);
@@ -102,13 +102,13 @@ H1Connection::StepResult H1Connection::deliver_body() {
   const bool last = piece.state == ParseState::kDone;
   if (piece.data.empty() && !last) {
     if (piece.consumed != 0) return StepResult::kAgain;
-    if (client_ended_) return close();  // the body will never be whole (RFC 9112 section 8)
+    if (client_ended_) return close();  // the body can never be completed (RFC 9112 section 8)
     if (read_deadline_ms_ == 0) set_deadline(read_deadline_ms_, limits_.body_timeout_ms);
     upload_rate_.start_waiting(loop_.now_ms());
     return StepResult::kWait;
   }
   const std::int64_t now_ms = loop_.now_ms();
-  // A body of unknown length may be made as it is sent.
+  // A body of unknown length has no minimum rate, because it may be generated as it is sent.
   const std::uint64_t min_bytes = body_.has_length() ? limits_.body_rate_bytes : 0;
   if (!upload_rate_.record_transfer(piece.data.size(), now_ms, min_bytes, limits_.body_timeout_ms) && !last)
     return fail_body(status_of(BadMessage::kBodyRate), token_of(BadMessage::kBodyRate));
@@ -122,7 +122,7 @@ H1Connection::StepResult H1Connection::deliver_body() {
   return guard.is_destroyed() ? StepResult::kGone : StepResult::kAgain;
 }
 
-// The request's body broke its framing, a limit or a deadline.
+// Ends the exchange because the request body is malformed, too large or too slow.
 H1Connection::StepResult H1Connection::fail_body(int status, std::string_view reason) {
   if (response_.started()) return close();
   if (!complete_exchange(false)) return StepResult::kGone;
@@ -141,8 +141,8 @@ bool H1Connection::is_body_fully_buffered() const {
   }
 }
 
-// Drops the received part of a body that is not wanted. If the rest is still to come, the beginning of the
-// next request cannot be found, and the connection ends.
+// Discards the received part of an unwanted body. If more is still to come, disables keep-alive, because the
+// start of the next request cannot be found.
 void H1Connection::skip_body() {
   while (!body_.done()) {
     const RequestBodyDecoder::Step piece = body_.decode_next(in_.unread());
@@ -166,14 +166,14 @@ H1Connection::StepResult H1Connection::end_exchange() {
   }
   if (!complete_exchange(!truncated)) return StepResult::kGone;
   if (persists) return StepResult::kAgain;
-  // The client knows that it was its last request, so that it sends nothing that a plain close could answer
-  // with RST.
+  // Skip the lingering close: the client declared this its last request, so no further input can trigger RST.
   if (client_closes_ && in_.empty() && body_.done()) return close();
   begin_lingering_close();
   return StepResult::kAgain;
 }
 
-// The exchange is over. False: the connection is gone.
+// Notifies the handler that the exchange ended, and prepares for the next request. Returns false if the
+// callback destroyed the connection.
 bool H1Connection::complete_exchange(bool completed) {
   ExchangeHandler* handler = std::exchange(handler_, nullptr);
   if (handler != nullptr) {

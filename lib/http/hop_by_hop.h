@@ -8,11 +8,10 @@
 #include "lib/http/field_writer.h"
 #include "lib/http/message.h"
 
-// Header fields that concern only one connection, and those that are forwarded (RFC 9110 section 7.6.1).
+// Separates hop-by-hop header fields from end-to-end fields (RFC 9110 section 7.6.1).
 namespace meridian::http {
 
-// Connection, Keep-Alive, Proxy-Connection, Proxy-Authenticate, Proxy-Authentication-Info,
-// Proxy-Authorization, TE, Trailer, Transfer-Encoding, Upgrade.
+// The header fields that are always hop-by-hop.
 inline constexpr FieldSet kHopByHop = {
     FieldId::kConnection,
     FieldId::kKeepAlive,
@@ -37,7 +36,8 @@ class ConnectionOptions {
   bool lists_field(const Field& field) const { return !names_.empty() && contains_name(field); }
   bool has_close() const { return close_; }
   bool has_upgrade() const { return upgrade_; }
-  // Removes the listed fields that would not be forwarded, so that no variant is chosen by them.
+  // Removes the fields listed in Connection. They will not be forwarded, so they must not select a cache
+  // variant.
   void remove_listed(FieldList& fields) const {
     for (const std::string_view name : names_) {
       if (!is_hop_by_hop(field_id(name))) fields.remove(name);
@@ -47,7 +47,7 @@ class ConnectionOptions {
  private:
   bool contains_name(const Field& field) const;
 
-  std::vector<std::string_view> names_;  // empty, without memory, for most messages
+  std::vector<std::string_view> names_;  // empty for most messages, so nothing is allocated
   bool close_ = false;
   bool upgrade_ = false;
 };
@@ -56,10 +56,10 @@ class ConnectionOptions {
 void append_end_to_end(const FieldList& from, const FieldSet& without,
                        std::span<const std::string> without_names, std::string& block);
 
-// Is the field's name among these?
+// Returns true if the field's name is in `names`, ignoring case.
 bool has_name_in(const Field& field, std::span<const std::string> names);
 
-// The same for names that many fields are compared with: known ones by their numbers.
+// A set of header names, optimized for many lookups: known names are matched by FieldId.
 class FieldNames {
  public:
   FieldNames() = default;
@@ -74,7 +74,7 @@ class FieldNames {
   std::vector<std::string> others_;
 };
 
-// Writes every end-to-end field of `from` that `skip(field)` does not take out.
+// Writes every end-to-end field of `from` for which `skip(field)` is false.
 template <class Skip>
 void write_end_to_end_fields(const FieldList& from, const Skip& skip, FieldWriter& to) {
   const ConnectionOptions options(from);
@@ -84,7 +84,7 @@ void write_end_to_end_fields(const FieldList& from, const Skip& skip, FieldWrite
   }
 }
 
-// The size of all field lines.
+// Returns the serialized size of all field lines.
 inline std::size_t serialized_size(const FieldList& fields) {
   constexpr std::size_t kPunctuation = 4;
   std::size_t total = 0;

@@ -6,8 +6,8 @@
 #include "lib/http/bad_message.h"
 #include "lib/http/message.h"
 
-// HTTP/1.1 messages as bytes (RFC 9112): pure functions over buffers; sockets live elsewhere. Strict: an
-// ambiguous message is refused with a reason, never repaired.
+// Parsing of HTTP/1.1 messages (RFC 9112), as pure functions over buffers. Strict: an ambiguous message is
+// rejected with a reason, never repaired.
 namespace meridian::http {
 
 struct HeadLimits {
@@ -20,13 +20,13 @@ enum class ParseState : std::uint8_t { kDone, kNeedMore, kBad };
 
 struct ParseResult {
   ParseState state = ParseState::kNeedMore;
-  std::size_t consumed = 0;      // bytes of the head, when done
-  int status = 400;              // the status to answer with, when bad
-  std::string_view reason = {};  // a stable token, when bad
+  std::size_t consumed = 0;      // size of the message head, if `state` is kDone
+  int status = 400;              // HTTP status to respond with, if `state` is kBad
+  std::string_view reason = {};  // stable error token, if `state` is kBad
 };
 
-// Parses one request head at the start of `bytes`. On kDone `head` has views into `bytes`. `head.fields` is
-// cleared first and keeps its memory. Scheme is set only by an absolute target.
+// Parses one request head at the start of `bytes`. On kDone, `head` holds views into `bytes`. `head.fields`
+// is cleared first and keeps its capacity. The scheme is set only for an absolute-form target.
 ParseResult parse_request_head(std::string_view bytes, const HeadLimits& limits, RequestHead& head);
 ParseResult parse_response_head(std::string_view bytes, const HeadLimits& limits, ResponseHead& head);
 
@@ -37,32 +37,34 @@ struct Framing {
   bool keep_alive = true;
 };
 
-// Fails (state kBad with a reason) on every ambiguous combination: CL with TE, several or malformed CL, TE
-// that is malformed or does not end in chunked, TE in HTTP/1.0.
+// Determines the request's body framing. Returns kBad for every ambiguous case: Content-Length with
+// Transfer-Encoding, a repeated or malformed Content-Length, a Transfer-Encoding that is malformed or does
+// not end in chunked, or Transfer-Encoding in HTTP/1.0.
 ParseResult request_framing(const RequestHead& head, Framing& framing);
-// `to_head`: the request was HEAD. 1xx, 204, 304 have no body.
+// Determines the response's body framing. `to_head` is true if the request was HEAD. 1xx, 204 and 304
+// responses have no body.
 ParseResult response_framing(const ResponseHead& head, bool is_head_request, Framing& framing);
 
-// White space between a chunk's size and the end of its line. Some servers pad the size with it.
+// Whether to accept white space after a chunk size, with which some servers pad it.
 enum class SizePadding : bool { kRefuse, kSkip };
 
-// Decodes the chunked coding in place (RFC 9112 section 7.1). Bounded: chunk-size digits, extension bytes,
-// trailer bytes.
+// Decodes the chunked transfer coding without copying (RFC 9112 section 7.1). Limits the chunk-size digits,
+// extension bytes and trailer bytes.
 class ChunkDecoder {
  public:
   explicit ChunkDecoder(const HeadLimits& trailer_limits, SizePadding padding = SizePadding::kRefuse)
       : limits_(trailer_limits), padding_(padding) {}
   struct Step {
     ParseState state = ParseState::kNeedMore;  // kDone: the last chunk and the trailers have been read
-    std::size_t consumed = 0;                  // of the input, including framing
+    std::size_t consumed = 0;                  // input bytes consumed, including framing
     std::string_view data;  // payload found in this step, a view into the input; may be empty
     std::string_view reason = {};
   };
-  // Call again with the rest of the input until it consumes nothing. Trailers are parsed when they are whole
-  // in the input: if `state` is kNeedMore and nothing is consumed, come back with more bytes behind the same
-  // ones.
+  // Decodes the next piece. Call repeatedly with the remaining input until nothing is consumed. Trailers are
+  // parsed only when complete: after kNeedMore with nothing consumed, call again with the same bytes plus
+  // more.
   Step decode_next(std::string_view input);
-  // Valid after kDone, as long as the input that held them.
+  // Returns the trailers after kDone. They point into the input buffer.
   const FieldList& trailers() const { return trailers_; }
   void reset();
 
@@ -76,9 +78,9 @@ class ChunkDecoder {
   HeadLimits limits_;
   SizePadding padding_;
   State state_ = State::kSize;
-  std::uint64_t left_ = 0;             // of the chunk that is being read
-  std::uint64_t data_bytes_ = 0;       // of all chunks
-  std::uint64_t extension_bytes_ = 0;  // of all chunks
+  std::uint64_t left_ = 0;             // bytes remaining in the current chunk
+  std::uint64_t data_bytes_ = 0;       // payload bytes of all chunks so far
+  std::uint64_t extension_bytes_ = 0;  // extension bytes of all chunks so far
   FieldList trailers_;
 };
 
@@ -86,7 +88,8 @@ class ChunkDecoder {
 void remove_forbidden_trailers(FieldList& trailers);
 
 bool is_token(std::string_view text);
-// Field values: visible ASCII, obs-text, space and tab inside.
+// Returns true for a valid field value: visible ASCII and obs-text, with spaces and tabs only in the
+// interior.
 bool is_field_value(std::string_view text);
 
 }  // namespace meridian::http

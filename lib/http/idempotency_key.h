@@ -10,8 +10,8 @@ namespace meridian::http {
 
 inline constexpr std::size_t kMaxIdempotencyKeyBytes = 128;
 
-// Parses an Idempotency-Key field (draft-ietf-httpapi-idempotency-key-header): a quoted string, or a bare
-// value; "" when there is none.
+// Parses an Idempotency-Key header (draft-ietf-httpapi-idempotency-key-header), quoted or bare. Returns ""
+// for an empty header.
 [[nodiscard]] Result<std::string> parse_idempotency_key(std::string_view field);
 
 }  // namespace meridian::http

@@ -5,12 +5,12 @@
 #include <span>
 #include <string_view>
 
-// The bytes that a connection has read but not used yet: one contiguous piece, so that heads can be parsed in
-// place.
+// A connection's buffer of received, unconsumed bytes. It is contiguous, so that message heads can be parsed
+// in place.
 namespace meridian::http {
 
-// Owned by one connection. Bytes that were consumed by consume_pinned() keep their address until unpin(): the
-// views of a request's head point there while its body is read behind it.
+// Owned by one connection. Bytes consumed by consume_pinned() keep their address until unpin(), so that views
+// into a request head stay valid while the body is read.
 class InputBuffer {
  public:
   std::string_view unread() const { return {data_.get() + begin_, end_ - begin_}; }
@@ -21,12 +21,12 @@ class InputBuffer {
   void consume_pinned(std::size_t bytes);
   void unpin();
 
-  // Room to read into: at least one byte, unless `capacity_max` bytes are unread. Moves what is unread, and
-  // grows by doubling, when less than a quarter of the memory is free.
+  // Returns free space to read into, which is empty only if `capacity_max` bytes are unread. Compacts or
+  // doubles the buffer when less than a quarter is free.
   std::span<char> writable_space(std::size_t capacity_max);
   void commit(std::size_t bytes) { end_ += bytes; }
 
-  // Frees a large buffer while no unread bytes are in it.
+  // Frees a large buffer if it holds no unread or pinned bytes.
   void shrink();
 
   static constexpr std::size_t kFirstCapacity = 4096;
@@ -36,10 +36,9 @@ class InputBuffer {
   void reallocate(std::unique_ptr<char[]> memory, std::size_t capacity);
 
   std::unique_ptr<char[]> data_;
-  std::unique_ptr<char[]>
-      pinned_buffer_;  // the pinned bytes, once the unread ones have moved to other memory
+  std::unique_ptr<char[]> pinned_buffer_;  // the old buffer, kept for its pinned bytes after a reallocation
   std::size_t capacity_ = 0;
-  std::size_t floor_ = 0;  // bytes below are pinned
+  std::size_t floor_ = 0;  // bytes below this offset are pinned
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   bool pinned_ = false;

@@ -32,7 +32,7 @@ std::vector<std::string> invalidated_keys(const RequestHead& request, const Resp
     if (!response.fields.has(id)) continue;
     add_same_origin(request, response.fields.value(id), target, policy, keys);
   }
-  // What these bring to another place is new there (RFC 4918 sections 9.8 and 9.9).
+  // MOVE and COPY also change the resource at Destination (RFC 4918 sections 9.8 and 9.9).
   const bool has_destination = request.method_name == "MOVE" || request.method_name == "COPY";
   const Field* const destination = has_destination ? request.fields.find("Destination") : nullptr;
   if (destination != nullptr) add_same_origin(request, destination->value, target, policy, keys);

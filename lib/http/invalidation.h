@@ -9,12 +9,12 @@
 // Invalidation of stored responses by unsafe requests (RFC 9111 section 4.4).
 namespace meridian::http {
 
-// An unsafe (or unknown) method, and a status of 2xx or 3xx.
+// Returns true for an unsafe or unknown method with a 2xx or 3xx status.
 bool invalidates_cache(Method method, int status);
 
-// The keys to invalidate: the target's, and those of Location, Content-Location and the Destination of a
-// WebDAV request when they have the same origin (scheme, host and port). Each key once. Empty when
-// invalidates() is false. All variants and spellings of a key are meant.
+// Returns the distinct cache keys to invalidate: the target's, and those of Location, Content-Location and a
+// WebDAV Destination if they have the same scheme, host and port. Each key stands for all its variants and
+// spellings. Empty if invalidates() is false.
 std::vector<std::string> invalidated_keys(const RequestHead& request, const ResponseHead& response,
                                           const UriPolicy& policy);
 

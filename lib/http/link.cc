@@ -8,7 +8,8 @@
 namespace meridian::http {
 namespace {
 
-// The position of the first ';' or ',' outside quotes, or the end. Nothing: a quoted string does not end.
+// Returns the position of the first ';' or ',' outside quotes, or the end of the text. Returns nullopt if a
+// quoted string is unterminated.
 std::optional<std::size_t> end_of_link_parameter(std::string_view text, std::size_t at) {
   bool is_quoted = false;
   for (; at < text.size(); ++at) {
@@ -44,7 +45,7 @@ void find_hint_links(std::string_view value, std::vector<std::string_view>& to) 
     const std::size_t closed = value.find('>', begin);
     if (closed == std::string_view::npos) return;
     at = std::min(value.find_first_not_of(" \t", closed + 1), value.size());
-    std::optional<bool> is_hint;  // the first `rel` counts (RFC 8288 section 3.3)
+    std::optional<bool> is_hint;  // only the first `rel` parameter counts (RFC 8288 section 3.3)
     while (at < value.size() && value[at] == ';') {
       const std::optional<std::size_t> end = end_of_link_parameter(value, at + 1);
       if (!end) return;

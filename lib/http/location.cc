@@ -11,13 +11,13 @@ namespace {
 struct Url {
   std::string_view scheme;
   std::string_view host;
-  std::string_view port;  // empty: none is named
-  std::string_view rest;  // from the path on
+  std::string_view port;  // empty if the URL has no explicit port
+  std::string_view rest;  // path, query and fragment
 
   std::string_view port_number() const { return !port.empty() ? port : scheme.size() == 5 ? "443" : "80"; }
 };
 
-// False: it is no http(s) URL.
+// Returns false if the text is not an http(s) URL.
 bool split_url(std::string_view text, Url& to) {
   const std::size_t scheme_end = text.find("://");
   if (scheme_end == std::string_view::npos) return false;
@@ -40,7 +40,8 @@ std::optional<std::string_view> strip_origin_prefix(std::string_view location, s
   if (!split_url(location, target) || !split_url(origin_url, origin)) return std::nullopt;
   if (!equals_ignoring_case(target.scheme, origin.scheme) || target.port_number() != origin.port_number())
     return std::nullopt;
-  // A port that is not named may be the client's: then an origin means what it says.
+  // The client's host counts only with an explicit port. Without one, the origin may really mean the public
+  // URL.
   const bool is_client_host = !target.port.empty() &&
                               split_authority(client_authority, client_host, client_port) &&
                               equals_ignoring_case(target.host, client_host);

@@ -21,19 +21,20 @@ bool frames_message(std::string_view name) {
   return id == FieldId::kContentLength || id == FieldId::kTransferEncoding;
 }
 
-// A broken name that others might take for one that frames the message, as "Content-Length\x0b".
+// Returns true for a malformed name that other parsers might read as a framing header, such as
+// "Content-Length\x0b".
 bool may_frame_message(std::string_view name) {
   std::string letters;
   std::copy_if(name.begin(), name.end(), std::back_inserter(letters), is_token_char);
   return frames_message(letters);
 }
 
-// RFC 9110 section 5.5: what is no character of a value becomes a space.
+// Replaces characters that are invalid in a field value with spaces (RFC 9110 section 5.5).
 void append_clean(std::string_view text, std::string& to) {
   for (const char c : text) to += is_value_char(c) ? c : ' ';
 }
 
-// The lines of one head, written one after the other.
+// Writes a repaired response head line by line.
 class HeadWriter {
  public:
   HeadWriter(HeadRepairResult& repaired, std::string& to) : mended_(repaired), to_(to) { to_.clear(); }
@@ -42,7 +43,7 @@ class HeadWriter {
     append_clean(line, to_);
     to_ += kLineEnd;
   }
-  // False: the length of the message would be a guess.
+  // Returns false if the line makes the message framing ambiguous.
   bool add_field(std::string_view line) {
     if (is_blank(line.front()) && last_ != Last::kStatus) return continue_field(trim(line));
     const std::size_t colon = line.find(':');
@@ -65,7 +66,7 @@ class HeadWriter {
  private:
   enum class Last : std::uint8_t { kStatus, kField, kFraming, kDropped };
 
-  // A folded line goes on with the value before it.
+  // Appends a folded line to the previous field's value.
   bool continue_field(std::string_view more) {
     if (last_ == Last::kFraming) return false;
     if (last_ == Last::kDropped || more.empty()) return true;
@@ -96,7 +97,7 @@ HeadRepairResult repair_response_head(std::string_view bytes, const ParseResult&
     }
     std::string_view line = bytes.substr(at, end - at);
     if (line.ends_with('\r')) line.remove_suffix(1);
-    // These end a line, or a text, for some readers and not for others.
+    // Reject bare CR and NUL, which only some parsers treat as terminators.
     if (line.find_first_of(std::string_view("\r\0", 2)) != std::string_view::npos) return kHopeless;
     const bool is_first = at == 0;
     at = end + 1;

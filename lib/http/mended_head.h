@@ -6,19 +6,19 @@
 
 #include "lib/http/http1.h"
 
-// Heads of responses that break the grammar and yet mean one thing only, as other proxies take them (RFC 9112
-// sections 2.2 and 5.2): lines that end with LF alone, folded lines, control characters in a value, and lines
-// that are no field. A request with any of these is refused.
+// The result of repairing a malformed but unambiguous response head, as other proxies do (RFC 9112 sections
+// 2.2 and 5.2): bare LF line ends, folded lines, control characters in values, and lines that are not fields.
+// Requests with these defects are rejected.
 namespace meridian::http {
 
 struct HeadRepairResult {
-  ParseState state = ParseState::kNeedMore;  // kBad: it cannot be mended
-  std::size_t consumed = 0;                  // bytes of the head as it came, when done
-  std::size_t dropped = 0;                   // lines that were no field
+  ParseState state = ParseState::kNeedMore;  // kBad if the response head cannot be repaired
+  std::size_t consumed = 0;                  // size of the original response head, if `state` is kDone
+  std::size_t dropped = 0;                   // number of lines dropped because they were not fields
 };
 
-// Writes the head at the start of `bytes`, which parse_response_head() has `refused`, into `to` in such a way
-// that it can be parsed. Nothing that concerns the length of the message is guessed.
+// Writes a repaired copy of the response head at the start of `bytes` into `to`. `refused` is the error from
+// parse_response_head(). Never guesses anything that affects message framing.
 HeadRepairResult repair_response_head(std::string_view bytes, const ParseResult& parse_error,
                                       const HeadLimits& limits, std::string& to);
 

@@ -33,7 +33,8 @@ std::string_view joined(const FieldList& fields, const Field* first, std::string
   return several ? std::string_view(scratch) : first->value;
 }
 
-// Copies what views show into one string and points them there. Known names need no copy: they are static.
+// Copies the bytes of views into one string and repoints the views there. Known header names are static and
+// need no copy.
 class ViewCopier {
  public:
   explicit ViewCopier(std::string& to) : to_(to) {}
@@ -130,7 +131,7 @@ bool is_idempotent(Method method) {
   return is_safe(method) || method == Method::kPut || method == Method::kDelete;
 }
 
-// The string is reserved in one go, as views into it must not move while it grows.
+// Reserves the full size first, because a reallocation would invalidate the views.
 OwnedRequest::OwnedRequest(const RequestHead& head) : head_(head) {
   bytes_.reserve(head.method_name.size() + head.scheme.size() + head.authority.size() + head.path.size() +
                  bytes_of(head.fields));

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-// The message model: what a request and a response are, whatever HTTP version carried them (RFC 9110). No
-// framing here: HTTP/1.1 and HTTP/2 stand below this model, everything else above it.
+// The version-independent model of HTTP requests and responses (RFC 9110). HTTP/1.1 and HTTP/2 handle framing
+// below this model; all other code builds on it.
 namespace meridian::http {
 
 enum class FieldId : std::uint8_t {
@@ -18,9 +18,9 @@ enum class FieldId : std::uint8_t {
   kOther,
 };
 
-// Case-insensitive; kOther for a name that is not in field_names.def.
+// Looks up a header name, ignoring case. Returns kOther if it is not in field_names.def.
 FieldId field_id(std::string_view name);
-// The canonical spelling; "" for kOther.
+// Returns the canonical header name, or "" for kOther.
 std::string_view field_name(FieldId id);
 
 struct Field {
@@ -29,7 +29,7 @@ struct Field {
   std::string_view value;  // without surrounding white space
 };
 
-// A set of the fields that are present, for quick questions on the hit path.
+// A bitset of known header names, for fast presence checks on the cache hit path.
 class FieldSet {
  public:
   constexpr FieldSet() = default;
@@ -52,7 +52,7 @@ class FieldSet {
   std::uint64_t bits_[2] = {0, 0};
 };
 
-// Header or trailer fields in order. Views into bytes owned elsewhere; each use says where.
+// An ordered list of header or trailer fields. Holds only views; the bytes are owned elsewhere.
 class FieldList {
  public:
   void add(FieldId id, std::string_view name, std::string_view value) {
@@ -74,7 +74,7 @@ class FieldList {
 
   bool has(FieldId id) const { return present_.has(id); }
   const FieldSet& present_ids() const { return present_; }
-  // The first of that name; nullptr when absent.
+  // Returns the first field with this name, or nullptr.
   const Field* find(FieldId id) const;
   const Field* find(std::string_view name) const;
   std::string_view value(FieldId id) const {
@@ -82,8 +82,8 @@ class FieldList {
     return f == nullptr ? std::string_view() : f->value;
   }
   std::size_t count(FieldId id) const;
-  // All values of one name joined by ", " (RFC 9110 section 5.3); the view is of `scratch` unless there is
-  // just one.
+  // Returns all values of a header joined by ", " (RFC 9110 section 5.3). The result points into `scratch` if
+  // there are several.
   std::string_view combined_value(FieldId id, std::string& scratch) const;
   std::string_view combined_value(std::string_view name, std::string& scratch) const;
 
@@ -112,18 +112,18 @@ enum class Method : std::uint8_t {
   kOther
 };
 Method parse_method(std::string_view name);  // case-sensitive (RFC 9110 section 9.1)
-bool is_safe(Method method);                 // RFC 9110 section 9.2.1; kOther is not
+bool is_safe(Method method);                 // RFC 9110 section 9.2.1; false for kOther
 bool is_idempotent(Method method);           // RFC 9110 section 9.2.2
 
 enum class Version : std::uint8_t { kHttp10, kHttp11, kHttp2 };
-std::string_view version_name(Version version);  // "HTTP/1.1"
+std::string_view version_name(Version version);  // for example "HTTP/1.1"
 
 struct RequestHead {
   Method method = Method::kGet;
   Version version = Version::kHttp11;
   std::string_view method_name;
-  std::string_view scheme;     // "http" or "https": of the target if absolute, else of the connection
-  std::string_view authority;  // of the target if absolute, else Host; "" for HTTP/1.0 without Host
+  std::string_view scheme;     // "http" or "https", from an absolute target or else from the connection
+  std::string_view authority;  // from an absolute target or else from Host; "" for HTTP/1.0 without Host
   std::string_view path;       // path and query as received, beginning with '/'; or "*"
   FieldList fields;
 };
@@ -135,7 +135,7 @@ struct ResponseHead {
   FieldList fields;
 };
 
-// A request head that owns its bytes: a copy of one whose bytes will be freed.
+// A deep copy of a RequestHead, for use after the original buffer is freed.
 class OwnedRequest {
  public:
   explicit OwnedRequest(const RequestHead& head);
@@ -162,21 +162,21 @@ class OwnedResponse {
   ResponseHead head_;
 };
 
-// A block of field lines, "Name: value\r\n" for each: how heads are stored and handed to the wire layer.
-// HTTP/1.1 writes it as it is; another version reads it line by line. Values in a block were checked when
-// they were parsed.
+// Appends a CRLF-terminated "Name: value" line to a header block. Headers are stored and passed to the
+// protocol layer in this format: HTTP/1.1 sends it as is, and other versions parse it. Values are not
+// validated again.
 void append_field(std::string& block, std::string_view name, std::string_view value);
-// Views into `block`.
+// Parses a header block into `to`, whose views point into `block`.
 void parse_header_block(std::string_view block, FieldList& to);
 
 std::string_view reason_phrase(int status);
 
 bool equals_ignoring_case(std::string_view a, std::string_view b);
-std::string_view trim(std::string_view text);  // OWS: spaces and tabs
+std::string_view trim(std::string_view text);  // removes leading and trailing spaces and tabs (OWS)
 // Returns the end of a list member that has a quoted string, which may hold commas.
 std::size_t end_of_quoted_member(std::string_view list, std::size_t begin);
-// Calls for each member of a comma-separated list, trimmed, quoted strings kept whole, empty members skipped.
-// fn(std::string_view) -> bool: false stops.
+// Calls `fn` with each trimmed member of a comma-separated list until it returns false. Keeps quoted strings
+// whole and skips empty members.
 template <class Fn>
 void for_each_member(std::string_view list, Fn&& fn) {
   for (std::size_t begin = 0; begin <= list.size();) {

@@ -11,7 +11,8 @@ namespace {
 constexpr std::string_view kPlainFields = "Vary: Accept, Accept-Encoding\r\n";
 constexpr std::string_view kGzipFields = "Vary: Accept, Accept-Encoding\r\nContent-Encoding: gzip\r\n";
 
-// The weight of a member in thousandths (RFC 9110 section 12.4.2); one that cannot be read counts in full.
+// Returns a list member's q-value in thousandths (RFC 9110 section 12.4.2), or 1000 if it is missing or
+// malformed.
 int quality_of(std::string_view member) {
   constexpr int kMax = 1000;
   for (std::size_t at = member.find(';'); at != std::string_view::npos; at = member.find(';', at + 1)) {
@@ -32,7 +33,7 @@ int quality_of(std::string_view member) {
 
 std::string_view name_of(std::string_view member) { return trim(member.substr(0, member.find(';'))); }
 
-// The version that is made here, or any.
+// Returns true if the Accept member allows OpenMetrics version 1.0.0.
 bool has_our_version(std::string_view member) {
   constexpr std::string_view kVersion = "version=";
   const std::size_t at = member.find(kVersion);
@@ -64,7 +65,7 @@ std::vector<RenderedPage> make_pages(stats::Registry& registry, stats::MetricsSn
   return pages;
 }
 
-// Without memory for gzip there is only the plain text.
+// Falls back to the uncompressed page if gzip ran out of memory.
 const MetricsPage& page_of(const std::vector<RenderedPage>& pages, MetricsFormat kind) {
   const auto same =
       std::find_if(pages.begin(), pages.end(), [&](const RenderedPage& made) { return made.kind == kind; });

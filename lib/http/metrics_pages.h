@@ -14,26 +14,26 @@
 
 namespace meridian::http {
 
-// The format of /metrics that a client wants, by its Accept and Accept-Encoding (RFC 9110 section 12.5).
+// The /metrics format negotiated from Accept and Accept-Encoding (RFC 9110 section 12.5).
 struct MetricsFormat {
   stats::TextFormat format = stats::TextFormat::kPrometheus;
   bool has_gzip = false;
   bool operator==(const MetricsFormat&) const = default;
 };
-// The Prometheus text format is for everybody who does not prefer OpenMetrics.
+// Negotiates the format. Returns the Prometheus text format unless the client prefers OpenMetrics.
 MetricsFormat negotiate_metrics_format(const FieldList& fields);
 
-// An answer with all metrics of a program.
+// A rendered /metrics response.
 struct MetricsPage {
   SharedBytes text;
   std::string_view type;
-  std::string_view fields;  // further ones (append_field)
+  std::string_view fields;  // additional header lines (see append_field())
 };
 
-// Answers scrapes. The sources of the registry are read on the loop, which is quick; the text is made on a
-// thread of its own, which begins with the first scrape, so that the loop is not blocked. Scrapes that come
-// while one runs share the next one, so there is never more than one at a time, and no client gets numbers
-// from before it asked. On one loop; the registry outlives it.
+// Renders responses to metrics scrapes. The registry's sources are read on the event loop, and the text is
+// rendered on a separate thread, started at the first scrape. Scrapes that arrive during a rendering share
+// the next one, so only one runs at a time and no client gets values older than its request. Use from one
+// event loop only. The registry must outlive this object.
 class MetricsRenderer {
  public:
   using PageCallback = std::function<void(const MetricsPage&)>;
@@ -42,7 +42,7 @@ class MetricsRenderer {
   MetricsRenderer(const MetricsRenderer&) = delete;
   MetricsRenderer& operator=(const MetricsRenderer&) = delete;
 
-  // Calls `ready` once, later, on the loop; never when this has been destroyed.
+  // Calls `ready` once, asynchronously on the event loop, unless this object is destroyed first.
   void request_page(MetricsFormat kind, PageCallback ready);
 
  private:
@@ -59,7 +59,7 @@ class MetricsRenderer {
   std::unique_ptr<BlockingThread> thread_;
 };
 
-// Sends the page as the whole answer of an exchange.
+// Sends the metrics page as the complete response.
 void send_metrics_page(Exchange& exchange, const MetricsPage& page);
 
 }  // namespace meridian::http

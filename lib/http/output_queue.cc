@@ -108,7 +108,7 @@ IoResult::Kind OutputQueue::record_sent(const IoResult& result) {
   return size_ == 0 ? IoResult::Kind::kOk : on_partial_write();
 }
 
-// Senders queue more behind a small rest. By reference, that rest would hold a whole block besides.
+// Copies a small remainder. Otherwise it would keep a whole block alive while the sender queues more data.
 IoResult::Kind OutputQueue::on_partial_write() {
   if (size_ <= kCopyBytes && parts_[first_].slice.data != nullptr) drop_tail(0);
   return IoResult::Kind::kWouldBlock;
@@ -134,7 +134,7 @@ void OutputQueue::advance(std::size_t bytes) {
   compact();
 }
 
-// A long response that never drains must not make the memory of what was sent pile up.
+// Frees sent data, so that memory does not grow during a long response that never fully drains.
 void OutputQueue::compact() {
   if (size_ == 0) {
     parts_.clear();

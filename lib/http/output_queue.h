@@ -10,59 +10,61 @@
 #include "lib/net/send_batch.h"
 #include "lib/net/stream.h"
 
-// The data that a connection has to send: text that was copied together and slices by reference, in order.
+// A connection's pending output: an ordered mix of copied bytes and references to shared buffers.
 namespace meridian::http {
 
-// Owned by one connection. Heads and small bodies are copied into one run of text, so that a small response
-// is one piece of memory and one system call; large bodies are sent from where they are. The queue reuses its
-// memory.
+// Owned by one connection. Headers and small bodies are copied into one buffer, so that a small response
+// takes one system call. Large bodies are sent without copying. The queue reuses its memory.
 class OutputQueue {
  public:
   void append(std::string_view text);
-  // The head of a message: its first line, its blocks of field lines, and what ends it.
+  // Appends a message head: the start line, the header blocks and the terminator.
   void append_head(std::string_view line, std::span<const std::string_view> blocks, std::string_view end);
-  // By reference, or copied when it is small.
+  // Appends the bytes by reference, or copies them if they are small.
   void append(SharedBytes slice);
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
-  // The memory that the queue keeps for later use.
+  // Returns the memory that the queue retains for reuse.
   std::size_t memory_bytes() const { return text_.capacity() + parts_.capacity() * sizeof(Part); }
 
-  // Writes until all is taken, the stream takes no more, or it fails: kOk (empty), kWouldBlock or kError.
+  // Writes queued data to the stream. Returns kOk once the queue is empty, otherwise kWouldBlock or kError.
   IoResult::Kind flush(Stream& stream);
 
-  // Whether the queue holds a little text, perhaps with one slice behind it that is no file for this stream.
+  // Returns true if the queue holds only a short copied part, optionally followed by one referenced buffer
+  // that would not be sent with sendfile().
   bool fits_batched_send(std::size_t min_file_bytes) const;
-  // For a writer that sends such a queue by itself: the bytes to send, and then the result of sending them.
-  // Returns what flush() would.
+  // Support for batched sends of a short queue: front() returns the bytes to send, and note_sent() applies
+  // the result and returns what flush() would.
   BatchedSend::Message front() const;
   IoResult::Kind record_sent(const IoResult& result);
 
   // Moves the first `bytes` to the end of `to`.
   void move_to(std::string& to, std::size_t bytes);
-  // Returns everything that is left, as one piece; the queue is empty afterwards.
+  // Empties the queue and returns its contents as one buffer.
   SharedBytes drain_to_buffer();
-  // Drops the last `bytes`, and copies what is left, so that the queue holds no memory of others.
+  // Drops the last `bytes` and copies the rest, so that the queue references no external buffers.
   void drop_tail(std::size_t bytes);
 
-  static constexpr std::size_t kCopyBytes = 8192;        // slices up to this size are copied
+  static constexpr std::size_t kCopyBytes = 8192;        // buffers up to this size are copied
   static constexpr std::size_t kShortTextBytes = 16384;  // see is_short()
   static constexpr std::size_t kShortSliceBytes = 65536;
 
  private:
   struct Part {
-    SharedBytes slice;       // without data: the next slice.size bytes of text_
-    FileLocation file = {};  // where the slice begins in a file, if it lies in one
+    SharedBytes slice;       // if `data` is null, stands for the next `size` bytes of `text_`
+    FileLocation file = {};  // file location of the bytes, if they are file-backed
   };
   static constexpr int kVectorParts = 64;
-  static constexpr std::size_t kTextCopyMax = 64 * 1024;  // with more text than this, slices are not copied
+  // Once `text_` exceeds this size, small buffers are no longer copied.
+  static constexpr std::size_t kTextCopyMax = 64 * 1024;
 
-  // Collects what to write next, up to a part that is to be sent as a file, if there is one: `file`.
+  // Fills `parts` for the next write, stopping at the first part to be sent with sendfile(), which is
+  // returned in `file`.
   int gather_iovecs(iovec* parts, std::size_t& bytes, std::size_t min_file_bytes, const Part*& file) const;
-  // Notes that this many bytes were added to text_.
+  // Records that `bytes` were appended to `text_`.
   void record_copied_bytes(std::size_t bytes);
-  // The stream has taken only a part. Returns kWouldBlock.
+  // Handles a partial write. Returns kWouldBlock.
   IoResult::Kind on_partial_write();
   void advance(std::size_t bytes);
   void compact();

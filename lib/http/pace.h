@@ -5,23 +5,23 @@
 
 namespace meridian::http {
 
-// How fast a client moves bytes while the connection waits for it. Time in which no bytes are expected does
-// not count. Owned by one connection.
+// Measures a client's transfer rate while the connection waits for it. Time in which no bytes are expected is
+// not counted. Owned by one connection.
 class TransferRateMeter {
  public:
-  // Notes that the connection waits for the client, from now on or still.
+  // Marks the connection as waiting for the client. Idempotent.
   void start_waiting(std::int64_t now_ms) {
     if (!is_waiting_) since_ms_ = now_ms;
     is_waiting_ = true;
   }
   bool is_waiting() const { return is_waiting_; }
-  // Notes that no bytes are expected from the client now.
+  // Pauses the measurement, because no bytes are expected from the client.
   void stop_waiting(std::int64_t now_ms) {
     if (is_waiting_) waited_ms_ += now_ms - since_ms_;
     is_waiting_ = false;
   }
-  // The client has moved so many bytes. False: in `span_ms` or more of waiting it has moved less than
-  // `least_bytes` a second.
+  // Records transferred bytes. Returns false if the rate over at least `span_ms` of waiting was below
+  // `least_bytes` per second.
   [[nodiscard]] bool record_transfer(std::size_t bytes, std::int64_t now_ms, std::uint64_t min_bytes,
                                      std::int64_t span_ms) {
     bytes_ += bytes;
@@ -36,7 +36,7 @@ class TransferRateMeter {
 
  private:
   std::uint64_t bytes_ = 0;
-  std::int64_t waited_ms_ = 0;  // before since_ms_
+  std::int64_t waited_ms_ = 0;  // waiting time accumulated before `since_ms_`
   std::int64_t since_ms_ = 0;
   bool is_waiting_ = false;
 };

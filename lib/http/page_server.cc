@@ -7,7 +7,7 @@
 
 namespace meridian::http {
 
-// One request, forgotten when it is closed.
+// Handler of one request, destroyed when the exchange closes.
 class PageServer::ActiveRequest final : public ExchangeHandler {
  public:
   ActiveRequest(PageServer& server, std::uint64_t id, Exchange& exchange)
@@ -65,7 +65,7 @@ PageServer::PageServer(EventLoop& loop, ListenSocket socket, stats::Registry& re
       listener_(std::in_place, loop, socket_, std::move(tls),
                 [this](std::unique_ptr<Stream> stream) { add_connection(std::move(stream)); }) {}
 
-// Connections tell their calls that they end.
+// Destroys the connections first, because they call back into their handlers.
 PageServer::~PageServer() { connections_.clear(); }
 
 void PageServer::stop_and_drain() {
@@ -98,9 +98,9 @@ void PageServer::on_request(Exchange& exchange) {
                         });
 }
 
-// For the bytes of another answer.
+// Aborts the oldest unread responses until a new response of `bytes` fits the limit.
 void PageServer::abort_unread_responses(std::size_t bytes) {
-  if (bytes <= Exchange::kHighWater) return;  // the number of connections bounds these
+  if (bytes <= Exchange::kHighWater) return;  // the connection limit already bounds small responses
   for (const auto& [id, call] : calls_) bytes += call->unread_bytes();
   for (const auto& [id, call] : calls_) {
     if (bytes <= kMaxUnreadBytes) return;

@@ -16,27 +16,28 @@
 
 namespace meridian::http {
 
-// An answer that is made in one go.
+// A complete, buffered HTTP response.
 struct Page {
   int status = 200;
   std::string type = "text/plain; charset=utf-8";
   std::string text = {};
-  std::string fields = {};  // further fields (append_field)
-  // Sends the program's metrics instead of the members above. Other requests do not wait while the metrics
-  // are made.
+  std::string fields = {};  // additional header lines (see append_field())
+  // If true, the program's metrics are sent instead of the members above. Rendering them does not block other
+  // requests.
   bool is_metrics = false;
 };
-// 405; `allowed` as the header Allow has it.
+// Turns the page into a 405 response whose Allow header is `allowed`.
 Page method_not_allowed(Page page, std::string_view allowed);
 
-// A listener for the operators of a program. Answers each request at once, and no answer is stored. Bodies
-// of requests are not read. On one loop; the registry outlives it.
+// A small HTTP server for a program's operator endpoints. Answers each request immediately with an
+// uncacheable response, and ignores request bodies. Use from one event loop only. The registry must outlive
+// this object.
 class PageServer final : ConnectionHost {
  public:
-  // Connections that operators and scrapers may have open at once.
+  // Maximum concurrent connections from operators and scrapers.
   static constexpr std::size_t kMaxConnections = 256;
-  // Bytes of answers that clients have not read yet, all together. Beyond them the oldest answer is cut off:
-  // a client that keeps reading has received its answer long before.
+  // Limit on the total unread response bytes of all clients. Above it, the oldest responses are aborted; a
+  // client that keeps reading will have finished long before.
   static constexpr std::size_t kMaxUnreadBytes = 32 * 1024 * 1024;
 
   using RequestHandler = std::function<Page(const RequestHead&)>;
@@ -48,7 +49,7 @@ class PageServer final : ConnectionHost {
 
   const SocketAddress& address() const { return socket_.address(); }
   const ListenSocket& socket() const { return socket_; }
-  // Another process answers at this socket from now on: stops accepting, and closes the connections.
+  // Stops accepting and drains the connections, because another process now serves this socket.
   void stop_and_drain();
 
  private:
@@ -64,9 +65,10 @@ class PageServer final : ConnectionHost {
   const RequestHandler answer_;
   MetricsRenderer metrics_;
   std::uint64_t last_call_ = 0;
-  std::map<std::uint64_t, std::shared_ptr<ActiveRequest>> calls_;  // the oldest first
+  // Keyed by sequence number, so oldest first.
+  std::map<std::uint64_t, std::shared_ptr<ActiveRequest>> calls_;
   std::unordered_map<ServerConnection*, std::unique_ptr<ServerConnection>> connections_;
-  std::optional<Listener> listener_;  // until hand_over()
+  std::optional<Listener> listener_;  // empty after hand_over()
 };
 
 }  // namespace meridian::http

@@ -5,7 +5,7 @@
 namespace meridian::http {
 
 bool matches_pattern(std::string_view pattern, std::string_view text) {
-  // Most patterns are a text, or one with a star at its end.
+  // Fast path: most patterns have no "*", or only a trailing one.
   const std::size_t first = pattern.find('*');
   if (first == std::string_view::npos) return pattern == text;
   if (!text.starts_with(pattern.substr(0, first))) return false;
@@ -42,7 +42,7 @@ bool match_pattern_with_captures(std::string_view pattern, std::string_view text
     return false;
   text = text.substr(first, text.size() - first - tail.size());
   pattern = pattern.substr(first, last - first + 1);
-  // Each literal between two stars is taken where it comes first.
+  // Match each literal between two stars at its first occurrence.
   while (pattern.size() > 1) {
     const std::size_t next = pattern.find('*', 1);
     const std::string_view literal = pattern.substr(1, next - 1);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint64_t kMaxPosition = std::numeric_limits<std::uint64_t>::max();
 
-// Digits only. Too large a number saturates, as it means "beyond the end" wherever it stands.
+// Parses decimal digits. Saturates on overflow, because a huge position just means "beyond the end".
 std::optional<std::uint64_t> saturating_number(std::string_view text) {
   if (text.empty()) return std::nullopt;
   std::uint64_t value = 0;
@@ -24,7 +24,7 @@ std::optional<std::uint64_t> saturating_number(std::string_view text) {
   return value;
 }
 
-// Digits only, and in range: for Content-Range, where a wrong number must not pass for another.
+// Parses decimal digits and rejects overflow, because Content-Range values must be exact.
 std::optional<std::uint64_t> exact_number(std::string_view text) {
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
@@ -44,7 +44,7 @@ std::optional<RangeSpec> parse_spec(std::string_view text) {
   return RangeSpec{false, *first, *last};
 }
 
-// Takes "bytes" and the separator off; false for another unit.
+// Removes the prefix "bytes" and the separator. Returns false for any other unit.
 bool consume_bytes_unit(std::string_view& value, char separator) {
   static constexpr std::string_view kUnit = "bytes";
   if (value.size() <= kUnit.size() || value[kUnit.size()] != separator) return false;
@@ -61,8 +61,8 @@ ByteRange joined(const ByteRange& a, const ByteRange& b) {
   return {std::min(a.first, b.first), std::max(a.last, b.last)};
 }
 
-// Adds a range to others of which no two touch, and keeps that so: what touches is joined, at the place of
-// the earliest asked for.
+// Adds a range, merging it with any overlapping or adjacent ranges. The merged range takes the position of
+// the earliest of them.
 void coalesce(std::vector<ByteRange>& ranges, ByteRange range) {
   std::size_t place = ranges.size();
   for (std::size_t i = ranges.size(); i-- > 0;) {
@@ -86,8 +86,7 @@ std::optional<std::uint64_t> complete_length(const FieldList& fields) {
   return exact_number(fields.value(FieldId::kContentLength));
 }
 
-// Last-Modified counts as strong when the response was made at least a second later (RFC 9110
-// section 8.8.2.2).
+// Last-Modified is a strong validator if Date is at least one second later (RFC 9110 section 8.8.2.2).
 bool has_strong_date(const Validators& validators) {
   const std::optional<std::int64_t> modified = parse_http_date(validators.last_modified, 0);
   const std::optional<std::int64_t> date = parse_http_date(validators.date, 0);
@@ -140,7 +139,8 @@ RangeSelection select_ranges(std::string_view range_value, std::uint64_t length,
       coalesce(answer.ranges, *range);
   }
   if (answer.ranges.empty()) {
-    // The last bytes of an empty representation are the whole of it, and no Content-Range can say so.
+    // A suffix range of an empty representation selects all of it, which Content-Range cannot express, so
+    // respond with 200.
     answer.kind =
         length == 0 && all_suffixes ? RangeSelection::Kind::kWhole : RangeSelection::Kind::kUnsatisfiable;
     return answer;

@@ -45,7 +45,8 @@ RangeResponseCheck::Result RangeResponseCheck::check_head(const ResponseHead& he
     return check_200_with_range(head, *range, requested, length);
   }
   const Result result = range && range->has_range ? check_length(head, *range, length) : Result::kConsistent;
-  // The client may have asked in another way, such as x-ms-range, and the status says what the body is.
+  // The client may have requested a range another way, such as x-ms-range, and the 206 labels the body
+  // correctly.
   return result == Result::kConsistent && requested == RangeUnit::kNone ? Result::kUnrequested : result;
 }
 
@@ -70,7 +71,7 @@ RangeResponseCheck::Result RangeResponseCheck::check_200_with_range(const Respon
                                                                     std::optional<std::uint64_t> length) {
   const bool has_other_length = length && *length != range.range.size();
   if (spans_representation(range) && !has_other_length) return check_length(head, range, length);
-  // The server has echoed the range and sent everything.
+  // The server echoed the range but sent the full body.
   if (has_other_length && length == range.complete_length) {
     make_correction(head, head.status).head.fields.remove(FieldId::kContentRange);
     return Result::kInconsistent;
@@ -94,7 +95,7 @@ RangeResponseCheck::Result RangeResponseCheck::check_length(const ResponseHead& 
     return Result::kConsistent;
   }
   if (*length == 0 || *length > range.range.size() || !range.complete_length) return Result::kInvalid;
-  // The client learns which bytes it still lacks.
+  // Correct Content-Range to the bytes actually sent, so that the client knows which are missing.
   Correction& correction = make_correction(head, 206);
   const ByteRange sent{range.range.first, range.range.first + *length - 1};
   correction.head.fields.remove(FieldId::kContentRange);

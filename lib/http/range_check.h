@@ -15,26 +15,28 @@ namespace meridian::http {
 enum class RangeUnit : std::uint8_t { kNone, kBytes, kOther };
 RangeUnit range_unit_of(const FieldList& request);
 
-// Checks that the status, the Content-Range and the body length of one response to GET or HEAD agree, so that
-// a part never passes for the whole. Several object stores answer a range request with the part, its
-// Content-Range and status 200.
+// Checks that the status, Content-Range and body length of a response to GET or HEAD agree, so that a partial
+// body is never mistaken for the full one. Several object stores answer a range request with partial content
+// and status 200.
 class RangeResponseCheck {
  public:
   enum class Result : std::uint8_t {
-    kConsistent,    // after any correction
-    kUnrequested,   // a 206 to a request without Range; only the requester may get it
-    kInconsistent,  // only the requester may get it
-    kInvalid,       // the body cannot be labelled truthfully; nobody may get it
+    kConsistent,    // consistent, possibly after a correction
+    kUnrequested,   // a 206 to a request without Range; may be sent only to the requester
+    kInconsistent,  // may be sent only to the requester, not shared
+    kInvalid,       // no status and headers can describe the body correctly; must not be served
   };
 
-  // `requested`: the Range that the server was sent. `length`: the announced length of the body.
+  // `requested` is the unit of the Range header sent to the server. `length` is the declared body length.
   Result check_head(const ResponseHead& head, RangeUnit requested, std::optional<std::uint64_t> length);
-  // Returns the head to use in place of the checked one. Its fields are views of `checked`.
+  // Returns the corrected response head, or `checked` if it needs no correction. The result holds views into
+  // `checked`.
   const ResponseHead& corrected_head(const ResponseHead& checked) const {
     return correction_ ? correction_->head : checked;
   }
 
-  // For a body of unannounced length. Returns false if it is now longer than its Content-Range.
+  // Counts the bytes of a body without a declared length. Returns false once it is longer than its
+  // Content-Range.
   bool count_body_bytes(std::uint64_t bytes) {
     received_bytes_ += bytes;
     return received_bytes_ <= expected_bytes_.value_or(UINT64_MAX);
@@ -60,7 +62,8 @@ class RangeResponseCheck {
   std::uint64_t received_bytes_ = 0;
 };
 
-// Whether a response has status 200 although its Content-Range describes less than the whole.
+// Returns true if a response has status 200 although its Content-Range covers only part of the
+// representation.
 bool is_partial_with_status_200(int status, const FieldList& fields);
 
 }  // namespace meridian::http

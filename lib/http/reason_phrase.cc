@@ -2,7 +2,8 @@
 
 namespace meridian::http {
 
-// The registered phrases (RFC 9110 section 15 and the IANA registry); "" for a status that has none.
+// Returns the registered reason phrase (RFC 9110 section 15 and the IANA registry), or "" if the status has
+// none.
 std::string_view reason_phrase(int status) {
   switch (status) {
     case 100:

@@ -8,8 +8,8 @@
 
 namespace meridian::http {
 
-// Finds the body of one request in the bytes behind its head, by length or chunks (RFC 9112 sections 6 and
-// 7), up to a limit. Pure; used again for each request of a connection.
+// Extracts a request body from the bytes after its head, by Content-Length or chunked coding (RFC 9112
+// sections 6 and 7), up to a size limit. Does no I/O. Reused for each request on a connection.
 class RequestBodyDecoder {
  public:
   RequestBodyDecoder(const HeadLimits& trailer_limits, std::uint64_t limit_bytes)
@@ -22,11 +22,11 @@ class RequestBodyDecoder {
   std::uint64_t length() const { return framing_.length; }
 
   struct Step {
-    ParseState state = ParseState::kNeedMore;  // kDone: the body and its trailers are whole
+    ParseState state = ParseState::kNeedMore;  // kDone once the body and its trailers are complete
     std::size_t consumed = 0;
     std::string_view data;
-    std::string_view reason;  // when bad
-    int status = 400;         // when bad
+    std::string_view reason;  // error token, if `state` is kBad
+    int status = 400;         // HTTP status to respond with, if `state` is kBad
   };
   Step decode_next(std::string_view input);
   const FieldList& trailers() const { return chunks_.trailers(); }
@@ -36,7 +36,7 @@ class RequestBodyDecoder {
   Step next_chunk(std::string_view input);
 
   ChunkDecoder chunks_;
-  std::uint64_t limit_bytes_;  // 0: none
+  std::uint64_t limit_bytes_;  // 0 means no limit
   Framing framing_;
   std::uint64_t left_ = 0;
   std::uint64_t seen_ = 0;

@@ -9,9 +9,9 @@
 namespace meridian::http {
 namespace {
 
-// Empty lines before a request line that are skipped (RFC 9112 section 2.2).
+// Maximum number of empty lines skipped before a request line (RFC 9112 section 2.2).
 constexpr int kLeadingLines = 2;
-constexpr std::size_t kVersionBytes = 8;  // "HTTP/1.1"
+constexpr std::size_t kVersionBytes = 8;  // length of "HTTP/1.1"
 
 ParseResult more_line(const char* line, const char* end, const HeadLimits& limits) {
   const bool too_long = static_cast<std::size_t>(end - line) > limits.line_bytes;
@@ -27,7 +27,8 @@ ParseResult fault_in_line(const char* p, const char* line, const char* end, cons
   return fault.state == ParseState::kBad ? parse_error_result(fault.bad) : more_line(line, end, limits);
 }
 
-// RFC 9112 section 2.3. HTTP/1.x with a greater x is read as HTTP/1.1 (RFC 9110 section 2.5).
+// Parses the HTTP version (RFC 9112 section 2.3). A higher 1.x version is treated as HTTP/1.1 (RFC 9110
+// section 2.5).
 ParseState parse_version(const char* p, Version& version, BadMessage& bad) {
   constexpr std::string_view kPrefix = "HTTP/";
   const bool form =
@@ -44,7 +45,7 @@ Method method_at(std::string_view name) {
   return fast_equals(name, "GET") ? Method::kGet : parse_method(name);
 }
 
-// Host (RFC 9112 section 3.2) and the form of the target.
+// Validates the Host header (RFC 9112 section 3.2) and the form of the request target.
 ParseResult check_routing(std::string_view target, RequestHead& head) {
   if (head.fields.has(FieldId::kHost)) {
     if (head.fields.count(FieldId::kHost) > 1) return parse_error_result(BadMessage::kSeveralHosts);
@@ -77,7 +78,8 @@ ParseResult parse_request_head(std::string_view bytes, const HeadLimits& limits,
   p = skip_target(p, end);
   if (p == end) return more_line(line, end, limits);
   if (*p == '#') return parse_error_result(BadMessage::kFragment);
-  if (*p == '\r') return fault_in_line(p, line, end, limits, BadMessage::kBadVersion);  // as in HTTP/0.9
+  // No version, as in HTTP/0.9.
+  if (*p == '\r') return fault_in_line(p, line, end, limits, BadMessage::kBadVersion);
   if (*p != ' ' || p == target) return fault_in_line(p, line, end, limits, BadMessage::kBadTarget);
   const std::string_view target_text = view_between(target, p);
 

@@ -12,7 +12,7 @@ namespace meridian::http {
 namespace {
 
 #if defined(__SSE2__)
-// Of sixteen bytes, one bit for each: which are dots, and which can stand in no name.
+// Bitmasks over 16 bytes: which bytes are dots, and which are invalid in a host name.
 struct NameBits {
   unsigned dots;
   unsigned others;
@@ -35,7 +35,8 @@ NameBits classify_name_bytes(const char* p) {
           static_cast<unsigned>(_mm_movemask_epi8(known)) ^ 0xffffU};
 }
 
-// Whether a text that is not empty is a name or an IPv4 address without a port: each request is asked this.
+// Returns true if the non-empty text is a host name or IPv4 address without a port. Vectorized because it
+// runs for every request.
 bool is_plain_name(std::string_view text) {
   unsigned after_dot = 1;
   for (; !text.empty(); text.remove_prefix(std::min<std::size_t>(text.size(), 16))) {
@@ -63,7 +64,8 @@ constexpr std::array<bool, 256> kNameChars = [] {
 // A fast check for the usual Host: a name or IPv4 address, perhaps with a port. False means that the full
 // check is needed.
 bool is_plain_authority(std::string_view text) {
-  constexpr std::ptrdiff_t kPortBytes = 5;  // with the colon: below 10000, so that no port is too great
+  // Includes the colon; at most four digits, so the port is always in range.
+  constexpr std::ptrdiff_t kPortBytes = 5;
   const char* const end = text.data() + text.size();
   const char* p = text.data();
   for (char before = '.'; p != end && kNameChars[static_cast<unsigned char>(*p)]; before = *p++) {
@@ -83,7 +85,7 @@ bool fail(BadMessage& bad, BadMessage reason) {
   return false;
 }
 
-// Takes "http://" or "https://" off the front; the scheme has no case (RFC 3986 section 3.1).
+// Removes and returns a leading "http://" or "https://" scheme, ignoring case (RFC 3986 section 3.1).
 std::string_view consume_scheme(std::string_view& target) {
   for (std::string_view scheme : {std::string_view("http"), std::string_view("https")}) {
     if (target.size() > scheme.size() + 3 && equals_ignoring_case(target.substr(0, scheme.size()), scheme) &&
@@ -106,8 +108,9 @@ bool check_authority(std::string_view authority, const RequestHead& head, std::s
   return true;
 }
 
-// RFC 9112 section 3.2.2. Host would count for nothing; one that differs is refused, as others might heed it.
-// A query right behind the authority is refused, as its path could not be shown without rewriting.
+// Parses an absolute-form target (RFC 9112 section 3.2.2). A conflicting Host is rejected instead of ignored,
+// because other servers might use it. A query directly after the authority is rejected, because the path
+// would have to be rewritten.
 bool resolve_absolute(std::string_view target, RequestHead& head, BadMessage& bad) {
   const std::string_view scheme = consume_scheme(target);
   if (scheme.empty()) return fail(bad, BadMessage::kBadTarget);
@@ -121,7 +124,7 @@ bool resolve_absolute(std::string_view target, RequestHead& head, BadMessage& ba
   return true;
 }
 
-// RFC 9112 section 3.2.3: for CONNECT only, with a port.
+// Parses an authority-form target (RFC 9112 section 3.2.3), which is only for CONNECT and requires a port.
 bool resolve_authority(std::string_view target, RequestHead& head, BadMessage& bad) {
   std::string_view host;
   std::string_view port;
@@ -152,7 +155,7 @@ bool is_authority(std::string_view text) {
 
 bool resolve_target(std::string_view target, RequestHead& head, BadMessage& bad) {
   const std::string_view host = head.fields.value(FieldId::kHost);
-  // An empty Host means that there is no name (RFC 9110 section 7.2): as in HTTP/1.0 without the field.
+  // An empty Host is allowed and means no authority (RFC 9110 section 7.2), like HTTP/1.0 without Host.
   if (head.fields.has(FieldId::kHost) && !is_authority(host) && !host.empty())
     return fail(bad, BadMessage::kBadHost);
   if (head.method == Method::kConnect) return resolve_authority(target, head, bad);

@@ -5,19 +5,19 @@
 #include "lib/http/bad_message.h"
 #include "lib/http/message.h"
 
-// The four forms of a request target (RFC 9112 section 3.2) and how they go with Host.
+// Parses the four forms of a request target (RFC 9112 section 3.2) and checks them against Host.
 namespace meridian::http {
 
-// Sets scheme, authority and path of `head`, whose method, version and fields are known. False: `bad` says
-// why.
+// Sets the scheme, authority and path of `head`, whose method, version and fields must already be set.
+// Returns false, with the reason in `bad`, if the target is invalid.
 bool resolve_target(std::string_view target, RequestHead& head, BadMessage& bad);
 
-// A host name or IP literal with an optional port, as split_authority() takes them. Narrower than the grammar
-// of RFC 3986 section 3.2.2: percent-encodings and sub-delimiters, which no DNS name has, are refused,
-// because different parsers read different hosts from them.
+// Returns true for a host name or IP literal with an optional port, as split_authority() accepts. Stricter
+// than RFC 3986 section 3.2.2: percent-encodings and sub-delimiters, which no DNS name has, are rejected
+// because parsers disagree on them.
 bool is_authority(std::string_view text);
 
-// Compares in normal form: case and the scheme's default port make no difference (RFC 9110 section 4.2.3).
+// Compares two authorities, ignoring case and the scheme's default port (RFC 9110 section 4.2.3).
 bool same_authority(std::string_view a, std::string_view b, std::string_view scheme);
 
 }  // namespace meridian::http

@@ -8,7 +8,7 @@ namespace meridian::http {
 namespace {
 
 constexpr std::string_view kPrefix = "HTTP/1.";
-constexpr std::size_t kFixedBytes = 12;  // "HTTP/1.1 200"
+constexpr std::size_t kFixedBytes = 12;  // length of "HTTP/1.1 200"
 
 struct StatusLine {
   ParseState state = ParseState::kNeedMore;
@@ -25,12 +25,13 @@ StatusLine parse_fixed_part(const char* p, ResponseHead& head) {
     return refuse(BadMessage::kBadStatus);
   }
   head.status = (p[9] - '0') * 100 + (p[10] - '0') * 10 + (p[11] - '0');
-  // Above 599 there is no class, and yet applications answer so (RFC 9110 section 15).
+  // Accept statuses above 599: they are undefined, but applications send them (RFC 9110 section 15).
   if (head.status < 100) return refuse(BadMessage::kBadStatus);
   return {ParseState::kDone, {}, p + kFixedBytes};
 }
 
-// RFC 9112 section 4. The space before an empty reason is often missing and means nothing: it may be.
+// Parses the status line (RFC 9112 section 4). Tolerates a missing space before an empty reason phrase, which
+// is common.
 StatusLine parse_status_line(const char* begin, const char* end, std::size_t limit, ResponseHead& head) {
   const auto size = static_cast<std::size_t>(end - begin);
   const auto more = [&] { return size > limit ? refuse(BadMessage::kLineTooLong) : StatusLine{}; };

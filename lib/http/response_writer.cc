@@ -11,7 +11,7 @@
 namespace meridian::http {
 namespace {
 
-// The lines that nearly every response begins with, ready made.
+// Returns a prebuilt status line for the most common statuses, or "".
 std::string_view common_status_line(int status) {
   switch (status) {
     case 200:
@@ -36,7 +36,7 @@ constexpr std::string_view kClose = "Connection: close\r\n";
 constexpr std::string_view kKeepAlive = "Connection: keep-alive\r\n";
 constexpr std::string_view kEnd = "\r\n";
 
-// The lines behind those of the sender, which frame the message.
+// Buffers the framing and Connection headers that follow the sender's headers.
 class FramingLines {
  public:
   void add(std::string_view text) { end_ = std::copy_n(text.data(), text.size(), end_); }
@@ -48,11 +48,11 @@ class FramingLines {
   std::string_view view() const { return {text_.data(), static_cast<std::size_t>(end_ - text_.data())}; }
 
  private:
-  std::array<char, 128> text_;  // more than all of them take
+  std::array<char, 128> text_;  // larger than all framing lines together
   char* end_ = text_.data();
 };
 
-// Of a status or reason that is not common: made in `buffer`.
+// Returns the status line. An uncommon status or a custom reason is formatted in `buffer`.
 std::string_view status_line(int status, std::string_view reason, std::string& buffer) {
   if (const std::string_view ready = reason.empty() ? common_status_line(status) : ""; !ready.empty())
     return ready;
@@ -94,7 +94,7 @@ bool ResponseWriter::write_head(const ResponseStart& start, bool keep_alive, Out
   left_ = framing_ == BodyFraming::kLength ? start.length : 0;
   if (framing_ == BodyFraming::kUntilClose) keep_alive = false;
   FramingLines framing;
-  // No length in a 1xx or 204 (RFC 9110 section 8.6).
+  // 1xx and 204 responses must not have Content-Length (RFC 9110 section 8.6).
   if (start.has_length && start.status >= 200 && start.status != 204) framing.add_length(start.length);
   if (framing_ == BodyFraming::kChunked) framing.add(kChunked);
   if (!keep_alive) {
@@ -145,7 +145,7 @@ bool ResponseWriter::finish(std::string_view trailer_block, OutputQueue& out) {
 }
 
 std::size_t ResponseWriter::withdraw_body_bytes(std::size_t bytes, OutputQueue& out) {
-  // A chunk's size is out before its bytes are.
+  // Chunked data cannot be withdrawn, because a chunk's size is sent before its bytes.
   const std::uint64_t body_bytes =
       framing_ == BodyFraming::kChunked ? 0 : std::min<std::uint64_t>(bytes_ - head_bytes_, out.size());
   bytes = static_cast<std::size_t>(std::min<std::uint64_t>(bytes, body_bytes));

@@ -8,32 +8,33 @@
 
 namespace meridian::http {
 
-// Frames one response as HTTP/1.1 (RFC 9112 sections 4, 6 and 7) into an output queue. Pure but for the
-// queue; used again for each response of a connection.
+// Serializes one HTTP/1.1 response (RFC 9112 sections 4, 6 and 7) into an output queue. Does no I/O. Reused
+// for each response on a connection.
 class ResponseWriter {
  public:
-  // `to`: the request's method and version; `keep_alive`: whether the client may send another request.
+  // Resets the writer for a response to a request with this method and version.
   void begin(Method method, Version version) {
     *this = ResponseWriter();
     to_head_ = method == Method::kHead;
     version_ = version;
   }
-  // Returns whether the connection persists: false also where only its end can delimit the body.
+  // Writes the response head. Returns whether the connection stays open, which it cannot if the body is
+  // delimited by closing it.
   bool write_head(const ResponseStart& start, bool keep_alive, OutputQueue& out);
   void write_body(SharedBytes bytes, OutputQueue& out);
-  // Returns false if the body's length differs from the announced one. Only cutting the connection then tells
-  // the client.
+  // Ends the body. Returns false if its length differs from the declared length; the caller must then abort
+  // the connection.
   bool finish(std::string_view trailer_block, OutputQueue& out);
-  // Takes up to so many bytes of the body out of the queue again, and copies what is left there. Returns how
-  // many have to be written anew, before finish(), which may have been called.
+  // Removes up to `bytes` of the body from the end of the queue and copies the remaining data. Returns how
+  // many bytes must be written again, followed by finish() even if it was already called.
   std::size_t withdraw_body_bytes(std::size_t bytes, OutputQueue& out);
 
   bool started() const { return framing_ != BodyFraming::kNotStarted; }
   bool finished() const { return finished_; }
-  // Everything that this response put into the queue.
+  // Returns the total bytes that this response has queued.
   std::uint64_t bytes() const { return bytes_; }
   void add_bytes(std::uint64_t bytes) { bytes_ += bytes; }
-  // The part of bytes() up to the end of the head.
+  // Returns the part of bytes() up to the end of the response head.
   std::uint64_t head_bytes() const { return head_bytes_; }
 
  private:
@@ -44,15 +45,16 @@ class ResponseWriter {
   Version version_ = Version::kHttp11;
   bool to_head_ = false;
   bool finished_ = false;
-  bool overflown_ = false;  // more body than announced was offered
+  bool overflown_ = false;  // the sender wrote more than the declared length
   std::uint64_t left_ = 0;
   std::uint64_t bytes_ = 0;
   std::uint64_t head_bytes_ = 0;
 };
 
-// "HTTP/1.1 200 OK\r\n". Servers send their own version whatever the request's was (RFC 9110 section 2.5).
+// Appends a status line such as "HTTP/1.1 200 OK". The version is always the server's own, whatever the
+// request's was (RFC 9110 section 2.5).
 void append_status_line(int status, std::string_view reason, OutputQueue& out);
-// A 1xx head.
+// Appends a complete 1xx response.
 void append_informational(int status, std::string_view block, OutputQueue& out);
 
 }  // namespace meridian::http

@@ -17,20 +17,21 @@ constexpr MissText kMissTexts[] = {
 
 const MissText& text_of(MissReason reason) { return kMissTexts[static_cast<std::size_t>(reason)]; }
 
-// must-revalidate and no-cache forbid serving stale whatever else is said (RFC 9111 section 4.2.4).
+// must-revalidate and no-cache forbid serving stale, regardless of other directives (RFC 9111 section 4.2.4).
 bool never_stale(const StoredFreshness& stored) {
   return stored.has(kStoredMustRevalidate) || stored.has(kStoredNoCache);
 }
 
-// How long after expiry it may be served while it is validated. s-maxage implies proxy-revalidate, but an
-// origin that gives stale-while-revalidate beside it has made the exception itself.
+// Returns the stale-while-revalidate window. s-maxage implies proxy-revalidate, which disables the default
+// window but not one that the origin sets explicitly.
 std::int64_t revalidate_window_s(const StoredFreshness& stored, const ReusePolicy& policy) {
   if (never_stale(stored)) return 0;
   if (stored.has(kStoredHasStaleRevalidate)) return stored.stale_revalidate_s;
   return stored.has(kStoredSMaxage) ? 0 : policy.stale_while_revalidate_s;
 }
 
-// The same for an origin that fails (RFC 5861 section 4). What origin or client say goes before our policy.
+// Returns the stale-if-error window (RFC 5861 section 4). Directives from the origin or the client override
+// the policy.
 std::int64_t error_window_s(const StoredFreshness& stored, const CacheControl& request,
                             const ReusePolicy& policy) {
   if (never_stale(stored)) return 0;
@@ -42,8 +43,8 @@ std::int64_t error_window_s(const StoredFreshness& stored, const CacheControl& r
                   asked ? *request.stale_if_error_s : 0);
 }
 
-// Does the client want something younger or fresher than what is stored (RFC 9111 section 5.2.1)? max-age=0
-// always asks the origin: with ages in whole seconds a response could not be young enough otherwise.
+// Returns true if the request's directives reject the stored response as too old (RFC 9111 section 5.2.1).
+// max-age=0 always forces revalidation, because ages are whole seconds and could otherwise equal 0.
 bool client_refuses(const CacheControl& request, std::int64_t age_s, std::int64_t ttl_s) {
   if (request.no_cache) return true;
   if (request.max_age_s && (*request.max_age_s == 0 || age_s > *request.max_age_s)) return true;
@@ -56,7 +57,7 @@ bool client_accepts_stale(const StoredFreshness& stored, const CacheControl& req
   return request.max_stale_any || (request.max_stale_s && staleness_s <= *request.max_stale_s);
 }
 
-// A stale response: who allows to serve it?
+// Decides whether a stale response may be served, through max-stale or stale-while-revalidate.
 void evaluate_stale(const StoredFreshness& stored, const CacheControl& request, const ReusePolicy& policy,
                     ReuseDecision& reuse) {
   const std::int64_t staleness_s = -reuse.ttl_s;

@@ -16,15 +16,16 @@ enum class MissReason : std::uint8_t {
 #undef MISS
 };
 std::string_view token_of(MissReason reason);
-std::string_view cache_status_fwd_token(MissReason reason);  // RFC 9211 section 2.2
+// The Cache-Status "fwd" value (RFC 9211 section 2.2).
+std::string_view cache_status_fwd_token(MissReason reason);
 std::string_view explanation_of(MissReason reason);
 
 struct ReusePolicy {
-  bool honour_request = true;  // the client's no-cache, max-age, min-fresh, max-stale, only-if-cached
-  // How long a stale response may be served when the origin fails, if no directive sets that (RFC 9111
-  // section 4.2.4); 0: never.
+  // Obey the request's no-cache, max-age, min-fresh, max-stale and only-if-cached.
+  bool honour_request = true;
+  // Default stale-if-error window, used if no directive sets one (RFC 9111 section 4.2.4). 0 disables it.
   std::int64_t stale_if_error_s = 0;
-  std::int64_t stale_while_revalidate_s = 0;  // the same for stale-while-revalidate
+  std::int64_t stale_while_revalidate_s = 0;  // default stale-while-revalidate window; 0 disables it
 };
 
 struct ReuseDecision {
@@ -32,13 +33,13 @@ struct ReuseDecision {
     kFresh,
     kStaleAllowed,          // stale, but allowed by the client's max-stale
     kStaleWhileRevalidate,  // stale: serve it and revalidate in the background
-    kValidate,              // ask the origin first
-    kOnlyIfCached,          // the request forbids asking: 504 (RFC 9111 section 5.2.1.7)
+    kValidate,              // revalidate with the origin before serving
+    kOnlyIfCached,  // only-if-cached forbids revalidation: respond with 504 (RFC 9111 section 5.2.1.7)
   } action = Action::kFresh;
   bool stale_if_error = false;  // for kValidate: if the origin fails, the stored response may be served
   MissReason reason = MissReason::kNone;
   std::int64_t age_s = 0;
-  std::int64_t ttl_s = 0;  // negative once stale
+  std::int64_t ttl_s = 0;  // remaining freshness; negative if stale
 
   bool can_serve() const { return action <= Action::kStaleWhileRevalidate; }
 };
@@ -48,7 +49,8 @@ ReuseDecision decide_reuse_with_directives(const StoredFreshness& stored, const 
 ReuseDecision decide_reuse_slow(const StoredFreshness& stored, const FieldList& request, std::int64_t now_s,
                                 const ReusePolicy& policy);
 
-// The hit path: a fresh response and a request without Cache-Control or Pragma cost a few compares.
+// Decides whether the stored response may be served. Inlined fast path: a fresh response and a request
+// without Cache-Control or Pragma cost only a few comparisons.
 inline ReuseDecision decide_reuse(const StoredFreshness& stored, const FieldList& request, std::int64_t now_s,
                                   const ReusePolicy& policy) {
   const std::int64_t age = stored.age_at(now_s);
@@ -60,12 +62,12 @@ inline ReuseDecision decide_reuse(const StoredFreshness& stored, const FieldList
   return decide_reuse_slow(stored, request, now_s, policy);
 }
 
-// Whether a stale response that may answer for a failing origin may do so in place of an answer with this
-// status. RFC 5861 section 4 calls 500, 502, 503 and 504 an error. An app that answers 500 is up, so that its
-// error is hidden only where the stored response has a stale-if-error of its own.
+// Returns true if a stale-if-error response may replace an origin response with this status. RFC 5861 section
+// 4 counts 500, 502, 503 and 504 as errors. A 500 shows that the application is up, so it is replaced only if
+// the stored response has its own stale-if-error directive.
 bool may_serve_stale_for_status(int status, const StoredFreshness& stored);
 
-// With nothing stored: must the request be answered 504 (only-if-cached)?
+// Returns true if a cache miss must be answered with 504 because the request has only-if-cached.
 bool wants_only_if_cached(const FieldList& request, const ReusePolicy& policy);
 
 }  // namespace meridian::http

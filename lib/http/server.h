@@ -15,60 +15,61 @@
 
 namespace meridian::http {
 
-// Limits of one server connection. Zero means none only where it says so.
+// Limits of one server connection. 0 disables a limit only where noted.
 struct ServerLimits {
   std::size_t request_line_bytes = 8192;
-  std::size_t header_bytes = 32768;  // all fields together
+  std::size_t header_bytes = 32768;  // total size of all header fields
   std::size_t header_count = 100;
-  std::uint64_t body_bytes = 0;               // 0: no limit
-  std::int64_t header_timeout_ms = 10'000;    // from the first byte of a request to the end of its head
-  std::int64_t body_timeout_ms = 30'000;      // between two reads of a body
-  std::uint64_t body_rate_bytes = 0;          // of a body, each second, over body_timeout_ms; 0: no limit
-  std::int64_t write_timeout_ms = 60'000;     // between two writes that the client takes
-  std::uint64_t write_rate_bytes = 0;         // the same for what the client takes, over write_timeout_ms
-  std::int64_t idle_timeout_ms = 75'000;      // between requests
+  std::uint64_t body_bytes = 0;             // 0: no limit
+  std::int64_t header_timeout_ms = 10'000;  // from the first byte of a request to the end of its head
+  std::int64_t body_timeout_ms = 30'000;    // between two reads of a body
+  // Minimum upload rate in bytes per second, averaged over `body_timeout_ms`; 0 means no limit.
+  std::uint64_t body_rate_bytes = 0;
+  std::int64_t write_timeout_ms = 60'000;  // maximum time in which the client accepts no response data
+  // Minimum download rate in bytes per second, averaged over `write_timeout_ms`; 0 means no limit.
+  std::uint64_t write_rate_bytes = 0;
+  std::int64_t idle_timeout_ms = 75'000;      // keep-alive timeout between requests
   std::uint64_t requests_per_connection = 0;  // 0: no limit
 };
 
-// A response's head as it goes to the wire layer, which adds framing (Content-Length or chunked) and
+// The response head passed to the protocol layer, which adds framing (Content-Length or chunked) and
 // Connection.
 struct ResponseStart {
   int status = 200;
-  std::string_view reason;  // empty: the standard phrase
-  // Blocks of field lines (see append_field) without framing or hop-by-hop fields; copied or written before
-  // return.
+  std::string_view reason;  // empty selects the standard reason phrase
+  // Header blocks (see append_field()) without framing or hop-by-hop fields. They need to stay valid only
+  // during the call.
   std::span<const std::string_view> blocks;
-  // Length of the body when it is known. Without it the wire layer chooses (chunked, or close for HTTP/1.0).
-  // For an answer to HEAD, and for 304, the length is announced and nothing is sent; with no length none is
-  // announced.
+  // Whether the body length is known. If not, the protocol layer uses chunked coding, or closes the
+  // connection for HTTP/1.0. For HEAD and 304, a known length is declared but no body is sent.
   bool has_length = false;
   std::uint64_t length = 0;
-  // Events as they happen: the client may take them as slowly as it likes.
+  // True for a stream of live events, which is exempt from the minimum download rate.
   bool is_event_stream = false;
 };
 
 class Exchange;
 
-// Base of the state that a program attaches to a client connection.
+// Base class of the state that a program attaches to a client connection.
 class ConnectionData {
  public:
   virtual ~ConnectionData() = default;
 };
 
-// The program's code that answers requests. One handler for each exchange, on the exchange's loop.
+// Application callbacks for one exchange, called on the exchange's event loop.
 class ExchangeHandler {
  public:
-  // Request body (after read_body() asked for it): `bytes` is valid for the call only. `last` comes once,
-  // perhaps with no bytes; `trailers` then has the trailer fields, if there were any.
+  // Delivers request body data after read_body(). `bytes` is valid only during the call. `last` is true
+  // exactly once, possibly with no bytes; `trailers` then holds any trailer fields.
   virtual void on_request_body(std::string_view bytes, bool last, const FieldList& trailers) = 0;
-  // The queued data went below the low-water mark: more may be sent.
+  // Called when the queued data falls below the low-water mark, so that more may be sent.
   virtual void on_drained() = 0;
   // The client has read none of the queued data for `still_ms`. Called after a second, and again each time
   // the duration has doubled. See Exchange::take_back().
   virtual void on_stalled(std::int64_t stalled_ms) { static_cast<void>(stalled_ms); }
-  // The exchange is over; the handler must forget it. `completed`: the whole response was handed to the
-  // kernel, or stands in front of the answer to a pipelined request that goes out with it. Otherwise the
-  // client left or the connection failed. Never called inside a call of the exchange.
+  // Called when the exchange ends; the handler must not use it afterwards. `completed` is true if the whole
+  // response was passed to the kernel, or is queued to be sent with the response to a pipelined request.
+  // Otherwise the client disconnected or the connection failed. Never called from inside an Exchange method.
   virtual void on_closed(bool completed) = 0;
 
  protected:
@@ -88,70 +89,73 @@ class Exchange {
   // Shared by all exchanges of the connection and destroyed with it. Empty until the program sets it.
   virtual std::unique_ptr<ConnectionData>& connection_data() = 0;
 
-  // Request body. Nothing is read before read_body(); each call allows one more on_request_body() (that is
-  // the back-pressure). The first call answers an Expect: 100-continue with 100. A body that is never read is
-  // drained or ends the connection.
+  // Request body methods. Nothing is read before read_body(), and each call allows one more
+  // on_request_body(), which provides backpressure. The first call answers Expect: 100-continue with 100. An
+  // unread body is discarded or closes the connection.
   virtual bool has_request_body() const = 0;
-  // Set when the request announced Content-Length.
+  // Returns the request's Content-Length, if it has one.
   virtual std::optional<std::uint64_t> request_length() const = 0;
   virtual void read_body() = 0;
-  // The client may pause its body for so long, in place of body_timeout_ms. Only HTTP/2 heeds this.
+  // Overrides `body_timeout_ms` for this request. Only HTTP/2 supports this.
   virtual void set_body_timeout(std::int64_t ms) { static_cast<void>(ms); }
 
-  // Response, in this order. Data is queued by reference; on_drained() tells when more fits.
+  // Response methods, to be called in this order. Data is queued by reference, and on_drained() signals when
+  // more may be sent.
   virtual void send_informational(int status, std::string_view block) = 0;
   virtual void send_head(const ResponseStart& start) = 0;
   virtual void send_body(SharedBytes bytes) = 0;
-  // `trailer_block`: field lines; sent only where framing allows trailers.
+  // Ends the response. `trailer_block` holds trailer lines, which are sent only if the framing allows
+  // trailers.
   virtual void finish(std::string_view trailer_block = {}) = 0;
-  // Bytes queued and not yet taken by the kernel; from kHighWater on a sender should wait for on_drained().
+  // Returns the bytes queued but not yet accepted by the kernel. At kHighWater or more, the sender should
+  // wait for on_drained().
   virtual std::size_t queued_bytes() const = 0;
   static constexpr std::size_t kHighWater = 256 * 1024;
-  // For a sender that waits although less is queued: on_drained() comes once at most `queued` bytes are.
+  // Requests on_drained() once at most `queued` bytes remain, for a sender that pauses below the high-water
+  // mark.
   virtual void notify_when_drained_to(std::size_t queued) = 0;
-  // For a stalled client: takes up to `bytes` of the body out of the queue again, from its end, and copies
-  // the rest, so that the queue holds no memory of the sender. Returns how many bytes the sender has to send
-  // again, also after finish(), which must then be called once more; on_drained() comes once the client has
-  // taken something. Returns 0 for a chunked body, because the chunk sizes are already announced.
+  // Frees memory held for a stalled client: removes up to `bytes` of the body from the end of the queue and
+  // copies the rest, so that the queue references no sender buffers. Returns how many bytes the sender must
+  // resend; if finish() was already called, it must be called again. on_drained() follows once the client
+  // reads. Returns 0 for a chunked body, whose chunk sizes are already sent.
   virtual std::size_t withdraw_body_bytes(std::size_t bytes) {
     static_cast<void>(bytes);
     return 0;
   }
-  // Resets the connection (RST), or the stream of HTTP/2, so that the client cannot take a partial response
-  // for a complete one. on_closed(false) follows, not inside the call.
+  // Resets the connection (RST) or the HTTP/2 stream, so that the client cannot mistake a partial response
+  // for a complete one. on_closed(false) follows asynchronously.
   virtual void abort() = 0;
   // Closes the connection (FIN) after the queued data, although the response is incomplete. Fault injection
   // uses this to imitate a broken origin. on_closed(false) follows.
   virtual void truncate_response() = 0;
-  // A connection of HTTP/1.1 closes after this response. In HTTP/2 no request can disturb the next one.
+  // Closes an HTTP/1.1 connection after this response. Not needed in HTTP/2, where requests are independent.
   virtual void close_after_response() = 0;
-  // The blocks hold Connection and Upgrade.
-  // After a request with Upgrade (or a CONNECT-like tunnel): sends the 101 head, then gives the raw stream
-  // and whatever the client already sent behind its head. The exchange ends; on_closed() is not called.
-  // Afterwards, in the same turn, only the request, the addresses and bytes_sent may be read; tls() is
-  // nullptr. In HTTP/2 the stream is that of the request; see lib/http/h2/websocket.h.
+  // Result of upgrade(), which answers an Upgrade (or CONNECT-like) request: sends the 101 response, whose
+  // header blocks must hold Connection and Upgrade, and returns the raw stream. The exchange ends without
+  // on_closed(). For the rest of the event loop iteration, only the request, the addresses and bytes_sent()
+  // may be read, and tls() is nullptr. In HTTP/2 the stream is the request's stream; see
+  // lib/http/h2/websocket.h.
   struct Tunnel {
     std::unique_ptr<Stream> stream;
-    SharedBytes early;  // from the client
-    SharedBytes
-        unsent;  // to the client: what the kernel did not take yet, nearly always nothing; write it first
+    SharedBytes early;   // bytes that the client sent after its request head
+    SharedBytes unsent;  // output not yet accepted by the kernel, usually empty; must be written first
   };
   virtual Tunnel upgrade(const ResponseStart& start) = 0;
 
-  // Bytes that went to the client for this exchange, head included; for the log.
+  // Returns the bytes sent to the client for this exchange, including headers, for logging.
   virtual std::uint64_t bytes_sent() const = 0;
-  // The part of bytes_sent() that is the body, with its framing.
+  // Returns the part of bytes_sent() that is the body, including its framing.
   virtual std::uint64_t body_bytes_sent() const = 0;
-  // Bytes received and used on the connection since the last call; for metrics.
+  // Returns the bytes received and consumed on the connection since the last call, for metrics.
   virtual std::uint64_t take_bytes_received() { return 0; }
-  // When the request's first byte came, on the loop's monotonic clock.
+  // Returns the arrival time of the request's first byte, on the loop's monotonic clock.
   virtual std::int64_t started_ms() const = 0;
 
  protected:
   ~Exchange() = default;
 };
 
-// Describes a refused request, for metrics and logs. Such a request has no exchange.
+// Describes a rejected request, for metrics and logs. Such a request has no exchange.
 struct BadRequest {
   int status = 400;
   std::string_view reason;  // a stable token: "cl-with-te", "obs-fold", ...
@@ -159,47 +163,47 @@ struct BadRequest {
 
 class ConnectionHost {
  public:
-  // A whole request head has come. Called inside the read; the answer may be sent at once.
+  // Called when a complete request head has arrived. The response may be sent synchronously.
   virtual void on_request(Exchange& exchange) = 0;
-  // A request was refused by the parser, or its body; the page that will be sent is returned (plain text, may
-  // be empty).
+  // Called when a request head or body is rejected. Returns the plain-text error page to send, which may be
+  // empty.
   virtual std::string_view on_bad_request(const BadRequest& bad, const SocketAddress& peer) = 0;
-  // A deadline of ServerLimits closed the connection without a response: either between two requests, or
-  // because the client did not accept its response.
-  // kWriteRate: it accepts too little of it.
+  // A ServerLimits timeout that closed the connection without an error response: the client was idle between
+  // requests (kIdle), stopped reading (kWrite), or read too slowly (kWriteRate).
   enum class SilentTimeout : std::uint8_t { kIdle, kWrite, kWriteRate };
   virtual void on_silent_timeout(SilentTimeout) {}
-  // While this holds, connections of HTTP/2 offer their clients fewer streams.
+  // While this returns true, HTTP/2 connections advertise fewer concurrent streams.
   virtual bool is_overloaded() { return false; }
-  // The connection is closed; the host must drop it.
+  // Called when the connection has closed. The host must destroy it.
   virtual void on_connection_closed(class ServerConnection& connection) = 0;
 
  protected:
   ~ConnectionHost() = default;
 };
 
-// A server's end of one client connection. Owned by its host, on one loop. Destroying it cuts the connection;
-// the handlers of running exchanges get on_closed(false).
+// The server side of one client connection. Owned by its host and used on one event loop. Destroying it
+// aborts the connection, and the handlers of active exchanges get on_closed(false).
 class ServerConnection {
  public:
-  // For HTTP/1.1 alone; lib/http/h2/server.h has the choice between the versions.
+  // Creates an HTTP/1.1 connection. For version negotiation, see lib/http/h2/server.h.
   [[nodiscard]] static std::unique_ptr<ServerConnection> create(EventLoop& loop,
                                                                 std::unique_ptr<Stream> stream,
                                                                 const ServerLimits& limits,
                                                                 ConnectionHost& host);
   virtual ~ServerConnection() = default;
-  // Finishes the running exchange with Connection: close, and closes at once when idle; a client that has not
-  // sent a request yet may still send its first one for a moment.
+  // Closes the connection gracefully: immediately if idle, otherwise after the current response, with
+  // Connection: close. A new client gets a short grace period for its first request.
   virtual void drain() = 0;
-  // The host closes the connection after `left_ms`. HTTP/2 tells the client now, as no request gets lost by
-  // that. HTTP/1.1 has no such message, and waits for drain().
+  // Signals that the host will close the connection in `left_ms`. HTTP/2 notifies the client now, because
+  // that loses no request. HTTP/1.1 has no such message and waits for drain().
   virtual void announce_shutdown(std::int64_t left_ms) { static_cast<void>(left_ms); }
-  // The approximate memory that the bodies of the connection's streams hold. Only HTTP/2 reports this.
+  // Returns the approximate memory held by the bodies of the connection's streams. Only HTTP/2 reports this.
   virtual std::size_t buffered_body_bytes() const { return 0; }
   virtual bool idle() const = 0;
-  // The start of the idle period, on the loop's monotonic clock; nothing while the connection is not idle.
+  // Returns the start of the idle period on the loop's monotonic clock, or nullopt if the connection is not
+  // idle.
   virtual std::optional<std::int64_t> idle_since_ms() const = 0;
-  // See Exchange::take_bytes_received().
+  // Returns the bytes received and consumed since the last call, for metrics.
   virtual std::uint64_t take_bytes_received() = 0;
 };
 

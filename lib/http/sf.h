@@ -6,19 +6,20 @@
 #include <string_view>
 #include <vector>
 
-// Structured field values (RFC 8941): parser and serialiser, strict: a field that breaks the grammar anywhere
-// is no field at all. For multi-line fields give the lines joined by ", ".
+// Strict parser and serialiser for structured field values (RFC 8941). Any syntax error invalidates the whole
+// field. Join the lines of a multi-line field with ", " before parsing.
 namespace meridian::http::sf {
 
-// RFC 8941 asks for at least this many members and parameters; more is refused, so that a check for duplicate
-// keys cannot be made to cost much.
+// Size limits, set to the minimums that RFC 8941 requires parsers to support. They bound the cost of the
+// duplicate key check.
 inline constexpr std::size_t kMaxMembers = 1024;
 inline constexpr std::size_t kMaxInnerItems = 256;
 inline constexpr std::size_t kMaxParameters = 256;
 
 inline constexpr std::int64_t kMaxInteger = 999'999'999'999'999;
 
-// Section 3.3. A decimal is kept exactly, in thousandths, as it has at most three fractional digits.
+// A bare item (RFC 8941 section 3.3). Decimals have at most three fractional digits and are stored exactly,
+// in thousandths.
 class BareItem {
  public:
   enum class Type : std::uint8_t { kInteger, kDecimal, kString, kToken, kBytes, kBoolean };
@@ -33,9 +34,9 @@ class BareItem {
 
   Type type() const { return type_; }
   bool is(Type type) const { return type_ == type; }
-  // Meaningful for kInteger (the value), kDecimal (thousandths) and kBoolean (0 or 1).
+  // Returns the value of a kInteger, a kDecimal (in thousandths) or a kBoolean (0 or 1).
   std::int64_t number() const { return number_; }
-  // Meaningful for kString, kToken and kBytes (decoded).
+  // Returns the value of a kString, a kToken or a kBytes (decoded).
   const std::string& text() const { return text_; }
   bool is_true() const { return type_ == Type::kBoolean && number_ == 1; }
 
@@ -56,7 +57,7 @@ struct Parameter {
 };
 using Parameters = std::vector<Parameter>;
 
-// The value of a parameter; nullptr when absent.
+// Returns the parameter's value, or nullptr if it is absent.
 const BareItem* find(const Parameters& parameters, std::string_view key);
 
 struct Item {
@@ -68,8 +69,8 @@ struct Item {
 // A member of a list or dictionary: an item, or an inner list of items (section 3.1.1).
 struct Member {
   bool is_inner_list = false;
-  BareItem value;           // when not an inner list
-  std::vector<Item> items;  // when an inner list
+  BareItem value;           // set unless `is_inner_list`
+  std::vector<Item> items;  // set if `is_inner_list`
   Parameters parameters;
   bool operator==(const Member&) const = default;
 };
@@ -80,17 +81,19 @@ struct Entry {
   Member member;
   bool operator==(const Entry&) const = default;
 };
-// In order of first appearance; keys are unique, the last value of a repeated key holds (section 3.2).
+// Entries in order of first appearance. Keys are unique, and the last value of a repeated key wins (RFC 8941
+// section 3.2).
 using Dictionary = std::vector<Entry>;
 const Member* find(const Dictionary& dictionary, std::string_view key);
 
-// Section 4.2. nullopt: the field must be ignored as a whole. An empty list or dictionary is valid.
+// Parsers (RFC 8941 section 4.2). They return nullopt if the whole field must be ignored. An empty list or
+// dictionary is valid.
 std::optional<Item> parse_item(std::string_view text);
 std::optional<List> parse_list(std::string_view text);
 std::optional<Dictionary> parse_dictionary(std::string_view text);
 
-// Section 4.1. nullopt: the value has no serialisation (bad key, token or string characters, number out of
-// range).
+// Serialisers (RFC 8941 section 4.1). They return nullopt for an invalid key, token or string, or a number
+// out of range.
 std::optional<std::string> serialize(const BareItem& value);
 std::optional<std::string> serialize(const Item& item);
 std::optional<std::string> serialize(const List& list);

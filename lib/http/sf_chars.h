@@ -2,7 +2,7 @@
 
 #include "lib/http/chars.h"
 
-// Classes of characters in structured fields (RFC 8941 section 3).
+// Character classes of structured fields (RFC 8941 section 3).
 namespace meridian::http::sf {
 
 inline bool is_lower(char c) { return c >= 'a' && c <= 'z'; }

@@ -13,8 +13,8 @@ int base64_value(char c) {
   return c == '/' ? 63 : -1;
 }
 
-// Section 4.2.7: missing padding and non-zero pad bits pass, as that section advises; anything else must be
-// base64.
+// Decodes a byte sequence (RFC 8941 section 4.2.7). Accepts missing padding and non-zero pad bits, as that
+// section advises.
 bool decode_base64(std::string_view text, std::string& out) {
   std::size_t symbols = text.size();
   while (symbols > 0 && text[symbols - 1] == '=') --symbols;
@@ -47,7 +47,7 @@ class Parser {
 
   bool item(Item& to) { return bare_item(to.value) && parameters(to.parameters); }
 
-  // Section 4.2.1.
+  // Parses a list (RFC 8941 section 4.2.1).
   bool list(List& to) {
     while (!at_end()) {
       if (to.size() == kMaxMembers || !member(to.emplace_back())) return false;
@@ -56,7 +56,7 @@ class Parser {
     return true;
   }
 
-  // Section 4.2.2.
+  // Parses a dictionary (RFC 8941 section 4.2.2).
   bool dictionary(Dictionary& to) {
     while (!at_end()) {
       std::string key;
@@ -86,7 +86,7 @@ class Parser {
     while (peek() == ' ' || peek() == '\t') ++pos_;
   }
 
-  // Between members: the end, or a comma with another member behind it.
+  // Consumes the comma between members. Returns false unless the input ends here or another member follows.
   bool next_member() {
     skip_ows();
     if (at_end()) return true;
@@ -111,7 +111,7 @@ class Parser {
     return bare_item(to.value) && parameters(to.parameters);
   }
 
-  // Section 4.2.1.2.
+  // Parses an inner list (RFC 8941 section 4.2.1.2).
   bool inner_list(Member& to) {
     to.is_inner_list = true;
     ++pos_;
@@ -124,7 +124,7 @@ class Parser {
     return false;
   }
 
-  // Section 4.2.3.2.
+  // Parses parameters (RFC 8941 section 4.2.3.2).
   bool parameters(Parameters& to) {
     while (consume(';')) {
       skip_spaces();
@@ -145,7 +145,7 @@ class Parser {
     return true;
   }
 
-  // Section 4.2.3.3.
+  // Parses a key (RFC 8941 section 4.2.3.3).
   bool parse_key(std::string& to) {
     if (!is_key_start_char(peek())) return false;
     const std::size_t begin = pos_;
@@ -154,7 +154,7 @@ class Parser {
     return true;
   }
 
-  // Section 4.2.3.1.
+  // Parses a bare item (RFC 8941 section 4.2.3.1).
   bool bare_item(BareItem& to) {
     const char c = peek();
     if (c == '-' || is_digit(c)) return number(to);
@@ -165,7 +165,7 @@ class Parser {
     return false;
   }
 
-  // Section 4.2.4: up to 15 digits, or up to 12 with one to three behind a point.
+  // Parses a number (RFC 8941 section 4.2.4): up to 15 digits, or up to 12 digits plus one to three decimals.
   bool number(BareItem& to) {
     const bool negative = consume('-');
     const std::size_t begin = pos_;
@@ -193,7 +193,7 @@ class Parser {
     return true;
   }
 
-  // Section 4.2.5.
+  // Parses a string (RFC 8941 section 4.2.5).
   bool string(BareItem& to) {
     ++pos_;
     std::string value;
@@ -214,7 +214,7 @@ class Parser {
     return false;
   }
 
-  // Section 4.2.6.
+  // Parses a token (RFC 8941 section 4.2.6).
   bool token(BareItem& to) {
     const std::size_t begin = pos_++;
     while (!at_end() && is_sf_token_char(text_[pos_])) ++pos_;
@@ -232,7 +232,7 @@ class Parser {
     return true;
   }
 
-  // Section 4.2.8.
+  // Parses a boolean (RFC 8941 section 4.2.8).
   bool boolean(BareItem& to) {
     ++pos_;
     if (peek() != '0' && peek() != '1') return false;

@@ -19,7 +19,7 @@ constexpr ReasonText kReasonTexts[] = {
 #undef NOT_STORED
 };
 
-// The facts for one decision.
+// The inputs of one storability decision.
 struct StoreContext {
   const StoreInput& input;
   const StorePolicy& policy;
@@ -43,7 +43,7 @@ NotStoredReason check_request_storable(const StoreContext& c) {
   return NotStoredReason::kNone;
 }
 
-// Sections 3, 3.5 and 5.2.2.
+// Checks the response's cache directives (RFC 9111 sections 3, 3.5 and 5.2.2).
 NotStoredReason check_directives(const StoreContext& c) {
   const CacheControl& control = c.control();
   if (control.must_understand && !is_status_understood(c.status())) return NotStoredReason::kStatusUnknown;
@@ -69,8 +69,8 @@ NotStoredReason check_vary(const StoreContext& c) {
   }
 }
 
-// Answers to how or how often this client asked: of no use to others, and some RFCs forbid storing them
-// outright.
+// Returns true for statuses that depend on how or how often this client made requests. They are useless to
+// other clients, and some RFCs forbid storing them.
 bool is_request_specific_status(int status) {
   switch (status) {
     case 407:
@@ -109,20 +109,20 @@ NotStoredReason check_status(const StoreContext& c) {
   return NotStoredReason::kNone;
 }
 
-// Whether the response may be for this client alone although nothing says so.
+// Returns true if the response may be personalized even though it is not marked private.
 bool may_be_personal(const StoreContext& c) {
   return c.fields().has(FieldId::kSetCookie) ||
          may_be_personal(c.input.request.fields, c.policy.ignored_cookies) ||
          has_token_header(c.input.request.fields);
 }
 
-// What happens now: kept, it would be played again to everybody who connects.
+// Returns true for server-sent events, which must not be cached and replayed to later clients.
 bool has_event_stream_type(const StoreContext& c) {
   const std::string_view type = c.fields().value(FieldId::kContentType);
   return equals_ignoring_case(trim(type.substr(0, type.find(';'))), "text/event-stream");
 }
 
-// Whether the site's policy would have it kept where the response says nothing of caches.
+// Returns true if the site's policy caches this response when it has no cache directives.
 bool is_guessed_public(const StoreContext& c) {
   if (has_event_stream_type(c)) return false;
   const FreshnessPolicy& policy = c.policy.freshness;
@@ -130,10 +130,10 @@ bool is_guessed_public(const StoreContext& c) {
   return has_default_lifetime(policy, c.status()) || (policy.heuristics && is_usual);
 }
 
-// What says nothing of caches may be for one visitor alone: a file behind a login looks like any other.
-// Without heuristics it is not kept, not even to be validated: an origin that compares dates would confirm
-// one visitor's file to another, and one that fails would have it served stale. The same is true of what has
-// to be validated each time, if the app may know who has asked.
+// A response without cache directives may be personalized: a file behind a login looks like any other.
+// Without heuristics it is not stored, even for revalidation, because an origin that compares dates would
+// validate one user's file for another, and a failing origin would have it served stale. The same applies to
+// always-revalidate responses if the request may identify its user.
 NotStoredReason check_lifetime(const StoreContext& c) {
   const CacheControl& control = c.control();
   const bool may_stand_alone = c.fresh.lifetime_s > 0 || control.stale_while_revalidate_s.value_or(0) > 0 ||
@@ -147,7 +147,7 @@ NotStoredReason check_lifetime(const StoreContext& c) {
   return c.fields().has(FieldId::kSetCookie) ? NotStoredReason::kSetCookie : NotStoredReason::kCookie;
 }
 
-// Whether it is kept only because the site's policy takes it for public.
+// Returns true if the response is stored only because the site's policy assumes that it is public.
 bool is_guessed(const StoreContext& c) {
   const bool says_nothing =
       c.fresh.source == LifetimeSource::kNone && !c.control().is_public && !c.control().no_cache;
@@ -204,15 +204,16 @@ StoredFreshness times_of(const StoreContext& c) {
   return times;
 }
 
-// Stale on arrival (or always to be validated), nothing to validate it by, and no leave to serve it stale.
+// Returns true if a stored copy could never be served: it is stale on arrival or no-cache, has no validator,
+// and may not be served stale.
 bool is_useless(const StoredFreshness& times) {
   if (times.has(kStoredHasValidator)) return false;
   if (times.has(kStoredNoCache)) return true;
   return times.lifetime_s <= times.initial_age_s && times.stale_revalidate_s == 0 && times.stale_error_s == 0;
 }
 
-// RateLimit and RateLimit-Policy (draft-ietf-httpapi-ratelimit-headers), and the older names such as
-// X-RateLimit-Remaining, say where one client stood at one moment.
+// Returns true for per-client rate limit headers: RateLimit and RateLimit-Policy
+// (draft-ietf-httpapi-ratelimit-headers), and older names such as X-RateLimit-Remaining.
 bool is_rate_limit_header(std::string_view name) {
   const auto drop = [&name](std::string_view start) {
     const bool has_it = equals_ignoring_case(name.substr(0, start.size()), start);
@@ -250,7 +251,7 @@ std::string_view explanation_of(NotStoredReason reason) {
 
 StoreDecision decide_storability(const StoreInput& input, const StorePolicy& policy) {
   StoreContext c{input, policy, response_directives(input.response.fields), {}};
-  // A response that is explicitly for one client needs no lifetime.
+  // Skip the lifetime computation for no-store and private responses.
   const bool for_one = c.control().no_store || c.control().is_private;
   if (!for_one || c.control().must_understand) {
     const auto check = [&](DefaultLifetime guess) {

@@ -20,28 +20,29 @@ enum class NotStoredReason : std::uint8_t {
 std::string_view token_of(NotStoredReason reason);
 std::string_view explanation_of(NotStoredReason reason);
 
-// The policy for a response that sets a cookie. RFC 9111 section 7.3 allows storing it. But many frameworks
-// add a session cookie to every response, even to static files with a long lifetime: if the cache stored
-// that, all visitors would get one visitor's session.
+// The policy for caching a response with Set-Cookie. RFC 9111 section 7.3 allows storing it, but many
+// frameworks add a session cookie to every response, even to long-lived static files. Caching that would give
+// every user the same session.
 enum class SetCookiePolicy : std::uint8_t {
-  kExplicit,  // stored when the origin gives an explicit lifetime, not by heuristics or by our policy
+  kExplicit,  // stored only with an explicit lifetime from the origin, not a heuristic or default one
   kPublic,    // stored only with public, s-maxage or a targeted field
   kNever,     // never stored
   kStrip,     // stored without its Set-Cookie
 };
 
 struct StorePolicy {
-  // Lifetimes by status and by heuristics are not for responses that set a cookie, nor for those to requests
-  // with credentials or cookies: these may be for one client alone.
+  // Default and heuristic lifetimes. They do not apply to responses with Set-Cookie or to requests with
+  // credentials or cookies, which may be personalized.
   FreshnessPolicy freshness;
-  std::vector<std::string> ignored_cookies;  // names of cookies that do not count; see lib/http/cookies.h
+  // Patterns of cookie names that do not personalize a response; see lib/http/cookies.h.
+  std::vector<std::string> ignored_cookies;
   SetCookiePolicy set_cookie = SetCookiePolicy::kNever;
   bool honour_request_no_store = true;
-  bool store_partial = true;  // a single-range 206 with a good Content-Range
-  // A 400 may be the fault of one client's header; it is stored only with an explicit lifetime, and no longer
-  // than this.
+  bool store_partial = true;  // store single-range 206 responses that have a valid Content-Range
+  // Maximum lifetime of a 400 response, which may be caused by one client's header. A 400 is stored only with
+  // an explicit lifetime.
   std::int64_t bad_request_max_s = 60;
-  // A request with a field value longer than this is suspect when an error answers it.
+  // An error response is not stored if the request had a header value longer than this.
   std::size_t plain_value_bytes = 1024;
   std::size_t plain_header_bytes = 8192;
   std::size_t vary_names_max = 8;
@@ -51,10 +52,10 @@ struct StoreInput {
   const RequestHead& request;  // as the client sent it
   const ResponseHead& response;
   bool request_has_body = false;
-  std::int64_t response_time_s = 0;    // wall clock
-  std::int64_t response_delay_ms = 0;  // from sending the request to the response's head
-  // `response` is a stored response as a 304 or a response to HEAD has updated it (RFC 9111
-  // sections 4.3.4, 4.3.5): the request may be a HEAD, and a 206 may stand without a Range.
+  std::int64_t response_time_s = 0;    // wall clock time at which the response arrived
+  std::int64_t response_delay_ms = 0;  // time from sending the request to receiving the response head
+  // True if `response` is a stored response updated by a 304 or a HEAD response (RFC 9111 sections 4.3.4,
+  // 4.3.5). The request may then be a HEAD, and a 206 needs no Range.
   bool is_update = false;
 };
 
@@ -62,20 +63,21 @@ struct StoreDecision {
   NotStoredReason reason = NotStoredReason::kNone;
   bool is_storable() const { return reason == NotStoredReason::kNone; }
   StoredFreshness times;
-  bool partial = false;  // a 206
+  bool partial = false;  // the response is a 206
   LifetimeSource lifetime_source = LifetimeSource::kNone;
-  // Names of fields that must not be stored: no-cache="x", private="x", a stripped Set-Cookie, RateLimit.
-  // Hop-by-hop fields are not named here: see forwarding.h.
+  // Names of headers that must not be stored: those in no-cache="x" and private="x", a stripped Set-Cookie,
+  // and RateLimit headers. Hop-by-hop headers are removed separately; see forwarding.h.
   std::vector<std::string> strip;
 };
 
 StoreDecision decide_storability(const StoreInput& input, const StorePolicy& policy);
 
-// Whether a request is free of overlong or unusual fields and of method overrides. An error in answer to such
-// a request may be caused by that field, which is not part of the cache key.
+// Returns true if the request has no overlong or non-ASCII header values and no method override. Otherwise an
+// error response may have been caused by such a header, which is not part of the cache key.
 bool has_ordinary_headers(const RequestHead& request, const StorePolicy& policy);
 
-// Whether the meaning of a status for caches is known (RFC 9110 section 15), for must-understand.
+// Returns true if this cache implements the caching rules of the status (RFC 9110 section 15), as
+// must-understand requires.
 bool is_status_understood(int status);
 
 }  // namespace meridian::http

@@ -12,15 +12,15 @@
 namespace meridian::http {
 namespace {
 
-// The class of a byte in a path or query. The first three stand for themselves in a query.
+// Character classes for paths and queries. The first three need no encoding in a query.
 enum Class : std::uint8_t {
-  kPlain,     // stands for itself: unreserved, sub-delims, ":", "@", "/"
-  kDot,       // so does a dot, which may also be a segment of its own
+  kPlain,     // copied unchanged: unreserved, sub-delims, ":", "@", "/"
+  kDot,       // copied unchanged, but may form a dot segment
   kQuestion,  // ends the path
-  kEncode,    // no URI character: percent-encoded
-  kPercent,   // begins an encoding
+  kEncode,    // not a URI character, so it is percent-encoded
+  kPercent,   // starts a percent-encoding
   kRefuse,    // control characters, space
-  kHash,      // a fragment, which has no place on the wire
+  kHash,      // starts a fragment, which is invalid in a request
 };
 
 constexpr std::array<Class, 256> make_classes() {
@@ -52,7 +52,7 @@ void append_encoded(char c, std::string& to) {
   to += kHex[byte & 15U];
 }
 
-// The byte that is encoded at text[i], which is "%"; -1: two hex digits do not follow.
+// Decodes the percent-encoding at text[i]. Returns -1 unless two hex digits follow.
 int encoded_byte(std::string_view text, std::size_t i) {
   if (i + 2 >= text.size()) return -1;
   const int high = hex_value(text[i + 1]);
@@ -60,8 +60,8 @@ int encoded_byte(std::string_view text, std::size_t i) {
   return high < 0 || low < 0 ? -1 : high * 16 + low;
 }
 
-// RFC 3986 section 6.2.2: appends `text` with its encodings in normal form. A "%" that begins none, which
-// `broken` tells of, is taken for itself.
+// Appends `text` with normalized percent-encodings (RFC 3986 section 6.2.2). A "%" that starts no valid
+// encoding is treated as a literal and sets `broken`.
 UriError append_normal(std::string_view text, bool is_query, std::string& to, bool& broken) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     const std::size_t begin = i;
@@ -84,7 +84,8 @@ UriError append_normal(std::string_view text, bool is_query, std::string& to, bo
   return UriError::kNone;
 }
 
-// One parameter of a query. With a bad "%" it stands as it came: that is how purges name it.
+// Appends one normalized query parameter. A parameter with an invalid "%" is kept unchanged, because purges
+// refer to it that way.
 UriError append_parameter(std::string_view parameter, std::string& to) {
   const std::size_t begin = to.size();
   bool broken = false;
@@ -106,13 +107,13 @@ UriError append_query(std::string_view query, std::string& to) {
   return UriError::kNone;
 }
 
-// RFC 3986 section 5.2.4, in place, on the path that begins at `begin` with "/".
+// Removes dot segments in place (RFC 3986 section 5.2.4) from the path that starts with "/" at `begin`.
 void remove_dot_segments(std::string& text, std::size_t begin) {
   std::size_t out = begin;
   std::size_t in = begin;
   while (in < text.size()) {
     const std::size_t end = std::min(text.find('/', in + 1), text.size());
-    const std::string_view segment = std::string_view(text).substr(in, end - in);  // with its leading "/"
+    const std::string_view segment = std::string_view(text).substr(in, end - in);  // includes the leading "/"
     const bool last = end == text.size();
     const bool up = segment == "/..";
     if (up || segment == "/.") {
@@ -140,8 +141,8 @@ bool is_dropped(std::string_view parameter, const UriPolicy& policy) {
       [&](const std::string& pattern) { return matches_pattern(pattern, parameter_name(parameter)); });
 }
 
-// What stands between a key and the spelling that it is kept for. No spelling has a line feed, and no Vary
-// name is empty.
+// Separator between a key and the original spelling. Unambiguous, because spellings contain no line feed and
+// Vary names are never empty.
 constexpr std::string_view kSpelling = "\n\nas ";
 
 void begin_spelling(std::string_view sent, TargetKey& key) {
@@ -153,10 +154,11 @@ struct QueryParameter {
   std::string_view normal;
 };
 
-// The parameters that the policy leaves, in its order, by their names in normal form. `path`: as it was sent.
+// Appends the query parameters that the policy keeps, sorted by normalized name if it requires that. `path`
+// is the path as received.
 UriError append_chosen(std::string_view path, std::string_view query, const UriPolicy& policy,
                        TargetKey& key) {
-  std::string normal;  // of all parameters; it does not move while it grows, as an encoding has three bytes
+  std::string normal;  // all normalized parameters; reserved for the worst case, so views into it stay valid
   normal.reserve(3 * query.size());
   std::vector<QueryParameter> kept;
   for (std::size_t at = 0; at <= query.size();) {
@@ -191,7 +193,7 @@ UriError append_chosen(std::string_view path, std::string_view query, const UriP
   return UriError::kNone;
 }
 
-// Where the first character stands that makes the path something else than normal; a dot behind a slash may.
+// Returns the offset of the first character that may need normalization, including a dot after a slash.
 std::size_t plain_prefix(std::string_view path) {
   std::size_t i = 0;
   for (; i < path.size(); ++i) {

@@ -7,29 +7,28 @@
 
 #include "lib/http/message.h"
 
-// The cache key: a request's target URI in one normal form (RFC 3986 section 6.2, RFC 9110 section 4.2.3), so
-// that two different resources never share a key, and different spellings of one resource have the same key:
-// purges and invalidations find all of them by it.
+// Builds the cache key by normalizing the target URI (RFC 3986 section 6.2, RFC 9110 section 4.2.3).
+// Different resources never share a key, and all spellings of one resource do, so purges and invalidations
+// find them all.
 //
-// The key is "scheme://host[:port]path[?query]". Host in lower case, its trailing dot and a default port
-// dropped. In the path: percent-encodings of unreserved characters decoded, all others in upper hex,
-// characters that a path may not hold raw encoded, dot segments removed; %2F stays, // stays, ";" stays.
-// Refused: %00 in a path, control characters, a fragment, an invalid host. The query is normalised in the
-// same way, parameter by parameter; "?" with nothing behind it is not the same as none. Old applications
-// send a "%" that two hex digits do not follow: in a path it counts as "%25", and a parameter that has one is
-// left exactly as it is.
+// The key is "scheme://host[:port]path[?query]". The host is lowercased, and a trailing dot and a default
+// port are dropped. In the path, percent-encoded unreserved characters are decoded, other encodings use
+// uppercase hex, disallowed raw characters are encoded, and dot segments are removed; %2F, // and ";" are
+// kept. %00 in a path, control characters, a fragment and an invalid host are rejected. Query parameters are
+// normalized individually in the same way; an empty query differs from none. Legacy applications send "%"
+// without two hex digits: in a path it counts as "%25", and a parameter that contains it is left unchanged.
 //
-// The origin receives path and query byte for byte as the client sent them (RFC 9110 section 7.7), because
-// applications sign them and build links of them. So the responses to two spellings may differ, and each
-// spelling keeps its own: otherwise one client could choose the response that all others get. The origin does
-// not get the parameters that a policy removes from a query, and sorted parameters come to it in that order,
-// for the same reason.
+// The origin receives the path and query byte for byte as the client sent them (RFC 9110 section 7.7),
+// because applications sign them and build links from them. Responses to two spellings may therefore differ,
+// so each is cached separately; otherwise one client could choose the response that all others get. For the
+// same reason, parameters that the policy drops or sorts are also dropped or sorted for the origin.
 namespace meridian::http {
 
 struct UriPolicy {
-  bool sort_query = false;  // by name; parameters of one name keep their order
+  bool sort_query = false;  // sort parameters by name, keeping the order of equal names
   bool drop_query = false;
-  // Parameter names that neither key nor origin sees; "*" stands for any characters: "utm_*", "fbclid".
+  // Parameter names removed from both the cache key and the origin request. "*" is a wildcard: "utm_*",
+  // "fbclid".
   std::vector<std::string> drop_parameters;
   bool changes_queries() const { return sort_query || drop_query || !drop_parameters.empty(); }
   bool operator==(const UriPolicy&) const = default;
@@ -38,53 +37,54 @@ struct UriPolicy {
 enum class UriError : std::uint8_t { kNone, kScheme, kHost, kNul, kControl, kFragment, kNotAPath };
 std::string_view token_of(UriError error);
 
-// Path and query as the origin is asked for them, of TargetKey::spelled.
+// Extracts the path and query to send to the origin from TargetKey::spelled.
 std::string_view original_target_of(std::string_view spelled);
 
-// A key and the positions of its parts; the strings' memory is used again by the next call.
+// A cache key and the offsets of its parts. Reusing the object reuses its strings' memory.
 struct TargetKey {
   std::string text;
-  // Set if the origin is asked in another spelling than that of `text`: the key for the responses to this
-  // spelling, which is `text`, a line feed and the spelling. Otherwise empty.
+  // The storage key for a target that was not sent in normalized form: `text`, a separator, and the original
+  // spelling. Empty if the target was already normalized.
   std::string spelled;
-  std::uint32_t host_begin = 0;  // behind "://"
+  std::uint32_t host_begin = 0;  // offset just after "://"
   std::uint32_t path_begin = 0;
-  bool has_query = false;  // false: path() surely has none
-  // Scheme and authority as the last key had them, in normal form: the next request is mostly for the same.
+  bool has_query = false;  // false guarantees that path() has no query
+  // The normalized scheme and authority of the previous key, cached because the next request usually has the
+  // same.
   std::string last_origin;
 
   std::string_view scheme() const { return std::string_view(text).substr(0, host_begin - 3); }
   std::string_view authority() const {
     return std::string_view(text).substr(host_begin, path_begin - host_begin);
   }
-  std::string_view path() const { return std::string_view(text).substr(path_begin); }  // with the query
-  // The key under which responses are stored.
+  std::string_view path() const { return std::string_view(text).substr(path_begin); }  // includes the query
+  // Returns the key under which responses are stored.
   const std::string& storage_key() const { return spelled.empty() ? text : spelled; }
-  // Path and query for the origin.
+  // Returns the path and query to send to the origin.
   std::string_view origin_target() const { return spelled.empty() ? path() : original_target_of(spelled); }
 };
 
-// `path`: path and query as received, beginning with "/". Fills `key`; on error its content means nothing. A
-// target that is normal already costs one scan and a copy.
+// Builds the cache key. `path` is the path and query as received, starting with "/". On error, `key` is
+// unspecified. An already normalized target costs one scan and one copy.
 UriError make_cache_key(std::string_view scheme, std::string_view authority, std::string_view path,
                         const UriPolicy& policy, TargetKey& key);
 inline UriError make_cache_key(const RequestHead& request, const UriPolicy& policy, TargetKey& key) {
   return make_cache_key(request.scheme, request.authority, request.path, policy, key);
 }
 
-// Whether dot segments, plain or encoded, lead above "/": behind an origin's base path they would leave it.
+// Returns true if plain or encoded dot segments climb above "/", which would escape an origin's base path.
 bool escapes_root(std::string_view target);
 
-// Writes the host of an authority into `host`, in lower case, without port and trailing dot; returns false if
-// the host is invalid. Used to choose the site.
+// Writes the authority's host into `host`, lowercased and without port or trailing dot, for site lookup.
+// Returns false if the host is invalid.
 bool extract_host(std::string_view authority, std::string& host);
 
-// An http(s) URI reference resolved against a request's target (RFC 3986 section 5.2): for Location and
-// Content-Location. False if the reference is malformed or not an http(s) URI.
+// An http(s) URI reference, such as a Location or Content-Location value, resolved against a request's target
+// (RFC 3986 section 5.2). resolve() returns false if the reference is malformed or not http(s).
 struct ResolvedUri {
   std::string scheme;
   std::string authority;
-  std::string path;  // with the query, without the fragment
+  std::string path;  // includes the query, but not the fragment
 };
 bool resolve_reference(const RequestHead& base, std::string_view reference, ResolvedUri& to);
 

@@ -8,11 +8,11 @@ namespace {
 constexpr std::size_t kTraceAt = 3;
 constexpr std::size_t kSpanAt = 36;
 constexpr std::size_t kFlagsAt = 53;
-// Of tracestate; a program has to pass on at least so many bytes.
+// Size limit of tracestate: the minimum that implementations must propagate.
 constexpr std::size_t kMaxStateBytes = 512;
 constexpr std::ptrdiff_t kMaxStateMembers = 32;
 
-// Its value, for a small letter or a digit; else -1.
+// Returns the value of a lowercase hex digit, or -1.
 int lower_hex_value(char c) {
   if (c >= '0' && c <= '9') return c - '0';
   return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
@@ -28,7 +28,7 @@ bool parse_hex_id(std::string_view text, std::array<char, kSize>& id) {
   return is_lower_hex(text.substr(0, kSize)) && text.substr(0, kSize).find_first_not_of('0') != text.npos;
 }
 
-// "key=value", where neither end of the value is a space.
+// Returns true if a tracestate member is "key=value" in printable ASCII.
 bool is_state_member(std::string_view member) {
   const std::size_t equals = member.find('=');
   return equals != member.npos && equals > 0 && equals + 1 < member.size() &&
@@ -58,7 +58,7 @@ std::optional<TraceParent> parse_traceparent(const FieldList& fields) {
   return parse_traceparent(fields.value(FieldId::kTraceparent));
 }
 
-// No other flag: some programs take a traceparent with a flag that they do not know for malformed.
+// Writes only the sampled flag, because some implementations reject a traceparent with unknown flags.
 TraceParentText write_traceparent(const TraceParent& parent) {
   TraceParentText text;
   auto to = std::copy_n("00-", 3, text.begin());

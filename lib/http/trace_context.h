@@ -8,14 +8,13 @@
 
 #include "lib/http/message.h"
 
-// The fields by which programs agree on the trace that a request belongs to: traceparent and tracestate (W3C
-// Trace Context).
+// The distributed tracing headers traceparent and tracestate (W3C Trace Context).
 namespace meridian::http {
 
 struct TraceParent {
-  // Small hex digits, not all of them 0.
+  // Lowercase hex digits, not all zero.
   std::array<char, 32> trace_id = {};
-  std::array<char, 16> span_id = {};  // of the span that the request was sent in
+  std::array<char, 16> span_id = {};  // id of the span that sent the request
   bool is_sampled = false;
 
   std::string_view trace_id_view() const { return {trace_id.data(), trace_id.size()}; }
@@ -26,15 +25,15 @@ struct TraceParent {
 inline constexpr std::size_t kTraceParentBytes = 55;
 using TraceParentText = std::array<char, kTraceParentBytes>;
 
-// Version 00, and later ones as far as they have its form. Returns nullopt if the value is malformed; the
-// receiver then begins a trace of its own.
+// Parses version 00, and the compatible prefix of later versions. Returns nullopt if the value is malformed;
+// the receiver then starts a new trace.
 std::optional<TraceParent> parse_traceparent(std::string_view value);
-// The same of a request. Two of these fields are malformed too.
+// Parses a request's traceparent header. Returns nullopt unless there is exactly one valid header.
 std::optional<TraceParent> parse_traceparent(const FieldList& fields);
 TraceParentText write_traceparent(const TraceParent& parent);
 
-// The value of tracestate as it may be passed on. Empty: there is none, or it is malformed or too long, which
-// leaves traceparent as it is.
+// Returns the tracestate value to forward, or "" if it is absent, malformed or too long. An invalid
+// tracestate does not affect traceparent.
 std::string tracestate_of(const FieldList& fields);
 
 }  // namespace meridian::http

@@ -8,7 +8,7 @@ namespace {
 
 bool is_scheme_char(char c) { return is_letter(c) || is_digit(c) || c == '+' || c == '-' || c == '.'; }
 
-// The scheme of a reference; empty when it has none (RFC 3986 section 3.1).
+// Returns the reference's scheme, or "" if it has none (RFC 3986 section 3.1).
 std::string_view scheme_of(std::string_view reference) {
   const std::size_t colon = reference.find(':');
   if (colon == std::string_view::npos || colon == 0 || !is_letter(reference[0])) return {};
@@ -18,7 +18,7 @@ std::string_view scheme_of(std::string_view reference) {
 
 std::string_view without_query(std::string_view path) { return path.substr(0, path.find('?')); }
 
-// "//authority/path?query" behind the scheme.
+// Parses the "//authority/path?query" that follows the scheme.
 void set_authority_and_path(std::string_view rest, ResolvedUri& to) {
   rest.remove_prefix(2);
   const std::size_t end = std::min(rest.find_first_of("/?"), rest.size());
@@ -27,7 +27,8 @@ void set_authority_and_path(std::string_view rest, ResolvedUri& to) {
   if (to.path.empty() || to.path[0] != '/') to.path.insert(0, "/");
 }
 
-// RFC 3986 section 5.2.2 for references without scheme and authority. Dot segments stay for make_key().
+// Resolves a reference without scheme and authority (RFC 3986 section 5.2.2). Dot segments are left for
+// make_key().
 void set_relative(std::string_view base_path, std::string_view reference, ResolvedUri& to) {
   if (reference.empty()) {
     to.path = base_path;

@@ -13,7 +13,7 @@ void append_lower(std::string_view text, std::string& to) {
   for (char c : text) to += to_lower(c);
 }
 
-// Fields with one value in which a comma is only a comma: white space around it may mean something.
+// Returns true for non-list headers, in which white space around a comma may be significant.
 bool is_single_valued(FieldId id) {
   switch (id) {
     case FieldId::kAuthorization:
@@ -32,8 +32,8 @@ bool is_quoted(std::string_view member) {
   return member.size() >= 2 && member.front() == '"' && member.find('"', 1) == member.size() - 1;
 }
 
-// RFC 9111 section 4.1 lets white space be changed where the field's syntax allows it. Of these fields we
-// know that they are lists; one that we do not know is taken for a list when it looks like nothing else.
+// Returns true if the header is a list, whose white space may be normalized (RFC 9111 section 4.1). An
+// unknown header counts as a list if it consists only of tokens and quoted strings.
 bool is_list(FieldId id, std::string_view line) {
   switch (id) {
     case FieldId::kAccept:
@@ -55,8 +55,8 @@ bool is_list(FieldId id, std::string_view line) {
   return plain;
 }
 
-// Calls for each line of the field and says whether there was one; names that are not in the table are
-// compared letter by letter.
+// Calls `fn` for each line of the header, and returns false if there is none. Unknown headers are matched by
+// name.
 template <class Fn>
 bool for_each_line(const FieldList& fields, FieldId id, std::string_view name, const Fn& fn) {
   bool found = false;
@@ -69,7 +69,7 @@ bool for_each_line(const FieldList& fields, FieldId id, std::string_view name, c
   return found;
 }
 
-// A quality value of zero, however many digits it has (RFC 9110 section 12.4.2).
+// Returns true if the q-value is zero, with any number of decimals (RFC 9110 section 12.4.2).
 bool has_zero_qvalue(std::string_view parameters) {
   bool nothing = false;
   while (!parameters.empty()) {
@@ -88,7 +88,7 @@ std::string_view member_parameters(std::string_view member) {
   return semicolon == std::string_view::npos ? std::string_view() : member.substr(semicolon + 1);
 }
 
-// Which of the policy's encodings a request takes, as a set of bits by position; found in one pass.
+// The subset of the policy's encodings that a request accepts, as a bitmask built in one pass.
 class EncodingSet {
  public:
   explicit EncodingSet(const std::vector<std::string>& known) : known_(known) {}
@@ -151,7 +151,7 @@ void append_member(std::string_view member, bool lower_case, std::size_t begin, 
   }
 }
 
-// Thousandths; 1000 where there is no weight.
+// Returns the q-value in thousandths, or 1000 if there is none.
 int weight_of(std::string_view member) {
   const std::size_t q = member.find(";q=");
   if (q == std::string_view::npos) return 1000;
@@ -167,7 +167,7 @@ int weight_of(std::string_view member) {
   return weight;
 }
 
-// Members of the same weight in the order of the alphabet; heavier ones first.
+// Sorts list members by descending q-value, then alphabetically.
 void sort_members(std::size_t begin, std::string& text) {
   std::vector<std::string> members;
   for_each_member(std::string_view(text).substr(begin), [&](std::string_view member) {
@@ -183,7 +183,7 @@ void sort_members(std::size_t begin, std::string& text) {
   for (const std::string& member : members) append_member(member, false, begin, text);
 }
 
-// False when the request has no such field.
+// Appends the header's normalized value. Returns false if the request lacks the header.
 bool append_value(const FieldList& request, FieldId id, std::string_view name, const VaryPolicy& policy,
                   std::string& key) {
   const std::size_t begin = key.size();

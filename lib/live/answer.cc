@@ -9,7 +9,7 @@
 namespace meridian::live {
 namespace {
 
-constexpr std::size_t kMaxTextBytes = 512;  // in a line that is too long
+constexpr std::size_t kMaxTextBytes = 512;  // limit per string value in an oversized line
 constexpr std::size_t kMaxProblemBytes = 1024;
 
 std::vector<WeightedLogLine> read_lines(const wire::Json* list, wire::JsonObjectReader& outer) {
@@ -33,7 +33,7 @@ std::vector<KeyCount> read_top(const wire::Json* list, wire::JsonObjectReader& o
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     wire::JsonObjectReader fields(list->items()[i], "top");
     fields.allow_unknown();
-    // What is not valid UTF-8 has become longer on the way.
+    // Allow three times the key size, because invalid UTF-8 expands when it is encoded as JSON.
     KeyCount key{fields.text("key", 0, 3 * TopKeys::kMaxKeyBytes), fields.number("count")};
     if (const auto finished = fields.finish(); !finished)
       outer.report_invalid("top", finished.error().context);

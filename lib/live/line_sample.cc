@@ -5,7 +5,8 @@
 
 namespace meridian::live {
 
-// SplitMix64 (Steele, Lea and Flood 2014): cheap enough for each request.
+// Returns a random number below `bound`, using SplitMix64 (Steele, Lea and Flood 2014), which is cheap enough
+// to run per request.
 std::uint64_t LogLineReservoir::random_below(std::uint64_t bound) {
   random_ += 0x9e3779b97f4a7c15U;
   std::uint64_t mixed = random_;
@@ -35,8 +36,8 @@ LogLine LogLineReservoir::pop_random_line() {
   return line;
 }
 
-// Draws from all requests of both. A line of a sample stands for any request of that sample, and so a request
-// that is drawn is any of its lines.
+// Draws uniformly from the requests of both samples: picks a sample in proportion to its request count, then
+// one of its lines at random.
 void LogLineReservoir::merge(LogLineReservoir other) {
   std::uint64_t ours = requests_;
   std::uint64_t theirs = other.requests_;
@@ -60,7 +61,7 @@ std::vector<WeightedLogLine> LogLineReservoir::weighted_lines() const {
   weighted.reserve(lines.size());
   std::uint64_t given = 0;
   for (const LogLine* const line : lines) {
-    // What a division leaves over is spread over all lines.
+    // Spread the remainder of the division evenly over the lines.
     const std::uint64_t until = requests_ * (weighted.size() + 1) / lines.size();
     weighted.push_back({line->json, until - given});
     given = until;

@@ -7,34 +7,34 @@
 
 namespace meridian::live {
 
-// A request as one line of JSON, without its end.
+// One request as a JSON log line, without the trailing newline.
 struct LogLine {
   std::int64_t wall_ms = 0;  // when the request ended
   std::string json;
 };
 
-// A line, and how many requests it stands for.
+// A sampled log line and the number of requests that it represents.
 struct WeightedLogLine {
   std::string json;
   std::uint64_t weight = 1;
   bool operator==(const WeightedLogLine&) const = default;
 };
 
-// A fair sample of requests in bounded memory: whatever has come, each request is in it with the same chance
-// (reservoir sampling, Vitter 1985). On one thread.
+// A uniform sample of request log lines in bounded memory (reservoir sampling, Vitter 1985). Not thread-safe.
 class LogLineReservoir {
  public:
   LogLineReservoir(std::size_t capacity, std::uint64_t seed) : capacity_(capacity), random_(seed) {}
 
-  // Counts a request. True: its line belongs into the sample; keep() it.
+  // Counts a request. Returns true if it is selected for the sample; the caller must then pass its line to
+  // keep().
   bool count_request();
   void store_line(LogLine line);
-  // Adds the requests of another sample.
+  // Merges another sample into this one.
   void merge(LogLineReservoir other);
 
   std::uint64_t requests() const { return requests_; }
   std::size_t size() const { return lines_.size(); }
-  // The lines in the order of time. Their weights add up to the number of requests.
+  // Returns the lines in time order. Their weights sum to the number of requests.
   std::vector<WeightedLogLine> weighted_lines() const;
 
  private:
@@ -44,7 +44,7 @@ class LogLineReservoir {
   std::size_t capacity_;
   std::uint64_t random_;
   std::uint64_t requests_ = 0;
-  std::size_t next_slot_ = 0;  // of the next line to keep
+  std::size_t next_slot_ = 0;  // index at which the next selected line is stored
   std::vector<LogLine> lines_;
 };
 

@@ -13,32 +13,32 @@
 
 namespace meridian::live {
 
-// The answer to one question from the requests of one worker, or of several.
+// The result of one live query over the requests of one or more workers.
 struct PartialQueryResult {
   PartialQueryResult(const LiveQuery& question, std::uint64_t seed)
       : id(question.id), lines(static_cast<std::size_t>(question.top ? 0 : question.limit), seed) {}
 
-  std::string id;  // of the question
-  // A sample of the requests since the last part.
+  std::string id;  // id of the query
+  // A sample of the requests since the previous partial result.
   LogLineReservoir lines;
-  // For a top: all requests since the question came.
+  // For a top-keys query, the number of requests since the query started.
   std::uint64_t requests = 0;
   std::vector<KeyCount> top;
 };
 
-// A question with its filter, made once for all workers.
+// A running live query and its compiled filter, shared by all workers.
 struct ActiveQuery {
   LiveQuery question;
   RequestFilter filter;
 };
 using ActiveQueries = std::vector<std::shared_ptr<const ActiveQuery>>;
 
-// The requests that questions are about, as an edge's link to its control plane sees them.
+// The interface through which an edge's control plane connection runs live queries on the edge's requests.
 class LiveRequestSource {
  public:
-  // Answers these questions from now on. Questions that were already open continue.
+  // Sets the active queries. Queries that were already active keep their state.
   virtual void set_queries(const ActiveQueries& questions) = 0;
-  // Calls `done` on `loop`, later, with a part for each question.
+  // collect() calls `done` asynchronously on `loop`, with a partial result for each query.
   using Done = std::function<void(std::vector<PartialQueryResult>)>;
   virtual void collect_results(EventLoop& loop, Done done) = 0;
 

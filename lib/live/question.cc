@@ -24,14 +24,14 @@ void write(const LiveQuery& question, wire::JsonWriter& writer) {
 std::vector<FilterText> read_filter(const wire::Json& json) {
   std::vector<FilterText> filter;
   for (std::size_t i = 0; i < json.items().size(); ++i) {
-    // A later version may know values of other kinds. Their text is no value of today's filters.
+    // Keep non-string values from newer versions as JSON text, which no current filter accepts.
     const wire::Json& value = json.items()[i];
     filter.push_back({json.names()[i], value.is(wire::Json::Kind::kString) ? value.text() : value.to_text()});
   }
   return filter;
 }
 
-// A question that is understood in part would get wrong answers.
+// Rejects unknown members, because a partly understood query would give wrong results.
 ReceivedQuery read_live_query(const wire::Json& json) {
   ReceivedQuery received;
   LiveQuery& question = received.question;
@@ -90,7 +90,7 @@ Result<std::vector<ReceivedQuery>> parse_live_queries(std::string_view text) {
   const wire::Json* const list = fields.array("questions", kMaxQuestions);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     questions.push_back(read_live_query(list->items()[i]));
-    // Without an id nobody can be told.
+    // Drop a query without a valid id, because its error could not be reported.
     if (questions.back().question.id.size() != kIdBytes) questions.pop_back();
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());

@@ -10,43 +10,45 @@
 #include "lib/base/result.h"
 #include "lib/live/request_filter.h"
 
-// The questions that a control node puts to an edge, in its answer to the edge's report. Pure functions.
+// The live queries that a control node sends to an edge, in its response to the edge's report. Pure
+// functions.
 //
 //   {"questions":[{"id":"3f0a...","ask":"requests","filter":{"status":"5xx"},"most":100},
 //                 {"id":"81c2...","ask":"top","by":"url","filter":{},"most":512}]}
 //
-// The edge answers to the same node (answer.h), until the question is missing in such an answer. Programs
-// that know no questions send 204, and ignore what comes in its place.
+// The edge sends results to the same node (answer.h) until a response no longer lists the query. A node
+// without live query support responds with 204, and an edge without it ignores the body.
 namespace meridian::live {
 
 enum class TopBy : std::uint8_t { kUrl, kMissedUrl, kError, kClient, kBytes };
 std::string_view name_of(TopBy by);
 std::optional<TopBy> parse_top_by(std::string_view text);
-// "url, missed-url, ...".
+// Returns the names of all TopBy values as a comma-separated list.
 std::string top_by_names();
 
 struct LiveQuery {
   std::string id;            // 16 hex digits
-  std::optional<TopBy> top;  // nothing: it asks for the requests themselves
+  std::optional<TopBy> top;  // nullopt requests log lines instead of top keys
   std::vector<FilterText> filter;
-  std::uint64_t limit = 0;  // lines a second, or keys
+  std::uint64_t limit = 0;  // maximum log lines per second, or maximum number of keys
   bool operator==(const LiveQuery&) const = default;
 };
 
-// The questions of one node to one edge.
+// Maximum number of queries from one control node to one edge.
 inline constexpr std::size_t kMaxQuestions = 64;
-inline constexpr std::uint64_t kMaxLines = 100;  // a second, of each edge
+inline constexpr std::uint64_t kMaxLines = 100;  // log lines per second, per edge
 inline constexpr std::uint64_t kMaxKeys = 512;
 
-// A question that came to an edge.
+// A live query as parsed by an edge, with any validation error.
 struct ReceivedQuery {
   LiveQuery question;
-  std::string problem;  // the reason why this program cannot answer it; empty: it can
+  std::string problem;  // why this edge cannot run the query; empty if it can
   bool operator==(const ReceivedQuery&) const = default;
 };
 
 std::string serialize(std::span<const LiveQuery> questions);
-// Unknown members beside `questions` are ignored. A question that a later version asks has a problem.
+// Parses the query list, ignoring unknown top-level members. A query that needs a newer version is returned
+// with `problem` set.
 [[nodiscard]] Result<std::vector<ReceivedQuery>> parse_live_queries(std::string_view text);
 
 }  // namespace meridian::live

@@ -12,7 +12,7 @@
 namespace meridian::live {
 namespace {
 
-// A longer pattern could cost an edge too much for each request.
+// Limits the cost per request of matching a filter's pattern.
 constexpr std::size_t kMaxValueBytes = 256;
 
 enum class Field : std::uint8_t { kSite, kStatus, kMethod, kPath, kClient, kCache, kSlower };
@@ -41,7 +41,7 @@ std::string allowed_by(Field field) {
   return names + "or several of them, separated by commas";
 }
 
-// The statuses that "404" or "5xx" stands for.
+// Parses a status such as "404", or a class such as "5xx", into a set of statuses.
 std::optional<RequestFilter::Statuses> statuses_of(std::string_view text) {
   RequestFilter::Statuses statuses;
   const bool is_class = text.size() == 3 && text.ends_with("xx");
@@ -59,7 +59,8 @@ std::optional<std::uint32_t> result_of(std::string_view text) {
   return std::uint32_t{1} << static_cast<unsigned>(found - names.begin());
 }
 
-// Joins what `read` makes of each part of a list; nothing when a part is wrong.
+// Parses each member of a comma-separated list with `read` and returns their union. Returns nullopt if any
+// member is invalid.
 template <class Set, class Read>
 std::optional<Set> read_list(std::string_view text, const Read& read) {
   if (text.ends_with(',')) return std::nullopt;

@@ -8,7 +8,7 @@
 namespace meridian::live {
 namespace {
 
-// The largest first; of equal ones in the order of their keys, so that a list does not jump.
+// Keeps the largest counts in descending order. Ties are sorted by key, so that the order is stable.
 void keep_largest(std::vector<KeyCount>& keys, std::size_t max_keys) {
   const auto end = keys.begin() + static_cast<std::ptrdiff_t>(std::min(max_keys, keys.size()));
   std::partial_sort(keys.begin(), end, keys.end(), [](const KeyCount& a, const KeyCount& b) {
@@ -50,7 +50,7 @@ void TopKeys::add(std::string_view key, std::uint64_t count) {
   sift_down(0);
 }
 
-// Moves a new counter to its place.
+// Moves a new counter up the heap to its position.
 void TopKeys::sift_up(std::size_t place) {
   const std::size_t moved = heap_[place];
   const std::uint64_t count = counters_[moved].count;
@@ -63,7 +63,7 @@ void TopKeys::sift_up(std::size_t place) {
   counters_[moved].place = place;
 }
 
-// The same for one that has grown.
+// Moves a counter down the heap after its count has grown.
 void TopKeys::sift_down(std::size_t place) {
   const std::size_t moved = heap_[place];
   const std::uint64_t count = counters_[moved].count;

@@ -38,7 +38,7 @@ std::string coordinate(EVP_PKEY* key, const char* name) {
   return padded(BigNumberPtr(number).get());
 }
 
-// Made as an object, not from a text in OpenSSL's syntax, in which a name could say more than itself.
+// Builds the extension as an object, because a name could inject extra entries into OpenSSL's text syntax.
 ExtensionPtr name_extension(const std::string& name, bool is_critical) {
   const GeneralNamesPtr list(GENERAL_NAMES_new());
   GENERAL_NAME* const general = a2i_GENERAL_NAME(nullptr, nullptr, nullptr, GEN_DNS, name.c_str(), 0);
@@ -94,7 +94,7 @@ Result<std::string> make_host_csr(std::string_view key, const std::string& name)
   const KeyPtr own = read_key_pem(key);
   if (own == nullptr) return certificate_failure("the key cannot be read");
   const X509RequestPtr request(X509_REQ_new());
-  // The subject is empty, as a common name has room for 64 bytes only (RFC 5280 section 4.2.1.6).
+  // Leave the subject empty, because a common name is limited to 64 bytes (RFC 5280 section 4.2.1.6).
   const ExtensionPtr names = name_extension(name, true);
   STACK_OF(X509_EXTENSION)* const extensions = sk_X509_EXTENSION_new_null();
   const BioPtr bio = memory_bio();
@@ -116,7 +116,7 @@ Result<std::string> make_challenge_certificate(std::string_view key, const std::
   const X509Ptr made(X509_new());
   X509* const certificate = made.get();
   const ExtensionPtr names = name_extension(host, false);
-  // id-pe-acmeIdentifier: an OCTET STRING of 32 bytes.
+  // The id-pe-acmeIdentifier extension holds an OCTET STRING of 32 bytes.
   const std::string value = "critical,DER:0420" + sha256_hex(key_authorization);
   const ExtensionPtr proof(X509V3_EXT_nconf(nullptr, nullptr, "1.3.6.1.5.5.7.1.31", value.c_str()));
   const bool is_made =
@@ -149,7 +149,7 @@ CertificateId certificate_id_of(std::string_view chain) {
   ERR_clear_error();
   if (authority == nullptr) return {};
   std::string serial = text_of_octets(X509_get0_serialNumber(certificate.get()));
-  // As in DER, where a first bit of 1 would make it negative.
+  // Prepend a zero byte as DER does, because a leading 1 bit would make the number negative.
   if (serial.empty() || (static_cast<unsigned char>(serial.front()) & 0x80U) != 0) serial.insert(0, 1, '\0');
   return {text_of_octets(authority), std::move(serial)};
 }

@@ -14,7 +14,7 @@ Failure bad_address(std::string_view text, std::string_view why) {
               "\"" + std::string(text) + "\" is not a valid address: " + std::string(why));
 }
 
-// Digits only: no sign, no space, no surplus.
+// Accepts only digits: no sign, white space or trailing characters.
 bool parse_number(std::string_view text, unsigned limit, unsigned& value) {
   const char* end = text.data() + text.size();
   const auto [stopped, error] = std::from_chars(text.data(), end, value);
@@ -70,14 +70,14 @@ SocketAddress SocketAddress::from_sockaddr(const sockaddr* raw, socklen_t length
   return address;
 }
 
-// sockaddr_in and sockaddr_in6 have the port in the same place.
+// sockaddr_in and sockaddr_in6 store the port at the same offset.
 std::uint16_t SocketAddress::port() const { return ntohs(storage_.v4.sin_port); }
 
 void SocketAddress::set_port(std::uint16_t port) { storage_.v4.sin_port = htons(port); }
 
 namespace {
 
-// A byte in decimal, and a dot.
+// The decimal text of one octet, followed by a dot.
 struct DottedByte {
   std::array<char, 4> text = {};
   std::uint8_t size = 0;
@@ -94,7 +94,8 @@ constexpr auto kDottedBytes = [] {
   return all;
 }();
 
-// Every request that goes to an origin carries one of these, and inet_ntop goes through printf for it.
+// Formats an IPv4 address without inet_ntop, which uses printf and is too slow to call for every origin
+// request.
 std::string v4_text(const in_addr& address) {
   std::array<char, INET_ADDRSTRLEN> text;
   char* to = text.data();
@@ -157,7 +158,7 @@ SocketAddress v6_of(const unsigned char* bytes) {
   return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
 }
 
-// The first `bits` bits are the same.
+// Returns true if the first `bits` bits are equal.
 bool same_prefix(const unsigned char* a, const unsigned char* b, int bits) {
   const auto whole = static_cast<std::size_t>(bits / 8);
   if (std::memcmp(a, b, whole) != 0) return false;
@@ -178,7 +179,7 @@ SocketAddress embedded_v4(const SocketAddress& address) {
   const auto begins = [bytes](const unsigned char(&prefix)[12]) {
     return std::memcmp(bytes, prefix, sizeof prefix) == 0;
   };
-  const bool is_low = bytes[12] == 0 && bytes[13] == 0 && bytes[14] == 0;  // :: and ::1
+  const bool is_low = bytes[12] == 0 && bytes[13] == 0 && bytes[14] == 0;  // excludes :: and ::1
   const bool is_last = begins(kMappedPrefix) || begins(kNat64) || (begins(kCompatible) && !is_low);
   const bool is_6to4 = bytes[0] == 0x20 && bytes[1] == 0x02;
   if (!is_last && !is_6to4) return address;
@@ -233,7 +234,8 @@ bool Cidr::contains(const SocketAddress& address) const {
   } else {
     return false;
   }
-  // A short IPv6 prefix such as ::/0 means IPv6 only, though the mapped addresses lie in it by their bits.
+  // A short IPv6 prefix such as ::/0 matches only IPv6, even though it numerically contains the IPv4-mapped
+  // range.
   const bool v4 = std::memcmp(bytes, kMappedPrefix, sizeof kMappedPrefix) == 0;
   if (v4 && prefix_bits_ < kMappedBits) return false;
   return same_prefix(bytes, bytes_, prefix_bits_);

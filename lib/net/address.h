@@ -16,11 +16,11 @@ namespace meridian {
 class SocketAddress {
  public:
   SocketAddress() = default;
-  // "127.0.0.1:80", "[::1]:80", ":80" (any address), no names.
+  // Parses "127.0.0.1:80", "[::1]:80" or ":80" (any address). Does not accept host names.
   [[nodiscard]] static Result<SocketAddress> parse(std::string_view text);
-  // Converts an address from the system; not valid() when it belongs to another family.
+  // Converts a sockaddr. The result is not valid() unless it is IPv4 or IPv6.
   static SocketAddress from_sockaddr(const sockaddr* address, socklen_t length);
-  // An address without a name or port: "127.0.0.1", "::1".
+  // Parses an IP literal without a port, such as "127.0.0.1" or "::1".
   [[nodiscard]] static Result<SocketAddress> from_ip(std::string_view ip, std::uint16_t port);
 
   const sockaddr* raw() const { return &storage_.any; }
@@ -28,10 +28,10 @@ class SocketAddress {
   int family() const { return storage_.any.sa_family; }
   std::uint16_t port() const;
   void set_port(std::uint16_t port);
-  std::string ip() const;         // "127.0.0.1", "::1"
-  std::string to_string() const;  // as parse() takes it
+  std::string ip() const;         // for example "127.0.0.1" or "::1"
+  std::string to_string() const;  // in the format that parse() accepts
   bool valid() const { return size_ != 0; }
-  bool is_any() const;  // 0.0.0.0 or ::
+  bool is_any() const;  // true for 0.0.0.0 and ::
   bool operator==(const SocketAddress& other) const;
 
  private:
@@ -44,30 +44,30 @@ class SocketAddress {
   socklen_t size_ = 0;
 };
 
-// The IPv4 address that an IPv6 one leads to: mapped or compatible (RFC 4291), translated (NAT64, RFC 6052;
-// 6to4, RFC 3056). Any other address comes back as it is. The port stays.
+// Returns the IPv4 address embedded in an IPv6 address: mapped or compatible (RFC 4291), NAT64 (RFC 6052) or
+// 6to4 (RFC 3056). Other addresses are returned unchanged. The port is preserved.
 SocketAddress embedded_v4(const SocketAddress& address);
 
-// "10.0.0.0/8", "::1", "2001:db8::/32": a list of these names the clients whose headers are trusted.
-// IPv4-mapped IPv6 addresses match their IPv4 networks, and IPv4 addresses no IPv6 network.
+// An IP network such as "10.0.0.0/8", "::1" or "2001:db8::/32", used for example to list trusted proxies.
+// IPv4-mapped IPv6 addresses match IPv4 networks, and IPv4 addresses match no IPv6 network.
 class Cidr {
  public:
   [[nodiscard]] static Result<Cidr> parse(std::string_view text);
-  // The network that the address is in, with a prefix of so many bits, counted as in a text.
+  // Returns the network of prefix length `bits` that contains the address. For IPv4, `bits` is out of 32.
   static Cidr containing(const SocketAddress& address, unsigned bits);
   bool contains(const SocketAddress& address) const;
   bool operator==(const Cidr&) const = default;
-  // "10.0.0.0/8": as parse() takes it, always with a prefix.
+  // Formats the network as parse() accepts it, always with a prefix length: "10.0.0.0/8".
   std::string to_string() const;
-  // The network's first address, and its prefix; both as in the text.
+  // Return the network's base address and prefix length, in its own address family.
   SocketAddress base_address() const;
   unsigned prefix_length() const;
 
  private:
   bool is_v4() const;
 
-  unsigned char bytes_[16] = {};  // IPv4 as ::ffff:a.b.c.d
-  int prefix_bits_ = 0;           // of 128
+  unsigned char bytes_[16] = {};  // IPv4 is stored as ::ffff:a.b.c.d
+  int prefix_bits_ = 0;           // prefix length within the 128-bit form
 };
 
 }  // namespace meridian

@@ -14,8 +14,8 @@ struct Range {
   std::string_view what;
   bool is_loopback = false;
 };
-// The registries of special addresses (RFC 6890 and its updates), as far as no origin can have them. The
-// addresses of clouds' metadata services that are link-local are covered by that.
+// The special-purpose ranges (RFC 6890 and its updates) that no origin can have. The link-local ranges also
+// cover most cloud metadata services.
 constexpr auto kRanges = std::to_array<Range>({
     {"127.0.0.0/8", "is a loopback address", true},
     {"::1/128", "is a loopback address", true},

@@ -7,12 +7,12 @@
 
 namespace meridian {
 
-// Decides which addresses a configuration from another program may use. The author of such a document must
-// not reach servers that only this machine, its local network or its operators can reach. Otherwise the
-// program would be a proxy to them (server-side request forgery, CWE-918). Checking host names does not help,
-// because their addresses change. So every address is checked each time before a connection is made.
+// Restricts the addresses that a remotely supplied configuration may connect to, to prevent server-side
+// request forgery (CWE-918). Its author must not reach servers that only this machine, its local network or
+// its operators can reach. Host names can resolve differently over time, so the address is checked before
+// every connection.
 //
-// Immutable; any thread.
+// Immutable and thread-safe.
 class OutboundAddressRules {
  public:
   struct Options {
@@ -25,8 +25,8 @@ class OutboundAddressRules {
   };
   explicit OutboundAddressRules(Options options);
 
-  // The reason why no connection to this address is allowed, as the end of a sentence ("is a loopback
-  // address"); "" when it is allowed.
+  // Returns why connecting to this address is forbidden, as a sentence ending ("is a loopback address"), or
+  // "" if it is allowed.
   std::string_view refusal_reason(const SocketAddress& address) const;
   bool operator==(const OutboundAddressRules&) const = default;
 
@@ -34,7 +34,7 @@ class OutboundAddressRules {
   bool is_own_listener(const SocketAddress& address) const;
 
   const Options options_;
-  const std::vector<SocketAddress> machine_;  // of its interfaces, without ports
+  const std::vector<SocketAddress> machine_;  // addresses of this machine's interfaces, without ports
 };
 
 }  // namespace meridian

@@ -11,9 +11,8 @@
 
 namespace meridian {
 
-// One thread that does blocking work for one loop, in order, and brings each result back there. Owned by an
-// object on that loop. The destructor finishes the queued work; results that have not come back by then are
-// dropped.
+// A thread that runs blocking jobs in order for one event loop and posts each result back to it. Owned by an
+// object on that loop. The destructor finishes the queued jobs and drops undelivered results.
 class BlockingThread {
  public:
   explicit BlockingThread(EventLoop& loop);
@@ -21,7 +20,7 @@ class BlockingThread {
   BlockingThread(const BlockingThread&) = delete;
   BlockingThread& operator=(const BlockingThread&) = delete;
 
-  // `work` runs on the thread, and then `done` with what it returned on the loop.
+  // Runs `work` on the thread, then calls `done` with its result on the event loop.
   template <class Work, class Done>
   void submit_job(Work work, Done done) {
     enqueue_job([this, work = std::move(work), done = std::move(done)]() mutable {
@@ -37,8 +36,9 @@ class BlockingThread {
   void run();
 
   EventLoop& loop_;
-  std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);  // read and written on the loop
-  // Guards the jobs that wait for the thread. Held while one is pushed or popped; a job runs outside.
+  // False after destruction; accessed only on the event loop.
+  std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);
+  // Guards the job queue. Held to push or pop a job, never while a job runs.
   Mutex mutex_;
   CondVar changed_;
   std::deque<std::function<void()>> jobs_ GUARDED_BY(mutex_);

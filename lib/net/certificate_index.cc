@@ -14,7 +14,7 @@
 namespace meridian {
 namespace {
 
-// Stops behind kMostPemBytes, so that the text is then refused as too long.
+// Stops reading once the text exceeds kMostPemBytes, so that the parser rejects it as too long.
 Result<std::string> read_pem_file(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   std::string text;
@@ -33,7 +33,7 @@ void add_subfolder(const std::string& folder, std::vector<CertificateFiles>& to)
   static constexpr std::pair<const char*, const char*> kLayouts[] = {{"/fullchain.pem", "/privkey.pem"},
                                                                      {"/tls.crt", "/tls.key"}};
   for (const auto& [certificate, key] : kLayouts) {
-    // A folder that may not be entered is reported as a certificate that cannot be read.
+    // An inaccessible directory is reported as an unreadable certificate.
     if (::access((folder + certificate).c_str(), F_OK) == 0 || errno == EACCES)
       return to.push_back({folder + certificate, folder + key});
   }
@@ -54,7 +54,7 @@ Result<std::vector<CertificateFiles>> certificates_in_folder(const std::string& 
                 "cannot read the folder of certificates " + folder + ": " + failed.message());
   }
   std::vector<CertificateFiles> found;
-  // The folder of one certificate of certbot, whose other files are parts of these two.
+  // In a certbot directory for one certificate, use only these two files; the others duplicate parts of them.
   const std::string chain = std::filesystem::path(folder) / "fullchain.pem";
   const std::string its_key = std::filesystem::path(folder) / "privkey.pem";
   if (paths.contains(chain) && paths.contains(its_key))
@@ -103,7 +103,7 @@ std::shared_ptr<ServerCertificate> CertificateIndex::load_or_reuse(
     now = before;
   } else {
     now = std::make_shared<ServerCertificate>(files.certificate, *std::move(chain), *std::move(key));
-    // A renewal that is half written must not replace a certificate that works.
+    // Decode a replacement immediately, so that a half-written renewal cannot displace a working certificate.
     if (before != nullptr) now->load();
   }
   if (now->state() != State::kBroken || before == nullptr || before->state() == State::kBroken) return now;

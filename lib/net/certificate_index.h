@@ -14,31 +14,32 @@ namespace meridian {
 
 struct CertificateFiles {
   std::string certificate;
-  std::string key;  // may be the same file
+  std::string key;  // may be the same file as `certificate`
 };
 
-// The certificates in a folder, in the order of their names: NAME.pem or NAME.crt, with the key in NAME.key
-// or else in the same file; and subfolders with fullchain.pem and privkey.pem (certbot), or with tls.crt and
-// tls.key (Kubernetes). Names that begin with a dot are skipped.
+// Lists the certificates in a directory, sorted by name: NAME.pem or NAME.crt, with the key in NAME.key or
+// else in the same file; and subdirectories with fullchain.pem and privkey.pem (certbot), or tls.crt and
+// tls.key (Kubernetes). Skips names that start with a dot.
 [[nodiscard]] Result<std::vector<CertificateFiles>> certificates_in_folder(const std::string& folder);
 
-// "*.example.test" for "www.example.test" (RFC 6125 section 6.4.3); "" for a name without a dot.
+// Returns the wildcard that covers a host, such as "*.example.test" for "www.example.test" (RFC 6125 section
+// 6.4.3), or "" if the name has no dot.
 std::string wildcard_for(std::string_view host);
 
-// The certificate files of one listener, by the hosts that they are for. Immutable; from any thread.
+// A listener's certificate files, indexed by host name. Immutable and thread-safe.
 class CertificateIndex {
  public:
   using Certificates = std::vector<std::shared_ptr<ServerCertificate>>;
 
-  // Reads the files, and decodes none. `previous`, which may be nullptr, hands on the certificates whose
-  // files have not changed, and those whose files are broken now.
+  // Reads the files, deferring their decoding. Certificates are reused from `previous`, which may be nullptr,
+  // if their files are unchanged or now invalid.
   CertificateIndex(const std::vector<CertificateFiles>& files, const CertificateIndex* previous);
 
-  // In the order of the files, broken ones included.
+  // Returns all certificates in file order, including invalid ones.
   const Certificates& all() const { return all_; }
-  // A sentence for each file that is broken now, and whose earlier certificate stays in use.
+  // Returns a warning for each file that is now invalid and whose previous certificate stays in use.
   const std::vector<std::string>& reload_warnings() const { return reload_warnings_; }
-  // The certificates that name the host, then those with a wildcard for it.
+  // Returns the certificates that match the host exactly, followed by those that match by wildcard.
   Certificates find(std::string_view host) const;
 
  private:
@@ -47,7 +48,7 @@ class CertificateIndex {
 
   Certificates all_;
   std::vector<std::string> reload_warnings_;
-  std::unordered_map<std::string_view, Certificates> by_name_;  // the names are the certificates'
+  std::unordered_map<std::string_view, Certificates> by_name_;  // the keys point into the certificates
 };
 
 }  // namespace meridian

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kMaxCommonName = 64;  // ub-common-name, RFC 5280 appendix A
 constexpr int kMinRsaBits = 2048;
-constexpr int kMaxRsaBits = 4096;  // a larger key makes the verification of its signatures expensive
+constexpr int kMaxRsaBits = 4096;  // larger keys make signature verification too expensive
 
 bool is_good_key(EVP_PKEY* key) {
   const int bits = EVP_PKEY_get_bits(key);
@@ -29,7 +29,7 @@ bool is_good_key(EVP_PKEY* key) {
   }
 }
 
-// Accepts one block and nothing else, because other programs might interpret additional text.
+// Accepts exactly one PEM block and nothing else, because other programs might interpret additional text.
 bool is_one_block(std::string_view pem) {
   constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE REQUEST-----\n";
   constexpr std::string_view kEnd = "-----END CERTIFICATE REQUEST-----";

@@ -89,7 +89,7 @@ std::shared_ptr<ServerCertificate> CertificateStore::managed_certificate(const s
   return find_managed(host);
 }
 
-// A host's own certificate goes before a wildcard, unless it has expired.
+// Prefers an exact match to a wildcard, unless the exact certificate has expired.
 std::shared_ptr<ServerCertificate> CertificateStore::find_managed(const std::string& host) const {
   const auto exact = managed_.find(host);
   if (exact != managed_.end() && exact->second->summary().validity.not_after_ms > clock_.wall_ms())
@@ -116,7 +116,7 @@ CertificateStore::WaitResult CertificateStore::begin_wait(const std::string& hos
   {
     const MutexLock lock(mutex_);
     if (!on_demand_hook_) return WaitResult::kRefused;
-    // The certificate has come since the handshake looked for it.
+    // The certificate may have arrived since the handshake looked it up.
     if (find_managed(host) != nullptr) {
       waiter.loop->post(waiter.wake);
       return WaitResult::kBegun;

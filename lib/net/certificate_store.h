@@ -19,12 +19,12 @@ class EventLoop;
 class ServerCertificate;
 class SessionTicketKeys;
 
-// The state that all TLS listeners for clients share: the certificates that the edge obtains by itself
-// (managed ones), the certificates of running challenges, and the secret of session tickets. From any thread.
-// Host names are in lower case and have no dot at the end.
+// State shared by all client-facing TLS listeners: managed certificates (those that the edge obtains itself),
+// ACME challenge certificates, and the session ticket secret. Thread-safe. Host names are lowercase, without
+// a trailing dot.
 class CertificateStore {
  public:
-  // Handshakes that may wait for certificates at one time, and for how long each may.
+  // Limits on the number of handshakes that wait for an on-demand certificate, and on each wait.
   static constexpr std::size_t kMaxWaiting = 1024;
   static constexpr std::int64_t kMaxWaitMs = 30'000;
 
@@ -33,53 +33,54 @@ class CertificateStore {
   CertificateStore(const CertificateStore&) = delete;
   CertificateStore& operator=(const CertificateStore&) = delete;
 
-  // `name`: a host, or "*.example.test" for the hosts one label below. Replaces an earlier certificate for
-  // new connections. The texts are parsed at the first handshake that needs them.
+  // Stores a managed certificate, replacing any earlier one for new connections. `name` is a host or a
+  // one-label wildcard such as "*.example.test". The PEM is parsed at the first handshake that needs it.
   void put_certificate(const std::string& name, std::string chain_pem, std::string key_pem);
   void remove_certificate(const std::string& name);
-  // Whether a certificate file of some listener is valid for the host (or for "*.example.test" as a whole),
-  // by the configuration in force.
+  // Returns true if a currently configured certificate file covers the host, which may itself be a wildcard
+  // such as "*.example.test".
   bool has_file_certificate_for(std::string_view host) const;
 
-  // TLS-ALPN-01 (RFC 8737): only a client that offers the protocol acme-tls/1 gets this certificate, and the
-  // connection ends with the handshake.
+  // Stores a TLS-ALPN-01 challenge certificate (RFC 8737). It is served only to clients that offer
+  // acme-tls/1, and their connections end after the handshake.
   void put_challenge(const std::string& host, std::string certificate_pem, std::string key_pem);
   void remove_challenge(const std::string& host);
 
-  // Certificates on demand. The hook is called on a worker's thread, without a lock, for a host that some
-  // site has (a wildcard or "*" counts) and no certificate covers; it must not block. The hook returns false
-  // to refuse at once. After true, handshakes for that host wait until put() brings a certificate for it,
-  // until give_up(), or for kMostWaitMs. While one waits, further handshakes for the host join it without
-  // another call.
+  // Hook for on-demand certificates. Called on a worker thread, without a lock, for a host that matches a
+  // site (including wildcards and "*") but has no certificate. Must not block. Returning false rejects the
+  // handshake immediately. After true, handshakes for the host wait for put(), give_up() or kMostWaitMs, and
+  // further handshakes join the wait without another call.
   using OnDemandHook = std::function<bool(const std::string& host)>;
   void set_on_demand_hook(OnDemandHook demand);
-  // No certificate will come for now: the handshakes that wait for the host continue without one.
+  // Resumes the handshakes that wait for this host, without a certificate.
   void release_waiting_handshakes(const std::string& host);
 
-  // Edges with the same secret resume each other's sessions. At least 32 random bytes, in any encoding.
-  // Empty: this process uses random keys.
+  // Sets the session ticket secret: at least 32 random bytes in any encoding, or empty for per-process random
+  // keys. Edges with the same secret can resume each other's sessions.
   void set_ticket_secret(std::string secret);
 
-  // Sets the files of the configuration in force. `ticket_secret`, unless empty, overrides the secret of
+  // Sets the currently configured certificate files. A non-empty `ticket_secret` overrides the secret from
   // set_ticket_secret().
   void set_certificate_files(std::vector<std::shared_ptr<const CertificateIndex>> files,
                              std::string ticket_secret);
 
-  // The rest is for handshakes. Returns nullptr if there is none.
+  // Returns the managed certificate for a host, or nullptr. This and the following methods are used by
+  // handshakes.
   std::shared_ptr<ServerCertificate> managed_certificate(const std::string& host) const;
-  // For clients that name no host.
+  // Returns any managed certificate, for clients that send no SNI.
   std::shared_ptr<ServerCertificate> any_managed_certificate() const;
   std::shared_ptr<ServerCertificate> challenge_certificate(const std::string& host) const;
   SessionTicketKeys& ticket_keys() const { return *ticket_keys_; }
   const Clock& clock() const { return clock_; }
 
-  // A handshake that waits for a certificate. `wake` is posted to the loop, which outlives the wait.
+  // A handshake that waits for a certificate. `wake` is posted to `loop`, which must outlive the wait.
   struct WaitingHandshake {
     EventLoop* loop = nullptr;
     std::function<void()> wake;
   };
   enum class WaitResult : std::uint8_t { kBegun, kRefused, kTooMany };
-  // Call end_wait() after kBegun, whether the waiter was woken or not.
+  // Registers a waiting handshake. After kBegun, the caller must call end_wait(), whether or not it was
+  // woken.
   WaitResult begin_wait(const std::string& host, const WaitingHandshake& waiter);
   void end_wait(const std::string& host, const WaitingHandshake& waiter);
 
@@ -91,8 +92,8 @@ class CertificateStore {
 
   const Clock& clock_;
   const std::unique_ptr<SessionTicketKeys> ticket_keys_;
-  // Guards all below. Held while a map is read or changed; a loop's lock for posted work and the lock of the
-  // ticket keys are taken inside it.
+  // Guards all members below. Held while a map is read or changed. An event loop's post lock and the ticket
+  // keys' lock may be acquired while it is held.
   mutable Mutex mutex_;
   Certificates managed_ GUARDED_BY(mutex_);
   Certificates challenges_ GUARDED_BY(mutex_);

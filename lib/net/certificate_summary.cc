@@ -11,19 +11,19 @@
 namespace meridian {
 namespace {
 
-// One value in DER (X.690), with its tag and length.
+// One DER (X.690) tag-length-value element.
 struct DerValue {
   std::string_view whole;
   std::string_view content;
   int tag = 0;
-  bool is_tagged = false;  // context-specific
+  bool is_tagged = false;  // the tag is context-specific
 };
 
 const unsigned char* der_bytes(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-// The values that stand one after the other in `text`; none if one of them is broken.
+// Parses the consecutive DER values in `text`. Returns an empty list if any is malformed.
 std::vector<DerValue> der_values(std::string_view text) {
   constexpr int kBrokenOrIndefinite = 0x81;
   std::vector<DerValue> values;
@@ -42,7 +42,7 @@ std::vector<DerValue> der_values(std::string_view text) {
   return values;
 }
 
-// The members of the first value in `text`.
+// Returns the members of the first DER value in `text`.
 std::vector<DerValue> der_members(std::string_view text) {
   const std::vector<DerValue> outer = der_values(text);
   return outer.empty() ? outer : der_values(outer.front().content);
@@ -57,7 +57,7 @@ std::optional<std::int64_t> der_time_ms(const DerValue& value) {
   return ms;
 }
 
-// RFC 5280 section 4.2.1.6. Nothing: the certificate has no such extension.
+// Returns the DNS names in subjectAltName (RFC 5280 section 4.2.1.6), or nullopt if the extension is absent.
 std::optional<std::vector<std::string>> der_dns_names(std::string_view extensions) {
   constexpr std::string_view kAlternativeNames = "\x55\x1d\x11";
   for (const DerValue& extension : der_members(extensions)) {
@@ -81,14 +81,15 @@ std::vector<std::string> der_common_name(const DerValue& subject) {
   return {std::move(common)};
 }
 
-// RFC 5280 section 4.1.
+// Adds one DER certificate (RFC 5280 section 4.1) to the summary. Returns false if it is malformed.
 bool add_to_summary(std::string_view der, bool is_first, CertificateSummary& to) {
   constexpr std::size_t kValidity = 3, kSubject = 4;
   constexpr int kExtensionsTag = 3;
   const std::vector<DerValue> certificate = der_members(der);
   if (certificate.empty()) return false;
   std::vector<DerValue> fields = der_values(certificate.front().content);
-  if (!fields.empty() && fields.front().is_tagged) fields.erase(fields.begin());  // the version
+  // Skip the optional version field.
+  if (!fields.empty() && fields.front().is_tagged) fields.erase(fields.begin());
   if (fields.size() <= kSubject) return false;
   const std::vector<DerValue> times = der_values(fields[kValidity].content);
   if (times.size() != 2) return false;
@@ -105,7 +106,7 @@ bool add_to_summary(std::string_view der, bool is_first, CertificateSummary& to)
   return true;
 }
 
-// Empty: the text is no base64.
+// Decodes the body of a PEM block. Returns "" if it is not valid base64.
 std::string der_of(std::string_view lines) {
   const std::unique_ptr<EVP_ENCODE_CTX, decltype(&EVP_ENCODE_CTX_free)> decoder(EVP_ENCODE_CTX_new(),
                                                                                 EVP_ENCODE_CTX_free);

@@ -9,16 +9,15 @@
 
 namespace meridian {
 
-// The data that is needed to choose among certificates.
+// The names and validity period needed to select a certificate.
 struct CertificateSummary {
-  // The names of the first certificate, in lower case: its DNS names, or its common name if it has no
-  // alternative names.
+  // The leaf certificate's lowercase DNS names, or its common name if it has no subject alternative names.
   std::vector<std::string> names;
-  ValidityPeriod validity;  // the time in which every certificate of the chain is valid
+  ValidityPeriod validity;  // the period in which every certificate of the chain is valid
 };
 
-// Reads a PEM chain without decoding its keys, which is what makes OpenSSL's own reading slow. Other blocks
-// of the text, such as a private key, are skipped. Verifies nothing. A pure function.
+// Summarizes a PEM chain without decoding its keys, which is the slow part of OpenSSL's parser. Skips other
+// PEM blocks, such as a private key. Verifies nothing and has no side effects.
 [[nodiscard]] Result<CertificateSummary> summarize_certificates(std::string_view pem);
 
 }  // namespace meridian

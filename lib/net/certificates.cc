@@ -14,7 +14,7 @@
 namespace meridian {
 namespace {
 
-// Random, positive, and short enough for RFC 5280 section 4.1.2.2.
+// Sets a random positive serial number that is short enough for RFC 5280 section 4.1.2.2.
 bool set_serial(X509* certificate) {
   std::array<unsigned char, 20> bytes{};
   fill_random(bytes.data(), bytes.size());
@@ -38,7 +38,7 @@ bool add_extension(X509* certificate, X509* issuer, int kind, const std::string&
   return extension != nullptr && X509_add_ext(certificate, extension.get(), -1) == 1;
 }
 
-// Made as objects, not from a text in OpenSSL's syntax, in which a name could say more than itself.
+// Builds the names as objects, because a name could inject extra entries into OpenSSL's text syntax.
 bool add_names(X509* certificate, const std::vector<std::string>& names) {
   const GeneralNamesPtr list(GENERAL_NAMES_new());
   if (list == nullptr) return false;
@@ -61,7 +61,7 @@ bool add_names(X509* certificate, const std::vector<std::string>& names) {
   return X509_add1_ext_i2d(certificate, NID_subject_alt_name, list.get(), 0, 0) == 1;
 }
 
-// Below an authority stand its successors, each signed by the one before; see cross_sign().
+// The path length allows a chain of successor CAs, each signed by the previous one; see cross_sign().
 bool add_authority_extensions(X509* certificate, X509* issuer) {
   return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:TRUE,pathlen:8") &&
          add_extension(certificate, issuer, NID_key_usage, "critical,keyCertSign,cRLSign") &&
@@ -111,7 +111,7 @@ Result<std::string> cross_sign(const SigningCa& signer_pem, std::string_view aut
   X509* const issuer = signer->certificate.get();
   const X509Ptr made(X509_new());
   X509* const certificate = made.get();
-  // Not longer than either of the two.
+  // The cross-signed certificate expires no later than either CA.
   const ValidityPeriod validity{asn1_time_to_unix_ms(X509_get0_notBefore(subject.get())),
                                 std::min(asn1_time_to_unix_ms(X509_get0_notAfter(subject.get())),
                                          asn1_time_to_unix_ms(X509_get0_notAfter(issuer)))};

@@ -13,7 +13,8 @@
 namespace meridian {
 namespace {
 
-// Calls `take` for each object that `read` finds in the file. False: there is none, or one is broken.
+// Calls `take` for each object that `read` parses from the file. Returns false if there is none or any is
+// invalid.
 template <class Read, class Take>
 bool for_each_in_file(const std::string& file, Read read, Take take) {
   ERR_clear_error();
@@ -24,7 +25,7 @@ bool for_each_in_file(const std::string& file, Read read, Take take) {
     if (!take(next)) return false;
     has_any = true;
   }
-  // The end of a text is what OpenSSL calls a missing beginning.
+  // OpenSSL reports a clean end of file as PEM_R_NO_START_LINE.
   if (!has_any || ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) return false;
   ERR_clear_error();
   return true;
@@ -73,7 +74,7 @@ Result<std::shared_ptr<const ClientCaStore>> ClientCaStore::load(const std::stri
   if (Result<void> size = check_pem_file_size(crl_file); !size) return Failure(size.error());
   if (!for_each_in_file(ca_file, PEM_read_bio_X509, take_authority))
     return tls_failure("cannot use the CA certificates in " + ca_file);
-  // An authority that another one has signed may stand in the file alone.
+  // Allow an intermediate CA to be a trust anchor without its root.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
   const auto take_list = [&](X509_CRL* list) {
     std::array<unsigned char, 32> print{};
@@ -134,14 +135,14 @@ PresentedCertificate::VerifyResult PresentedCertificate::check_against(const Cli
   return wall_ms < until_ms ? VerifyResult::kValid : VerifyResult::kInvalid;
 }
 
-// So a connection outlasts a reload that brings a new revocation list or one more authority. A client may
-// have another certificate for these authorities: a failure is not final.
+// Verifies against changed CAs, so that a connection survives a reload that adds a CRL or a CA. A failure is
+// not final, because the client may have another certificate for these CAs.
 PresentedCertificate::VerifyResult PresentedCertificate::verify_chain_again(
     const ClientCaStore& authority) const {
   X509* const certificate = SSL_get0_peer_certificate(connection_);
   const X509StoreContextPtr context(X509_STORE_CTX_new());
   SSL_SESSION* const session = SSL_get_session(connection_);
-  // A resumed session has no chain of its own.
+  // A resumed session has no peer chain, so fall back to the issuers stored in the session.
   STACK_OF(X509)* chain = SSL_get_peer_cert_chain(connection_);
   const std::vector<X509Ptr> issuers = verified_issuers(session);
   const X509ListPtr noted(sk_X509_new_null());

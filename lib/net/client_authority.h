@@ -11,11 +11,10 @@ struct ssl_st;
 
 namespace meridian {
 
-// The authorities whose certificates the clients of a site show, with their revocation lists. Immutable; from
-// any thread.
+// The CAs and revocation lists against which a site verifies client certificates. Immutable and thread-safe.
 class ClientCaStore {
  public:
-  // Both files are PEM; `crl_file` may be empty. Errors name the file.
+  // Loads two PEM files; `crl_file` may be empty. Errors name the file.
   [[nodiscard]] static Result<std::shared_ptr<const ClientCaStore>> load(const std::string& ca_file,
                                                                          const std::string& crl_file);
   ClientCaStore();
@@ -23,9 +22,9 @@ class ClientCaStore {
   ClientCaStore(const ClientCaStore&) = delete;
   ClientCaStore& operator=(const ClientCaStore&) = delete;
 
-  // SHA-256 of the authorities and lists: the same at every edge that has the same files.
+  // Returns the SHA-256 of the CAs and CRLs, which is the same on every edge that has the same files.
   const std::string& digest() const { return digest_; }
-  // Makes the handshake ask for a certificate, and verify it. False: out of memory.
+  // Configures the handshake to request and verify a client certificate. Returns false if out of memory.
   bool request_client_certificate(ssl_st* connection) const;
 
  private:
@@ -35,7 +34,8 @@ class ClientCaStore {
   std::string digest_;
 };
 
-// The answer of one connection's client to the request for a certificate. On the connection's loop.
+// The certificate, if any, that a client presented on one connection, and its verification result. Use only
+// on the connection's event loop.
 class PresentedCertificate {
  public:
   enum class VerifyResult : std::uint8_t {
@@ -43,18 +43,21 @@ class PresentedCertificate {
     kMissing,
     kInvalid,
     kRevoked,
-    kNotAsked,  // the handshake was for other authorities, so a new one may end otherwise
+    kNotAsked,  // the handshake named other CAs, so a new handshake may succeed
   };
 
-  // `connection` has finished the handshake in which `asked_by` asked, and outlives this object's use.
+  // `connection` must have completed a handshake configured by `asked_by`, and must outlive all use of this
+  // object.
   PresentedCertificate(const ssl_st* connection, const ClientCaStore& handshake_cas);
 
   bool exists() const { return !der_base64_.empty(); }
-  // Verifies again only for another authority than the last one.
+  // Checks the certificate against `authority`. The result is cached, and the chain is verified again only if
+  // the CAs or CRLs changed.
   VerifyResult check_against(const ClientCaStore& authority, std::int64_t wall_ms) const;
-  // The certificate's common name, and the DNS names, e-mail addresses and URIs among its alternative names.
+  // Returns the certificate's common name, and the DNS names, e-mail addresses and URIs among its alternative
+  // names.
   const std::vector<std::string>& names() const { return names_; }
-  // As in RFC 4514, in printable ASCII.
+  // Returns the subject in RFC 4514 format, in printable ASCII.
   const std::string& subject() const { return subject_; }
   const std::string& der_base64() const { return der_base64_; }
 

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::int64_t kWithoutEnd = std::numeric_limits<std::int64_t>::max();
 
-// The time in digits, a line feed, and the issuers as PEM.
+// Returns the session's application data: the expiry time in decimal, a line feed, and the issuers as PEM.
 std::string_view session_app_data(SSL_SESSION* session) {
   void* data = nullptr;
   std::size_t size = 0;
@@ -24,7 +24,7 @@ std::string_view session_app_data(SSL_SESSION* session) {
   return {static_cast<const char*>(data), size};
 }
 
-// The operator has named the last authority of a chain, so it needs no list from its own issuer.
+// The trust anchor was configured by the operator, so it needs no CRL from its own issuer.
 int allow_anchor_without_crl(int is_ok, X509_STORE_CTX* context) {
   const int depth = X509_STORE_CTX_get_error_depth(context);
   if (is_ok == 1 || X509_STORE_CTX_get_error(context) != X509_V_ERR_UNABLE_TO_GET_CRL || depth == 0 ||
@@ -34,7 +34,7 @@ int allow_anchor_without_crl(int is_ok, X509_STORE_CTX* context) {
   return 1;
 }
 
-// Of the newest list that the certificate's issuer has made.
+// Returns the latest nextUpdate among the CRLs of the certificate's issuer.
 std::int64_t crl_expiry_ms(X509_STORE_CTX* context, const X509* certificate) {
   STACK_OF(X509_CRL)* const lists = X509_STORE_CTX_get1_crls(context, X509_get_issuer_name(certificate));
   std::int64_t until_ms = sk_X509_CRL_num(lists) > 0 ? 0 : kWithoutEnd;
@@ -49,7 +49,7 @@ std::int64_t crl_expiry_ms(X509_STORE_CTX* context, const X509* certificate) {
 }  // namespace
 
 bool verify_client_chain(X509_STORE_CTX* context, SSL_SESSION* session) {
-  // A ticket has room for 64 KiB, and must fit into the client's next hello.
+  // A ticket holds at most 64 KiB and must fit into the client's next ClientHello.
   constexpr std::size_t kMaxNoteBytes = 8 * 1024;
   X509_STORE_CTX_set_verify_cb(context, allow_anchor_without_crl);
   const bool is_valid = X509_verify_cert(context) == 1;

@@ -8,25 +8,25 @@
 
 #include "lib/net/x509.h"
 
-// The verification of the chain that a site's client shows. OpenSSL keeps only the first certificate in a
-// session, so a note in the session has the rest of the chain, and the time for which the verdict holds.
-// Tickets carry the note.
+// Verification of client certificate chains. OpenSSL keeps only the leaf certificate in a session, so the
+// intermediates and the expiry of the result are stored as session application data, which tickets carry.
 namespace meridian {
 
-// Verifies, with revocation lists for the whole chain if the store has some. Writes the note if that
-// succeeds.
+// Verifies the chain, checking every certificate against the store's CRLs if it has any. On success, stores
+// the result in the session.
 bool verify_client_chain(X509_STORE_CTX* context, SSL_SESSION* session);
 
-// When a certificate of the chain that was verified last, or one of its revocation lists, ends; since the
-// Unix epoch. 0: no chain was verified.
+// Returns the earliest expiry among the last verified chain's certificates and CRLs, in Unix milliseconds, or
+// 0 if no chain was verified.
 std::int64_t verified_until_ms(SSL_SESSION* session);
-// That chain without its first certificate.
+// Returns the intermediate certificates of the last verified chain.
 std::vector<X509Ptr> verified_issuers(SSL_SESSION* session);
 
-// For OpenSSL. The handshake goes on whatever the result is, which ShownCertificate has afterwards.
+// OpenSSL verification callback. Always lets the handshake continue; ShownCertificate reports the result
+// afterwards.
 int client_verify_callback(X509_STORE_CTX* context, void*);
-// For OpenSSL. Where the handshake asks for a certificate, only a session whose verdict still holds is
-// resumed: a client that had none may have one now.
+// OpenSSL ticket callback. If the handshake requests a client certificate, resumes only sessions whose
+// verification is still valid, because a client that had no certificate may have one now.
 SSL_TICKET_RETURN check_session_resumption(SSL* ssl, SSL_SESSION* session, const unsigned char*, std::size_t,
                                            SSL_TICKET_STATUS status, void*);
 

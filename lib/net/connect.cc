@@ -29,7 +29,8 @@ ErrorCode code_of(int error) {
   }
 }
 
-// One attempt: TCP, then TLS if asked for. Failures known at once are told soon, never inside connect().
+// One connection attempt: TCP, then TLS if requested. Immediate failures are reported asynchronously, never
+// inside connect().
 class Connecting final : public Operation, private FdHandler, private StreamHandler {
  public:
   Connecting(EventLoop& loop, const SocketAddress& address, const ConnectOptions& options,
@@ -55,7 +56,7 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     if (fd_ >= descriptor_limit() - kDescriptorsForOperators) return finish_soon(failure_of(EMFILE));
     const int one = 1;
     ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-    // A silent response, such as an event stream, would wait for ever for a machine that has gone.
+    // Enable TCP keepalive, or an idle response such as an event stream would wait forever on a dead peer.
     static_cast<void>(enable_tcp_keepalive(fd_));
     if (options_.source.valid() && options_.source.family() == address_.family()) bind_to_source();
     if (::connect(fd_, address_.raw(), address_.raw_size()) != 0 && errno != EINPROGRESS) {
@@ -65,7 +66,7 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     watch_->set_interest(false, true);
   }
 
-  // The port is chosen when it connects, so that one may serve for several destinations.
+  // Defers the choice of the local port until connect(), so that one port can serve several destinations.
   void bind_to_source() {
     SocketAddress source = options_.source;
     source.set_port(0);
@@ -101,7 +102,7 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
   }
 
   void on_readable() override {}
-  // The handshake is over, one way or the other.
+  // Called when the TLS handshake has succeeded or failed.
   void on_writable() override {
     if (!stream_->is_handshake_done()) {
       return finish(fail(ErrorCode::kTls, ErrorSource::kOrigin,
@@ -133,7 +134,7 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     soon_.schedule();
   }
 
-  // The call may destroy this operation.
+  // The callback may destroy this operation.
   void finish(Result<std::unique_ptr<Stream>> result) {
     timer_.cancel();
     watch_.reset();

@@ -14,25 +14,25 @@
 
 namespace meridian {
 
-// A running attempt; destroying it cancels it, and the callback is not called.
+// Handle of an asynchronous operation. Destroying it cancels the operation, and its callback is not called.
 class Operation {
  public:
   virtual ~Operation() = default;
 };
 
 struct ConnectOptions {
-  std::int64_t timeout_ms = 3000;         // TCP and TLS handshake together
-  std::shared_ptr<TlsClientContext> tls;  // nullptr: plain TCP
-  std::string server_name;                // SNI and the name to verify
-  // The address to connect from, for a machine that has several and is identified by this one. The port is
-  // ignored. If the machine does not have the address (any more), the kernel chooses.
+  std::int64_t timeout_ms = 3000;         // covers the TCP and TLS handshakes together
+  std::shared_ptr<TlsClientContext> tls;  // nullptr for plain TCP
+  std::string server_name;                // sent as SNI and verified against the certificate
+  // The local address to connect from, for a machine that has several and is identified by this one. The port
+  // is ignored. If the machine does not have the address, the kernel chooses one.
   SocketAddress source = {};
 };
 
 using ConnectCallback = std::function<void(Result<std::unique_ptr<Stream>>)>;
 
-// Opens outgoing streams. Connects, completes the TLS handshake, and calls back once, on the loop and never
-// inside connect() itself. The only state is that of the operations on each loop: any thread.
+// Opens outgoing streams. Connects, completes any TLS handshake, and calls back once on the event loop, never
+// synchronously. Thread-safe, because all state belongs to the operations.
 class Network {
  public:
   virtual ~Network() = default;
@@ -40,38 +40,38 @@ class Network {
                                                            const ConnectOptions& options,
                                                            ConnectCallback done) = 0;
 };
-// TCP connections of the kernel.
+// Returns the Network that uses real kernel TCP sockets.
 Network& system_network();
 
-// Connects through the network of the loop.
+// Connects using the event loop's Network.
 [[nodiscard]] std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
                                                  const ConnectOptions& options, ConnectCallback done);
 
-// Resolves host names without blocking, on one loop: by the hosts file, then by the name servers and search
-// domains of resolv.conf, both read again when they change; "localhost" needs neither. Answers are cached for
-// their TTL within [min, max], failures for one second. Concurrent questions for one name share a query. IPv4
-// addresses come first. An IP literal is returned unchanged. With port 0, a name such as
-// "_http._tcp.example.test" stands for the servers of its SRV records (RFC 2782): their addresses come with
-// their own ports, in the order in which a client should try them.
+// Non-blocking DNS resolver for one event loop. Consults the hosts file, then the name servers and search
+// domains of resolv.conf, and reloads both when they change; "localhost" needs neither. Answers are cached
+// for their TTL, clamped to [min, max], and failures for one second. Concurrent lookups of one name share a
+// query. IPv4 addresses come first. An IP literal is returned unchanged. With port 0, a name such as
+// "_http._tcp.example.test" is resolved by its SRV records (RFC 2782), yielding addresses with their ports in
+// the order in which to try them.
 //
-// The last good answer is kept beyond its TTL, so that origins can be reached while DNS is down (RFC 8767).
-// If a new query gets no answer, or none within kStaleAfterMs, the old addresses are returned, for
-// kMostStaleMs at most. After an answer that the name no longer exists, or has no address, they are returned
-// for kMostGoneMs: many such answers are withdrawn a moment later.
+// The last good answer is kept beyond its TTL, so that origins stay reachable while DNS is down (RFC 8767).
+// If a new query fails or takes longer than kStaleAfterMs, the stale addresses are returned, for up to
+// kMostStaleMs. After a negative answer they are returned for kMostGoneMs, because many such answers are
+// transient.
 class Resolver {
  public:
   // The outcome of a DNS query.
   struct LookupOutcome {
     enum class Status : std::uint8_t {
       kFound,
-      kNoSuchName,  // a server says that there is no such name, or no address of it
-      kRefused,     // no server answers questions about the name
-      kTimedOut,    // no answer in time
+      kNoSuchName,  // the name does not exist or has no address (NXDOMAIN or NODATA)
+      kRefused,     // every server refused or failed the query
+      kTimedOut,    // the query timed out
     };
     std::string_view name;
     Status end = Status::kFound;
     std::string_view why;  // empty for kFound
-    // Time since the TTL of the stale addresses in use ended; empty: there are none.
+    // How long ago the TTL of the stale addresses in use expired; nullopt if none are in use.
     std::optional<std::int64_t> out_of_date_ms;
     std::int64_t now_ms = 0;
   };
@@ -79,22 +79,22 @@ class Resolver {
     std::int64_t min_ttl_ms = 1000;
     std::int64_t max_ttl_ms = 300'000;
     std::int64_t timeout_ms = 3000;
-    std::string nameserver;  // "ip:port"; empty: those of resolv.conf
+    std::string nameserver;  // "ip:port"; if empty, the servers in resolv.conf are used
     std::string resolv_conf = "/etc/resolv.conf";
     std::string hosts_file = "/etc/hosts";
-    std::function<void(const LookupOutcome&)> on_lookup;  // on the resolver's loop; may be empty
+    std::function<void(const LookupOutcome&)> on_lookup;  // optional; called on the resolver's event loop
   };
   static constexpr std::int64_t kStaleAfterMs = 500;
   static constexpr std::int64_t kMaxStaleMs = 3 * 86'400'000;
   static constexpr std::int64_t kMaxStaleAfterNegativeMs = 30'000;
   static constexpr std::int64_t kFailureTtlMs = 1000;
-  // Number of names that are cached.
+  // Maximum number of cached names.
   static constexpr std::size_t kMaxCachedNames = 16'384;
 
   using Done = std::function<void(Result<std::vector<SocketAddress>>)>;
   static std::unique_ptr<Resolver> create(EventLoop& loop, const Options& options);
   virtual ~Resolver() = default;
-  // `done` may be called inside resolve() when the answer is known; then the operation is nullptr.
+  // Resolves a host. If the answer is already known, may call `done` synchronously and return nullptr.
   [[nodiscard]] virtual std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port,
                                                            Done done) = 0;
 };

@@ -30,7 +30,7 @@ class ConnectingToAny final : public Operation {
     running_.resize(addresses_.size());
     try_next();
   }
-  // Whoever asked may give up before the attempts do.
+  // If the caller cancels early, still record the addresses that did not respond in time.
   ~ConnectingToAny() override {
     for (std::size_t i = 0; i < running_.size() && i + 1 < tried_; ++i) {
       if (running_[i] != nullptr) unanswered_.add(addresses_[i], loop_.now_ms());
@@ -67,7 +67,7 @@ class ConnectingToAny final : public Operation {
     if (running() == 0) finish(Failure(std::move(error_)));
   }
 
-  // Those that were tried earlier and have not answered yet.
+  // Records the addresses that were tried before the successful one and have not responded.
   void record_unresponsive_before(std::size_t index) {
     if (addresses_.size() == 1) return;
     unanswered_.remove(addresses_[index]);
@@ -76,7 +76,7 @@ class ConnectingToAny final : public Operation {
     }
   }
 
-  // The call may destroy this operation.
+  // The callback may destroy this operation.
   void finish(Result<std::unique_ptr<Stream>> result) {
     next_.cancel();
     running_.clear();
@@ -90,7 +90,8 @@ class ConnectingToAny final : public Operation {
   const std::int64_t end_ms_;
   UnresponsiveAddresses& unanswered_;
   ConnectCallback done_;
-  std::vector<std::unique_ptr<Operation>> running_;  // by address; nullptr: not tried yet, or over
+  // Indexed like `addresses_`; nullptr if not started or finished.
+  std::vector<std::unique_ptr<Operation>> running_;
   std::size_t tried_ = 0;
   Error error_{};
   Timer next_;

@@ -9,8 +9,8 @@
 
 namespace meridian {
 
-// The addresses of a server that have not accepted a connection lately, so that only some connections try
-// them first. Any thread.
+// Remembers which addresses of a server recently failed to accept a connection, so that later connections try
+// them last. Thread-safe.
 class UnresponsiveAddresses {
  public:
   static constexpr std::int64_t kKeepMs = 10'000;
@@ -18,7 +18,7 @@ class UnresponsiveAddresses {
 
   void add(const SocketAddress& address, std::int64_t now_ms);
   void remove(const SocketAddress& address);
-  // Keeps the order otherwise.
+  // Moves recently failed addresses to the end, keeping the order otherwise.
   void move_unresponsive_last(std::vector<SocketAddress>& addresses, std::int64_t now_ms) const;
 
  private:
@@ -26,18 +26,18 @@ class UnresponsiveAddresses {
     SocketAddress address;
     std::int64_t until_ms;
   };
-  // Guards the notes. Held while a short list is read or changed.
+  // Guards the list of failed addresses. Held briefly to read or change it.
   mutable Mutex mutex_;
   std::vector<Entry> entries_ GUARDED_BY(mutex_);
 };
 
-// Connects to the first of a server's addresses that accepts. An address that does not answer does not hold
-// up the others, because the next address is tried in parallel after kNextAfterMs (RFC 8305 section 5).
-// options.timeout_ms is for all of them together. Fails with the error of the last address, unless that one
-// could not even be tried.
+// connect_any() connects to the first of a server's addresses that accepts. The next address is tried in
+// parallel after kNextAfterMs (RFC 8305 section 5), so an unresponsive address does not delay the others.
+// `options.timeout_ms` covers all attempts. On failure it reports the last address's error, unless that
+// address could not be tried at all.
 inline constexpr std::int64_t kAttemptDelayMs = 250;
 inline constexpr std::size_t kMaxParallelAttempts = 4;
-// `addresses` is not empty. `unanswered` outlives the operation.
+// `addresses` must not be empty. `unanswered` must outlive the operation.
 [[nodiscard]] std::unique_ptr<Operation> connect_any(EventLoop& loop, std::vector<SocketAddress> addresses,
                                                      const ConnectOptions& options,
                                                      UnresponsiveAddresses& unanswered, ConnectCallback done);

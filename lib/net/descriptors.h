@@ -4,18 +4,18 @@
 
 #include <climits>
 
-// The kernel gives each new descriptor the lowest number that is free: so the number of one that was opened
-// just now tells how many are in use, at the least.
+// The kernel gives each new file descriptor the lowest free number, so the number of a newly opened
+// descriptor is a lower bound on how many are in use.
 namespace meridian {
 
-// How many descriptors the process may have open.
+// Returns the maximum number of file descriptors that the process may have open.
 inline int descriptor_limit() {
   rlimit limit{};
   const bool is_known = ::getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < INT_MAX;
   return is_known ? static_cast<int>(limit.rlim_cur) : INT_MAX;
 }
 
-// The last few are for operators alone: outgoing connections do not take them.
+// File descriptors reserved for operators' connections. Outgoing connections never use them.
 inline constexpr int kDescriptorsForOperators = 16;
 
 }  // namespace meridian

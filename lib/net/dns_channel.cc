@@ -14,19 +14,20 @@
 namespace meridian {
 namespace {
 
-// How often each server is asked. c-ares waits twice as long the second time.
+// Attempts per server. c-ares doubles the timeout on the second attempt.
 constexpr int kRounds = 2;
 constexpr std::int64_t kSharesOfAllRounds = 3;
 // The largest UDP answer that passes everywhere without fragments (dnsflagday.net/2020).
 constexpr int kUdpBytes = 1232;
 
-// The library's own state, which has to be made before the first channel.
+// Initializes c-ares once, which must happen before the first channel is created. Returns false on failure.
 bool library_is_ready() {
   static const bool ready = ares_library_init(ARES_LIB_INIT_ALL) == ARES_SUCCESS;
   return ready;
 }
 
-// "0.0.0.0" stands for this machine, and its answers would come from another address than that.
+// Maps the wildcard address to loopback. "0.0.0.0" reaches this machine, but the replies would come from a
+// different source address.
 SocketAddress reachable(const SocketAddress& server) {
   if (!server.is_any()) return server;
   return SocketAddress::from_ip(server.family() == AF_INET ? "127.0.0.1" : "::1", server.port()).value();
@@ -85,7 +86,7 @@ int parse_srv_records(const unsigned char* packet, int size, DnsAnswer& answer) 
   for (const ares_srv_reply* record = records; record != nullptr; record = record->next) {
     std::string host = record->host;
     if (host.ends_with('.')) host.pop_back();
-    // "." says that the service is not offered (RFC 2782).
+    // A target of "." means that the service is not offered (RFC 2782).
     if (!host.empty() && record->port != 0 && answer.services.size() < DnsChannel::kMaxAddresses)
       answer.services.push_back({host, record->port, record->priority, record->weight});
   }
@@ -101,13 +102,14 @@ int code_of(DnsType type) {
 
 }  // namespace
 
-// Owned by the channel from ask() until the library calls back, which it does once for every query.
+// A pending query. The channel owns it from ask() until c-ares calls back, which happens exactly once per
+// query.
 struct DnsChannel::Question {
   DnsChannel& channel;
   std::string name;
   DnsType type;
   Done done;
-  std::int64_t until_ms;  // the end of its wait for a turn
+  std::int64_t until_ms;  // deadline for leaving the queue
   bool is_second = false;
 };
 
@@ -117,7 +119,7 @@ class DnsChannel::Socket final : private FdHandler {
   void want(bool readable, bool writable) { watch_.set_interest(readable, writable); }
 
  private:
-  // The library may close the socket, which destroys this object.
+  // c-ares may close the socket during this call, which destroys this object.
   void on_fd_ready(bool readable, bool writable) override {
     channel_.process_sockets(readable ? fd_ : ARES_SOCKET_BAD, writable ? fd_ : ARES_SOCKET_BAD);
   }
@@ -150,7 +152,8 @@ DnsChannel::DnsChannel(EventLoop& loop, const Options& options)
   int given = ARES_OPT_FLAGS | ARES_OPT_EDNSPSZ | ARES_OPT_TRIES | ARES_OPT_TIMEOUTMS | ARES_OPT_LOOKUPS |
               ARES_OPT_RESOLVCONF | ARES_OPT_SOCK_STATE_CB | ARES_OPT_NOROTATE;
 #ifdef ARES_OPT_QUERY_CACHE
-  // The library's cache, on by default since 1.31, would keep answers beyond `resolver.max_ttl`.
+  // Disable the c-ares query cache (on by default since 1.31), which would keep answers beyond
+  // `resolver.max_ttl`.
   settings.qcache_max_ttl = 0;
   given |= ARES_OPT_QUERY_CACHE;
 #endif
@@ -164,7 +167,7 @@ DnsChannel::DnsChannel(EventLoop& loop, const Options& options)
   CHECK(ares_set_servers_ports(channel_, nodes.data()) == ARES_SUCCESS);
 }
 
-// The library calls back for every open query, and closes its sockets.
+// ares_destroy() runs the callback of every pending query and closes the sockets.
 DnsChannel::~DnsChannel() { ares_destroy(channel_); }
 
 void DnsChannel::query(const std::string& name, DnsType type, Done done) {
@@ -181,7 +184,8 @@ void DnsChannel::send_queued_queries() {
   while (running_ < kMaxConcurrentQueries && !waiting_.empty()) {
     Question& next = *waiting_.front();
     waiting_.pop_front();
-    // While all servers are silent, more may come than can be asked.
+    // Fail queries that expired in the queue: while all servers time out, queries may arrive faster than they
+    // can be sent.
     if (loop_.now_ms() >= next.until_ms) {
       DnsAnswer late;
       late.error_text = "no answer from " + server_names_;
@@ -222,12 +226,12 @@ void DnsChannel::set_timer() {
   timer_.arm(std::int64_t{left.tv_sec} * 1000 + left.tv_usec / 1000 + 1);
 }
 
-// Whoever asked may destroy the channel, and the library does not survive that in here: they are told later.
+// Defers the caller's callback, because it may destroy the channel, which is unsafe inside a c-ares callback.
 void DnsChannel::on_answer(void* argument, int status, int timeouts, unsigned char* packet, int size) {
   auto& question = *static_cast<Question*>(argument);
   DnsChannel& channel = question.channel;
-  // A server that knows no EDNS says so to each query that is under way, and the library repeats only the
-  // first of these without it.
+  // A server without EDNS support answers every in-flight query with FORMERR, but c-ares retries only the
+  // first without EDNS. Retry the others here.
   if (status == ARES_EFORMERR && !std::exchange(question.is_second, true)) return channel.send(question);
   --channel.running_;
   if (timeouts > 0 && status != ARES_ETIMEOUT && channel.has_several_servers_)

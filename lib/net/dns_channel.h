@@ -17,37 +17,37 @@ struct ares_channeldata;
 
 namespace meridian {
 
-// Types of records that are asked for.
+// The DNS record types that can be queried.
 enum class DnsType : std::uint8_t { kA, kAaaa, kSrv };
 
 struct DnsAnswer {
   enum class Kind : std::uint8_t {
     kFound,
-    kNone,    // the name does not exist, or has no record of this type: an answer, and authoritative
-    kFailed,  // no answer, or one that does not concern the name
+    kNone,    // authoritative negative answer: the name does not exist, or has no record of this type
+    kFailed,  // no response, or a server error that is unrelated to the name
   };
   Kind kind = Kind::kFailed;
-  std::vector<SocketAddress> addresses;  // port 0
-  std::vector<ServiceRecord> services;   // of kSrv
+  std::vector<SocketAddress> addresses;  // resolved addresses, all with port 0
+  std::vector<ServiceRecord> services;   // results of an SRV query
   std::int64_t ttl_ms = 0;
-  std::string error_text;    // for kNone and kFailed
-  bool was_refused = false;  // kFailed: not by silence
+  std::string error_text;    // error description, set for kNone and kFailed
+  bool was_refused = false;  // with kFailed: the query failed with an error, not a timeout
 };
 
-// Sends queries to a fixed list of name servers by c-ares, whose sockets and timer live on the event loop.
-// The servers are asked in their order, the next one when the one before is silent or refuses. Queries go by
-// UDP with EDNS, and again by TCP when the answer is truncated. On its loop's thread. Destroying the channel
+// Sends DNS queries to a fixed list of name servers using c-ares, whose sockets and timer run on the event
+// loop. Servers are tried in order, moving on after a timeout or a refusal. Queries use UDP with EDNS, and
+// are retried over TCP if the answer is truncated. Use only on the loop's thread. Destroying the channel
 // cancels its queries.
 class DnsChannel {
  public:
   struct Options {
     std::vector<SocketAddress> servers;
-    std::int64_t timeout_ms = 3000;  // for all servers together
+    std::int64_t timeout_ms = 3000;  // total timeout across all servers
     bool tcp_only = false;
   };
-  // Addresses that are taken from one answer; further ones are left out.
+  // Maximum number of addresses read from one answer; the rest are ignored.
   static constexpr std::size_t kMaxAddresses = 256;
-  // Queries that run at the same time; further ones wait for their turn.
+  // Maximum number of concurrent queries; further queries are queued.
   static constexpr std::size_t kMaxConcurrentQueries = 256;
 
   DnsChannel(EventLoop& loop, const Options& options);
@@ -56,10 +56,10 @@ class DnsChannel {
   DnsChannel& operator=(const DnsChannel&) = delete;
 
   using Done = std::function<void(DnsAnswer)>;
-  // Calls back once, never inside ask(); the call may destroy the channel.
+  // Starts a query. `done` is called once, never from inside ask(), and may destroy the channel.
   void query(const std::string& name, DnsType type, Done done);
   bool idle() const { return questions_.empty() && answered_.empty(); }
-  // Whether another server had to answer because the first one was silent.
+  // Returns true if the first server timed out and a later server answered.
   bool first_server_timed_out() const { return first_server_timed_out_; }
 
  private:

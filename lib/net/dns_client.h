@@ -12,23 +12,23 @@
 
 namespace meridian {
 
-// Asks the name servers of resolv.conf, or the one that is configured, for one record type at a time. A
-// changed resolv.conf holds for the questions after the change. If the first server was silent, it comes last
-// for kAvoidMs, because each name of a search list would wait for it. Nothing is cached here. On its loop's
-// thread. Destroying the client cancels its queries.
+// Queries the name servers in resolv.conf, or a single configured server, for one record type at a time.
+// Changes to resolv.conf apply to later queries. If the first server times out, it is moved to the end for
+// kAvoidMs, because every name in a search list would otherwise wait for it. Does no caching. Use only on the
+// loop's thread. Destroying the client cancels its queries.
 class DnsClient {
  public:
   struct Options {
-    std::string nameserver;  // "ip:port": this one alone, without a search list
+    std::string nameserver;  // "ip:port"; if set, only this server is used, without a search list
     std::string resolv_conf;
     std::int64_t timeout_ms = 3000;
   };
   static constexpr std::int64_t kAvoidMs = 30'000;
   DnsClient(EventLoop& loop, Options options);
 
-  // See ResolvConf::full_names().
+  // Expands `name` with the search list; see ResolvConf::full_names().
   std::vector<std::string> expand_search_list(const std::string& name);
-  // See DnsChannel::ask(). `name` is a full one.
+  // Starts a query for the fully qualified `name`; see DnsChannel::ask().
   void query(const std::string& name, DnsType type, DnsChannel::Done done);
 
  private:
@@ -39,10 +39,11 @@ class DnsClient {
   const Options options_;
   FileWatch watch_;
   ResolvConf conf_;
-  std::vector<SocketAddress> servers_;                 // in the order that holds now
-  std::int64_t avoids_until_ms_ = 0;                   // 0: that of the configuration
-  std::unique_ptr<DnsChannel> channel_;                // nullptr: nothing was asked yet
-  std::vector<std::unique_ptr<DnsChannel>> outdated_;  // until their last question is answered
+  std::vector<SocketAddress> servers_;   // name servers in their current order of preference
+  std::int64_t avoids_until_ms_ = 0;     // when to restore the configured server order; 0 if it is in effect
+  std::unique_ptr<DnsChannel> channel_;  // nullptr before the first query
+  // Replaced channels, kept until their last query completes.
+  std::vector<std::unique_ptr<DnsChannel>> outdated_;
 };
 
 }  // namespace meridian

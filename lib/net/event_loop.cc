@@ -26,11 +26,11 @@ void ignore_sigpipe() {
 event_base* new_base() {
   event_config* config = event_config_new();
   if (config == nullptr) return nullptr;
-  // Other threads reach the loop only through its own queue, so libevent needs no locks. Its change list
-  // stays off: with it, a descriptor that another process still holds could stay in the epoll set after it is
-  // closed here.
+  // Other threads reach the loop only through its own queue, so libevent needs no locks. libevent's epoll
+  // changelist stays off: with it, a descriptor that another process still holds could stay in the epoll set
+  // after it is closed here.
   event_config_set_flag(config, EVENT_BASE_FLAG_NOLOCK);
-  // The loop's own timers wake it by a descriptor, so libevent need not know the time.
+  // The loop's timers wake it through a timerfd, so libevent does not need to cache the time.
   event_config_set_flag(config, EVENT_BASE_FLAG_NO_CACHE_TIME);
   event_base* base = event_base_new_with_config(config);
   event_config_free(config);
@@ -138,12 +138,13 @@ void EventLoop::update_cached_time() {
   time_is_fresh_ = true;
 }
 
-// A busy loop hardly ever gets here with another time, so it makes no system call for its timers.
+// Arms the timerfd for the next timer deadline. The deadline rarely changes between iterations of a busy
+// loop, so this rarely makes a system call.
 void EventLoop::set_wake_timer() {
   const std::int64_t next_ms = wheel_->next_ms();
   if (next_ms == wake_ms_) return;
   wake_ms_ = next_ms;
-  itimerspec when{};  // all zero: never
+  itimerspec when{};  // all zero disarms the timerfd
   if (next_ms != 0) {
     const std::int64_t delay_ms = std::max<std::int64_t>(next_ms - clock_.mono_ms(), 0);
     when.it_value.tv_sec = delay_ms / 1000;
@@ -158,8 +159,8 @@ void EventLoop::on_wake_timer() {
   wake_ms_ = 0;
 }
 
-// Work that is scheduled from here on waits for the next turn: a stream with endless input cannot hold the
-// loop.
+// Callbacks scheduled during this call wait for the next iteration, so a stream with endless input cannot
+// starve the loop.
 void EventLoop::run_deferred_calls() {
   if (deferred_calls_.next == &deferred_calls_) return;
   DeferredCallLink running;

@@ -22,7 +22,7 @@ class EventLoop;
 class Network;
 Network& system_network();  // see lib/net/connect.h
 
-// One link of a ring.
+// A node of the circular doubly linked list of deferred callbacks.
 struct DeferredCallLink {
   DeferredCallLink* prev = this;
   DeferredCallLink* next = this;
@@ -38,10 +38,10 @@ struct DeferredCallLink {
   }
 };
 
-// Runs its work once, soon: after the events of this turn when scheduled inside one, otherwise in the next
-// turn; never inside schedule(). For streams that hold buffered bytes, and for answers that must not arrive
-// inside the call that asked. Destroying the object cancels the work. On its loop's thread; the work may
-// destroy the object.
+// A deferred callback. Runs once after the I/O events of the current loop iteration, or in the next iteration
+// if scheduled outside one; never inside schedule(). Used by streams with buffered input, and for results
+// that must not be delivered re-entrantly. Destroying the object cancels the callback. Use only on the loop's
+// thread. The callback may destroy the object.
 class DeferredCall : private DeferredCallLink {
  public:
   DeferredCall(EventLoop& loop, std::function<void()> work);
@@ -59,17 +59,17 @@ class DeferredCall : private DeferredCallLink {
   std::function<void()> work_;
 };
 
-// The event loop of one thread: descriptors, timers, and work posted by other threads. Uses libevent's raw
-// events. Only post() and stop() may be called from other threads. Everything that lives on a loop (watches,
-// timers, streams) must be destroyed before it.
+// The event loop of one thread: file descriptors, timers, and work posted by other threads. Uses libevent's
+// raw events. Only post() and stop() may be called from other threads. Everything attached to a loop
+// (watches, timers, streams) must be destroyed before it.
 //
-// A turn is: wait, the descriptors that are ready, due timers, Soon work, batched sends, at_end_of_turn()
-// work.
+// Each iteration waits, then runs: ready descriptors, due timers, Soon callbacks, batched sends,
+// at_end_of_turn() callbacks.
 class EventLoop {
  public:
-  // Also sets SIGPIPE to be ignored, unless the program handles it: a write to a closed socket is an error
-  // value here and not a signal. The clock, the network and the source of random numbers are passed in here,
-  // for everything that lives on the loop; all outlive it.
+  // Creates a loop. Also ignores SIGPIPE unless the program handles it, so that a write to a closed socket
+  // returns an error. The clock, network and random source are shared by everything on the loop, and must
+  // outlive it.
   [[nodiscard]] static Result<std::unique_ptr<EventLoop>> create(const Clock& clock = system_clock(),
                                                                  Network& network = system_network(),
                                                                  Random& random = system_random());
@@ -77,24 +77,27 @@ class EventLoop {
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
 
-  // Runs until stop(). May be called again afterwards. A stop() that came before run() ends it after one
-  // turn.
+  // Runs until stop(), and may be called again afterwards. If stop() was called before run(), runs one
+  // iteration.
   void run();
-  // Handles what is ready now and returns; for tests that step by hand. Timers follow the injected clock.
+  // Runs one iteration without blocking, for tests that step the loop manually. Timers follow the injected
+  // clock.
   void run_once();
-  // The same for a loop on a simulated network: the turn asks the kernel for no descriptors.
+  // Like run_once(), for a loop on a simulated network: does not poll the kernel for I/O events.
   void run_once_simulated() EXCLUDES(posted_mutex_);
-  // Whether another turn would have work before the next timer is due, as far as the loop itself knows.
+  // Returns true if callbacks or sends are queued for the next iteration. Timers and I/O readiness are not
+  // considered.
   bool has_work() const EXCLUDES(posted_mutex_);
-  // From any thread.
+  // Makes run() return. Thread-safe.
   void stop();
-  // From any thread: `work` runs on the loop's thread, in order of posting. Many posts wake the loop once.
+  // Queues `work` to run on the loop's thread, in FIFO order. Thread-safe. Consecutive posts wake the loop
+  // only once.
   void post(std::function<void()> work);
-  // On the loop's thread: `work` runs once, after the events that are ready in this turn (used to write a
-  // turn's answers at once). Work that is added by such work runs at the end of the next turn.
+  // Runs `work` once at the end of this loop iteration (used to flush its responses together). Work added by
+  // such a callback runs at the end of the next iteration. Call only on the loop's thread.
   void at_end_of_iteration(std::function<void()> work);
 
-  // The time is read once per turn of the loop, so calling this costs nothing.
+  // Returns the monotonic time, which is cached once per loop iteration.
   std::int64_t now_ms() const { return now_ms_; }
   std::int64_t now_us() const { return now_us_; }
   std::int64_t wall_ms() const { return wall_ms_; }
@@ -105,24 +108,26 @@ class EventLoop {
   event_base* base() const { return base_; }
   TimerWheel& wheel() { return *wheel_; }
 
-  // Small messages of a turn are sent together from now on; see BatchedSend.
+  // Enables batching of the small sends of each loop iteration; see BatchedSend.
   void enable_send_batching();
-  // Returns nullptr if each connection sends by itself.
+  // Returns nullptr if send batching is disabled.
   SendBatch* send_batch() const { return send_batch_.get(); }
-  // Bodies from this size on are sent by sendfile(), smaller ones are copied. See measure_least_file_bytes().
+  // Bodies of at least this size are sent with sendfile(); smaller bodies are copied. See
+  // measure_least_file_bytes().
   static constexpr std::size_t kMinFileBytes = 16 * 1024;
   void set_min_sendfile_bytes(std::size_t bytes) { min_sendfile_bytes_ = bytes; }
   std::size_t min_sendfile_bytes() const { return min_sendfile_bytes_; }
 
-  // For code in lib/net that libevent calls directly: makes sure that this turn's time has been read.
+  // Reads the clock unless it was already read in this loop iteration. Used by lib/net code that libevent
+  // calls directly.
   void ensure_time_is_fresh() {
     if (!time_is_fresh_) update_cached_time();
   }
-  // Runs the scheduled Soon work now. For a descriptor's handler that produces many large answers at once:
-  // they go to the sockets while they are still in the processor's cache. Only on_fd() may call this, and the
-  // work must not destroy the owner of that handler.
+  // Runs the scheduled Soon callbacks now, so that an I/O handler that produces many large responses can send
+  // them while they are still in the CPU cache. Only on_fd() may call this, and the callbacks must not
+  // destroy the handler's owner.
   void run_deferred_calls();
-  // Scratch memory that any code on this loop may use within one call, never across calls.
+  // Size of the scratch buffer, which any code on this loop may use within one call, never across calls.
   static constexpr std::size_t kScratchBytes = 16384;
   char* scratch() { return scratch_.get(); }
 
@@ -133,7 +138,7 @@ class EventLoop {
   Result<void> open();
   void run_iteration(bool may_wait);
   void run_local_work();
-  bool has_local_work() const;  // besides what other threads have posted
+  bool has_local_work() const;  // excludes work posted by other threads
   bool has_posted_work() const EXCLUDES(posted_mutex_);
   void update_cached_time();
   void run_end_of_iteration();
@@ -141,7 +146,8 @@ class EventLoop {
   void run_posted();
   void set_wake_timer();
   void on_wake_timer();
-  // The start time for a deadline: the turn's time inside a turn, otherwise the clock's.
+  // Returns the time from which timer delays are measured: the cached time during a loop iteration, otherwise
+  // the clock's time.
   std::int64_t deadline_base_ms() const { return time_is_fresh_ ? now_ms_ : clock_.mono_ms(); }
 
   const Clock& clock_;
@@ -161,7 +167,7 @@ class EventLoop {
   std::unique_ptr<SendBatch> send_batch_;
   std::size_t min_sendfile_bytes_ = kMinFileBytes;
   std::unique_ptr<char[]> scratch_;
-  DeferredCallLink deferred_calls_;  // the sentinel of the ring of scheduled work
+  DeferredCallLink deferred_calls_;  // sentinel of the circular list of deferred callbacks
   std::vector<std::function<void()>> end_of_iteration_;
   std::vector<std::function<void()>> end_of_iteration_running_;
   std::atomic<bool> stopping_{false};
@@ -171,10 +177,10 @@ class EventLoop {
   std::vector<std::function<void()>> posted_running_;
 };
 
-// A deadline on a loop. Moving an armed timer to a later time costs one store, because the wheel checks again
-// at the old time. Cancelling costs the same. The resolution is 10 ms, and a timer never fires early by the
-// time of the turn that armed it. Destroying the timer cancels it. on_fire may destroy the timer or arm it
-// again.
+// A one-shot timer on an event loop. Postponing or cancelling an armed timer costs one store, because the
+// timer wheel rechecks it at the old deadline. The resolution is 10 ms; a timer never fires early relative to
+// the cached time of the iteration that armed it. Destroying the timer cancels it. on_fire may destroy or
+// re-arm the timer.
 class Timer {
  public:
   Timer(EventLoop& loop, std::function<void()> on_fire);
@@ -190,25 +196,25 @@ class Timer {
   EventLoop& loop_;
   std::function<void()> on_fire_;
   std::int64_t deadline_ms_ = 0;
-  std::int64_t slot_tick_ = 0;  // where the wheel holds it; 0: not in the wheel
+  std::int64_t slot_tick_ = 0;  // tick of the timer wheel slot that holds this timer; 0 if not in the wheel
   Timer* prev_ = nullptr;
   Timer* next_ = nullptr;
 };
 
-// Called when a descriptor is ready.
+// Receives the readiness events of a file descriptor.
 class FdHandler {
  public:
-  // May destroy the watch.
+  // Called when the descriptor is ready. May destroy the FdWatch.
   virtual void on_fd_ready(bool readable, bool writable) = 0;
 
  protected:
   ~FdHandler() = default;
 };
 
-// Watches a descriptor on a loop. Readiness is level-triggered and persistent. Asking for an event that is
-// already watched costs nothing. Reading is switched off only when data arrives that nobody wants, so a pause
-// between two reads costs nothing either. The watch does not own the descriptor; destroy the watch before
-// closing it.
+// Watches a file descriptor on a loop. Readiness is level-triggered and persistent. Requesting an event that
+// is already watched makes no system call. Read interest is removed lazily, only when unwanted data arrives,
+// so a pause between two reads is also free. Does not own the descriptor; destroy the watch before closing
+// it.
 class FdWatch {
  public:
   FdWatch(EventLoop& loop, int fd, FdHandler& handler);
@@ -228,7 +234,7 @@ class FdWatch {
   event* write_event_ = nullptr;
   bool want_read_ = false;
   bool want_write_ = false;
-  bool watching_read_ = false;  // the kernel watches this event, perhaps although it is not wanted
+  bool watching_read_ = false;  // registered with the kernel for reads, possibly while `want_read_` is false
   bool watching_write_ = false;
 };
 

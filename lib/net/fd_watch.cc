@@ -12,7 +12,7 @@ FdWatch::~FdWatch() {
   if (write_event_ != nullptr) event_free(write_event_);
 }
 
-// One event for each direction: changing the interest in one is then a single epoll_ctl.
+// Uses one libevent event per direction, so that changing the interest in either takes a single epoll_ctl.
 void FdWatch::set_event_enabled(event*& event, short kind, bool on) {
   if (on && event == nullptr) {
     event = event_new(loop_.base(), fd_, static_cast<short>(kind | EV_PERSIST), on_event, this);

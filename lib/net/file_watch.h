@@ -9,19 +9,20 @@ namespace meridian {
 struct FileStamp {
   std::int64_t changed_ns = 0;
   std::uint64_t inode = 0;
-  std::int64_t size = -1;  // there is no file
+  std::int64_t size = -1;  // -1 if the file does not exist
   bool operator==(const FileStamp&) const = default;
 
   static FileStamp from_path(const std::string& path);
 };
 
-// Notices that a file was changed, replaced, created or removed. On one loop's thread.
+// Detects by polling that a file was changed, replaced, created or removed. Not thread-safe.
 class FileWatch {
  public:
   explicit FileWatch(std::string path) : path_(std::move(path)) {}
 
   const std::string& path() const { return path_; }
-  // Whether the file differs from the last time; at first, whether there is one. Looks at most once a second.
+  // Returns true if the file has changed since the last call (on the first call, if it exists). Calls stat()
+  // at most once a second.
   bool changed(std::int64_t now_ms);
 
  private:

@@ -11,12 +11,12 @@
 
 namespace meridian {
 
-// Tells systemd that this process works, as long as all of its threads do (WatchdogSec in the unit). On the
-// main thread's loop; the other loops outlive it.
+// Sends systemd watchdog notifications (WatchdogSec in the unit) as long as all threads of the process are
+// responsive. Runs on the main thread's loop; the other loops must outlive it.
 class SystemdWatchdog {
  public:
-  // `interval_ms`: how often systemd expects the message; 0: never. `others_work`: whether the threads that
-  // have no loop have worked since it was last asked.
+  // `interval_ms` is systemd's watchdog interval; 0 disables notifications. `others_work` returns whether the
+  // threads without an event loop have made progress since its last call.
   SystemdWatchdog(EventLoop& main_loop, std::vector<EventLoop*> others, std::int64_t interval_ms,
                   std::function<bool()> others_work = nullptr);
 
@@ -26,7 +26,7 @@ class SystemdWatchdog {
   const std::vector<EventLoop*> others_;
   const std::int64_t interval_ms_;
   const std::function<bool()> others_work_;
-  // Shared with the loops that have yet to answer.
+  // Number of loops that have not yet answered the last liveness check. Shared with those loops.
   const std::shared_ptr<std::atomic<std::size_t>> pending_loops_ =
       std::make_shared<std::atomic<std::size_t>>(0);
   Timer timer_;

@@ -11,14 +11,15 @@
 
 namespace meridian {
 
-// The names of a hosts(5) file. On one loop's thread.
+// The name-to-address mappings of a hosts(5) file. Not thread-safe.
 class HostsFile {
  public:
   explicit HostsFile(std::string path) : watch_(std::move(path)) {}
 
   // Reads the file again if it has changed; checks at most once a second. A missing file has no names.
   void refresh(std::int64_t now_ms);
-  // Lower-case name; nullptr: not in the file. Port 0; IPv4 before IPv6.
+  // Returns the addresses of the lower-case `name` (IPv4 first, port 0), or nullptr if the file does not list
+  // it.
   const std::vector<SocketAddress>* find(const std::string& name) const;
 
  private:
@@ -29,7 +30,7 @@ class HostsFile {
   std::unordered_map<std::string, std::vector<SocketAddress>> names_;
 };
 
-// ASCII only, as DNS compares (RFC 4343).
+// Lower-cases ASCII letters only, as DNS name comparison does (RFC 4343).
 std::string lower_case(std::string_view name);
 
 }  // namespace meridian

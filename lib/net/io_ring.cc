@@ -23,7 +23,8 @@ int ring_register(int fd, unsigned what, const void* argument, unsigned count) {
   return static_cast<int>(::syscall(__NR_io_uring_register, fd, what, argument, count));
 }
 
-// Linux 5.4 and 5.5 have io_uring without plain reads and sends, and without a way to ask for them.
+// Returns true if the kernel supports `operation`. Linux 5.4 and 5.5 have io_uring but lack plain reads,
+// sends and the probe call.
 bool supports_operation(int fd, std::uint8_t operation) {
   constexpr unsigned kOperations = IORING_OP_RECV + 1;
   alignas(io_uring_probe) char memory[sizeof(io_uring_probe) + kOperations * sizeof(io_uring_probe_op)] = {};
@@ -49,7 +50,7 @@ Result<std::unique_ptr<IoRing>> IoRing::create(int file, unsigned entries) {
 
 Result<void> IoRing::open(int file, unsigned entries) {
   io_uring_params params{};
-  // Its thread looks for answers when it is in the kernel anyway.
+  // Process completions when this thread next enters the kernel, instead of interrupting it.
   params.flags = IORING_SETUP_COOP_TASKRUN;
   fd_ = ring_setup(entries, &params);
   if (fd_ < 0 && errno == EINVAL) {
@@ -97,7 +98,7 @@ IoRing::~IoRing() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-// Nullptr: the queue is full.
+// Returns nullptr if the submission queue is full.
 io_uring_sqe* IoRing::next_entry(std::uint8_t operation, std::uint64_t tag) {
   const unsigned tail = *submit_tail_;
   if (tail - load(submit_head_) > submit_mask_) return nullptr;
@@ -170,7 +171,7 @@ int IoRing::submit(unsigned wait_for) {
   return 0;
 }
 
-// The kernel looks at the queue only while submit() runs.
+// Rewinding the tail is safe, because the kernel reads the submission queue only during submit().
 std::optional<std::uint64_t> IoRing::pop_unsubmitted() {
   if (queued_ == 0) return std::nullopt;
   const unsigned tail = *submit_tail_ - 1;

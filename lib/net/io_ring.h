@@ -15,11 +15,12 @@
 
 namespace meridian {
 
-// One io_uring of one thread, either for reads of one file or for sends to sockets. The ring's descriptor is
-// readable while answers wait, so a loop watches it like a socket.
+// A single-threaded io_uring, used either to read one file or to send to sockets. The ring's descriptor is
+// readable while completions are pending, so an event loop can watch it like a socket.
 class IoRing {
  public:
-  // Fails where the kernel does not allow it. `file`: the one to read; kNoFile: the ring is for sends.
+  // create() takes the file to read, or kNoFile for a ring that sends. It fails if the kernel does not allow
+  // io_uring.
   static constexpr int kNoFile = -1;
   [[nodiscard]] static Result<std::unique_ptr<IoRing>> create(int file, unsigned entries);
   ~IoRing();
@@ -27,22 +28,23 @@ class IoRing {
   IoRing& operator=(const IoRing&) = delete;
 
   int descriptor() const { return fd_; }
-  // Returns false if the queue is full; call submit() first.
+  // Queues a read. Returns false if the submission queue is full; call submit() first.
   bool read(std::uint64_t offset, char* to, std::uint32_t bytes, std::uint64_t tag);
-  // The same for a send that never waits: its answer is there when submit() returns.
+  // Queues a non-blocking send, which has completed when submit() returns. Returns false if the submission
+  // queue is full.
   bool send(int socket, std::string_view bytes, std::uint64_t tag);
-  // The same for a message in two pieces, which the kernel reads from `pieces` until submit() returns.
+  // A two-buffer message for a vectored send(). Must stay valid until submit() returns.
   struct VectoredMessage {
     void set(std::string_view first, std::string_view second);
     std::array<iovec, 2> parts;
     msghdr header;
   };
   bool send(int socket, const VectoredMessage& pieces, std::uint64_t tag);
-  // Passes the queue to the kernel and waits for at least `wait_for` answers. Returns 0 or an errno.
+  // Submits the queued operations and waits for at least `wait_for` completions. Returns 0 or an errno.
   int submit(unsigned wait_for = 0);
 
-  // Withdraws an operation that the kernel has not accepted, and returns its tag. Call it until it returns
-  // nothing.
+  // Removes one operation that the kernel has not accepted, and returns its tag. Call repeatedly until it
+  // returns nullopt.
   std::optional<std::uint64_t> pop_unsubmitted();
 
   struct Completion {
@@ -65,7 +67,7 @@ class IoRing {
   std::size_t rings_bytes_ = 0;
   io_uring_sqe* entries_ = nullptr;
   std::size_t entries_bytes_ = 0;
-  // Variables shared between the kernel and this thread.
+  // Ring indexes and arrays shared between the kernel and this thread.
   unsigned* submit_head_ = nullptr;
   unsigned* submit_tail_ = nullptr;
   unsigned* submit_array_ = nullptr;
@@ -74,7 +76,7 @@ class IoRing {
   unsigned* done_tail_ = nullptr;
   io_uring_cqe* done_ = nullptr;
   unsigned done_mask_ = 0;
-  unsigned queued_ = 0;  // not yet submitted
+  unsigned queued_ = 0;  // operations queued but not yet submitted
 };
 
 }  // namespace meridian

@@ -6,8 +6,8 @@
 
 namespace meridian {
 
-// Lets the kernel find out within three minutes that a silent connection's other machine has gone. The
-// kernel's defaults take two hours. Connections accepted by a listening socket inherit this.
+// Enables TCP keepalive so that a dead peer is detected within three minutes, instead of the kernel's default
+// of two hours. Connections accepted from a listening socket inherit the settings.
 [[nodiscard]] inline bool enable_tcp_keepalive(int fd) {
   const int on = 1;
   const int idle_s = 120;

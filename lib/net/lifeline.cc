@@ -8,7 +8,7 @@ DestructionGuard::~DestructionGuard() {
   if (scope_ != nullptr) scope_->line_ = nullptr;
 }
 
-// g++ 12 does not see that the destructor takes the address back.
+// Suppress a false positive: g++ 12 does not see that the destructor clears the stored pointer.
 #if defined(__GNUC__) && !defined(__clang__)
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdangling-pointer"

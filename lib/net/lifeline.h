@@ -2,8 +2,9 @@
 
 namespace meridian {
 
-// A member of an object whose callbacks may destroy the object. During a callback, a Scope on the stack
-// notices the destruction, so that the code after the callback knows whether it may still use the object.
+// Detects that an object was destroyed by one of its own callbacks. The object holds this as a member and
+// puts a Scope on the stack around the callback; afterwards alive() reports whether the object may still be
+// used.
 class DestructionGuard {
  public:
   class Scope {
@@ -23,7 +24,7 @@ class DestructionGuard {
   ~DestructionGuard();
   DestructionGuard(const DestructionGuard&) = delete;
   DestructionGuard& operator=(const DestructionGuard&) = delete;
-  // Inside a callback.
+  // Returns true while a Scope is active, that is, during a callback.
   bool in_scope() const { return scope_ != nullptr; }
 
  private:

@@ -24,12 +24,14 @@ SocketAddress bound_address(int fd) {
   return ::getsockname(fd, raw, &size) == 0 ? SocketAddress::from_sockaddr(raw, size) : SocketAddress();
 }
 
-// Linux hands TCP_NODELAY and SO_KEEPALIVE down to each accepted connection, which saves two calls there.
+// Accepted connections inherit TCP_NODELAY and SO_KEEPALIVE on Linux, which saves two system calls per
+// connection.
 bool set_inherited_options(int fd) {
   return turn_on(fd, IPPROTO_TCP, TCP_NODELAY) && enable_tcp_keepalive(fd);
 }
 
-// [::] and 0.0.0.0 can then be listened on side by side, and no client shows as an IPv4-mapped address.
+// Sets IPV6_V6ONLY, so that [::] and 0.0.0.0 can both be bound and no client appears as an IPv4-mapped
+// address.
 bool set_v6_only(int fd, const SocketAddress& address) {
   return address.family() != AF_INET6 || turn_on(fd, IPPROTO_IPV6, IPV6_V6ONLY);
 }
@@ -49,7 +51,7 @@ Failure cannot_listen(const SocketAddress& address) {
 Result<void> ListenSocket::check_port_unused(const SocketAddress& address) {
   const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
   const ListenSocket socket(fd, address);
-  // The kernel reports a used port only to a socket that does not share it.
+  // Bind without SO_REUSEPORT, because only then does the kernel report that the port is in use.
   if (fd >= 0 && turn_on(fd, SOL_SOCKET, SO_REUSEADDR) && set_v6_only(fd, address) &&
       ::bind(fd, address.raw(), address.raw_size()) == 0)
     return {};

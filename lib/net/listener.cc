@@ -13,14 +13,14 @@
 namespace meridian {
 namespace {
 
-// Connections taken in one turn, so that a flood of them does not starve those that are being served.
+// Maximum accepts per loop iteration, so that a connection flood does not starve established connections.
 constexpr int kAcceptsPerIteration = 64;
 constexpr std::int64_t kPauseMs = 100;
 
 int open_reserve() { return ::open("/dev/null", O_RDONLY | O_CLOEXEC); }
 
-// One client's own misfortune (accept(2)): the next one may be fine. After anything else, most often a lack
-// of descriptors or memory, trying again at once would only spin.
+// Returns true if the accept(2) error affects only one connection, so the next accept may succeed. After
+// other errors, usually a lack of descriptors or memory, retrying at once would spin.
 bool is_per_connection_error(int error) {
   switch (error) {
     case EINTR:
@@ -67,7 +67,7 @@ class Listener::Impl final : private FdHandler {
     }
   }
 
-  // False when there is no more to take now.
+  // Returns false if no more connections can be accepted now.
   bool accept_one() {
     sockaddr_storage storage;
     socklen_t size = sizeof storage;
@@ -88,8 +88,8 @@ class Listener::Impl final : private FdHandler {
     return false;
   }
 
-  // Gives the connection the lowest number that is free, or closes it: -1. The number counts, as every later
-  // one is compared with it.
+  // Moves the connection to the lowest free descriptor number and returns it, or closes it and returns -1.
+  // The number matters because it is used to estimate descriptor usage.
   int move_below(int fd) {
     keeper_->free_descriptors();
     const int moved = ::fcntl(fd, F_DUPFD_CLOEXEC, 0);
@@ -98,14 +98,14 @@ class Listener::Impl final : private FdHandler {
     return moved;
   }
 
-  // The call may destroy this listener, so the function is held here until it has returned.
+  // Holds a reference to the callback during the call, because the callback may destroy this listener.
   void hand_out(int fd, const SocketAddress& peer) {
     const std::shared_ptr<OnSocket> on_socket = on_socket_;
     if (!(*on_socket)(fd, peer)) ++errors_;
   }
 
-  // Gives up the descriptor kept for this moment to take one client and close on it, which tells it more than
-  // silence.
+  // Temporarily frees the spare descriptor to accept one client and close its connection, so that the client
+  // fails fast instead of hanging.
   void shed_one() {
     if (reserve_fd_ < 0) return;
     ::close(reserve_fd_);

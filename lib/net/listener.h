@@ -11,13 +11,13 @@ namespace meridian {
 
 class TlsServerContext;
 
-// A listening socket, made before workers start (and handed over to a new process on upgrade). SO_REUSEPORT,
-// one for each worker. Owns the descriptor.
+// A listening socket with SO_REUSEPORT, one per worker. Created before the workers start, and passed to the
+// new process on upgrade. Owns the descriptor.
 class ListenSocket {
  public:
-  // Whether another socket may already use the port. The kernel then distributes connections between them,
-  // even to other programs of this user. A program that starts can therefore check whether the port is in
-  // use.
+  // Whether other sockets may already be bound to the port. With SO_REUSEPORT the kernel would spread
+  // connections across them, even to other programs of the same user, so kFree first checks that the port is
+  // unused.
   enum class PortSharing : std::uint8_t { kFree, kShared };
   static constexpr int kBacklog = 4096;
   [[nodiscard]] static Result<ListenSocket> open(const SocketAddress& address, int backlog = kBacklog,
@@ -30,7 +30,7 @@ class ListenSocket {
   ListenSocket& operator=(ListenSocket&& other) noexcept;
   ~ListenSocket();
   int fd() const { return fd_; }
-  const SocketAddress& address() const { return address_; }  // with the port that the kernel chose
+  const SocketAddress& address() const { return address_; }  // includes the port that the kernel chose
 
  private:
   ListenSocket(int fd, SocketAddress address) : fd_(fd), address_(address) {}
@@ -38,34 +38,33 @@ class ListenSocket {
   SocketAddress address_;
 };
 
-// Keeps descriptors free for others than the clients of a listener. Called on its loop.
+// Reserves file descriptors so that a listener's clients cannot use them all. Called on the listener's loop.
 class DescriptorReserve {
  public:
-  // Descriptors from this number on are the reserve; see lib/net/descriptors.h.
+  // Returns the lowest reserved descriptor number; see lib/net/descriptors.h.
   virtual int first_reserved_fd() const = 0;
-  // Closes connections that can be spared. The client then gets the lowest free number, which may be a
+  // Closes expendable connections. The new client then gets the lowest free descriptor, which may be a
   // reserved one.
   virtual void free_descriptors() = 0;
-  // A client was turned away, as there is no descriptor for it.
+  // Called when a client was rejected because no descriptor was available.
   virtual void on_client_rejected() = 0;
 
  protected:
   ~DescriptorReserve() = default;
 };
 
-// Accepts on one loop and hands out streams. With a TLS context the stream is TLS. When descriptors run out
-// it pauses for a while instead of spinning, and counts. Destroying it stops accepting; the socket stays
-// open.
+// Accepts connections on one loop and passes them to a callback as streams (TLS streams if there is a TLS
+// context). When descriptors run out, it counts the error and pauses instead of spinning. Destroying it stops
+// accepting; the socket stays open.
 class Listener {
  public:
   using OnStream = std::function<void(std::unique_ptr<Stream>)>;
-  // `tls` may be nullptr; it is asked for at each accept, so that a reload of certificates takes effect at
-  // once.
-  // `keeper` outlives it; nullptr: clients may have all descriptors.
+  // `tls` may be nullptr; it is consulted on each accept, so reloaded certificates take effect at once.
+  // `keeper` must outlive the listener; if it is nullptr, clients may use all descriptors.
   Listener(EventLoop& loop, const ListenSocket& socket, std::shared_ptr<TlsServerContext> tls,
            OnStream on_stream, DescriptorReserve* reserve = nullptr);
-  // Hands out the descriptors themselves, which are connected and do not block. False: no stream could be
-  // made, and the listener still exists.
+  // Receives each accepted, non-blocking descriptor. Returns false if no stream could be created, in which
+  // case it must not have destroyed the listener.
   using OnSocket = std::function<bool(int fd, const SocketAddress& peer)>;
   Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, DescriptorReserve* reserve);
   ~Listener();

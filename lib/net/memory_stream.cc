@@ -11,12 +11,12 @@ namespace {
 
 class MemoryStream;
 
-// The shared part of two ends: one pipe for each direction.
+// The buffer for one direction, shared by both ends of the stream.
 struct Pipe {
   std::string bytes;
   std::size_t window_bytes = 0;
-  bool ended = false;  // the writer wrote its last
-  bool reset = false;  // the writer broke off
+  bool ended = false;  // the writer has shut down its side
+  bool reset = false;  // the writer has reset the connection
   bool reader_gone = false;
   MemoryStream* reader = nullptr;
   MemoryStream* writer = nullptr;
@@ -52,7 +52,7 @@ class MemoryStream final : public Stream {
   bool stale() const override { return can_read(); }
   int fd() const override { return -1; }
 
-  // Calls the handler soon when something that it wants is so; also called by the other end.
+  // Schedules the handler if a requested event is ready. Also called by the other end.
   void check_readiness() {
     if ((want_read_ && can_read()) || (want_write_ && can_write())) soon_.schedule();
   }

@@ -10,8 +10,8 @@
 #include "lib/net/x509.h"
 
 #if defined(MERIDIAN_SANITIZED)
-// OpenSSL orders its threads by atomic operations, which the sanitizer does not see in a library that was
-// built without it.
+// OpenSSL synchronizes with atomics, which ThreadSanitizer cannot see in an uninstrumented library. Suppress
+// the false reports.
 extern "C" const char* known_races() __asm__("__tsan_default_suppressions");
 extern "C" const char* known_races() { return "called_from_lib:libcrypto.so\ncalled_from_lib:libssl.so\n"; }
 #endif
@@ -19,8 +19,8 @@ extern "C" const char* known_races() { return "called_from_lib:libcrypto.so\ncal
 namespace meridian {
 namespace {
 
-// AEAD with forward secrecy only (RFC 9325 section 4.2). AES-128 first: as safe here, and faster than
-// AES-256; a client that puts ChaCha20 first (no AES in its hardware) gets it.
+// AEAD with forward secrecy only (RFC 9325 section 4.2). AES-128 comes first because it is faster than
+// AES-256 and as safe here. Clients that prefer ChaCha20 (no AES hardware) get ChaCha20.
 constexpr const char* kTls12Ciphers =
     "ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-AES256-GCM-SHA384:"
     "ECDHE-RSA-AES256-GCM-SHA384:ECDHE-ECDSA-CHACHA20-POLY1305:ECDHE-RSA-CHACHA20-POLY1305";
@@ -61,9 +61,8 @@ Result<void> set_common_options(SSL_CTX* context, const std::string& min_version
   SSL_CTX_set_min_proto_version(context, min_version == "1.3" ? TLS1_3_VERSION : TLS1_2_VERSION);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
                                    SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
-  // A partial write tells what was taken; the buffer may move because bodies are queued by reference; idle
-  // connections give their 16 KiB buffers back. Reading ahead takes the header and the body of a record in
-  // one system call.
+  // Allow partial writes, let the write buffer move (bodies are queued by reference), and free the 16 KiB
+  // buffers of idle connections. Read-ahead fetches a record's header and body in one system call.
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                 SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_read_ahead(context, 1);

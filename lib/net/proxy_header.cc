@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view kProxyText = "PROXY ";
 constexpr std::string_view kProxyBinary{"\r\n\r\n\0\r\nQUIT\n", 12};
 
-// An IPv4 client that a balancer took on an IPv6 socket is an IPv4 client.
+// Builds a complete header, converting an IPv4-mapped client address to plain IPv4.
 ProxyHeader whole_proxy_header(std::size_t size, const SocketAddress& client) {
   const bool is_mapped =
       client.family() == AF_INET6 &&
@@ -30,7 +30,7 @@ std::optional<SocketAddress> proxy_text_address(std::string_view ip, std::string
   return *address;
 }
 
-// "PROXY TCP4 192.0.2.1 192.0.2.2 50000 443\r\n"
+// Parses a version 1 header, such as "PROXY TCP4 192.0.2.1 192.0.2.2 50000 443" followed by CRLF.
 ProxyHeader parse_proxy_text(std::string_view bytes) {
   constexpr std::size_t kLongestLine = 107;
   const std::size_t feed = bytes.substr(0, kLongestLine).find('\n');
@@ -50,7 +50,8 @@ ProxyHeader parse_proxy_text(std::string_view bytes) {
   return whole_proxy_header(feed + 1, *client);
 }
 
-// Two addresses, then two ports; the client's first.
+// Returns the client's address from a version 2 address block, which holds two addresses and then two ports,
+// each with the client's first.
 SocketAddress proxy_binary_address(std::string_view addresses, bool is_v6) {
   if (is_v6) {
     sockaddr_in6 v6{};

@@ -8,24 +8,25 @@
 
 namespace meridian {
 
-// The header by which a load balancer names the client of a connection: HAProxy's PROXY protocol, version 1
-// (text) and version 2 (binary).
+// The header with which a load balancer passes on the client's address: HAProxy's PROXY protocol, version 1
+// (text) or version 2 (binary).
 struct ProxyHeader {
   static constexpr std::size_t kMaxBytes = 4096;
 
   enum class Kind : std::uint8_t {
-    kPartial,  // all bytes so far belong to a header, and more must come
+    kPartial,  // a valid prefix of a header; more bytes are needed
     kComplete,
-    kMissing,  // the bytes begin with something else
+    kMissing,  // the data does not start with a PROXY header
     kMalformed,
   };
   Kind kind = Kind::kPartial;
-  std::size_t size = 0;  // of a whole header
-  // Not valid where the balancer speaks for itself (LOCAL), or its client has no IP address.
+  std::size_t size = 0;  // header length in bytes, set for kWhole
+  // The client's address. Invalid for the load balancer's own connections (LOCAL), and for clients without an
+  // IP address.
   SocketAddress client = {};
 };
 
-// Reads the first bytes of a connection. Skips the additions of version 2 (TLVs). A pure function.
+// Parses a PROXY header from the first bytes of a connection. Ignores version 2 TLVs.
 ProxyHeader parse_proxy_header(std::string_view bytes);
 
 }  // namespace meridian

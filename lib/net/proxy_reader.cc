@@ -29,13 +29,13 @@ ProxyHeaderReader::~ProxyHeaderReader() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-// Looks at the bytes first, so that it takes none that belong to TLS or HTTP.
+// Peeks before reading, so that no TLS or HTTP bytes are consumed.
 void ProxyHeaderReader::on_fd_ready(bool, bool) {
   char* const bytes = loop_.scratch();
   const std::size_t before = partial_header_.copy(bytes, partial_header_.size());
   const ssize_t got = ::recv(fd_, bytes + before, ProxyHeader::kMaxBytes - before, MSG_PEEK);
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
-  // A balancer that only connects and leaves checks the edge's health.
+  // A connection that closes without sending data is a load balancer's health check, not an error.
   if (got <= 0)
     return partial_header_.empty() ? finish(-1, balancer_) : reject_connection("proxy-header-broken");
   const std::string_view seen(bytes, before + static_cast<std::size_t>(got));

@@ -11,13 +11,13 @@
 
 namespace meridian {
 
-// Takes the PROXY header off a connection that has just been accepted, and leaves what follows in the socket.
-// On one loop. Destroying it closes the connection, unless that was handed on.
+// Reads the PROXY header from a newly accepted connection, leaving the following bytes in the socket. Runs on
+// one loop. Destroying it closes the connection, unless the descriptor was already passed to the callback.
 class ProxyHeaderReader final : private FdHandler {
  public:
-  // Gets the descriptor and the client's address, or -1 if the connection has ended. May destroy the reader.
+  // Receives the descriptor (-1 if the connection ended) and the client's address. May destroy the reader.
   using Done = std::function<void(ProxyHeaderReader& reader, int fd, const SocketAddress& client)>;
-  // Takes `fd`. `watcher` outlives the reader. `done` is never called inside the constructor.
+  // Takes ownership of `fd`. `watcher` must outlive the reader. `done` is never called from the constructor.
   ProxyHeaderReader(EventLoop& loop, int fd, const SocketAddress& balancer, std::int64_t timeout_ms,
                     RejectionListener& watcher, Done done);
   ~ProxyHeaderReader();
@@ -34,7 +34,7 @@ class ProxyHeaderReader final : private FdHandler {
   const SocketAddress balancer_;
   RejectionListener& watcher_;
   Done done_;
-  std::string partial_header_;  // the beginning of a header that comes in pieces
+  std::string partial_header_;  // bytes of an incomplete header consumed so far
   std::optional<FdWatch> watch_;
   Timer timer_;
 };

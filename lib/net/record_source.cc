@@ -23,7 +23,8 @@ TlsRecordSplitter::Record TlsRecordSplitter::peek(std::size_t least) {
   return {scratch_, coalesce_parts(least)};
 }
 
-// Of a large part only so much is copied that whole records remain of it, to be taken where they lie.
+// Coalesces buffers into the scratch buffer. Copies only enough of a large buffer that its remainder is a
+// whole number of records, which can be sent in place.
 std::size_t TlsRecordSplitter::coalesce_parts(std::size_t least) {
   std::size_t size = 0;
   std::size_t offset = offset_;

@@ -6,13 +6,13 @@
 
 namespace meridian {
 
-// Cuts the parts of one write into TLS records of at most 16 KiB (RFC 8446 section 5.1): large parts are used
-// in place, small parts are copied together so that they share a record.
+// Splits the buffers of one write into TLS records of at most 16 KiB (RFC 8446 section 5.1). Large buffers
+// are used in place; small buffers are coalesced so that they share a record.
 class TlsRecordSplitter {
  public:
   static constexpr std::size_t kRecordBytes = 16384;
 
-  // `scratch` holds kRecordBytes.
+  // `scratch` must have space for kRecordBytes.
   TlsRecordSplitter(const iovec* parts, int count, char* scratch)
       : part_(parts), end_(parts + count), scratch_(scratch) {
     skip_empty();
@@ -20,10 +20,10 @@ class TlsRecordSplitter {
 
   struct Record {
     const char* data = nullptr;
-    std::size_t size = 0;  // 0: nothing is left
+    std::size_t size = 0;  // 0 if no data is left
   };
-  // Returns the next record without removing it. The record has at least `least` bytes if that many are left:
-  // OpenSSL requires that a record it could not send completely is offered again with at least as many bytes.
+  // Returns the next record without consuming it. The record has at least `least` bytes if that many remain,
+  // because OpenSSL requires a retried write to be at least as long as the original.
   Record peek(std::size_t least);
   void consume(std::size_t bytes);
 
@@ -33,7 +33,7 @@ class TlsRecordSplitter {
 
   const iovec* part_;
   const iovec* end_;
-  std::size_t offset_ = 0;  // into *part_
+  std::size_t offset_ = 0;  // read offset within *part_
   char* scratch_;
 };
 

@@ -25,7 +25,7 @@ void add_server(ResolvConf& conf, std::string_view text) {
   if (address && conf.servers.size() < ResolvConf::kMaxServers) conf.servers.push_back(*address);
 }
 
-// The last such line counts.
+// Replaces the search list, since only the last "search" or "domain" line applies.
 void set_domains(ResolvConf& conf, const std::vector<std::string_view>& words) {
   conf.domains.clear();
   for (std::size_t i = 1; i < words.size() && conf.domains.size() < ResolvConf::kMaxDomains; ++i) {

@@ -8,24 +8,25 @@
 
 namespace meridian {
 
-// The settings of resolv.conf(5) that a resolver uses. The file's "timeout", "attempts" and "rotate" have no
-// effect: the resolver's own deadline counts, and the order of the servers always holds.
+// The resolv.conf(5) settings that the resolver uses. The "timeout", "attempts" and "rotate" options are
+// ignored: the resolver has its own deadline and does not rotate servers.
 struct ResolvConf {
-  // The limits of resolv.conf(5), and one for search domains.
+  // Limits on name servers and ndots as in resolv.conf(5), plus a limit on search domains.
   static constexpr std::size_t kMaxServers = 3;
   static constexpr std::size_t kMaxDomains = 16;
   static constexpr std::size_t kMaxDots = 15;
 
-  std::vector<SocketAddress> servers;  // never empty: without any, the one of this machine
-  std::vector<std::string> domains;    // of "search" or "domain"
-  std::size_t dots = 1;                // "ndots"
-  bool tcp_only = false;               // "use-vc"
+  std::vector<SocketAddress> servers;  // never empty; defaults to 127.0.0.1
+  std::vector<std::string> domains;    // search list, from the "search" or "domain" line
+  std::size_t dots = 1;                // the "ndots" option
+  bool tcp_only = false;               // the "use-vc" option
 
-  // "nameserver" may also have a port, as in "127.0.0.1:5353". Skips what it cannot read.
+  // Parses resolv.conf text, skipping invalid entries. A "nameserver" may include a port, as in
+  // "127.0.0.1:5353".
   static ResolvConf parse(std::string_view text);
 
-  // The names to ask for, one behind the other, until one of them has addresses. A name that ends with a dot
-  // stands for itself alone; one with fewer dots than `dots` is looked for below the search domains first.
+  // Returns the fully qualified names to try for `name`, in order. A name with a trailing dot is not
+  // expanded; a name with fewer than `dots` dots is tried in the search domains first.
   std::vector<std::string> expand_search_list(std::string_view name) const;
 };
 

@@ -12,12 +12,13 @@ namespace meridian {
 namespace {
 
 constexpr std::size_t kLongestName = 253;  // RFC 1035 section 2.3.4, as text
-// With IPv4 addresses in hand, how much longer to wait for IPv6 ones (RFC 8305 section 3 names 50 ms).
+// How long to wait for IPv6 addresses once IPv4 addresses have arrived (RFC 8305 section 3 recommends 50 ms).
 constexpr std::int64_t kOtherFamilyMs = 50;
 
 using Addresses = std::vector<SocketAddress>;
 
-// One who waits; shared by the entry and the operation that the caller holds, whose end empties `done`.
+// A caller waiting for a lookup. Shared by the cache entry and the caller's Operation, whose destructor
+// clears `done`.
 struct Waiter {
   Resolver::Done done;
   std::uint16_t port = 0;
@@ -39,7 +40,7 @@ Addresses with_port(Addresses addresses, std::uint16_t port) {
   return addresses;
 }
 
-// RFC 6761 section 6.3.
+// Names under "localhost" always resolve to loopback (RFC 6761 section 6.3).
 bool is_localhost(const std::string& name) { return name == "localhost" || name.ends_with(".localhost"); }
 
 Addresses localhost() {
@@ -55,24 +56,24 @@ struct Entry {
         grace_timer(loop, std::move(on_patience)) {}
 
   const std::string name;
-  Addresses addresses;             // the last good answer
-  std::string found_as;            // the full name that has them
-  std::int64_t good_until_ms = 0;  // of `addresses`, by TTL
-  std::int64_t gone_until_ms = 0;  // of `addresses`, after the news that the name is gone; 0: no such news
-  std::int64_t refresh_at_ms = 0;  // until then what is known is given as it is
-  std::string failure;             // why there is nothing newer; empty after a whole answer
+  Addresses addresses;             // addresses from the last successful lookup
+  std::string found_as;            // fully qualified name that resolved to `addresses`
+  std::int64_t good_until_ms = 0;  // when the TTL of `addresses` expires
+  std::int64_t gone_until_ms = 0;  // when to drop `addresses` after a negative answer; 0 if there was none
+  std::int64_t refresh_at_ms = 0;  // the cached result is served without a new query until this time
+  std::string failure;             // why the last lookup failed; empty after a complete answer
   std::vector<std::shared_ptr<Waiter>> waiters;
-  std::vector<std::string> full_names;  // to ask for, until one has addresses
-  std::size_t name_index = 0;           // which of them the question that runs is about
-  std::uint64_t round = 0;              // tells a late answer from one to the question that runs
-  int open_questions = 0;               // 0: no question runs
+  std::vector<std::string> full_names;  // search list candidates, tried until one has addresses
+  std::size_t name_index = 0;           // index into `full_names` of the running query
+  std::uint64_t round = 0;              // query generation, used to ignore late answers
+  int open_questions = 0;               // number of A and AAAA queries in flight
   DnsAnswer v4;
   DnsAnswer v6;
   Timer deadline;
-  Timer grace_timer;  // with something in hand, how long to wait for better
+  Timer grace_timer;  // limits the wait for a better answer when usable addresses are available
 };
 
-// Of a question without a whole answer: what says most about why.
+// Returns whichever of the A and AAAA answers best explains a failed lookup.
 const DnsAnswer& worse_answer(const Entry& entry) {
   const auto failed = [](const DnsAnswer& answer) { return answer.kind == DnsAnswer::Kind::kFailed; };
   return failed(entry.v6) && !failed(entry.v4) ? entry.v6 : entry.v4;
@@ -152,7 +153,7 @@ Entry& DnsResolver::entry_of(const std::string& name) {
   return *entries_.emplace(name, std::move(entry)).first->second;
 }
 
-// Drops the name with the oldest answer among those without waiting requests.
+// If the cache is full, evicts the entry that expires first among those without a running query.
 void DnsResolver::evict_if_full() {
   if (entries_.size() < kMaxCachedNames) return;
   auto oldest = entries_.end();
@@ -169,8 +170,8 @@ bool DnsResolver::has_usable_addresses(const Entry& entry) const {
          (entry.gone_until_ms == 0 || now_ms < entry.gone_until_ms);
 }
 
-// Answers from the cache: with fresh addresses, with a recent failure, or, while DNS is down, at once with
-// old addresses.
+// Answers from the cache if possible: with fresh addresses, a recent failure, or stale addresses while DNS is
+// failing. Returns false if the caller must wait.
 bool DnsResolver::answer_from_cache(const Entry& entry, std::uint16_t port, const Done& done) {
   const bool fresh = loop_.now_ms() < entry.refresh_at_ms;
   const bool failing = !entry.failure.empty();
@@ -205,8 +206,8 @@ void DnsResolver::query_next_name(Entry& entry) {
   }
 }
 
-// A name that has worked may be missing for a moment. Another one of the search list, which a wildcard may
-// stand for, must not take its place then.
+// Returns true if the next search list candidate should be tried. A name that resolved before and is briefly
+// missing must not be replaced by a later candidate, which might match a wildcard record.
 bool DnsResolver::should_try_next_name(const Entry& entry) const {
   using Kind = DnsAnswer::Kind;
   if (entry.v4.kind == Kind::kFound || entry.v6.kind == Kind::kFound) return false;
@@ -230,8 +231,8 @@ void DnsResolver::on_answer(const std::string& name, std::uint64_t round, DnsTyp
   if (addresses && type == DnsType::kA) entry.grace_timer.arm(kOtherFamilyMs);
 }
 
-// Either IPv4 addresses have come and IPv6 is late, or nothing has come and old addresses are at hand: those
-// who wait get them, while the question goes on.
+// Stops waiting: completes the lookup if only the AAAA answer is late, and otherwise serves stale addresses
+// to the waiters while the query continues.
 void DnsResolver::on_grace_timeout(const std::string& name) {
   Entry& entry = *entries_.at(name);
   if (entry.v4.kind == DnsAnswer::Kind::kFound) return finish_lookup(entry);
@@ -264,7 +265,8 @@ void DnsResolver::store_answer(Entry& entry) {
   entry.refresh_at_ms = now_ms + kFailureTtlMs;
 }
 
-// A family that has got no answer keeps its old addresses: the machine may reach the origin by these alone.
+// Stores the new addresses. A family whose query failed keeps its old addresses, which may be the only way to
+// reach the origin.
 void DnsResolver::store_addresses(Entry& entry) const {
   const std::string& full_name = entry.full_names[entry.name_index];
   const bool keeps_old = has_usable_addresses(entry) && entry.found_as == full_name;
@@ -285,7 +287,7 @@ void DnsResolver::store_addresses(Entry& entry) const {
   entry.gone_until_ms = 0;
   entry.failure.clear();
   if (entry.v4.kind != DnsAnswer::Kind::kFailed) return;
-  // Most machines need IPv4: what came without it serves while the question is asked again.
+  // The A query failed. Most hosts need IPv4, so serve the partial result but retry soon.
   entry.failure = entry.v4.error_text;
   entry.refresh_at_ms = std::min(entry.refresh_at_ms, now_ms + kFailureTtlMs);
 }
@@ -312,8 +314,8 @@ Failure DnsResolver::failure_of(const Entry& entry) {
               "cannot resolve " + entry.name + ": " + entry.failure, true);
 }
 
-// Those who are told may do anything, even destroy the resolver: nothing of it is touched from the first call
-// on.
+// Runs the waiters' callbacks. A callback may destroy the resolver, so no member is accessed after the first
+// call.
 void DnsResolver::notify_waiters(Entry& entry, const Result<Addresses>& result) {
   const std::vector<std::shared_ptr<Waiter>> waiters = std::exchange(entry.waiters, {});
   const Result<Addresses> answer = result;

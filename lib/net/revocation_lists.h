@@ -7,8 +7,8 @@
 
 namespace meridian {
 
-// From when and until when the revocation list that ends first is valid, among the newest ones of each issuer
-// in a PEM file. Returns nullopt if the file has no list with an end.
+// Returns the validity period of the CRL that expires first, considering only each issuer's newest CRL in the
+// PEM file. Returns nullopt if no CRL has a nextUpdate time.
 std::optional<ValidityPeriod> earliest_expiring_crl(const std::string& file);
 
 }  // namespace meridian

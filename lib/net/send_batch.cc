@@ -59,7 +59,7 @@ void SendBatch::flush() {
   } else {
     send_via_io_uring(sends);
   }
-  // An owner may withdraw the sends of others, or destroy them: they leave the ring.
+  // A callback may cancel or destroy other sends, which unlinks them from this list.
   while (sends.next != &sends) {
     auto& send = static_cast<BatchedSend&>(*sends.next);
     const IoResult result = send.cancel();
@@ -67,7 +67,7 @@ void SendBatch::flush() {
   }
 }
 
-// Opened by the thread that uses it, when there is a use for it.
+// Opens the io_uring lazily, on the thread that uses it. Returns false if io_uring is unavailable.
 bool SendBatch::open_ring() {
   if (ring_ || ring_unavailable_) return !ring_unavailable_;
   Result<std::unique_ptr<IoRing>> ring = IoRing::create(IoRing::kNoFile, kMaxSendsAtOnce);
@@ -97,7 +97,7 @@ void SendBatch::send_via_io_uring(DeferredCallLink& sends) {
     }
     ring_->submit();
     std::size_t open = submitted_.size();
-    // What the kernel has not accepted stays unsent, and is tried again when its owner sees that.
+    // Sends that the kernel did not accept keep the result kWouldBlock, so their owners retry them.
     while (ring_->pop_unsubmitted()) --open;
     IoRing::Completion answer;
     while (open > 0) {

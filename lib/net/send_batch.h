@@ -12,18 +12,18 @@ namespace meridian {
 
 class SendBatch;
 
-// The data that one connection sends at the end of the loop's turn, together with all others. For messages of
-// up to some 64 KiB: larger ones are better written at once. On its loop's thread.
+// One connection's pending write, sent with those of all other connections at the end of the loop iteration.
+// Meant for messages of up to about 64 KiB; write larger messages directly. Use only on the loop's thread.
 class BatchedSend : private DeferredCallLink {
  public:
-  // Two pieces that follow each other, as a head and its body. The second may be empty.
+  // Two consecutive buffers, such as a response head and its body. The second may be empty.
   struct Message {
     std::string_view first;
     std::string_view second = {};
   };
   class Owner {
    public:
-    // The message, asked for when it is sent. The bytes must stay in place until on_sent().
+    // Returns the message to send; called at send time. The bytes must stay valid until on_sent().
     virtual Message pending_message() = 0;
     // `result` is what Stream::write() would have returned. May destroy the owner.
     virtual void on_sent(const IoResult& result) = 0;
@@ -37,7 +37,8 @@ class BatchedSend : private DeferredCallLink {
   BatchedSend(const BatchedSend&) = delete;
   BatchedSend& operator=(const BatchedSend&) = delete;
 
-  // False if the loop has no batch, or if the stream is not plain TCP. Write to the stream then.
+  // Returns false if the loop does not batch sends or the stream is not plain TCP. The caller must then write
+  // to the stream directly.
   bool can_batch() const { return batch_ != nullptr; }
   void schedule();
   bool scheduled() const { return next != this; }
@@ -52,8 +53,8 @@ class BatchedSend : private DeferredCallLink {
   IoResult result_;
 };
 
-// The sends of one turn. io_uring takes them all in one system call, which costs the processor up to a tenth
-// less for a request than a call for each. Where the kernel refuses io_uring there is a call for each.
+// Collects the sends of one loop iteration and submits them in a single io_uring system call, which saves up
+// to 10% CPU per request. Falls back to one system call per send if io_uring is unavailable.
 class SendBatch {
  public:
   SendBatch();
@@ -69,9 +70,9 @@ class SendBatch {
   bool open_ring();
   void send_via_io_uring(DeferredCallLink& sends);
 
-  DeferredCallLink waiting_;                     // the end of the ring of what is scheduled
-  std::vector<BatchedSend*> submitted_;          // of io_uring, by the tag
-  std::vector<IoRing::VectoredMessage> pieces_;  // of their messages, likewise
+  DeferredCallLink waiting_;                     // sentinel of the circular list of scheduled sends
+  std::vector<BatchedSend*> submitted_;          // sends submitted to io_uring, indexed by tag
+  std::vector<IoRing::VectoredMessage> pieces_;  // iovecs of the submitted sends, indexed by tag
   std::unique_ptr<IoRing> ring_;
   bool ring_unavailable_ = false;
 };

@@ -21,12 +21,12 @@ namespace meridian {
 namespace {
 
 constexpr std::array<std::size_t, 3> kSizes = {16 * 1024, 64 * 1024, 256 * 1024};
-// Larger bodies are never copied: they would drive everything else out of the processor's caches.
+// Bodies of this size or more always use sendfile(), because copying them would flush the CPU caches.
 constexpr std::size_t kAlwaysByFile = 512 * 1024;
 constexpr std::size_t kBodiesBytes =
-    2 * 1024 * 1024;  // more than the nearest caches hold, as real bodies are
+    2 * 1024 * 1024;  // larger than the L1 and L2 caches, like a real working set
 constexpr int kMeasurements = 11;
-constexpr timeval kSocketTimeout = {0, 200'000};  // where a firewall drops what goes over loopback
+constexpr timeval kSocketTimeout = {0, 200'000};  // socket timeout, in case a firewall drops loopback traffic
 
 std::int64_t cpu_ns() {
   timespec now{};
@@ -48,7 +48,7 @@ class LoopbackPair {
         ::getsockname(listener, raw, &size) == 0) {
       reader_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
       ::setsockopt(reader_, SOL_SOCKET, SO_SNDTIMEO, &kSocketTimeout,
-                   sizeof kSocketTimeout);  // for connect(), too
+                   sizeof kSocketTimeout);  // also limits connect()
       ::setsockopt(reader_, SOL_SOCKET, SO_RCVTIMEO, &kSocketTimeout, sizeof kSocketTimeout);
       if (::connect(reader_, raw, size) == 0)
         writer_ = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -64,8 +64,8 @@ class LoopbackPair {
   LoopbackPair& operator=(const LoopbackPair&) = delete;
 
   bool is_open() const { return writer_ >= 0; }
-  // What it costs to send a response with this body, without the cost of receiving it. A file takes a system
-  // call of its own behind the head. Negative: that failed.
+  // Returns the CPU time to send a response with this body, excluding the receiving side, or a negative value
+  // on failure. sendfile() needs a separate system call after the response head.
   std::int64_t send_ns(const SharedBytes& body, bool by_file) {
     const FileLocation place = body.owner->file_location(body.data);
     std::array<iovec, 2> parts = {iovec{head_.data(), head_.size()},
@@ -118,8 +118,8 @@ std::size_t measure_sendfile_threshold() {
   const Ref<PageExtent> run = pages->reserve(kBodiesBytes);
   const SharedBytes bodies = run ? run->append(std::string(kBodiesBytes, 'b')) : SharedBytes();
   if (bodies.size < kBodiesBytes) return EventLoop::kMinFileBytes;
-  // A page that is read for the first time costs a fault, which a body that is served again and again does
-  // not pay.
+  // Touch every page first, so that the measurement excludes page faults, which frequently served bodies do
+  // not incur.
   unsigned pages_read = 0;
   for (std::size_t at = 0; at < bodies.size; at += pages->page_bytes())
     pages_read += static_cast<const volatile char*>(bodies.data)[at] == 'b' ? 1U : 0U;
@@ -127,7 +127,7 @@ std::size_t measure_sendfile_threshold() {
   for (const std::size_t size : kSizes) {
     std::vector<std::int64_t> copied;
     std::vector<std::int64_t> by_file;
-    for (int round = -2; round < kMeasurements; ++round) {  // the first two warm the connection up
+    for (int round = -2; round < kMeasurements; ++round) {  // the first two rounds warm up the connection
       const std::size_t at = static_cast<std::size_t>(round + 2) * kSizes.back() * 2 % kBodiesBytes;
       const std::int64_t copy_ns = pair.send_ns(bodies.subrange(at, size), false);
       const std::int64_t file_ns = pair.send_ns(bodies.subrange(at + kSizes.back(), size), true);

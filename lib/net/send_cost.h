@@ -4,9 +4,9 @@
 
 namespace meridian {
 
-// From how many bytes on sendfile() sends a body from a PageFile more cheaply than copying it does. That
-// differs by processor, memory and virtualisation: sendfile() pays for each page, a copy for each byte.
-// Measured on a connection of its own over loopback, which takes some milliseconds.
+// Returns the smallest body size at which sendfile() from a PageFile is cheaper than copying. This depends on
+// the CPU, memory and virtualisation, since sendfile() costs per page and copying per byte. Benchmarks a
+// loopback connection, which takes a few milliseconds.
 std::size_t measure_sendfile_threshold();
 
 }  // namespace meridian

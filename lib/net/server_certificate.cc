@@ -14,7 +14,7 @@ namespace meridian {
 
 struct ServerCertificate::Decoded {
   std::vector<X509Ptr> chain;
-  X509ListPtr issuers{sk_X509_new_null()};  // the chain without its first
+  X509ListPtr issuers{sk_X509_new_null()};  // the chain without the leaf certificate
   KeyPtr key;
 };
 
@@ -73,7 +73,8 @@ Result<void> ServerCertificate::decode() {
       return certificate_failure("out of memory");
   }
   decoded_ = std::move(decoded);
-  // OpenSSL has its own demands, such as the least size of a key.
+  // Try the certificate on a dummy connection, because OpenSSL has further requirements such as a minimum key
+  // size.
   static SSL_CTX* const kTrials = SSL_CTX_new(TLS_server_method());
   const SslPtr trial(SSL_new(kTrials));
   if (trial == nullptr || !install_on(trial.get())) return certificate_failure(pop_openssl_error());

@@ -14,16 +14,16 @@ struct ssl_st;
 
 namespace meridian {
 
-// A chain and its key that a listener shows. OpenSSL needs most of a millisecond to decode them, so that
-// happens at the first use. From any thread.
+// A certificate chain and private key that a listener presents. Decoded lazily on first use, because OpenSSL
+// needs almost a millisecond for it. Thread-safe.
 class ServerCertificate {
  public:
   enum class State : std::uint8_t { kUnused, kLoaded, kBroken };
 
-  // `source`: what messages call it, mostly the certificate's file. A chain that cannot be read makes it
-  // broken at once.
+  // `source` names the certificate in messages, usually by its file. If the chain cannot be parsed, the state
+  // is kBroken at once.
   ServerCertificate(std::string source, std::string chain_pem, std::string key_pem);
-  // Makes a certificate whose files cannot be read.
+  // Creates a certificate in state kBroken, for files that cannot be read.
   ServerCertificate(std::string source, std::string trouble);
   ~ServerCertificate();
   ServerCertificate(const ServerCertificate&) = delete;
@@ -33,9 +33,9 @@ class ServerCertificate {
   const CertificateSummary& summary() const { return summary_; }
   bool matches_pem(std::string_view chain_pem, std::string_view key_pem) const;
   State state() const { return state_.load(std::memory_order_acquire); }
-  // Decodes the texts, unless that has happened. True: this call has found them broken.
+  // Decodes the chain and key unless already done. Returns true if this call found them to be invalid.
   bool load();
-  // For a broken certificate: a sentence for operators.
+  // Returns the error message for operators if the state is kBroken.
   const std::string& error_message() const { return error_message_; }
 
   // The key type of a loaded certificate. A connection can offer one certificate for each type of key.
@@ -50,11 +50,11 @@ class ServerCertificate {
   const std::string source_;
   const std::uint64_t texts_hash_ = 0;
   CertificateSummary summary_;
-  // Guards the texts. Held while they are decoded, once; whoever needs this certificate meanwhile waits.
+  // Guards the PEM texts. Held during the one-time decoding, which blocks other users of this certificate.
   Mutex mutex_;
   std::string chain_pem_ GUARDED_BY(mutex_);
   std::string key_pem_ GUARDED_BY(mutex_);
-  // Both are written before state_ leaves kUnused, and never again.
+  // `decoded_` and `trouble_` are written before `state_` leaves kUnused, and are immutable afterwards.
   std::unique_ptr<Decoded> decoded_;
   std::string error_message_;
   std::atomic<State> state_{State::kUnused};

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t kHeaderBytes = 12;  // RFC 1035 section 4.1.1
 
-// Reads a DNS message from front to back. Behind its end everything is 0, and ok() is false.
+// Reads a DNS message sequentially. Reading past the end returns 0 and makes ok() false.
 class MessageReader {
  public:
   MessageReader(const unsigned char* packet, std::size_t size) : packet_(packet), size_(size) {}
@@ -24,7 +24,7 @@ class MessageReader {
     if (ok_) at_ += bytes;
     return ok_;
   }
-  // A pointer ends a name (RFC 1035 section 4.1.4).
+  // Skips a domain name, which ends at an empty label or a compression pointer (RFC 1035 section 4.1.4).
   void skip_name() {
     constexpr std::uint32_t kPointer = 0xc0;
     for (std::uint32_t length = number(1); length != 0; length = number(1)) {
@@ -62,11 +62,11 @@ void order_srv_records(std::vector<ServiceRecord>& records, Random& random) {
     });
     std::uint64_t total = 0;
     for (auto each = first; each != end; ++each) total += each->weight;
-    // Servers without weight stand in front, and come first once in a while.
+    // Zero-weight servers are sorted first, so they have a small chance of being chosen.
     std::uint64_t left = random.u64() % (total + 1);
     auto chosen = first;
     while (chosen + 1 != end && chosen->weight < left) left -= (chosen++)->weight;
-    // Without any weight all are equal.
+    // If all weights are zero, choose uniformly.
     if (total == 0)
       chosen += static_cast<std::ptrdiff_t>(random.u64() % static_cast<std::uint64_t>(end - first));
     std::rotate(first, chosen, chosen + 1);

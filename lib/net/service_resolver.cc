@@ -6,32 +6,32 @@
 
 namespace meridian {
 
-// What is known of one name.
+// The cache entry for one SRV name.
 struct SrvResolver::Service {
   Service(EventLoop& loop, std::string its_name)
       : name(std::move(its_name)), grace_timer(loop, [this] { on_grace_timeout(); }) {}
-  // Those who wait get the old records, while the question goes on.
+  // Serves the stale records to the waiters while the query continues.
   void on_grace_timeout() {
     failure = "no answer yet";
     notify_waiters(*this);
   }
 
   const std::string name;
-  std::vector<ServiceRecord> records;   // of the last good answer
-  std::string found_as;                 // the full name that has them
-  std::int64_t good_until_ms = 0;       // of `records`, by TTL
-  std::int64_t gone_until_ms = 0;       // of `records`, after the news that the name is gone; 0: no such news
-  std::int64_t refresh_at_ms = 0;       // until then what is known is given as it is
-  std::string failure;                  // why there is nothing newer
-  std::vector<std::string> full_names;  // to ask for, until one has records
-  std::size_t name_index = 0;           // which of them the question that runs is about
-  std::uint64_t round = 0;              // tells a late answer from one to the question that runs
-  bool is_open = false;                 // a question runs
+  std::vector<ServiceRecord> records;   // records from the last successful lookup
+  std::string found_as;                 // fully qualified name that resolved to `records`
+  std::int64_t good_until_ms = 0;       // when the TTL of `records` expires
+  std::int64_t gone_until_ms = 0;       // when to drop `records` after a negative answer; 0 if there was none
+  std::int64_t refresh_at_ms = 0;       // the cached result is served without a new query until this time
+  std::string failure;                  // why the last lookup failed; empty after a success
+  std::vector<std::string> full_names;  // search list candidates, tried until one has records
+  std::size_t name_index = 0;           // index into `full_names` of the running query
+  std::uint64_t round = 0;              // query generation, used to ignore late answers
+  bool is_open = false;                 // true while a query is in flight
   std::vector<Lookup*> waiting;
   Timer grace_timer;
 };
 
-// One who asks: waits for the records, then for the addresses of their servers.
+// One caller's lookup: waits for the SRV records, then for the addresses of their targets.
 class SrvResolver::Lookup final : public Operation {
  public:
   Lookup(SrvResolver& resolver, Resolver::Done done)
@@ -61,7 +61,8 @@ class SrvResolver::Lookup final : public Operation {
   }
 
  private:
-  // Some answers are known at once, and come inside the call. The hosts are whole names, which the dot says.
+  // Resolves the targets; cached answers arrive synchronously. The trailing dot bypasses the search list,
+  // since SRV targets are fully qualified.
   void resolve_targets() {
     is_asking_ = true;
     open_ = records_.size();
@@ -84,7 +85,7 @@ class SrvResolver::Lookup final : public Operation {
     }
     if (open_ == 0) next_.schedule();
   }
-  // Whoever is told may destroy this.
+  // Runs the caller's callback, which may destroy this object.
   void finish() {
     next_.cancel();
     others_.cancel();
@@ -98,12 +99,12 @@ class SrvResolver::Lookup final : public Operation {
 
   SrvResolver& resolver_;
   Resolver::Done done_;
-  Service* service_ = nullptr;  // while this waits for its records
+  Service* service_ = nullptr;  // set while waiting for this service's records
   std::vector<ServiceRecord> records_;
-  std::vector<std::vector<SocketAddress>> found_;      // by record
-  std::vector<std::unique_ptr<Operation>> questions_;  // by record
+  std::vector<std::vector<SocketAddress>> found_;      // resolved addresses, indexed like `records_`
+  std::vector<std::unique_ptr<Operation>> questions_;  // pending address lookups, indexed like `records_`
   std::size_t open_ = 0;
-  bool is_asking_ = false;  // for the servers' addresses
+  bool is_asking_ = false;  // true once the targets' addresses are being resolved
   Error error_;
   DeferredCall next_;
   Timer others_;
@@ -122,7 +123,7 @@ std::unique_ptr<Operation> SrvResolver::resolve(const std::string& name, Resolve
   Service& service = find_or_add_service(name);
   if (!service.is_open && service.refresh_at_ms <= loop_.now_ms()) send_query(service);
   auto lookup = std::make_unique<Lookup>(*this, std::move(done));
-  // While no name server answers, nobody waits for one again.
+  // While DNS is failing, serve stale records at once instead of waiting for the query.
   const bool is_failing = !service.failure.empty() && has_usable_records(service);
   if (service.is_open && !is_failing)
     lookup->wait_for(service);
@@ -160,8 +161,8 @@ void SrvResolver::send_query(Service& service) {
              });
 }
 
-// A name that has worked and is missing for a moment must not be replaced by another one of the search list.
-// Those before it have always been missing.
+// Returns true if the next search list candidate should be tried. A name that resolved before and is briefly
+// missing must not be replaced by a later candidate; earlier candidates never resolved.
 bool SrvResolver::should_try_next_name(const Service& service, const DnsAnswer& answer) const {
   using Kind = DnsAnswer::Kind;
   if (answer.kind == Kind::kFound || service.name_index + 1 == service.full_names.size()) return false;

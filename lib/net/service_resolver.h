@@ -13,23 +13,23 @@
 
 namespace meridian {
 
-// Resolves the names of services by SRV records, and their servers by `hosts`. Records are kept as the
-// Resolver keeps addresses: for their TTL, and longer while no name server gives better ones. On one loop.
+// Resolves SRV names, then resolves their target hosts with `hosts`. Caches records as Resolver caches
+// addresses: for their TTL, and longer while lookups fail. Runs on one loop.
 class SrvResolver {
  public:
-  // Servers of one service that are looked up; further ones are left out.
+  // Maximum number of SRV targets resolved per service; the rest are ignored.
   static constexpr std::size_t kMaxServers = 32;
-  // When the first server has an address, how much longer to wait for those of the others.
+  // How long to wait for the remaining targets once the first has resolved.
   static constexpr std::int64_t kOtherTargetsWaitMs = 50;
 
-  // All outlive it.
+  // All arguments must outlive the resolver.
   SrvResolver(EventLoop& loop, DnsClient& dns, Resolver& hosts, const Resolver::Options& options);
   ~SrvResolver();
   SrvResolver(const SrvResolver&) = delete;
   SrvResolver& operator=(const SrvResolver&) = delete;
 
-  // The addresses with their ports, in an order that priority, weight and chance make anew each time. `done`
-  // as in Resolver::resolve(), but never called inside.
+  // Resolves `name` to addresses with ports, ordered anew on each call by priority and weighted random
+  // choice. `done` is as in Resolver::resolve(), but is never called synchronously.
   [[nodiscard]] std::unique_ptr<Operation> resolve(const std::string& name, Resolver::Done done);
 
  private:

@@ -7,8 +7,8 @@
 
 namespace meridian {
 
-// Turns signals into events of a loop, so that their handlers run like all other work and do not interrupt
-// it. Lives on its loop; one object for each set of signals.
+// Delivers signals as event loop callbacks (using signalfd), so that handlers never interrupt other code. Use
+// only on the loop's thread, with one object per set of signals.
 class SignalWatch final : FdHandler {
  public:
   // Blocks the signals in this thread and in all threads that it starts later, so that only the watch

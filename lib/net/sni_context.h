@@ -20,25 +20,25 @@ struct ssl_ctx_st;
 
 namespace meridian {
 
-// The TLS settings that a listener offers under one configuration. Immutable.
+// An immutable snapshot of a listener's certificates and per-host TLS settings.
 struct SniSettings {
   // The handshake settings of a host's site.
   struct Host {
-    std::shared_ptr<const ClientCaStore> client_authority;  // nullptr: clients are not asked for certificates
+    std::shared_ptr<const ClientCaStore> client_authority;  // nullptr if no client certificate is requested
   };
-  // `host`: in lower case; "" for a client that names none. Returns nullopt if no site has the host. Any
-  // thread.
+  // Looks up a lower-case host name ("" if the client sent no SNI). Returns nullopt if no site has that host.
+  // Thread-safe.
   std::function<std::optional<Host>(std::string_view host)> find_host;
   std::shared_ptr<const CertificateIndex> files;  // never nullptr
-  bool has_default = false;      // the first file is for all hosts that have no other certificate
-  bool serves_any_name = false;  // also for hosts that no site has
+  bool has_default = false;      // the first certificate file is the default for hosts without their own
+  bool serves_any_name = false;  // also accept SNI names that belong to no site
   // Host names of load balancers in front of the listener, which health checkers send. Unless a site has such
   // a name, it is treated like a handshake without SNI.
   std::vector<std::string> balancer_names;
 };
 
-// The TLS of a listener for clients, shared by all workers: the host that a client names (SNI, RFC 6066)
-// chooses the certificate, and whether the client is asked for one. From any thread.
+// The TLS context of a client-facing listener, shared by all workers. The SNI host name (RFC 6066) selects
+// the certificate and whether a client certificate is requested. Thread-safe.
 class SniContext : public std::enable_shared_from_this<SniContext> {
  public:
   struct Options {
@@ -46,10 +46,10 @@ class SniContext : public std::enable_shared_from_this<SniContext> {
     std::vector<std::string> alpn = {"http/1.1"};
     bool operator==(const Options&) const = default;
   };
-  // Tells operators of a certificate that was found broken; any thread.
+  // Logs that a certificate is invalid. May be called from any thread.
   using Say = std::function<void(const std::string&)>;
 
-  // Call use() before the first client comes.
+  // Creates the context. Call use() before accepting the first connection.
   [[nodiscard]] static Result<std::shared_ptr<SniContext>> create(const Options& options,
                                                                   std::shared_ptr<CertificateStore> store,
                                                                   Say say);
@@ -58,13 +58,13 @@ class SniContext : public std::enable_shared_from_this<SniContext> {
   SniContext& operator=(const SniContext&) = delete;
 
   const Options& options() const { return options_; }
-  // For the handshakes that begin from now on.
+  // Replaces the settings for all future handshakes.
   void set_settings(std::shared_ptr<const SniSettings> offer);
   std::shared_ptr<const SniSettings> current_settings() const;
   const TlsServerContext::HandshakeCounters& handshake_counters() const { return handshakes_; }
 
-  // The server's end of a connection that has just been accepted. Nullptr, with the descriptor closed,
-  // without memory. `watcher` outlives the stream.
+  // Wraps a newly accepted socket in a server-side TLS stream. If out of memory, closes the descriptor and
+  // returns nullptr. `watcher` must outlive the stream.
   std::unique_ptr<Stream> accept(EventLoop& loop, int fd, const SocketAddress& peer,
                                  RejectionListener& watcher);
 
@@ -78,7 +78,7 @@ class SniContext : public std::enable_shared_from_this<SniContext> {
   std::vector<unsigned char> alpn_;
   ssl_ctx_st* context_ = nullptr;
   TlsServerContext::HandshakeCounters handshakes_;
-  // Guards the offer in force. Held while a pointer is copied.
+  // Guards the current settings. Held only while the pointer is copied.
   mutable Mutex mutex_;
   std::shared_ptr<const SniSettings> settings_ GUARDED_BY(mutex_);
 };

@@ -10,7 +10,7 @@
 namespace meridian {
 namespace {
 
-// As it stands in a list of ALPN names.
+// The ACME challenge protocol name in ALPN wire format (length-prefixed).
 constexpr std::string_view kChallengeProtocol =
     "\x0a"
     "acme-tls/1";
@@ -22,10 +22,10 @@ std::string_view hello_extension(SSL* ssl, unsigned int type) {
   return {reinterpret_cast<const char*>(data), size};
 }
 
-// "": the client names no host, or an address, which RFC 6066 section 3 forbids. OpenSSL checks the lengths
-// in the extension afterwards, and allows one name only.
+// Returns the SNI host name, or "" if there is none or it is an IP address, which RFC 6066 section 3 forbids.
+// OpenSSL validates the extension's lengths later, and allows only one name.
 std::string named_host(SSL* ssl) {
-  constexpr std::size_t kHeadBytes = 5;  // the list's length, the name's type, the name's length
+  constexpr std::size_t kHeadBytes = 5;  // list length (2), name type (1), name length (2)
   std::string_view name = hello_extension(ssl, TLSEXT_TYPE_server_name);
   name.remove_prefix(std::min(kHeadBytes, name.size()));
   if (name.ends_with('.')) name.remove_suffix(1);
@@ -39,7 +39,7 @@ bool is_dns_name(std::string_view host) {
          host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string_view::npos;
 }
 
-// An authority offers no other protocol (RFC 8737 section 3).
+// Returns true if the client offers only "acme-tls/1", as a validating CA must (RFC 8737 section 3).
 bool asks_for_challenge(SSL* ssl) {
   constexpr std::size_t kHeadBytes = 2;
   const std::string_view names = hello_extension(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation);
@@ -67,7 +67,7 @@ SniHandshake& SniHandshake::from_ssl(SSL* ssl) { return *static_cast<SniHandshak
 void SniHandshake::install_callbacks(SSL_CTX* context) {
   SSL_CTX_set_client_hello_cb(
       context, [](SSL* ssl, int* alert, void*) { return from_ssl(ssl).on_client_hello(*alert); }, nullptr);
-  // Not called for a session that is resumed.
+  // OpenSSL does not call this callback for resumed sessions.
   SSL_CTX_set_cert_cb(
       context,
       [](SSL* ssl, void*) {
@@ -98,7 +98,7 @@ void SniHandshake::attach(SSL* ssl, std::function<void()> go_on) {
 }
 
 int SniHandshake::on_client_hello(int& alert) {
-  // The client says hello again, with another key share.
+  // This is the second ClientHello after a HelloRetryRequest; the certificates are already selected.
   if (!chosen_.empty()) return SSL_CLIENT_HELLO_SUCCESS;
   const std::shared_ptr<const SniSettings> offer = context_.current_settings();
   std::string host = named_host(ssl_);
@@ -136,7 +136,7 @@ bool SniHandshake::accept_acme_challenge(const std::string& host) {
   return is_acme_challenge_;
 }
 
-// A managed certificate stands behind the files, so that it serves only where these are broken or have
+// Certificate files take precedence; a managed certificate is used only if they are missing, invalid or
 // expired.
 bool SniHandshake::select_host_certificates(const SniSettings& offer, const std::string& host) {
   CertificateIndex::Certificates candidates = offer.files->find(host);
@@ -146,7 +146,7 @@ bool SniHandshake::select_host_certificates(const SniSettings& offer, const std:
     const ValidityPeriod& validity = chosen_.front()->summary().validity;
     return validity.not_before_ms <= now_ms && now_ms < validity.not_after_ms;
   };
-  // The host's own go before wildcards, whatever their types of key.
+  // Prefer exact name matches to wildcards, regardless of key type.
   CertificateIndex::Certificates own = candidates;
   std::erase_if(own, [&](const auto& each) {
     const std::vector<std::string>& names = each->summary().names;
@@ -169,8 +169,8 @@ bool SniHandshake::select_default_certificate(const SniSettings& offer, bool nam
          select_certificates({context_.store_->any_managed_certificate()});
 }
 
-// Takes the first usable candidate for each type of key. Those that are not valid now count only if no other
-// is usable. Candidates may be nullptr.
+// Selects the first usable candidate for each key type. Candidates outside their validity period are used
+// only as a last resort. Null candidates are skipped.
 bool SniHandshake::select_certificates(CertificateIndex::Certificates candidates) {
   const std::int64_t now_ms = context_.store_->clock().wall_ms();
   const auto is_valid = [now_ms](const std::shared_ptr<ServerCertificate>& each) {
@@ -213,8 +213,8 @@ void SniHandshake::end_certificate_wait() {
   waiting_.reset();
 }
 
-// OpenSSL resumes a session only in the context in which it began. A ticket carries the client's certificate
-// and the verdict on it, so the context has the host and the authorities.
+// OpenSSL resumes a session only within the same session ID context. A ticket carries the client certificate
+// and its verification result, so the context includes the host and the trusted CAs.
 void SniHandshake::set_session_context(std::string_view settings, const std::string& host) {
   const std::string context = sha256(std::to_string(host.size()) + " " + host + std::string(settings));
   SSL_set_session_id_context(ssl_, reinterpret_cast<const unsigned char*>(context.data()),

@@ -11,27 +11,28 @@
 
 namespace meridian {
 
-// The decisions in the handshake of one connection of an SniContext: which certificates the client is
-// offered, whether it waits for one, whether it is asked for its own, and which sessions it may resume. Owned
-// by the stream, on its loop.
+// The handshake logic of one SniContext connection: selects the server certificates, waits for one if
+// necessary, decides whether to request a client certificate, and restricts session resumption. Owned by the
+// stream; runs on its loop.
 class SniHandshake {
  public:
-  // All arguments outlive it.
+  // All arguments must outlive this object.
   SniHandshake(EventLoop& loop, SniContext& context, const SocketAddress& peer, RejectionListener& watcher);
   ~SniHandshake();
   SniHandshake(const SniHandshake&) = delete;
   SniHandshake& operator=(const SniHandshake&) = delete;
 
-  // Sets the callbacks by which OpenSSL asks the handshakes of a context's connections.
+  // Installs the OpenSSL callbacks that dispatch to each connection's SniHandshake.
   static void install_callbacks(SSL_CTX* context);
-  // `go_on` continues a handshake that has waited, and may destroy this object.
+  // Binds this object to `ssl`. `go_on` resumes a suspended handshake, and may destroy this object.
   void attach(SSL* ssl, std::function<void()> go_on);
-  // Call this when the waiting handshake continues, or never will.
+  // Stops waiting for a certificate. Call when the suspended handshake resumes or is abandoned.
   void end_certificate_wait();
-  // The handshake has succeeded.
+  // Records the client certificate and releases handshake state. Call after a successful handshake.
   void finish();
 
-  // The client is an authority that validates a host (RFC 8737). The connection carries nothing.
+  // Returns true if the client is a CA performing TLS-ALPN-01 validation (RFC 8737). Such a connection
+  // carries no application data.
   bool is_acme_challenge() const { return is_acme_challenge_; }
   const PresentedCertificate* client_certificate() const { return client_certificate_.get(); }
 
@@ -53,7 +54,7 @@ class SniHandshake {
   RejectionListener& watcher_;
   SSL* ssl_ = nullptr;
   std::function<void()> resume_;
-  CertificateIndex::Certificates chosen_;  // one for each type of key
+  CertificateIndex::Certificates chosen_;  // selected certificates, one per key type
   std::shared_ptr<const ClientCaStore> client_authority_;
   std::unique_ptr<PresentedCertificate> client_certificate_;
   std::shared_ptr<CertificateWait> waiting_;

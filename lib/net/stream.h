@@ -17,10 +17,10 @@ struct IoResult {
   enum class Kind : std::uint8_t { kOk, kWouldBlock, kEof, kError };
   Kind kind = Kind::kOk;
   std::size_t bytes = 0;
-  int error = 0;  // errno; for TLS failures EPROTO
+  int error = 0;  // errno, or EPROTO for TLS failures
 };
 
-// Called when a stream is ready. A handler may destroy its stream inside the call.
+// Receives a stream's readiness events. A handler may destroy its stream during the call.
 class StreamHandler {
  public:
   virtual void on_readable() = 0;
@@ -32,10 +32,11 @@ class StreamHandler {
 
 class PresentedCertificate;
 
-// Is notified of connections that are closed before they can carry a request. Called on their loop.
+// Is notified of connections that are rejected before they can carry a request. Called on the connection's
+// loop.
 class RejectionListener {
  public:
-  // `reason`: a stable token, such as "tls-unknown-name".
+  // `reason` is a stable token, such as "tls-unknown-name".
   virtual void on_rejected(std::string_view reason, const SocketAddress& peer) = 0;
 
  protected:
@@ -43,58 +44,58 @@ class RejectionListener {
 };
 
 struct TlsInfo {
-  std::string_view version;  // "TLSv1.3"
+  std::string_view version;  // for example "TLSv1.3"
   std::string_view cipher;
-  std::string_view alpn;         // "" when none was agreed
-  std::string_view server_name;  // SNI, lower case; "" when none
+  std::string_view alpn;         // negotiated protocol; empty if none
+  std::string_view server_name;  // lower-case SNI name; empty if none
   bool resumed = false;
   std::int64_t handshake_us = 0;  // how long the handshake took
-  // On a server: the client sent a valid certificate of the authorities in TlsServerOptions. The fields below
-  // are from that certificate.
+  // On a server: true if the client presented a valid certificate from a CA in TlsServerOptions. The
+  // following fields describe that certificate.
   bool client_verified = false;
-  std::string_view client_name;      // the common name; "" when that is not one UTF-8 text
-  std::string_view client_serial;    // hex, small letters, without leading zeros
-  std::int64_t client_until_ms = 0;  // expiry, since the Unix epoch
-  // On a server of SniContext, in place of the fields above: the client's answer to the request for a
-  // certificate. Null if the client was not asked.
+  // Subject common name; empty unless there is exactly one and it is valid UTF-8.
+  std::string_view client_name;
+  std::string_view client_serial;    // lower-case hex, without leading zeros
+  std::int64_t client_until_ms = 0;  // certificate expiry as Unix time
+  // The client's response to the certificate request, or nullptr if none was requested. SniContext
+  // connections set this instead of the client fields above.
   const PresentedCertificate* client_certificate = nullptr;
 };
 
-// A non-blocking byte stream on one loop: TCP, TLS over TCP, or a pair in memory for tests. Readiness is
-// level-triggered; read and write move what they can now and never wait. A TLS handshake happens inside,
-// before the first on_readable or on_writable; its failure shows as kError. Destroying a stream closes it.
+// A non-blocking byte stream on one loop: TCP, TLS over TCP, or an in-memory pair for tests. Readiness is
+// level-triggered, and reads and writes never block. A TLS handshake runs internally before the first
+// on_readable or on_writable; its failure is reported as kError. Destroying a stream closes it.
 class Stream {
  public:
   virtual ~Stream() = default;
   virtual void set_handler(StreamHandler* handler) = 0;
   virtual void set_interest(bool readable, bool writable) = 0;
-  // If this returns fewer bytes than requested, no more are available now, and another read only costs a
-  // system call.
+  // A short read means that no more data is available now, so reading again would only waste a system call.
   virtual IoResult read(char* to, std::size_t size) = 0;
-  // If this accepts fewer bytes than offered, it accepts no more now. The next write must begin with the
-  // bytes that were not accepted, because TLS may have encrypted them already.
+  // A short write means that the stream accepts no more now. The next write must begin with the unaccepted
+  // bytes, because TLS may have encrypted them already.
   virtual IoResult write(const iovec* parts, int count) = 0;
-  // From this size on a part of a file is to be written by write_file(); SIZE_MAX: that does not work.
+  // Returns the minimum size for which write_file() should be used, or SIZE_MAX if it is unsupported.
   virtual std::size_t min_sendfile_bytes() const { return SIZE_MAX; }
   // Writes the parts, followed by `size` bytes of a file, which are not copied. The file's pages must never
   // be written again.
   virtual IoResult write_file(const iovec* parts, int count, const FileLocation& place, std::size_t size);
-  // Sends FIN after everything that was written; with TLS, close_notify and FIN.
+  // Sends FIN after all written data; a TLS stream sends close_notify first.
   virtual void shutdown_write() = 0;
-  // Makes the destructor send RST instead of FIN, so that the peer cannot take the received data for
+  // Makes the destructor send RST instead of FIN, so that the peer cannot mistake truncated data for
   // complete.
   virtual void reset_on_close() = 0;
-  // Nullptr for plain TCP; views live as long as the stream.
+  // Returns the TLS details, or nullptr for plain TCP. The string views are valid as long as the stream.
   virtual const TlsInfo* tls() const = 0;
   virtual const SocketAddress& peer() const = 0;
   virtual const SocketAddress& local() const = 0;
-  // Bytes that were written and that the peer's system has not confirmed; 0 where that is not known. For
-  // rare questions: it costs a system call.
+  // Returns the number of written bytes that the peer has not acknowledged, or 0 if unknown. Costs a system
+  // call.
   virtual std::size_t unacked_bytes() const { return 0; }
   // True when the peer of an idle connection has sent data or disconnected, so that the connection can no
   // longer be used.
   virtual bool stale() const = 0;
-  virtual int fd() const = 0;  // -1 in memory
+  virtual int fd() const = 0;  // -1 for in-memory streams
   // A description of the last kError if errno is not specific enough, as for a TLS failure. Otherwise empty.
   virtual std::string_view error_detail() const { return {}; }
 };

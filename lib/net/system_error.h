@@ -9,7 +9,7 @@
 
 namespace meridian {
 
-// A failed system call as an error: "<what>: <the system's words>".
+// Converts a failed system call into an error with the message "<what>: <strerror text>".
 inline Failure io_failure(std::string what, int error, ErrorCode code = ErrorCode::kIo,
                           ErrorSource source = ErrorSource::kEdge, bool retryable = false) {
   return fail(code, source, std::move(what) + ": " + std::strerror(error), retryable);

@@ -13,7 +13,7 @@ std::uint64_t round_trip_us(int socket) {
   return info.tcpi_rtt;
 }
 
-// A kernel that refuses only queues more.
+// Errors are ignored, since the only effect is that the kernel queues more data.
 void limit_unsent_bytes(int socket, std::size_t bytes) {
   const int value = static_cast<int>(bytes);
   ::setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &value, sizeof value);

@@ -3,13 +3,14 @@
 #include <cstddef>
 #include <cstdint>
 
-// The kernel's data on the path of a TCP connection. Each call costs a system call.
+// Access to the kernel's state of a TCP connection. Each function makes one system call.
 namespace meridian {
 
-// The smoothed round-trip time; 0: not known, or `socket` is no TCP socket.
+// Returns the smoothed RTT, or 0 if it is unknown or `socket` is not a TCP socket.
 std::uint64_t round_trip_us(int socket);
 
-// The socket takes no more while it holds `bytes` that it has not sent yet. Bytes on their way do not count.
+// Sets TCP_NOTSENT_LOWAT: the socket accepts no more data while it holds `bytes` unsent bytes. In-flight
+// bytes do not count.
 void limit_unsent_bytes(int socket, std::size_t bytes);
 
 }  // namespace meridian

@@ -14,7 +14,7 @@
 namespace meridian {
 
 IoResult Stream::write_file(const iovec*, int, const FileLocation&, std::size_t) {
-  CHECK(false);  // least_file_bytes() said no
+  CHECK(false);  // unreachable: least_file_bytes() reports that this is unsupported
   return {};
 }
 
@@ -25,7 +25,7 @@ IoResult from_errno() {
   return {IoResult::Kind::kError, 0, errno};
 }
 
-// Plain TCP. On its loop's thread; the owner may destroy it in a callback.
+// A plain TCP stream. Use only on the loop's thread; the owner may destroy it in a callback.
 class TcpStream final : public Stream, private FdHandler {
  public:
   TcpStream(EventLoop& loop, int fd, const SocketAddress& peer)
@@ -49,7 +49,8 @@ class TcpStream final : public Stream, private FdHandler {
   int fd() const override { return socket_.fd(); }
 
  private:
-  // A watch reports one direction at a time, so that nothing is touched after the handler has been called.
+  // FdWatch reports one direction per call, so no member is accessed after the handler, which may destroy the
+  // stream.
   void on_fd_ready(bool readable, bool) override {
     if (handler_ == nullptr) return;
     if (readable) {
@@ -95,7 +96,7 @@ IoResult TcpSocket::read(char* to, std::size_t size) {
   }
 }
 
-// The kernel reports a reset only once. A read after that would take it for a clean end of the stream.
+// Remembers a reset, because the kernel reports it only once and a later read would see a clean EOF.
 IoResult TcpSocket::write_failure() {
   was_reset_ = was_reset_ || errno == ECONNRESET;
   return from_errno();
@@ -118,7 +119,7 @@ IoResult TcpSocket::write_file(const iovec* parts, int count, const FileLocation
     msghdr message{};
     message.msg_iov = const_cast<iovec*>(parts);
     message.msg_iovlen = static_cast<std::size_t>(std::min(count, IOV_MAX));
-    // More follows at once: the head waits for the body, so that they share a packet.
+    // MSG_MORE holds back the headers so that they share a packet with the body.
     ssize_t sent = 0;
     do {
       sent = ::sendmsg(fd_, &message, MSG_NOSIGNAL | MSG_MORE);
@@ -132,7 +133,7 @@ IoResult TcpSocket::write_file(const iovec* parts, int count, const FileLocation
     const ssize_t sent = ::sendfile(fd_, place.fd, &offset, size);
     if (sent >= 0) return {IoResult::Kind::kOk, before + static_cast<std::size_t>(sent), 0};
     if (errno == EINTR) continue;
-    // An error of the file part shows again at the next write.
+    // Report the bytes already sent; the sendfile() error will recur on the next write.
     const IoResult failure = write_failure();
     return before > 0 ? IoResult{IoResult::Kind::kOk, before, 0} : failure;
   }

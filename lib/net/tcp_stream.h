@@ -7,8 +7,8 @@
 
 namespace meridian {
 
-// The descriptor and the two addresses of a TCP connection, with the calls that do not concern TLS. Owns the
-// descriptor.
+// A connected TCP socket with its two addresses, providing the operations that are independent of TLS. Owns
+// the descriptor.
 class TcpSocket {
  public:
   TcpSocket(int fd, const SocketAddress& peer) : fd_(fd), peer_(peer) {}
@@ -18,7 +18,7 @@ class TcpSocket {
 
   int fd() const { return fd_; }
   const SocketAddress& peer() const { return peer_; }
-  // Read from the kernel on the first call.
+  // Returns the local address, which is fetched from the kernel on the first call and then cached.
   const SocketAddress& local() const;
   IoResult read(char* to, std::size_t size);
   IoResult write(const iovec* parts, int count);
@@ -27,7 +27,7 @@ class TcpSocket {
   void reset_on_close() { reset_on_close_ = true; }
   bool will_reset() const { return reset_on_close_; }
   std::size_t unacked_bytes() const;
-  // Something can be read: bytes, the end, or an error.
+  // Returns true if a read would return data, EOF or an error.
   bool readable() const;
 
  private:
@@ -40,7 +40,7 @@ class TcpSocket {
   mutable SocketAddress local_;
 };
 
-// Takes `fd`, a connected non-blocking socket with TCP_NODELAY.
+// Takes ownership of `fd`, which must be a connected, non-blocking socket with TCP_NODELAY.
 std::unique_ptr<Stream> make_tcp_stream(EventLoop& loop, int fd, const SocketAddress& peer);
 
 }  // namespace meridian

@@ -16,11 +16,11 @@ namespace {
 
 constexpr int kIvBytes = 16;
 
-// The return values of the callback for OpenSSL.
+// Return values of OpenSSL's ticket key callback.
 constexpr int kFailed = -1;
-constexpr int kUnknownTicket = 0;  // a full handshake follows
+constexpr int kUnknownTicket = 0;  // unknown key: fall back to a full handshake
 constexpr int kGood = 1;
-constexpr int kGoodButOld = 2;  // and the client gets a new ticket
+constexpr int kGoodButOld = 2;  // accept the ticket and issue a new one
 
 bool set_mac_key(EVP_MAC_CTX* mac, unsigned char* key, std::size_t size) {
   char digest[] = "SHA256";
@@ -89,8 +89,8 @@ int SessionTicketKeys::on_ticket(SSL* ssl, unsigned char* name, unsigned char* i
   auto* keys = static_cast<SessionTicketKeys*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
   if (sealing == 1) return keys->init_encryption(name, iv, cipher, mac);
   const int opened = keys->init_decryption(name, iv, cipher, mac);
-  // Clients of TLS 1.3 use a ticket once (RFC 8446 appendix C.4): without a new one the next handshake would
-  // be full.
+  // Always renew TLS 1.3 tickets: clients use each only once (RFC 8446 appendix C.4), and would otherwise
+  // need a full handshake next time.
   return opened == kGood && SSL_version(ssl) == TLS1_3_VERSION ? kGoodButOld : opened;
 }
 

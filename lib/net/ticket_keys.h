@@ -13,9 +13,9 @@
 
 namespace meridian {
 
-// The keys that encrypt session tickets (RFC 5077 section 4, which OpenSSL also uses for TLS 1.3). They are
-// random, or derived from a secret and the period of the wall clock, so that all holders of the secret change
-// keys at the same time without a message. From any thread: the lock is held while a key is copied.
+// The keys that encrypt TLS session tickets (RFC 5077 section 4, which OpenSSL also uses for TLS 1.3). Keys
+// are random, or derived from a shared secret and the current wall-clock period, so that all holders of the
+// secret rotate together without coordination. Thread-safe.
 class SessionTicketKeys {
  public:
   SessionTicketKeys(const Clock& clock, std::int64_t life_ms);
@@ -25,7 +25,8 @@ class SessionTicketKeys {
 
   // Makes `context` encrypt its tickets with these keys, which must outlive it and its connections.
   void install(SSL_CTX* context);
-  // Tickets of the secret before are no longer opened. Empty: random keys.
+  // Derives keys from `secret`, or uses random keys if it is empty. Tickets issued under the previous secret
+  // become invalid.
   void set_secret(std::string secret);
 
  private:
@@ -33,7 +34,7 @@ class SessionTicketKeys {
     std::array<unsigned char, 16> name;
     std::array<unsigned char, 32> cipher;
     std::array<unsigned char, 32> mac;
-    std::int64_t created_ms;  // on the monotonic clock
+    std::int64_t created_ms;  // creation time on the monotonic clock
   };
   static int on_ticket(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
                        EVP_MAC_CTX* mac, int sealing);
@@ -47,13 +48,13 @@ class SessionTicketKeys {
 
   const Clock& clock_;
   const std::int64_t life_ms_;
-  EVP_CIPHER* const aes_;  // fetched once: a fetch by name at each ticket costs a search
+  EVP_CIPHER* const aes_;  // cached, because fetching a cipher by name for each ticket is slow
   // Guards the keys of session tickets. Held while a key is read or rotated.
   Mutex mutex_;
   std::optional<Key> current_ GUARDED_BY(mutex_);
   std::optional<Key> previous_ GUARDED_BY(mutex_);
   std::string secret_ GUARDED_BY(mutex_);
-  // The keys of the previous, current and next period; a holder with a fast clock may be in the next.
+  // Keys for the previous, current and next period. A server whose clock is ahead may already use the next.
   std::vector<Key> derived_ GUARDED_BY(mutex_);
   std::int64_t period_ GUARDED_BY(mutex_) = 0;
 };

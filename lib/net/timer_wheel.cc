@@ -41,8 +41,8 @@ void TimerWheel::unlink(Timer& timer) {
   if (slot.head == nullptr) occupied_[index / 64] &= ~(std::uint64_t{1} << (index % 64));
 }
 
-// All occupied slots lie in the kSlots - 1 ticks behind position_, so that the distance around the wheel
-// gives the tick.
+// All occupied slots are within the kSlots - 1 ticks after `position_`, so a slot's distance around the wheel
+// determines its tick.
 std::int64_t TimerWheel::next_occupied_tick() const {
   const std::size_t start = index_of(position_ + 1);
   constexpr std::size_t kWords = kSlots / 64;
@@ -71,7 +71,7 @@ void TimerWheel::advance(std::int64_t now_ms) {
   if (due) next_tick_ = next_occupied_tick();
 }
 
-// Timers are placed only behind position_, so that the slot being emptied gets no new ones.
+// Timers are only ever inserted after `position_`, so the slot being drained gains no new entries.
 void TimerWheel::run_slot() {
   Slot& slot = slots_[index_of(position_)];
   while (slot.head != nullptr) {
@@ -86,7 +86,7 @@ void TimerWheel::run_slot() {
   }
 }
 
-// The work may destroy its timer, and with it the function that runs: so it runs from a place of our own.
+// Moves the callback to the stack before calling it, because it may destroy its own timer.
 void TimerWheel::fire(Timer& timer) {
   timer.deadline_ms_ = 0;
   firing_ = &timer;
@@ -100,8 +100,7 @@ Timer::Timer(EventLoop& loop, std::function<void()> on_fire) : loop_(loop), on_f
 
 Timer::~Timer() { loop_.wheel().remove(*this); }
 
-// At least a millisecond ahead: a timer that arms itself with no delay while it fires waits for the next
-// turn.
+// The delay is at least 1 ms, so a timer that re-arms itself with no delay fires in a later loop iteration.
 void Timer::arm(std::int64_t delay_ms) {
   deadline_ms_ = loop_.deadline_base_ms() + std::max<std::int64_t>(delay_ms, 1);
   loop_.wheel().schedule(*this);

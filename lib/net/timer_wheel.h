@@ -8,10 +8,9 @@
 
 namespace meridian {
 
-// The timers of one loop: a wheel of slots, 10 ms each. A timer stands in the slot of its deadline, or in the
-// last slot when that is beyond the wheel; when the slot's time comes, a timer whose deadline has moved is
-// put in its new slot. So arming later and cancelling touch nothing but the timer itself. On the loop's
-// thread.
+// The timer wheel of one loop, with 10 ms slots. A timer is stored in the slot of its deadline, or in the
+// last slot if the deadline is beyond the wheel. When a slot expires, postponed timers move to their new
+// slots, so postponing and cancelling only modify the timer itself. Use only on the loop's thread.
 class TimerWheel {
  public:
   static constexpr std::int64_t kTickMs = 10;
@@ -21,12 +20,13 @@ class TimerWheel {
   TimerWheel(const TimerWheel&) = delete;
   TimerWheel& operator=(const TimerWheel&) = delete;
 
-  // Puts a timer with a deadline into its slot: a new timer, or one whose slot would come too late.
+  // Inserts an armed timer, or moves it if its new deadline is earlier than its current slot.
   void schedule(Timer& timer);
   void remove(Timer& timer);
   // Fires the timers that are due, ordered by deadline with the precision of a tick.
   void advance(std::int64_t now_ms);
-  // The time of the next call to advance(), perhaps slightly before a timer is due. 0: no timer is armed.
+  // Returns when advance() should next be called, which may be before any timer is due. Returns 0 if the
+  // wheel is empty.
   std::int64_t next_ms() const { return next_tick_ * kTickMs; }
 
  private:
@@ -42,9 +42,9 @@ class TimerWheel {
   void run_slot();
   void fire(Timer& timer);
 
-  std::int64_t position_;       // the last tick that has been handled
-  std::int64_t next_tick_ = 0;  // not after the first occupied slot; 0: none is
-  Timer* firing_ = nullptr;     // set to nullptr when the timer that fires is destroyed by its own work
+  std::int64_t position_;       // last tick processed
+  std::int64_t next_tick_ = 0;  // lower bound on the tick of the first occupied slot; 0 if there is none
+  Timer* firing_ = nullptr;     // the timer whose callback is running; cleared if the callback destroys it
   std::array<Slot, kSlots> slots_{};
   std::array<std::uint64_t, kSlots / 64> occupied_{};
 };

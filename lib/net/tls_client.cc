@@ -17,7 +17,8 @@
 namespace meridian {
 namespace {
 
-// Where a connection keeps the name of its server, for the session that comes later.
+// Returns the SSL ex_data index that holds the server name, which is needed when a session ticket arrives
+// later.
 int name_index() {
   static const int index = SSL_get_ex_new_index(
       0, nullptr, nullptr, nullptr,
@@ -25,11 +26,10 @@ int name_index() {
   return index;
 }
 
-// A session of TLS 1.3 is for one more connection (RFC 8446 appendix C.4), so that several are kept for a
-// busy server.
+// TLS 1.3 sessions are single-use (RFC 8446 appendix C.4), so several are cached per server.
 constexpr std::size_t kSessionsOfName = 8;
 
-// The latest sessions of each server name; the name that came first goes when there are too many.
+// A cache of recent TLS sessions per server name. When it is full, the name that was added first is evicted.
 class SessionCache {
  public:
   explicit SessionCache(std::size_t limit) : limit_(limit) {}
@@ -42,7 +42,8 @@ class SessionCache {
     sessions.push_back(std::move(session));
   }
 
-  // The newest, or nullptr. Those of TLS 1.2 stay for others too.
+  // Returns the newest session, or nullptr. A TLS 1.3 session is removed from the cache; a TLS 1.2 session
+  // stays for reuse.
   SslSessionPtr get(const std::string& name) {
     MutexLock lock(mutex_);
     const auto found = by_name_.find(name);
@@ -74,7 +75,7 @@ class SessionCache {
   }
 
   const std::size_t limit_;
-  // Guards the sessions that can be resumed. Held while one is found or stored.
+  // Guards the session cache. Held during a lookup or an insertion.
   Mutex mutex_;
   std::list<std::string> order_ GUARDED_BY(mutex_);
   std::unordered_map<std::string, std::vector<SslSessionPtr>> by_name_ GUARDED_BY(mutex_);
@@ -107,7 +108,7 @@ class ClientContext final : public TlsClientContext {
   }
 
  private:
-  // The result of a set of options. OpenSSL's context lives as long as its connections.
+  // The OpenSSL context built from one set of options. Its connections keep it alive.
   struct Settings {
     SslContextPtr context;
     bool verify = true;
@@ -166,7 +167,7 @@ class ClientContext final : public TlsClientContext {
     return settings_;
   }
 
-  // Sets the name that the certificate must be valid for, and SNI, which can only contain names.
+  // Sets the name that the certificate must be valid for, and sends it as SNI unless it is an IP address.
   static bool set_name(SSL* ssl, const std::string& name, bool verify) {
     SSL_set_ex_data(ssl, name_index(), new std::string(name));
     if (name.empty()) return !verify;
@@ -188,18 +189,18 @@ class ClientContext final : public TlsClientContext {
     return 0;
   }
 
-  // Returns 1 when the session was taken.
+  // OpenSSL's new-session callback. Returns 1 if it took ownership of the session.
   static int on_session(SSL* ssl, SSL_SESSION* session) {
     auto* self = static_cast<ClientContext*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
     const auto* name = static_cast<const std::string*>(SSL_get_ex_data(ssl, name_index()));
     if (name == nullptr || SSL_SESSION_is_resumable(session) != 1) return 0;
-    // A connection from before a replace() is nothing that the next one may go on with.
+    // Do not cache sessions from connections that were created before the last replace().
     if (SSL_get_SSL_CTX(ssl) != self->current()->context.get()) return 0;
     self->sessions_.put(*name, SslSessionPtr(session));
     return 1;
   }
 
-  // Guards the settings in force. Held while a pointer is copied.
+  // Guards the current settings. Held only while the pointer is copied.
   Mutex mutex_;
   std::shared_ptr<const Settings> settings_ GUARDED_BY(mutex_);
   SessionCache sessions_;

@@ -5,7 +5,7 @@
 namespace meridian {
 namespace {
 
-// Where a context keeps the fingerprint.
+// Returns the SSL_CTX ex_data index that holds the pinned fingerprint.
 int pin_index() {
   static const int index = SSL_CTX_get_ex_new_index(
       0, nullptr, nullptr, nullptr,
@@ -24,12 +24,12 @@ int verify(X509_STORE_CTX* context, void*) {
     X509* const each = sk_X509_value(chain, i);
     if (fingerprint_of(each) == *pin) pinned = each;
   }
-  // Without the pinned certificate, only the other trusted authorities count, if there are any.
+  // If the chain lacks the pinned certificate, verify it against the other trusted CAs, if any.
   if (pinned == nullptr) return X509_verify_cert(context);
   const X509ListPtr trusted(sk_X509_new_null());
   if (trusted == nullptr || sk_X509_push(trusted.get(), pinned) == 0) return 0;
   X509_STORE_CTX_set0_trusted_stack(context, trusted.get());
-  // The pinned one need not have signed itself.
+  // The pinned certificate need not be self-signed.
   X509_STORE_CTX_set_flags(context, X509_V_FLAG_PARTIAL_CHAIN);
   return X509_verify_cert(context);
 }

@@ -7,7 +7,7 @@
 namespace meridian {
 
 // Trusts the certificate in a server's chain that has this SHA-256 digest (64 hex digits) as an additional
-// authority. Everything else is still verified: the name, the validity, the purposes, and each signature.
+// CA. The name, validity, purposes and signatures are still verified.
 void trust_pinned_certificate(SSL_CTX* context, const std::string& fingerprint);
 
 }  // namespace meridian

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view kSessionContext = "meridian";
 
-// Changes with the authorities that a context trusts, wherever they came from.
+// Returns a digest of all CAs in the context's trust store, regardless of their source.
 std::string digest_of_trusted_cas(SSL_CTX* context) {
   const X509ListPtr all(X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context)));
   std::vector<std::string> prints;
@@ -81,8 +81,8 @@ class ServerContext final : public TlsServerContext {
     if (Result<void> set = configure_client_auth(context, options); !set) return set;
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 1);
-    // Clients that were trusted by other authorities must show their certificate again, because a session
-    // ticket contains it.
+    // Bind sessions to the trusted CAs: a ticket contains the client certificate, which must be verified
+    // again if the CAs change.
     const std::string group = digest_of_trusted_cas(context);
     SSL_CTX_set_session_id_context(context, reinterpret_cast<const unsigned char*>(group.data()),
                                    SSL_MAX_SID_CTX_LENGTH);
@@ -93,8 +93,8 @@ class ServerContext final : public TlsServerContext {
     return {};
   }
 
-  // A session that is resumed has its client's certificate in the ticket; tickets of other listeners cannot
-  // be opened here, as each context has keys of its own.
+  // Configures client certificate verification. A resumed session takes the certificate from its ticket;
+  // other listeners' tickets cannot be decrypted here, since each context has its own keys.
   Result<void> configure_client_auth(SSL_CTX* context, const TlsServerOptions& options) {
     if (options.client_ca_file.empty() && options.client_ca_pem.empty()) return {};
     ERR_clear_error();
@@ -129,7 +129,7 @@ class ServerContext final : public TlsServerContext {
 
   const std::vector<unsigned char> alpn_;
   SessionTicketKeys keys_;
-  // Guards the certificate in force. Held while a pointer is copied.
+  // Guards the current certificate and options. Held only while they are copied.
   Mutex mutex_;
   TlsServerOptions options_ GUARDED_BY(mutex_);
   SslContextPtr context_ GUARDED_BY(mutex_);

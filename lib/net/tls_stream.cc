@@ -32,9 +32,9 @@ TlsStream::TlsStream(EventLoop& loop, int fd, const SocketAddress& peer, SslPtr 
   update_poll_interest();
 }
 
-// Ends with close_notify, so that the peer can tell an end from a cut (RFC 8446 section 6.1); only one
-// attempt, because no caller waits any more. Not after a failure, before the end of a handshake, or in the
-// middle of a record: those are cuts.
+// Sends close_notify so that the peer can distinguish a clean close from truncation (RFC 8446 section 6.1).
+// Makes only one attempt, since nobody waits for it. Skipped after a failure, during the handshake and in
+// mid-record, which are real truncations.
 TlsStream::~TlsStream() {
   if (phase_ == Phase::kOpen && !write_ended_ && !socket_.will_reset() && record_bytes_ == 0) {
     SSL_shutdown(ssl_.get());
@@ -90,7 +90,7 @@ void TlsStream::notify_handler(bool readable, bool writable) {
   set_interest(want_read_, want_write_);
 }
 
-// A client that has left gives its place among those that wait to another.
+// Detects a client that disconnected while waiting for a certificate, and frees its place in the wait queue.
 void TlsStream::check_client_disconnect() {
   char byte = 0;
   const ssize_t got = ::recv(socket_.fd(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
@@ -133,8 +133,8 @@ void TlsStream::continue_handshake() {
   }
   update_poll_interest();
   if (phase_ == Phase::kHandshake) return;
-  // The request may have come along with the end of the handshake; a failure is reported to every waiting
-  // handler.
+  // The request may have arrived with the last handshake message. A failure is reported to both the read and
+  // the write handler.
   notify_handler(want_read_ && has_pending_read(), want_write_);
 }
 
@@ -182,8 +182,8 @@ void TlsStream::fail_with(int error, std::string message) {
   update_poll_interest();
 }
 
-// One call of SSL_read gives one record at most, so it is asked again as long as OpenSSL has something in its
-// hands; with nothing there, another call would only learn from the kernel that there is nothing.
+// SSL_read returns at most one record, so loop while OpenSSL has buffered data. Stop once it has none, to
+// avoid a system call that would return nothing.
 IoResult TlsStream::read(char* to, std::size_t size) {
   if (phase_ == Phase::kFailed) return {IoResult::Kind::kError, 0, error_};
   if (phase_ == Phase::kHandshake) return {IoResult::Kind::kWouldBlock, 0, 0};
@@ -254,7 +254,8 @@ void TlsStream::send_close_notify() {
   update_poll_interest();
 }
 
-// A TLS 1.3 server may send session tickets at any time: bytes on the socket are not yet bytes for us.
+// A readable socket alone does not make the connection stale, because a TLS 1.3 server may send session
+// tickets at any time.
 bool TlsStream::stale() const {
   if (phase_ != Phase::kOpen || ended_ || SSL_pending(ssl_.get()) > 0) return true;
   if (SSL_has_pending(ssl_.get()) == 0 && !socket_.readable()) return false;
@@ -276,7 +277,8 @@ void TlsStream::fill_tls_info() const {
   info_.cipher = SSL_get_cipher_name(ssl);
   info_.resumed = SSL_session_reused(ssl) == 1;
   if (sni_ != nullptr) info_.client_certificate = sni_->client_certificate();
-  // The client of a site must never pass for an edge or an operator.
+  // Never set `client_verified` on SniContext connections: a site's client must not be mistaken for an edge
+  // or an operator.
   info_.client_verified =
       sni_ == nullptr && SSL_is_server(ssl) == 1 && (SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER) != 0 &&
       SSL_get0_peer_certificate(ssl) != nullptr && SSL_get_verify_result(ssl) == X509_V_OK;

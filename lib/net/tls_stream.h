@@ -13,24 +13,25 @@ namespace meridian {
 
 class SniHandshake;
 
-// TLS on a TCP socket, either side; OpenSSL reads and writes the socket itself. On its loop's thread. The
-// owner may destroy the stream in a callback.
+// A client or server TLS stream on a TCP socket, which OpenSSL reads and writes directly. Use only on the
+// loop's thread. The owner may destroy the stream in a callback.
 //
-// OpenSSL holds bytes of its own (a record that is not wholly read, or read ahead), which the descriptor does
-// not show. The stream then calls its handler again by itself, so that readiness is level-triggered as for
-// TCP.
+// OpenSSL buffers input (partly consumed records and read-ahead) that does not make the descriptor readable.
+// In that case the stream schedules its handler itself, so readiness is level-triggered as for TCP.
 class TlsStream final : public Stream, private FdHandler {
  public:
-  // Takes `fd` and `ssl`, whose side is set; `context` is what `ssl` came from.
+  // Takes ownership of `fd` and of `ssl`, which must already be in client or server mode. `context` keeps the
+  // context that created `ssl` alive.
   TlsStream(EventLoop& loop, int fd, const SocketAddress& peer, SslPtr ssl,
             std::shared_ptr<const void> context);
   ~TlsStream() override;
 
-  // Counts how the handshake ends; `handshakes` belongs to the context.
+  // Records the handshake's outcome in `handshakes`, which the context owns.
   void set_handshake_counters(TlsServerContext::HandshakeCounters& handshakes) { handshakes_ = &handshakes; }
-  // For a connection of SniContext: `handshake` chooses what the client gets, and may make it wait.
+  // Attaches the SniHandshake that selects the certificates and may suspend the handshake. Only for
+  // SniContext connections.
   void set_sni_handshake(std::unique_ptr<SniHandshake> handshake);
-  // Begins the handshake now instead of when the peer has spoken: for the client's side.
+  // Starts the handshake without waiting for data from the peer. Used on the client side.
   void start() { continue_handshake(); }
   bool is_handshake_done() const { return phase_ == Phase::kOpen; }
 
@@ -50,7 +51,8 @@ class TlsStream final : public Stream, private FdHandler {
 
  private:
   enum class Phase : std::uint8_t { kHandshake, kOpen, kFailed };
-  // The result of a call to OpenSSL that transferred nothing.
+  // Translates the result of an OpenSSL call that transferred no data into an IoResult, and updates the
+  // stream's state.
   IoResult handle_ssl_error(int result, bool writing);
   void fail_with(int error, std::string message);
   void on_fd_ready(bool readable, bool writable) override;
@@ -73,20 +75,21 @@ class TlsStream final : public Stream, private FdHandler {
   StreamHandler* handler_ = nullptr;
   DestructionGuard lifeline_;
   Phase phase_ = Phase::kHandshake;
-  // The state of a handshake that waits for a certificate. kDeaf: the client has sent more meanwhile, so that
-  // the socket stays readable.
+  // Whether the handshake is suspended waiting for a certificate. kDeaf means that the client sent more data
+  // meanwhile, so the socket stays readable and is no longer polled.
   enum class Waiting : std::uint8_t { kNo, kYes, kNotPolling } waiting_ = Waiting::kNo;
   bool want_read_ = false;
   bool want_write_ = false;
-  bool read_needs_writable_ = false;  // OpenSSL must write before it can read on, and the other way round
+  bool read_needs_writable_ = false;  // OpenSSL must write before it can continue reading
   bool write_needs_readable_ = false;
-  bool starved_ = false;      // OpenSSL holds less than a record
-  bool ended_ = false;        // close_notify came
-  bool ending_ = false;       // our close_notify is to be sent, then FIN
+  bool starved_ = false;      // OpenSSL has buffered only an incomplete record
+  bool ended_ = false;        // the peer's close_notify was received
+  bool ending_ = false;       // close_notify and then FIN still have to be sent
   bool write_ended_ = false;  // FIN has been sent, or the peer accepts no more
   int error_ = 0;
   const std::int64_t began_us_ = loop_.now_us();
-  std::size_t record_bytes_ = 0;  // of a record that is encrypted and not wholly sent; 0: there is none
+  // Size of an encrypted record that is not yet fully sent; 0 if there is none.
+  std::size_t record_bytes_ = 0;
   std::string failure_;
   mutable TlsInfo info_;
   mutable std::string server_name_;

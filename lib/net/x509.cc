@@ -65,7 +65,7 @@ Result<std::vector<X509Ptr>> read_certificates_pem(std::string_view pem) {
       return certificate_failure("there are more certificates than allowed");
     found.push_back(std::move(next));
   }
-  // The end of a text is what OpenSSL calls a missing beginning.
+  // OpenSSL reports the normal end of the input as PEM_R_NO_START_LINE.
   const unsigned long error = ERR_peek_last_error();
   const bool is_end = ERR_GET_LIB(error) == ERR_LIB_PEM && ERR_GET_REASON(error) == PEM_R_NO_START_LINE;
   ERR_clear_error();
@@ -97,7 +97,7 @@ bool set_subject(X509* certificate, std::string_view common_name) {
 
 std::string common_name_of(const X509_NAME* name) {
   const int at = X509_NAME_get_index_by_NID(name, NID_commonName, -1);
-  // Two of them could be understood differently.
+  // Reject multiple common names, which are ambiguous.
   if (at < 0 || X509_NAME_get_index_by_NID(name, NID_commonName, at) >= 0) return {};
   unsigned char* utf8 = nullptr;
   const int size = ASN1_STRING_to_UTF8(&utf8, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at)));

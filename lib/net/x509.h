@@ -13,7 +13,7 @@
 
 #include "lib/base/result.h"
 
-// Owners of OpenSSL's objects around certificates, and PEM in memory; inside lib/net.
+// Smart pointers for OpenSSL's X.509 objects, and in-memory PEM helpers. Internal to lib/net.
 namespace meridian {
 
 struct X509Deleter {
@@ -42,21 +42,21 @@ using GeneralNamesPtr = std::unique_ptr<GENERAL_NAMES, X509Deleter>;
 using BigNumberPtr = std::unique_ptr<BIGNUM, X509Deleter>;
 using X509ListPtr = std::unique_ptr<STACK_OF(X509), X509Deleter>;
 
-// Given to OpenSSL, which would otherwise ask on the terminal for a key's passphrase.
+// A passphrase callback that always fails, so that OpenSSL never prompts on the terminal.
 int reject_passphrase_prompt(char*, int, int, void*);
 
-// An error for input that cannot be accepted. Also empties this thread's queue of OpenSSL errors.
+// Builds the error for an invalid certificate or key, and clears this thread's OpenSSL error queue.
 Failure certificate_failure(std::string sentence);
 
-// Reads from `pem`, which must outlive it.
+// Returns a read-only BIO over `pem`, which must outlive it.
 BioPtr make_read_bio(std::string_view pem);
 BioPtr memory_bio();
 std::string bio_contents(BIO* memory);
 
-// Returns nullptr if the text has no private key, or only one with a passphrase.
+// Returns nullptr if the text has no private key, or only a passphrase-protected key.
 KeyPtr read_key_pem(std::string_view pem);
 X509Ptr read_certificate_pem(std::string_view pem);
-// All certificates of a text; an error when there is none, too many, or one is broken.
+// Parses all certificates in `pem`. Fails if there are none or too many, or if any is malformed.
 [[nodiscard]] Result<std::vector<X509Ptr>> read_certificates_pem(std::string_view pem);
 std::string certificate_to_pem(X509* certificate);
 
@@ -64,16 +64,16 @@ std::string certificate_to_pem(X509* certificate);
 X509NamePtr make_subject(std::string_view common_name);
 // Returns false on failure.
 bool set_subject(X509* certificate, std::string_view common_name);
-// The common name of a subject, when it is one UTF-8 text; "" otherwise.
+// Returns the subject's common name, or "" unless there is exactly one and it is valid UTF-8.
 std::string common_name_of(const X509_NAME* name);
-// Hex with small letters and without leading zeros.
+// Returns the serial number in lower-case hex, without leading zeros.
 std::string serial_of(const X509* certificate);
-// SHA-256 of the whole certificate, and of its public key alone; hex.
+// These return the hex SHA-256 digest of a whole certificate and of a public key, respectively.
 std::string fingerprint_of(const X509* certificate);
 std::string public_key_digest(EVP_PKEY* key);
-// ASCII letters only, as in host names.
+// Lower-cases ASCII letters only, as is right for host names.
 std::string to_ascii_lower(std::string_view text);
-// Milliseconds since the Unix epoch.
+// Converts an ASN.1 time to milliseconds since the Unix epoch.
 std::int64_t asn1_time_to_unix_ms(const ASN1_TIME* time);
 // Returns true if `time` is now or earlier by the system clock, or is malformed.
 bool is_in_the_past(const ASN1_TIME* time);

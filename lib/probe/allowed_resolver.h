@@ -9,13 +9,13 @@
 
 namespace meridian::probe {
 
-// Resolves names, and IP addresses, to those addresses alone that the rules allow: declaring an edge must not
-// make other edges connect to addresses that only they can reach. On one loop.
+// A resolver that returns only the addresses that the rules allow, also for IP literals. This prevents a
+// declared edge from making other edges connect to their internal addresses (SSRF). Runs on one loop.
 class FilteringResolver final : public Resolver {
  public:
   FilteringResolver(Resolver& resolver, std::shared_ptr<const OutboundAddressRules> rules)
       : resolver_(resolver), rules_(std::move(rules)) {}
-  // kRefused: no address is allowed.
+  // Fails with kRefused if none of the resolved addresses is allowed.
   [[nodiscard]] std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port,
                                                    Done done) override;
 

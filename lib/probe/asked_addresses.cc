@@ -9,7 +9,8 @@
 namespace meridian::probe {
 namespace {
 
-// "https://edge.example:8443" at another address; "" when it is no url.
+// Returns `url` (such as "https://edge.example:8443") with its host replaced by `address`, or "" if it is not
+// a valid URL.
 std::string replace_url_host(const std::string& address, std::string_view url) {
   const std::size_t mark = url.find("://");
   std::string_view host, port;

@@ -8,8 +8,9 @@
 
 namespace meridian::probe {
 
-// Where observers ask a region, as urls: at its own addresses, if the fleet's document has some, because
-// clients are sent there. Schemes and ports are those of its edges. Otherwise at the edges themselves.
+// Returns the URLs at which a region is probed. If the fleet configuration gives the region its own
+// addresses, where clients are sent, these are combined with the edges' schemes and ports. Otherwise the
+// edges' URLs are used.
 std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges,
                                            const std::vector<SocketAddress>& region,
                                            const std::vector<std::string>& host_names = {});

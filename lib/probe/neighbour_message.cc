@@ -11,19 +11,20 @@
 namespace meridian::probe {
 namespace {
 
-// Each datagram: this text, the nonce, the encrypted JSON, the tag.
+// Datagram layout: this version string, the nonce, the encrypted JSON, the authentication tag.
 constexpr std::string_view kVersion = "MNB1";
 constexpr std::size_t kNonceBytes = sizeof(Aes256Gcm::Nonce);
 constexpr std::size_t kHeadBytes = kVersion.size() + kNonceBytes;
 constexpr std::size_t kMaxTextBytes = MessageCipher::kMaxBytes - kHeadBytes - Aes256Gcm::kTagBytes;
 constexpr std::size_t kSecretDigits = 32;
 constexpr std::size_t kMaxSecrets = 8;
-// Of a reason: the whole one stands in the metrics and logs of the observer itself.
+// Reason texts are truncated to this length. The full text is in the observer's own metrics and logs.
 constexpr std::size_t kMaxWhyBytes = 120;
 
 Failure bad(std::string why) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why)); }
 
-// Faults of one site and state share the first one's reason, so that they are written as one object.
+// Truncates the reasons. Faults with the same site and state get the first fault's reason, so that they
+// serialize as one object.
 void shorten(std::vector<wire::AddressFault>& faults) {
   const wire::AddressFault* previous = nullptr;
   for (wire::AddressFault& fault : faults) {
@@ -76,7 +77,7 @@ Result<MessageCipher> MessageCipher::parse(std::string_view text) {
       return bad("line " + std::to_string(number) +
                  " must have 32 hex digits in lower case, as `openssl rand -hex 16` writes them");
     }
-    // Cookies are made with the same secret, and must not tell anything of this key.
+    // Derive a separate key, because DNS cookies use the same secret and must not leak this key.
     keys.push_back(derive_key(derive_key({}, line), "neighbours"));
   }
   if (keys.empty()) return bad("the file is empty");

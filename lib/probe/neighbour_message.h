@@ -10,41 +10,44 @@
 #include "lib/health/observers.h"
 #include "lib/wire/verdict.h"
 
-// The datagrams in which control nodes and name servers tell each other about the regions. Pure, except for
-// random numbers.
+// The UDP message in which control nodes and name servers exchange their observations of region health.
+// Encoding does no I/O.
 namespace meridian::probe {
 
 struct NeighbourMessage {
   health::ObserverCandidate from;
-  std::uint64_t run_id = 0;  // of the sender: a random number that it keeps until it ends
-  // By the sender's clock, since the Unix epoch. Grows with each message, so that none is taken twice.
+  std::uint64_t run_id = 0;  // random ID of the sending process, constant until it exits
+  // Unix time on the sender's clock. Increases with each message, so that replays can be rejected.
   std::int64_t sent_us = 0;
   wire::HealthView view;
   bool operator==(const NeighbourMessage&) const = default;
 };
 
-// Encrypts messages and proves that they come from a holder of the secret (AES-256-GCM). Immutable.
+// Encrypts and authenticates neighbour messages with a shared secret (AES-256-GCM). Immutable.
 class MessageCipher {
  public:
-  // This many bytes fit into one packet on any network.
+  // The largest datagram that avoids IP fragmentation on any network.
   static constexpr std::size_t kMaxBytes = 1232;
-  // The limit for a datagram about one region with very many faults, which IP fragments.
+  // The size limit for a datagram that describes one region with very many faults, and is therefore
+  // fragmented by IP.
   static constexpr std::size_t kMaxFragmentedBytes = 32 * 1024;
 
-  // Each line has one secret of 32 hex digits, as DNS cookies have them (lib/dns/server_cookies.h). The first
-  // one seals; all of them open.
+  // Parses a secrets file with one secret of 32 hex digits per line, as for DNS cookies
+  // (lib/dns/server_cookies.h). The first secret encrypts; all can decrypt.
   [[nodiscard]] static Result<MessageCipher> parse(std::string_view text);
 
-  // Several datagrams if the regions need them. Each has a part of the regions, and a time of its own.
+  // Serializes and encrypts `message`. If it is too large, splits the regions across several datagrams, each
+  // with its own timestamp.
   std::vector<std::string> encrypt(const NeighbourMessage& message) const;
-  // Fails if the datagram is damaged, was sealed with another secret, or is of another version.
+  // Decrypts and parses a datagram. Fails if it is corrupt, uses an unknown secret, or has another protocol
+  // version.
   [[nodiscard]] Result<NeighbourMessage> decrypt(std::string_view datagram) const;
 
  private:
   explicit MessageCipher(std::vector<Aes256Gcm::Key> keys) : keys_(std::move(keys)) {}
   std::string encrypt_datagram(std::string text) const;
 
-  std::vector<Aes256Gcm::Key> keys_;  // at least one
+  std::vector<Aes256Gcm::Key> keys_;  // never empty
 };
 
 }  // namespace meridian::probe

@@ -13,11 +13,11 @@
 namespace meridian::probe {
 namespace {
 
-// Datagrams that one turn of the loop reads, whoever sends them.
+// Maximum datagrams read per loop iteration, across all senders.
 constexpr int kMaxAtOnce = 64;
-// So many messages may get lost before what a neighbour said of a region no longer counts.
+// A neighbour's observation of a region expires after this long, which tolerates a few lost messages.
 constexpr std::int64_t kKeepMs = 4 * NeighbourGossip::kBroadcastIntervalMs;
-// Then the operator is told.
+// Log a warning when a neighbour has sent nothing for this long.
 constexpr std::int64_t kSilentMs = 5000;
 
 Result<SocketAddress> bind_to(int fd, const SocketAddress& address) {
@@ -73,8 +73,8 @@ void NeighbourGossip::broadcast_view() {
   timer_.arm(kBroadcastIntervalMs);
   NeighbourMessage message{.from = options_.self, .run_id = run_, .view = parts_.local_view()};
   message.view.next_report_within_ms = kBroadcastIntervalMs;
-  // Neighbours take only what is newer, also if this clock was set back. What was sent before a larger step
-  // they have refused.
+  // Neighbours accept only increasing timestamps, so keep increasing even if the clock was set back. After a
+  // step beyond the skew limit, restart from the clock: they rejected the earlier messages anyway.
   const std::int64_t now_us = parts_.loop.clock().wall_ms() * 1000;
   message.sent_us = last_us_ - now_us > kMaxClockMs * 1000 ? now_us : std::max(now_us, last_us_ + 1);
   const std::vector<std::string> datagrams = options_.seal.encrypt(message);
@@ -84,7 +84,7 @@ void NeighbourGossip::broadcast_view() {
       to.is_alive = false;
       parts_.say("neighbour " + to.address.to_string() + " is silent");
     }
-    // What cannot be sent is lost, as it may be on the way: the next message follows soon.
+    // Ignore send errors: UDP is lossy anyway, and the next message follows soon.
     for (const std::string& datagram : datagrams)
       ::sendto(socket_.fd, datagram.data(), datagram.size(), 0, to.address.raw(), to.address.raw_size());
   }
@@ -129,7 +129,7 @@ void NeighbourGossip::handle_message(std::string_view datagram, const SocketAddr
   parts_.on_message();
 }
 
-// What is wrong with the message; "" when nothing is.
+// Validates and stores the message. Returns an error description, or "" on success.
 std::string NeighbourGossip::handle_message(const Result<NeighbourMessage>& message, NeighbourState& from) {
   if (!message) return message.error().context;
   if (message->from.name == options_.self.name)
@@ -137,7 +137,8 @@ std::string NeighbourGossip::handle_message(const Result<NeighbourMessage>& mess
   const std::int64_t wall_ms = parts_.loop.clock().wall_ms();
   if (std::abs(message->sent_us / 1000 - wall_ms) > kMaxClockMs)
     return "the neighbour's clock and this node's differ by more than 30 seconds; set both by NTP";
-  // One that came while both clocks were wrong must not keep out all that follow.
+  // Ignore a stored timestamp far in the future (from when both clocks were wrong), which would block all
+  // later messages.
   const bool is_comparable = from.last.sent_us / 1000 - wall_ms <= kMaxClockMs;
   if (is_comparable && message->sent_us <= from.last.sent_us) return from.last_error;
   const std::int64_t now_ms = parts_.loop.clock().mono_ms();

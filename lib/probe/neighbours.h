@@ -17,45 +17,45 @@
 
 namespace meridian::probe {
 
-// Sends this node's observations of the regions to its neighbours by UDP, twice a second and whenever they
-// change, and receives theirs. Each address has one vote, so that a neighbour can lie for itself only. A
-// message counts if it was sealed with the secret, is newer than the one before, and is not older than
-// kMostClockMs. On one loop.
+// Exchanges region health observations with neighbouring nodes over UDP, twice a second and on every change.
+// Each address has one vote, so a neighbour cannot forge others' votes. A message is accepted if it is
+// authentic, newer than the previous one, and no older than kMostClockMs. Runs on one loop.
 class NeighbourGossip final : FdHandler {
  public:
   static constexpr std::int64_t kBroadcastIntervalMs = 500;
-  // The largest allowed difference between clocks.
+  // The maximum allowed clock skew between nodes.
   static constexpr std::int64_t kMaxClockMs = 30'000;
 
   struct Options {
     health::ObserverCandidate self;
     SocketAddress listen;
-    std::vector<SocketAddress> addresses;  // this node may be among them
+    std::vector<SocketAddress> addresses;  // neighbours' addresses; may include this node's own
     MessageCipher seal;
   };
   struct Dependencies {
     EventLoop& loop;
-    std::function<wire::HealthView()> local_view;  // of this node
-    std::function<void()> on_message;              // after each message
+    std::function<wire::HealthView()> local_view;  // returns this node's current observations
+    std::function<void()> on_message;              // called after each accepted message
     std::function<void(const std::string&)> say;
   };
   [[nodiscard]] static Result<std::unique_ptr<NeighbourGossip>> open(Options options, Dependencies parts);
   NeighbourGossip(const NeighbourGossip&) = delete;
   NeighbourGossip& operator=(const NeighbourGossip&) = delete;
 
-  const SocketAddress& address() const { return options_.listen; }  // with the port that the kernel chose
+  const SocketAddress& address() const { return options_.listen; }  // includes the port that the kernel chose
   void broadcast_view();
-  // Replaces the list of neighbours. The state of those that stay is kept.
+  // Replaces the list of neighbours, preserving the state of those that remain.
   void set_addresses(const std::vector<SocketAddress>& addresses);
 
   struct NeighbourReport {
     health::ObserverCandidate member;
     wire::HealthView view;
-    std::int64_t age_ms = 0;  // of the last message
+    std::int64_t age_ms = 0;  // time since the neighbour's last message
   };
-  // All that have ever been heard, in the order of the addresses.
+  // Returns the latest report of every neighbour that has ever sent one, in the order of the configured
+  // addresses.
   std::vector<NeighbourReport> latest_reports() const;
-  // Each address except this node's, and whether messages come from it.
+  // Returns each neighbour's address and whether messages are arriving from it. Excludes this node.
   std::vector<std::pair<std::string, bool>> liveness_by_address() const;
 
  private:
@@ -63,13 +63,14 @@ class NeighbourGossip final : FdHandler {
     SocketAddress address;
     NeighbourMessage last;
     std::int64_t received_ms = 0;
-    // The neighbour's observation of each region, and its time: a message may cover only some regions.
+    // The neighbour's observation of each region with its arrival time, since a message may cover only some
+    // regions.
     std::map<std::string, std::pair<wire::Observation, std::int64_t>> regions;
-    std::string last_error;  // as it was last told
+    std::string last_error;  // last error logged for this neighbour
     bool is_self = false;
-    bool is_alive = false;  // as it was last told
+    bool is_alive = false;  // liveness as last logged
   };
-  // Closed after the watch is gone.
+  // Owns the descriptor, so that it is closed only after the FdWatch is destroyed.
   struct Socket {
     const int fd;
     explicit Socket(int opened) : fd(opened) {}
@@ -86,9 +87,9 @@ class NeighbourGossip final : FdHandler {
   const Dependencies parts_;
   const Socket socket_;
   const std::uint64_t run_;
-  std::int64_t last_us_ = 0;  // of the last datagram that was sent
+  std::int64_t last_us_ = 0;  // timestamp of the last datagram sent
   std::vector<NeighbourState> neighbours_;
-  bool logged_unknown_sender_ = false;  // one was told
+  bool logged_unknown_sender_ = false;  // a message from an unknown sender was already logged
   FdWatch watch_;
   Timer timer_;
 };

@@ -6,10 +6,10 @@
 namespace meridian::probe {
 namespace {
 
-// A neighbour that is silent for longer has its work done by others. Until then up to four of five observers
-// of a region may be lost.
+// After this long without messages, a neighbour's probes are reassigned to other nodes. Until then, a region
+// may lose up to four of its five observers.
 constexpr std::int64_t kForgetMs = 60'000;
-// A neighbour that was heard so lately can be reached.
+// A neighbour counts as reachable if its last message is at most this old.
 constexpr std::int64_t kLatelyMs = 3 * NeighbourGossip::kBroadcastIntervalMs;
 
 bool has_failure(const std::vector<RegionObserver::RegionStatus>& seen) {
@@ -120,7 +120,8 @@ wire::HealthView NodeObserver::build_local_view() {
   bool reaches_region = false;
   for (const RegionObserver::RegionStatus& each : *seen) {
     (each.was_reached ? reached : unreached).push_back(each.observation);
-    // A node that is cut off loses the regions one after the other, so one in doubt proves nothing.
+    // A partitioned node loses regions one by one, so a region whose state is in doubt is no proof of
+    // connectivity.
     reaches_region =
         reaches_region || (each.observation.region != options_.self.region &&
                            each.observation.state == wire::RegionState::kUp && !each.is_in_doubt);

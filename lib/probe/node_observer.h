@@ -15,20 +15,21 @@
 
 namespace meridian::probe {
 
-// A control node or a name server as an observer: it watches regions as edges do, and exchanges its findings
-// with its neighbours. On the program's main loop.
+// Runs the health observer of a control node or name server: probes regions as edges do, and exchanges the
+// results with neighbouring nodes. Runs on the program's main loop.
 class NodeObserver {
  public:
   struct Options {
-    std::string program;  // "meridian-dns"
+    std::string program;  // program name, such as "meridian-dns"
     health::ObserverCandidate self;
-    std::optional<NeighbourGossip::Options> neighbours;  // nothing: it observes alone
-    // Whether an answer from another region shows that this node is not cut off, as one from an origin does.
+    std::optional<NeighbourGossip::Options> neighbours;  // nullopt if the node observes without neighbours
+    // If true, a response from another region proves that this node is not partitioned, just as a response
+    // from an origin does.
     bool trusts_regions = false;
   };
   struct Dependencies {
     EventLoop& loop;
-    std::function<void()> on_update;  // this node or a neighbour has found something
+    std::function<void()> on_update;  // called when this node or a neighbour has new observations
     std::function<void(const std::string&)> say;
   };
   [[nodiscard]] static Result<std::unique_ptr<NodeObserver>> create(Options options, Dependencies parts);
@@ -36,30 +37,32 @@ class NodeObserver {
   NodeObserver(const NodeObserver&) = delete;
   NodeObserver& operator=(const NodeObserver&) = delete;
 
-  // See ObserverThread. `origins`: see OriginCheck.
+  // Applies new probe settings (see ObserverThread) and the origins used for connectivity checks (see
+  // OriginCheck).
   void configure(std::optional<ObserverThread::Settings> settings, std::vector<std::string> origins);
   void set_edges(std::vector<ObservedEdge> edges) { thread_.set_edges(std::move(edges)); }
 
-  // Replaces the socket for neighbours by one that has no neighbours yet. After a failure there is no socket.
+  // Replaces the gossip socket with a new socket that has no neighbours yet. On failure, no socket remains
+  // open.
   [[nodiscard]] Result<void> open_neighbours(const SocketAddress& listen, const MessageCipher& seal);
   void set_neighbours(const std::vector<SocketAddress>& addresses);
   void close_neighbours() { neighbours_.reset(); }
 
-  // See health::UnreachedRegions.
+  // Sets the regions that are expected to respond; see health::UnreachedRegions.
   void set_expected_regions(std::set<std::string> regions) {
     unreached_.set_expected_regions(std::move(regions));
   }
-  // The regions that have answered this node since its start.
+  // Returns the regions that have responded to this node since it started.
   std::set<std::string> reached_regions() const;
 
   // The observations of one node.
   struct NodeReport {
     health::ObserverCandidate member;
     wire::HealthView view;
-    std::int64_t age_ms = 0;  // since it was heard
+    std::int64_t age_ms = 0;  // time since this node's last message
   };
-  // This node comes first. Call often: while probes fail and no neighbour of another region is heard, this
-  // asks origins whether the node is cut off.
+  // Returns the observations of this node (first) and its neighbours. Call frequently: while probes fail and
+  // no neighbour in another region is reachable, this also checks origins to detect a network partition.
   std::vector<NodeReport> collect_reports();
   const NeighbourGossip* neighbours() const { return neighbours_.get(); }
 
@@ -71,7 +74,7 @@ class NodeObserver {
 
   const Options options_;
   const Dependencies parts_;
-  std::vector<health::ObserverCandidate> nodes_;  // that share the work
+  std::vector<health::ObserverCandidate> nodes_;  // nodes among which the probing is divided
   std::shared_ptr<bool> alive_token_ = std::make_shared<bool>(true);
   health::UnreachedRegions unreached_;
   OriginReachabilityCheck origins_;

@@ -12,18 +12,18 @@ namespace meridian::probe {
 struct ObservedEdge {
   std::string name;
   std::string region;
-  std::vector<std::string> addresses;  // where clients reach it
+  std::vector<std::string> addresses;  // URLs at which clients reach the edge
   bool is_draining = false;
   bool operator==(const ObservedEdge&) const = default;
 };
 
-// Follows which edges take part in observing: all that have joined and do not drain. If all edges of a region
-// drain, they still take part, so that the region's verdict stays current.
+// Tracks the edges that take part in health checking: all that have joined and are not draining. If all edges
+// of a region are draining, they still take part, so that the region's verdict stays current.
 class ObservedEdges {
  public:
   void clear() { edges_.clear(); }
   void apply_edge_update(wire::EdgeRecordView edge);
-  // By name.
+  // Returns the participating edges, sorted by name.
   std::vector<ObservedEdge> participating_edges() const;
 
  private:

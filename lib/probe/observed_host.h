@@ -4,8 +4,8 @@
 
 namespace meridian::probe {
 
-// The host by which observers ask whether an edge serves. No site can have it (RFC 6761 section 6.4), so the
-// question hides no path of an app, and even an edge without sites answers.
+// The Host header of health probes. No site can use this name (RFC 6761 section 6.4), so probes shadow no
+// application path, and even an edge without sites responds.
 inline constexpr std::string_view kHealthProbeHost = "health.meridian.invalid";
 
 }  // namespace meridian::probe

@@ -11,12 +11,12 @@
 namespace meridian::probe {
 namespace {
 
-// After so many without an answer the operator is told.
+// Log a warning after this many unanswered probes of a region that has never responded.
 constexpr std::uint64_t kProbesBeforeWarning = 10;
 
-using Addresses = std::map<std::string, std::vector<std::string>>;  // by region
+using Addresses = std::map<std::string, std::vector<std::string>>;  // URLs by region
 
-// Besides its own region, those that it is chosen for.
+// Returns the regions that node `self` probes: its own and those assigned to it.
 std::vector<std::string> seen_by_node(const std::string& self,
                                       const std::vector<health::ObserverCandidate>& nodes,
                                       const Addresses& regions) {
@@ -40,7 +40,8 @@ RegionObserver::RegionObserver(Dependencies parts)
 
 Result<std::unique_ptr<RegionObserver>> RegionObserver::create(Dependencies parts) {
   std::unique_ptr<RegionObserver> observer(new RegionObserver(std::move(parts)));
-  // A region serves many names, and its certificates may be of any authority: that TLS works is what counts.
+  // Skip certificate verification: a region serves many names from arbitrary CAs, and the probe only checks
+  // that TLS works.
   TlsClientOptions options;
   options.verify = false;
   auto tls = TlsClientContext::create(options);
@@ -71,7 +72,8 @@ RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& 
           std::make_unique<RegionProber>(context_, RegionProber::Callbacks{probed, not_allowed, answered})};
 }
 
-// A node that a firewall keeps away from a region will not notice its death, and nobody else knows.
+// Logs a region that has never responded. A node that is firewalled from a region cannot detect its failure,
+// and nothing else would reveal that.
 void RegionObserver::warn_if_never_reached(const std::string& region) const {
   const RegionProber& watch = *watches_.find(region)->second.addresses;
   if (!is_node_ || watch.has_ever_succeeded() || watch.counts().silent != kProbesBeforeWarning) return;
@@ -110,7 +112,7 @@ void RegionObserver::configure(const ObserverConfig& config) {
     if (is_new) watches = create_probers(region);
     watches.sites->configure(directory, addresses[region]);
     watches.addresses->set_urls(std::move(addresses[region]));
-    // A name server delays its first answer until the regions have been probed.
+    // Probe at once, because a name server delays its first answer until the regions have been probed.
     if (is_new && is_node_) watches.addresses->probe_soon();
   }
   std::erase_if(watches_, [&](const auto& each) { return !watched.contains(each.first); });

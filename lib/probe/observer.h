@@ -20,27 +20,28 @@ namespace meridian::probe {
 // The inputs of an observer.
 struct ObserverConfig {
   health::HealthCheckRules rules;
-  std::shared_ptr<const OutboundAddressRules> reach;                   // which addresses edges may have
-  std::vector<ObservedEdge> edges;                                     // of the whole fleet
-  std::map<std::string, std::vector<SocketAddress>> region_addresses;  // of those that have some
-  // Control nodes and name servers that observe together, this one included. Empty: this is an edge, and the
-  // edges observe together.
+  std::shared_ptr<const OutboundAddressRules> reach;  // the addresses that probes may connect to
+  std::vector<ObservedEdge> edges;                    // all edges of the fleet
+  // By region; only regions that have their own addresses.
+  std::map<std::string, std::vector<SocketAddress>> region_addresses;
+  // The control nodes and name servers that share the probing, including this node. Empty on an edge, where
+  // the edges share it.
   std::vector<health::ObserverCandidate> nodes;
   std::map<std::string, std::vector<std::string>> region_host_names = {};  // probed like `region_addresses`
   std::shared_ptr<const SiteDirectory::Sites> sites = {};
 };
 
-// Watches the regions that this program has to observe (lib/health/observers.h). A control node or name
-// server also watches its own region: its vote does not count there, but shows that the region's silence is
-// not a broken network path. On one loop.
+// Probes the health of the regions assigned to this program (lib/health/observers.h). A control node or name
+// server also probes its own region: that vote does not count, but it distinguishes a dead region from a
+// broken network path. Runs on one loop.
 class RegionObserver {
  public:
   struct Dependencies {
     EventLoop& loop;
-    std::string program;  // in the requests, such as "meridian-edge"
+    std::string program;  // program name for the User-Agent, such as "meridian-edge"
     std::string self;
-    // Requests to other regions that have failed so far. When there are more, the regions are asked soon. May
-    // be empty.
+    // Returns the number of failed requests to other regions so far. An increase triggers early probes.
+    // Optional.
     std::function<std::uint64_t()> lost_requests;
     std::function<void()> probed;
     std::function<void(const std::string&)> say;
@@ -56,7 +57,7 @@ class RegionObserver {
     bool is_in_doubt = false;  // recent probes contradict the observation
     bool was_reached = true;   // the region has answered this observer at least once
   };
-  // The regions of which it knows something, by name.
+  // Returns the status of every region that has probe results, sorted by name.
   std::vector<RegionStatus> region_statuses() const;
 
  private:
@@ -73,7 +74,7 @@ class RegionObserver {
   std::unique_ptr<Resolver> resolver_;
   ProbeContext context_;
   std::map<std::string, RegionProbers> watches_;
-  std::string own_region_;  // of a control node or name server
+  std::string own_region_;  // set only on a control node or name server
   bool is_node_ = false;
   std::uint64_t lost_requests_ = 0;
   Timer requests_timer_;

@@ -9,15 +9,15 @@
 #include "lib/base/result.h"
 #include "lib/net/address.h"
 
-// The request and the answer of `POST /v1/observers`, by which name servers find each other. Pure functions.
+// The response to `POST /v1/observers`, through which name servers discover each other.
 namespace meridian::probe {
 
 struct ObserverGroup {
   static constexpr std::size_t kMaxMembers = 256;
 
-  // The caller's IP address as the control node sees it, and the UDP port that the caller has sent.
+  // The caller's IP address as seen by the control node, with the UDP port that the caller registered.
   SocketAddress self;
-  // See MessageSeal::parse(). Empty if the caller is not admitted.
+  // The shared secret for neighbour messages (see MessageSeal::parse()). Empty if the caller is not admitted.
   std::string secret;
   std::string refusal;  // why the caller is not admitted
   std::vector<SocketAddress> members;
@@ -27,10 +27,10 @@ struct ObserverGroup {
 };
 
 std::string serialize(const ObserverGroup& group);
-// Ignores unknown members.
+// Parses the response, ignoring unknown JSON members.
 [[nodiscard]] Result<ObserverGroup> parse_observer_group(std::string_view text);
 
-// Port 0 asks for the group without joining it.
+// Builds the request body. Port 0 fetches the group without joining it.
 std::string observer_registration(std::uint16_t port);
 [[nodiscard]] Result<std::uint16_t> parse_observer_registration(std::string_view text);
 

@@ -40,7 +40,7 @@ void ObserverThread::set_nodes(std::vector<health::ObserverCandidate> nodes) {
   post_config_update();
 }
 
-// Many edges may come at once: the thread looks at all of them together.
+// Coalesces updates: many edges may change at once, and the thread applies them together.
 void ObserverThread::post_config_update() {
   {
     MutexLock lock(mutex_);

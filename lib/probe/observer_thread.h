@@ -13,18 +13,18 @@
 
 namespace meridian::probe {
 
-// Observes regions on a thread of its own, so that neither requests nor a slow disk delay the clock by which
-// a region counts as slow. The thread begins when the fleet's document first has `health`. Created and
-// destroyed on the main thread.
+// Runs an Observer on a dedicated thread, so that request load or a slow disk cannot distort probe latencies.
+// The thread starts when the fleet configuration first contains `health`. Create and destroy it on the main
+// thread.
 class ObserverThread {
  public:
   struct Dependencies {
     std::string program;
     std::string self;
-    std::function<std::uint64_t()> lost_requests;  // see Observer; on the thread
-    std::function<void()> changed;                 // a region's state or faults have changed; on the thread
-    std::function<void(const std::string&)> say;   // any thread
-    // Takes what it has found, after each probe; on the thread. May be empty.
+    std::function<std::uint64_t()> lost_requests;  // see Observer; called on the observer thread
+    std::function<void()> changed;  // called on the observer thread when a region's state or faults change
+    std::function<void(const std::string&)> say;  // may be called from any thread
+    // Receives the results after each probe, on the observer thread. Optional.
     std::function<void(const std::vector<RegionObserver::RegionStatus>&)> on_results = {};
   };
   explicit ObserverThread(Dependencies parts) : parts_(std::move(parts)) {}
@@ -32,7 +32,7 @@ class ObserverThread {
   ObserverThread(const ObserverThread&) = delete;
   ObserverThread& operator=(const ObserverThread&) = delete;
 
-  // The settings from the configuration in force.
+  // The probe settings from the current configuration.
   struct Settings {
     health::HealthCheckRules rules;
     std::shared_ptr<const OutboundAddressRules> reach;
@@ -40,14 +40,14 @@ class ObserverThread {
     std::map<std::string, std::vector<std::string>> region_host_names = {};
     std::shared_ptr<const SiteDirectory::Sites> sites = {};
   };
-  // On the main thread. With nullopt, regions are not observed.
+  // Applies new settings; nullopt disables probing. Call on the main thread.
   void configure(std::optional<Settings> settings) EXCLUDES(mutex_);
-  // Any thread.
+  // Replaces the list of the fleet's edges. Thread-safe.
   void set_edges(std::vector<ObservedEdge> edges) EXCLUDES(mutex_);
   void set_nodes(std::vector<health::ObserverCandidate> nodes) EXCLUDES(mutex_);
-  // The observer's results; nothing while regions are not to be observed. Any thread.
+  // Returns the latest results, or nullopt while probing is disabled. Thread-safe.
   std::optional<std::vector<RegionObserver::RegionStatus>> region_statuses() const EXCLUDES(mutex_);
-  // On the main thread. Nothing is called any more.
+  // Joins the thread; no callbacks run afterwards. Call on the main thread.
   void stop();
 
  private:
@@ -58,18 +58,19 @@ class ObserverThread {
 
   const Dependencies parts_;
   std::unique_ptr<EventLoop> loop_;
-  std::unique_ptr<RegionObserver> observer_;  // nullptr: it has nothing to do
-  // Guards the thread's orders and its results. Held while they are copied.
+  std::unique_ptr<RegionObserver> observer_;  // nullptr while probing is disabled
+  // Guards the thread's configuration and results. Held while they are copied.
   mutable Mutex mutex_;
   ObserverConfig config_ GUARDED_BY(mutex_);
   bool is_on_ GUARDED_BY(mutex_) = false;
   std::vector<RegionObserver::RegionStatus> region_statuses_ GUARDED_BY(mutex_);
   bool has_loop_ GUARDED_BY(mutex_) = false;
-  bool has_pending_config_ GUARDED_BY(mutex_) = false;  // that the thread has not taken yet
+  // A configuration update has been posted but not yet applied.
+  bool has_pending_config_ GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };
 
-// The observations alone.
+// Extracts the Observation from each region's status.
 std::vector<wire::Observation> observations(const std::vector<RegionObserver::RegionStatus>& seen);
 
 }  // namespace meridian::probe

@@ -39,7 +39,7 @@ bool OriginReachabilityCheck::is_any_reachable() const {
 
 void OriginReachabilityCheck::check_if_due() {
   const std::int64_t now_ms = loop_.clock().mono_ms();
-  // Asks again before the answer is too old.
+  // Check again at half the result's TTL, so that it never lapses.
   if (now_ms - last_check_ms_ < kTimeoutMs || now_ms - reached_ms_ < kResultTtlMs / 2) return;
   last_check_ms_ = now_ms;
   attempts_.clear();
@@ -47,7 +47,7 @@ void OriginReachabilityCheck::check_if_due() {
     try_connect(origins_[next_++ % origins_.size()]);
 }
 
-// That a connection is accepted is enough: TLS and paths are no matter of whether the way is open.
+// An accepted TCP connection proves that the network path works; no TLS or HTTP is needed.
 void OriginReachabilityCheck::try_connect(const std::string& origin) {
   const Server server = parse_origin_url(origin);
   if (server.host.empty()) return;

@@ -13,19 +13,19 @@
 
 namespace meridian::probe {
 
-// Whether this node reaches any origin, for a node that has no other way to find out whether it is cut off.
-// The check opens connections, and only while the answer is needed. On one loop.
+// Checks whether this node can reach any origin, for a node that has no other way to detect a network
+// partition. Opens TCP connections only on demand. Runs on one loop.
 class OriginReachabilityCheck {
  public:
-  // How long an answer counts.
+  // How long a successful check remains valid.
   static constexpr std::int64_t kResultTtlMs = 2000;
   static constexpr std::int64_t kTimeoutMs = 1000;
-  // Origins that are asked at once. The others take their turns.
+  // Maximum number of origins tried per check. Successive checks rotate through the rest.
   static constexpr std::size_t kMaxAtOnce = 3;
 
   struct Server {
-    std::string host;        // empty: the url is none
-    std::uint16_t port = 0;  // 0: those of the host's SRV records
+    std::string host;        // empty if the URL is invalid
+    std::uint16_t port = 0;  // 0 means the ports come from the host's SRV records
     bool operator==(const Server&) const = default;
   };
   static Server parse_origin_url(std::string_view url);
@@ -34,9 +34,9 @@ class OriginReachabilityCheck {
   OriginReachabilityCheck(const OriginReachabilityCheck&) = delete;
   OriginReachabilityCheck& operator=(const OriginReachabilityCheck&) = delete;
 
-  // "http://app.example:3000", and which addresses they may have.
+  // Sets the origin URLs, such as "http://app.example:3000", and the addresses that they may resolve to.
   void set_origins(std::vector<std::string> origins, std::shared_ptr<const OutboundAddressRules> reach);
-  // Asks, unless it does so already or knows the answer.
+  // Starts a check unless one is running or a recent check succeeded.
   void check_if_due();
   bool is_any_reachable() const;
 
@@ -53,7 +53,7 @@ class OriginReachabilityCheck {
   std::shared_ptr<Resolver> allowed_;
   std::vector<std::string> origins_;
   std::size_t next_ = 0;
-  UnresponsiveAddresses unanswered_;  // attempts that are given up write to it
+  UnresponsiveAddresses unanswered_;  // must outlive `attempts_`, which write to it when cancelled
   std::vector<std::shared_ptr<Attempt>> attempts_;
   std::int64_t last_check_ms_ = -kTimeoutMs;
   std::int64_t reached_ms_ = -kResultTtlMs;

@@ -8,7 +8,7 @@
 namespace meridian::probe {
 namespace {
 
-// A result that is so much later than the timeout means that this process was paused, and is discarded.
+// A result that arrives this long after its timeout means that this process was paused, and is discarded.
 constexpr std::int64_t kStandstillMs = 1000;
 
 }  // namespace

@@ -17,7 +17,7 @@ namespace meridian::probe {
 // The settings that all probes of one observer share.
 struct ProbeContext {
   EventLoop& loop;
-  std::string agent;                      // the User-Agent, for the logs of proxies in front of a region
+  std::string agent;                      // User-Agent value, which identifies probes in the logs of proxies
   std::shared_ptr<TlsClientContext> tls;  // accepts every certificate
   std::shared_ptr<TlsClientContext>
       date_checking_tls;  // accepts every certificate within its validity period
@@ -28,16 +28,17 @@ struct ProbeContext {
 // Returns the IP address, without brackets, or the host name of a URL.
 std::string host_of(const std::string& url);
 
-// Sends one GET request after another, each on a new connection, and reads the response heads. On one loop.
+// Sends GET probes periodically, each on a new connection, and reads only the response head. Runs on one
+// loop.
 class PeriodicProber {
  public:
   struct Request {
     std::string url;   // scheme, address and port
-    std::string host;  // the value of Host
+    std::string host;  // Host header value
     // If not empty, this name is sent by SNI, and the certificate must be within its validity period.
     std::string server_name = {};
     std::string target = "/";
-    std::int64_t extra_ms = 0;  // is added to the timeout
+    std::int64_t extra_ms = 0;  // added to the probe timeout
     // Makes the edge send the request to the origin itself, as it does with requests that it cannot cache.
     bool is_direct = false;
   };
@@ -45,14 +46,15 @@ class PeriodicProber {
     health::ProbeResult probe;
     bool is_allowed = true;  // false if the observer may not connect to the address
     bool is_cached = false;
-    bool is_local = false;  // the edge has made the response itself, such as a redirect
+    bool is_local = false;  // the edge generated the response itself, such as a redirect
     wire::EdgeCondition condition;
   };
   // The callbacks must not destroy this object.
   struct Callbacks {
-    std::function<std::optional<Request>()> next;  // nullopt skips one turn
+    std::function<std::optional<Request>()> next;  // returns the next request, or nullopt to skip this probe
     std::function<void(const Response&)> done;
-    std::function<std::int64_t()> pause_ms;  // from the start of one request to the start of the next
+    // Returns the interval between the starts of consecutive requests.
+    std::function<std::int64_t()> pause_ms;
   };
   PeriodicProber(const ProbeContext& context, Callbacks callbacks, std::int64_t first_ms);
   PeriodicProber(const PeriodicProber&) = delete;
@@ -71,14 +73,15 @@ class PeriodicProber {
 
   const ProbeContext& context_;
   const Callbacks callbacks_;
-  // In this order, so that the operation is destroyed before its client, and the client before its resolver.
+  // Declared in this order so that the operation is destroyed before its client, and the client before its
+  // resolver.
   std::shared_ptr<Resolver> resolver_;
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<Operation> operation_;
   bool is_running_ = false;
   std::optional<Response> response_;
   std::optional<std::int64_t> began_ms_;
-  std::int64_t timeout_ms_ = 0;  // of the running request
+  std::int64_t timeout_ms_ = 0;  // timeout of the running request
   DeferredCall finish_;
   Timer timer_;
 };

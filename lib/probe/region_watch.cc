@@ -9,7 +9,7 @@
 namespace meridian::probe {
 
 struct RegionProber::Target {
-  std::vector<std::string> urls;  // several only in a region with more than kMostProbed
+  std::vector<std::string> urls;  // more than one only if the region has more than kMostProbed URLs
   std::string host;               // empty if there are several URLs
   health::ProbeState probes;
   std::size_t current = 0;
@@ -24,7 +24,7 @@ RegionProber::RegionProber(const ProbeContext& context, Callbacks callbacks)
 RegionProber::~RegionProber() = default;
 
 void RegionProber::set_urls(std::vector<std::string> urls) {
-  // Neighbouring addresses often fail together, so each target gets a mix of them.
+  // Sort by hash: adjacent addresses often fail together, so each target should get a mix.
   std::sort(urls.begin(), urls.end(), [](const std::string& a, const std::string& b) {
     return std::pair(hash_bytes(a), std::string_view(a)) < std::pair(hash_bytes(b), std::string_view(b));
   });
@@ -45,7 +45,8 @@ std::unique_ptr<RegionProber::Target> RegionProber::make_target(std::vector<std:
   auto made =
       std::make_unique<Target>(Target{std::move(urls), std::move(host), health::ProbeState(context_.rules)});
   Target& target = *made;
-  // All observers get the fleet configuration at the same time, and must not probe in step.
+  // Jitter the first probe: all observers receive the fleet configuration at the same time, and must not
+  // probe in lockstep.
   const auto first_ms = static_cast<std::int64_t>(context_.loop.random().u64() %
                                                   static_cast<std::uint64_t>(context_.rules.interval_ms));
   PeriodicProber::Callbacks callbacks{
@@ -75,7 +76,7 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   target.probes.record_probe(probe);
   has_ever_succeeded_ = has_ever_succeeded_ || target.probes.has_ever_succeeded();
   if (probe.status != 0) target.is_draining = response.condition.is_draining;
-  // The other addresses show whether the change concerns the whole region.
+  // Probe the other addresses early, to see whether the change affects the whole region.
   if (!was_in_doubt && target.probes.has_contradicting_probes()) probe_soon();
   if (is_good) callbacks_.answered(url, response.condition);
   callbacks_.probed();

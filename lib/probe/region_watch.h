@@ -11,16 +11,18 @@
 
 namespace meridian::probe {
 
-// Probes every address of one region as a client would connect: on a new connection, by TLS if the URL says
-// so. The request needs no site. On one loop.
+// Probes every address of one region as a client would connect: on a new connection, with TLS for https URLs.
+// The probe does not depend on any site. Runs on one loop.
 class RegionProber {
  public:
-  // The most URLs that are probed. In a larger region, a URL that fails is replaced by one of the others.
+  // Maximum number of URLs probed concurrently. In a larger region, a failing URL is swapped for an unprobed
+  // URL.
   static constexpr std::size_t kMaxProbed = 64;
 
   struct Callbacks {
-    std::function<void()> probed;                             // after each probe
-    std::function<void(const std::string& why)> not_allowed;  // the observer may not connect to an address
+    std::function<void()> probed;  // called after each probe
+    // Called when the address rules forbid connecting to an address.
+    std::function<void(const std::string& why)> not_allowed;
     std::function<void(const std::string& url, const wire::EdgeCondition&)> answered;
   };
   struct ProbeCounts {
@@ -28,20 +30,20 @@ class RegionProber {
     std::uint64_t failed = 0;
     std::uint64_t silent = 0;
   };
-  // `context` outlives the watch.
+  // `context` must outlive this object.
   RegionProber(const ProbeContext& context, Callbacks callbacks);
   ~RegionProber();
   RegionProber(const RegionProber&) = delete;
   RegionProber& operator=(const RegionProber&) = delete;
 
-  // Sets the URLs, and applies the context's rules. URLs that stay keep their results.
+  // Sets the URLs and applies the context's rules. Unchanged URLs keep their probe history.
   void set_urls(std::vector<std::string> urls);
   // Probes all addresses soon, because another request to the region has failed.
   void probe_soon();
 
-  // The readings are valid until the next call of use().
+  // Returns the probe state of each allowed address. The result is valid until the next call to use().
   std::vector<health::AddressProbeResults> address_readings() const;
-  // Returns true if the region has ever answered well.
+  // Returns true if a probe of the region has ever succeeded.
   bool has_ever_succeeded() const { return has_ever_succeeded_; }
   const ProbeCounts& counts() const { return counts_; }
 

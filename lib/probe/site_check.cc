@@ -6,9 +6,9 @@
 namespace meridian::probe {
 namespace {
 
-// So many references are tried in quick succession before the site counts as failing everywhere.
+// Number of reference URLs tried in quick succession before the site counts as failing everywhere.
 constexpr unsigned kQuickReferences = 4;
-// The time that the origin may take for a reference request, beyond the timeout of probes.
+// Extra time, beyond the probe timeout, that the origin may take for a reference request.
 constexpr std::int64_t kSlowPageMs = 5000;
 
 }  // namespace
@@ -39,7 +39,7 @@ void SiteFaultCheck::mark_suspect(const std::string& url) {
   suspect.suspected_ms = context_.loop.clock().mono_ms();
   if (suspect.loop != nullptr) return;
   PeriodicProber::Callbacks callbacks{
-      // A page that is slow everywhere must not time out here.
+      // Extend the timeout, so that a page that is slow everywhere does not count as failing here.
       .next =
           [this, url, &suspect] {
             suspect.was_direct = is_direct_;
@@ -76,7 +76,8 @@ PeriodicProber::Request SiteFaultCheck::build_request(const std::string& url, st
       is_direct_};
 }
 
-// Returns "" for a good response, and nullopt for one that says nothing about the origin.
+// Returns the failure reason, "" for a success, or nullopt for a cache hit, which proves nothing about the
+// origin.
 std::optional<std::string> SiteFaultCheck::failure_reason(const PeriodicProber::Response& response) {
   const health::ProbeResult& probe = response.probe;
   if (probe.status == 0) return "no answer: " + probe.why;
@@ -112,7 +113,7 @@ std::optional<PeriodicProber::Request> SiteFaultCheck::next_reference_request() 
   }
   for (std::size_t i = 0; i < references_.size(); ++i, ++reference_) {
     const std::string& url = references_[reference_ % references_.size()];
-    // The other scheme may only redirect.
+    // Use a reference with the same scheme, because the other scheme may only redirect.
     if (url.starts_with("https:") != failing->first.starts_with("https:")) continue;
     const auto suspect = suspects_.find(url);
     if (suspect == suspects_.end() || !fails(*suspect)) return build_request(url, kSlowPageMs);

@@ -18,10 +18,10 @@ namespace meridian::probe {
 // to find out whether the failure is local (health::SiteComparison). On one loop.
 class SiteFaultCheck {
  public:
-  // A suspicion that is neither confirmed nor renewed ends after so many probe intervals.
+  // A suspicion expires after this many probe intervals unless it is confirmed or renewed.
   static constexpr std::int64_t kSuspicionIntervals = 10;
 
-  // `references`: the URLs that may serve the site, best first. `context` outlives the check.
+  // `references` are the URLs that may serve the site, best first. `context` must outlive the check.
   SiteFaultCheck(const ProbeContext& context, health::ProbedSite site, std::vector<std::string> references,
                  std::function<void()> changed);
   SiteFaultCheck(const SiteFaultCheck&) = delete;
@@ -29,12 +29,12 @@ class SiteFaultCheck {
 
   // Applies a new configuration. Suspected URLs that are not among the references any more are dropped.
   void reconfigure(health::ProbedSite site, std::vector<std::string> references);
-  // Begins or renews the suspicion of a URL.
+  // Marks `url` as suspected of failing for this site, or renews the mark.
   void mark_suspect(const std::string& url);
-  // Drops the suspicions that have ended. Returns false if none is left.
+  // Drops expired suspicions. Returns false if none remain.
   bool expire_suspects();
 
-  // Returns true if the site has lately failed at all references that were tried.
+  // Returns true if the site has recently failed at all reference URLs that were tried.
   bool fails_everywhere() const;
   // Adds a fault for each address that fails while the reference works.
   void add_faults(std::vector<wire::AddressFault>& to) const;
@@ -46,7 +46,8 @@ class SiteFaultCheck {
     bool was_direct = false;  // the route of the last request
     std::unique_ptr<PeriodicProber> loop;
   };
-  // The cache key of the site ignores the query. A single hit may come from an edge that was asked twice.
+  // Returns true once three cache hits in a row show that the site's cache key ignores the query. A single
+  // hit may just come from an edge that saw the same request twice.
   bool uses_random_path() const { return cached_in_a_row_ >= 3; }
   PeriodicProber::Request build_request(const std::string& url, std::int64_t extra_ms) const;
   std::optional<std::string> failure_reason(const PeriodicProber::Response& response);
@@ -63,12 +64,12 @@ class SiteFaultCheck {
   // Misses go through peers and the shield, and uncacheable requests go to the origin directly. Either route
   // can fail alone, so requests alternate between them, and stay on a route while it fails.
   bool is_direct_ = false;
-  unsigned cached_in_a_row_ = 0;  // among the good responses
+  unsigned cached_in_a_row_ = 0;  // consecutive cache hits among the successful responses
   std::map<std::string, Suspect> suspects_;
   std::vector<std::string> references_;
   std::size_t reference_ = 0;
   health::ResultHistory reference_results_;
-  std::int64_t reference_ms_ = 0;  // the duration of the last good reference request
+  std::int64_t reference_ms_ = 0;  // duration of the last successful reference request
   PeriodicProber reference_loop_;
 };
 

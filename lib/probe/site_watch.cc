@@ -8,7 +8,7 @@
 namespace meridian::probe {
 namespace {
 
-// An evicted site is not checked again for so many probe intervals.
+// An evicted site is not checked again for this many probe intervals.
 constexpr std::int64_t kEvictedIntervals = 60;
 
 bool may_serve(const health::ProbedSite& site, const std::string& region) {
@@ -16,7 +16,7 @@ bool may_serve(const health::ProbedSite& site, const std::string& region) {
          std::find(site.regions.begin(), site.regions.end(), region) != site.regions.end();
 }
 
-// The words are those of OpenSSL's X509_verify_cert_error_string().
+// Matches the messages of OpenSSL's X509_verify_cert_error_string().
 bool is_out_of_date(const health::ProbeResult& probe) {
   return probe.why.find("certificate has expired") != std::string::npos ||
          probe.why.find("certificate is not yet valid") != std::string::npos;
@@ -74,7 +74,8 @@ void SiteFaultDetector::on_probe_response(const std::string& url, const wire::Ed
   for (const std::uint64_t token : condition.failing_sites) mark_suspect(token, url);
 }
 
-// One site in each interval. The edge answers from memory, so only the handshake concerns the site.
+// Checks one site's certificate per interval. The request is a normal health probe; only the SNI name belongs
+// to the site.
 void SiteFaultDetector::check_certificates(const std::string& url, Endpoint& endpoint) {
   const auto next = [this, url, &endpoint]() -> std::optional<PeriodicProber::Request> {
     const SiteDirectory::Sites& sites = directory_->sites();
@@ -92,7 +93,8 @@ void SiteFaultDetector::check_certificates(const std::string& url, Endpoint& end
       context_.rules.interval_ms / 2);
 }
 
-// Sites whose origins are down for good must not keep other sites from being checked.
+// At the limit, evicts a check whose site fails everywhere, so that dead origins cannot block the checks of
+// other sites. Returns false if no slot is free.
 bool SiteFaultDetector::ensure_check_slot() {
   if (checks_.size() < kMaxChecked) return true;
   const auto evicted = std::find_if(checks_.begin(), checks_.end(),

@@ -17,14 +17,15 @@ namespace meridian::probe {
 class SiteDirectory {
  public:
   using Sites = std::vector<health::ProbedSite>;
-  using Urls = std::map<std::string, std::vector<std::string>>;  // by region
+  using Urls = std::map<std::string, std::vector<std::string>>;  // URLs by region
   // `sites` may be nullptr.
   SiteDirectory(std::shared_ptr<const Sites> sites, Urls urls);
 
   const Sites& sites() const { return *sites_; }
   // Returns nullptr if no site has this config::site_token().
   const health::ProbedSite* find(std::uint64_t token) const;
-  // Returns the URLs of the regions that may serve the site. Regions alternate, and `last` comes last.
+  // Returns the URLs of the regions that may serve the site, interleaved by region. The URLs of region `last`
+  // are at the end.
   std::vector<std::string> urls_for(const health::ProbedSite& site, const std::string& last) const;
 
  private:
@@ -38,25 +39,26 @@ class SiteDirectory {
 // healthy region causes no request to any origin. On one loop.
 class SiteFaultDetector {
  public:
-  // The most sites that are checked at once. If all of them fail at an address, it fails for all sites.
+  // Maximum number of sites checked at once. If that many fail at one address, the address counts as failing
+  // for all sites.
   static constexpr std::size_t kMaxChecked = wire::EdgeCondition::kMaxSites;
 
-  // `context` outlives the watch. `changed` is called when faults() changes.
+  // `context` must outlive this object. `changed` is called when the result of faults() changes.
   SiteFaultDetector(const ProbeContext& context, std::string region, std::function<void()> changed);
   SiteFaultDetector(const SiteFaultDetector&) = delete;
   SiteFaultDetector& operator=(const SiteFaultDetector&) = delete;
 
   void configure(std::shared_ptr<const SiteDirectory> directory, const std::vector<std::string>& urls);
-  // Takes an edge's answer to a regular probe.
+  // Handles an edge's response to a regular health probe.
   void on_probe_response(const std::string& url, const wire::EdgeCondition& condition);
   std::vector<wire::AddressFault> faults() const;
 
  private:
   // The state of one URL that has answered.
   struct Endpoint {
-    std::size_t next_site = 0;  // of the certificate checks
+    std::size_t next_site = 0;  // index of the next site whose certificate is checked
     std::uint64_t checked_token = 0;
-    std::unique_ptr<PeriodicProber> certificates;  // nullptr without TLS
+    std::unique_ptr<PeriodicProber> certificates;  // certificate prober; nullptr for plain HTTP
   };
   void check_certificates(const std::string& url, Endpoint& endpoint);
   bool ensure_check_slot();
@@ -66,9 +68,10 @@ class SiteFaultDetector {
   const std::string region_;
   const std::function<void()> changed_;
   std::shared_ptr<const SiteDirectory> directory_;
-  std::map<std::string, Endpoint> endpoints_;                        // by URL
-  std::map<std::uint64_t, std::unique_ptr<SiteFaultCheck>> checks_;  // by the site's first token
-  std::map<std::uint64_t, std::int64_t> evicted_ms_;  // of sites that fail everywhere, by the same token
+  std::map<std::string, Endpoint> endpoints_;                        // keyed by URL
+  std::map<std::uint64_t, std::unique_ptr<SiteFaultCheck>> checks_;  // keyed by the site's first token
+  // Eviction times of sites that fail everywhere, keyed like `checks_`.
+  std::map<std::uint64_t, std::int64_t> evicted_ms_;
 };
 
 }  // namespace meridian::probe

@@ -42,8 +42,8 @@ bool read_token_field(std::string_view name, std::string_view value, AccessGrant
   });
 }
 
-// Unknown and repeated fields are refused. Else a client for whom an app signs the path "/a~acl=*" could
-// present the signed text, with its "url=", as a token for everything.
+// Rejects unknown and repeated fields. Otherwise a client that gets the path "/a~acl=*" signed could present
+// the signed text, including its "url=", as a token for every path.
 std::optional<AccessGrant> read_token_fields(std::string_view fields) {
   AccessGrant grant;
   std::vector<std::string_view> names;
@@ -59,7 +59,7 @@ std::optional<AccessGrant> read_token_fields(std::string_view fields) {
   return grant;
 }
 
-// As signers write a URL with their option "escape early".
+// Percent-encodes a URL as Akamai's signers do with the "escape early" option.
 std::string escaped_early(std::string_view text) {
   std::string escaped;
   for (const char c : text) {

@@ -11,11 +11,12 @@
 // SHA-1. A token without `acl` is for one path and query, which the HMAC covers too.
 namespace meridian::signing {
 
-// `token`: as it was sent, perhaps percent-encoded as a whole. `target` counts only for a token without
-// `acl`.
+// Verifies an Akamai token as received, which may be percent-encoded as a whole. `target` is used only for
+// tokens without `acl`.
 [[nodiscard]] Expected<AccessGrant, SignatureError> verify_akamai(std::string_view token,
                                                                   std::string_view target, const Keys& keys);
-// True only if verify_akamai() gives the same for every target.
+// Returns true only if the token has an `acl`, so that the result of verify_akamai() does not depend on the
+// target.
 bool has_acl(std::string_view token);
 
 [[nodiscard]] Result<std::string> sign_akamai(const SigningRequest& request, const Key& secret);

@@ -13,7 +13,7 @@ namespace {
 
 std::string origin_of(const Url& url) { return std::string(url.scheme).append("://").append(url.authority); }
 
-// Byte for byte as every signer writes a canned policy.
+// Serializes a policy. A canned policy must match the signer's text byte for byte.
 std::string policy_text(std::string_view resource, std::int64_t expires_s,
                         const std::optional<Cidr>& network) {
   std::string text;
@@ -27,7 +27,8 @@ std::string policy_text(std::string_view resource, std::int64_t expires_s,
   return text;
 }
 
-// "https://host/path", in which "*" may stand for the scheme and for what follows the host.
+// Appends the patterns for a Resource such as "https://host/path", where "*" may replace the scheme or
+// everything after the host.
 void append_resource(std::string_view resource, std::vector<UrlPattern>& to) {
   UrlPattern origin;
   if (const std::size_t mark = resource.find("://"); mark < resource.find('/')) {
@@ -41,13 +42,13 @@ void append_resource(std::string_view resource, std::vector<UrlPattern>& to) {
   append_url_patterns(origin, path < resource.size() ? resource.substr(path) : without_path, to);
 }
 
-// False: the condition is malformed or unknown. An unknown one must not be taken as fulfilled.
+// Returns false if the condition is malformed or unknown. An unknown condition must not count as satisfied.
 bool read_condition(std::string_view name, const wire::Json& condition, AccessGrant& to) {
   const wire::Json* const value = condition.find(name == "IpAddress" ? "AWS:SourceIp" : "AWS:EpochTime");
   if (value == nullptr) return false;
   if (name == "IpAddress") {
     const Result<Cidr> network = Cidr::parse(value->text());
-    // Tools write this for "from anywhere", and clients with IPv6 are meant too.
+    // Tools write "0.0.0.0/0" to mean any client, including IPv6 clients.
     if (network && value->text() != "0.0.0.0/0") to.network = *network;
     return network.has_value();
   }
@@ -57,8 +58,9 @@ bool read_condition(std::string_view name, const wire::Json& condition, AccessGr
   return true;
 }
 
-// Browsers encode spaces, letters beyond ASCII and, in a query, apostrophes, which many apps sign as they
-// are. None of these separates anything in a URL, so the result names the same resource.
+// Undoes the percent-encoding that browsers apply to spaces, non-ASCII characters and (in queries)
+// apostrophes, which many apps sign unencoded. None of these is a URL delimiter, so the result names the same
+// resource.
 std::string as_before_browser(std::string_view target) {
   std::string written;
   for (std::size_t i = 0; i < target.size(); ++i) {
@@ -68,7 +70,7 @@ std::string as_before_browser(std::string_view target) {
     written += is_by_browser ? decoded[0] : target[i];
     if (is_by_browser) i += 2;
   }
-  // JSON would write all other bytes alike.
+  // Require valid UTF-8, because the JSON writer would map all invalid bytes to the same character.
   return wire::is_utf8(written) ? written : std::string(target);
 }
 
@@ -99,7 +101,7 @@ std::optional<AccessGrant> read_cloudfront_policy(std::string_view text) {
 Expected<AccessGrant, SignatureError> verify_cloudfront(const CloudFrontParamValues& parts, const Url& url,
                                                         const Keys& keys) {
   const Unexpected<SignatureError> malformed(SignatureError::kMalformed);
-  // Some clients encode "~".
+  // Some clients percent-encode "~".
   const std::optional<std::string> signature = from_cloudfront_base64(percent_decoded(parts[kSignature]));
   const std::string_view hash = parts[kHashAlgorithm];
   if (!signature || signature->empty() || parts[kKeyPairId].empty() ||

@@ -14,23 +14,23 @@
 // A "canned" policy is not sent, but follows from the URL and the time at which it expires.
 namespace meridian::signing {
 
-// The query parameters. Cookies have these names behind kCloudFrontCookie.
+// Indexes of the signing query parameters. Cookies use the same names with the prefix kCloudFrontCookie.
 enum CloudFrontParam : std::uint8_t { kExpires, kPolicy, kSignature, kKeyPairId, kHashAlgorithm };
 inline constexpr std::array<std::string_view, 5> kCloudFrontNames = {"Expires", "Policy", "Signature",
                                                                      "Key-Pair-Id", "Hash-Algorithm"};
 inline constexpr std::string_view kCloudFrontCookie = "CloudFront-";
-// Their values as they were sent; empty: absent.
+// The raw values of the signing parameters; empty if absent.
 using CloudFrontParamValues = std::array<std::string_view, kCloudFrontNames.size()>;
 
-// Returns nullopt if the policy is malformed, or has a condition that is not known.
+// Parses a custom policy. Returns nullopt if it is malformed or has an unknown condition.
 std::optional<AccessGrant> read_cloudfront_policy(std::string_view text);
 
-// Any of the keys may have signed: keys in PEM have no names for Key-Pair-Id to choose by. `url` counts only
-// for a canned policy.
+// Verifies the signature against every key, because PEM keys have no ID to match Key-Pair-Id. `url` is used
+// only for a canned policy.
 [[nodiscard]] Expected<AccessGrant, SignatureError> verify_cloudfront(const CloudFrontParamValues& parts,
                                                                       const Url& url, const Keys& keys);
 
-// The values of the parameters; those that are not needed are empty.
+// Signs a URL and returns the values of the signing parameters. Unneeded parameters are empty.
 [[nodiscard]] Result<std::array<std::string, kCloudFrontNames.size()>> sign_cloudfront(
     const SigningRequest& request, const Key& key, std::string_view key_id);
 

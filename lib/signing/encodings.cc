@@ -9,7 +9,7 @@
 namespace meridian::signing {
 namespace {
 
-// Each character of `from` becomes the one at its place in `to`.
+// Replaces each character in `from` with the character at the same index in `to`, like tr(1).
 std::string translated(std::string text, std::string_view from, std::string_view to) {
   for (char& c : text) {
     if (const std::size_t at = from.find(c); at != std::string_view::npos) c = to[at];
@@ -17,7 +17,7 @@ std::string translated(std::string text, std::string_view from, std::string_view
   return text;
 }
 
-// -1: the text does not begin with two hex digits.
+// Returns -1 if the text does not begin with two hex digits.
 int hex_byte(std::string_view text) {
   if (text.size() < 2 || http::hex_value(text[0]) < 0 || http::hex_value(text[1]) < 0) return -1;
   return http::hex_value(text[0]) * 16 + http::hex_value(text[1]);

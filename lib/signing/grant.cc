@@ -10,7 +10,7 @@ namespace {
 template <class Fold>
 bool matches_wildcards(std::string_view pattern, std::string_view text, const Fold& fold) {
   std::size_t p = 0;
-  std::size_t behind_star = 0;  // 0: there was none
+  std::size_t behind_star = 0;  // pattern index after the last "*"; 0 if there was none
   std::size_t star_text = 0;
   for (std::size_t t = 0; t < text.size();) {
     if (p < pattern.size() && pattern[p] == '*') {
@@ -30,7 +30,8 @@ bool matches_wildcards(std::string_view pattern, std::string_view text, const Fo
   return pattern.find_first_not_of('*', p) == std::string_view::npos;
 }
 
-// Some servers drop what follows a ";" in a segment: for them "/key;.ts" is "/key".
+// Returns true if the path contains ";". Some servers drop the rest of such a segment, and so treat
+// "/key;.ts" as "/key".
 bool may_hide_end(std::string_view path) {
   return path.find(';') != std::string_view::npos || path.find("%3B") != std::string_view::npos ||
          path.find("%3b") != std::string_view::npos;
@@ -56,7 +57,7 @@ void append_url_patterns(const UrlPattern& origin, std::string_view target, std:
   };
   if (const std::size_t mark = target.find("\\?"); mark != std::string_view::npos)
     return add(target.substr(0, mark), target.substr(mark + 2));
-  // Signers write the mark of a query without the backslash too.
+  // Some signers write the "?" before the query without a backslash.
   if (const std::size_t mark = target.find('?'); mark != std::string_view::npos)
     add(target.substr(0, mark), target.substr(mark + 1));
   add(target, target.ends_with('*') ? "*" : "");

@@ -10,14 +10,15 @@
 
 namespace meridian::signing {
 
-// A URL as the client has sent it, without the parameters of its signature.
+// A URL as the client sent it, without its signature parameters.
 struct Url {
   std::string_view scheme;
   std::string_view authority;
   std::string_view target;  // path and query
 };
 
-// Many URLs. In each part "*" matches any characters and "?" one, but never those of another part.
+// A wildcard pattern for URLs. In each component, "*" matches any characters and "?" exactly one; wildcards
+// never match across components.
 struct UrlPattern {
   std::string scheme = "*";
   std::string authority = "*";  // in lower case
@@ -27,13 +28,13 @@ struct UrlPattern {
   bool matches(const Url& url) const;
 };
 
-// Appends the patterns that a path stands for, which may have a query behind "\?" or "?". Without one, a path
-// that ends in "*" allows any query, and another path none. `origin` gives scheme and authority.
+// Appends the patterns for a path, which may have a query after "\?" or "?". Without a query, a path ending
+// in "*" allows any query and other paths allow none. `origin` supplies the scheme and authority.
 void append_url_patterns(const UrlPattern& origin, std::string_view target, std::vector<UrlPattern>& to);
 
 // The access that a signature allows.
 struct AccessGrant {
-  std::vector<UrlPattern> urls = {};  // empty: the one URL that was signed
+  std::vector<UrlPattern> urls = {};  // empty means only the exact URL that was signed
   std::int64_t begins_s = 0;
   std::int64_t expires_s = 0;
   std::optional<Cidr> network = {};
@@ -45,7 +46,7 @@ enum class SignatureError : std::uint8_t { kMalformed, kMismatch };
 struct SigningRequest {
   Url url;
   std::int64_t expires_s = 0;
-  std::string_view paths = {};  // a pattern; empty: only the URL
+  std::string_view paths = {};  // path pattern to allow; empty means only `url`
   std::optional<Cidr> network = {};
 };
 

@@ -19,10 +19,10 @@ using JsonKind = wire::Json::Kind;
 struct Algorithm {
   std::string_view name;
   Key::Kind kind;
-  int bits;  // 0: any
+  int bits;  // required key size; 0 means any
   SignatureScheme scheme;
 };
-// The first one that fits a key is its usual one.
+// The first entry that matches a key is that key's default algorithm.
 constexpr std::array<Algorithm, 14> kAlgorithms = {{
     {"RS256", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha256}},
     {"RS384", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha384}},
@@ -57,7 +57,7 @@ std::optional<wire::Json> read_object(std::string_view encoded) {
   return *std::move(object);
 }
 
-// A time may have a fraction (RFC 7519 section 2).
+// A NumericDate may have a fractional part (RFC 7519 section 2).
 std::optional<std::int64_t> read_time(const wire::Json* claim) {
   if (claim == nullptr || !claim->is(JsonKind::kNumber)) return std::nullopt;
   const std::string& text = claim->text();
@@ -66,12 +66,12 @@ std::optional<std::int64_t> read_time(const wire::Json* claim) {
   return static_cast<std::int64_t>(std::clamp(seconds, 0.0, 1e15));
 }
 
-// Nothing: one of the keys has signed.
+// Returns nullopt if one of the keys verifies the signature.
 std::optional<JwtError> check_signature(const wire::Json& header, std::string_view message,
                                         std::string_view signature, const Keys& keys) {
   const wire::Json* const named = header.find("alg");
   const wire::Json* const id = header.find("kid");
-  // No extension is understood, so none may be critical.
+  // Reject any "crit" header, because no extensions are supported.
   if (named == nullptr || header.find("crit") != nullptr) return JwtError::kMalformed;
   JwtError fault = JwtError::kUnknownKey;
   for (const NamedKey& each : keys) {
@@ -99,7 +99,8 @@ bool word_matches(std::string_view words, std::string_view pattern) {
   return false;
 }
 
-// A header loses the spaces at its ends: "admin " must not arrive as "admin".
+// Returns true if the string can be sent unchanged as a header value. Header values are trimmed, and "admin "
+// must not arrive as "admin".
 bool fits_header(const wire::Json& value) {
   const std::string& text = value.text();
   return value.is(JsonKind::kString) && std::all_of(text.begin(), text.end(), http::is_value_char) &&
@@ -129,7 +130,7 @@ Expected<VerifiedJwt, JwtError> verify_jwt(std::string_view token, const Keys& k
 const wire::Json* find_claim(const wire::Json& claims, std::string_view name) {
   const wire::Json* within = &claims;
   while (within != nullptr) {
-    // Names of claims are often URLs, with dots of their own.
+    // Try the whole name first, because claim names are often URLs that contain dots.
     if (const wire::Json* const claim = within->find(name))
       return claim->is(JsonKind::kNull) ? nullptr : claim;
     const std::size_t dot = name.find('.');
@@ -172,7 +173,7 @@ std::string claim_to_header_value(const wire::Json& claim) {
     for (const wire::Json& each : claim.items()) value.append(value.empty() ? "" : ",").append(each.text());
     return value;
   }
-  // JSON leaves DEL as it is, which a header cannot hold.
+  // Escape DEL, which JSON allows but a header value does not.
   for (const char c : claim.to_text())
     value.append(c == '\x7f' ? std::string_view("\\u007f") : std::string_view(&c, 1));
   return value;

@@ -40,7 +40,7 @@ const EVP_MD* method_of(DigestAlgorithm digest) {
   return methods[static_cast<std::size_t>(digest)];
 }
 
-// TLS on this thread would take what is left in the queue of errors for its own.
+// Also clears OpenSSL's error queue, so that TLS code on this thread does not see stale errors.
 Failure bad_key(std::string why) {
   ERR_clear_error();
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why));
@@ -55,7 +55,7 @@ EVP_PKEY* public_key_of(const char* type, const Parameters& builder) {
   return key;
 }
 
-// Empty: the signature has another length than this key makes.
+// Converts a raw ECDSA signature to DER. Returns "" if its length does not match the key size.
 std::string der_of(std::string_view raw, int bits) {
   const auto half = static_cast<std::size_t>(bits + 7) / 8;
   const Owned<ECDSA_SIG, ECDSA_SIG_free> pair(ECDSA_SIG_new());
@@ -117,7 +117,7 @@ Result<Key> Key::from_rsa(std::string_view modulus, std::string_view exponent) {
   const Parameters parameters(OSSL_PARAM_BLD_new());
   const Number n = number_of(modulus);
   const Number e = number_of(exponent);
-  // With the exponent 1 every message is its own signature.
+  // Reject the exponent 1, with which every message would be its own signature.
   const bool is_built = parameters && n && e && BN_is_odd(e.get()) == 1 && BN_is_one(e.get()) == 0 &&
                         OSSL_PARAM_BLD_push_BN(parameters.get(), OSSL_PKEY_PARAM_RSA_N, n.get()) == 1 &&
                         OSSL_PARAM_BLD_push_BN(parameters.get(), OSSL_PKEY_PARAM_RSA_E, e.get()) == 1;

@@ -13,24 +13,25 @@ namespace meridian::signing {
 
 enum class DigestAlgorithm : std::uint8_t { kSha1, kSha256, kSha384, kSha512 };
 
-// How a signature is made, beyond the kind of its key.
+// The parameters of a signature algorithm, apart from the key type.
 struct SignatureScheme {
-  DigestAlgorithm digest = DigestAlgorithm::kSha256;  // Ed25519 has its own
-  bool is_pss = false;                                // RSA: PSS in place of PKCS #1 v1.5
-  bool is_raw = false;  // EC: the two numbers side by side (RFC 7518 section 3.4) in place of DER
+  DigestAlgorithm digest = DigestAlgorithm::kSha256;  // ignored for Ed25519
+  bool is_pss = false;                                // RSA only: use PSS instead of PKCS #1 v1.5
+  // EC only: the signature is R and S concatenated (RFC 7518 section 3.4) instead of DER.
+  bool is_raw = false;
 };
 
-// A public key, a private key or a shared secret. Immutable and cheap to copy; any thread. Errors never show
-// a part of the key.
+// A public key, a private key or a shared secret. Immutable, cheap to copy and thread-safe. Error messages
+// never contain key material.
 class Key {
  public:
   enum class Kind : std::uint8_t { kRsa, kEc, kEd25519, kSecret };
   static constexpr int kMinRsaBits = 2048;
   static constexpr std::size_t kMinSecretBytes = 16;
 
-  // One block: a public key, a certificate, or a private key without a password.
+  // Parses one PEM block: a public key, a certificate, or an unencrypted private key.
   [[nodiscard]] static Result<Key> from_pem(std::string_view block);
-  // Numbers are big-endian. `curve`: "P-256", "P-384" or "P-521".
+  // These build keys from raw big-endian numbers. `curve` is "P-256", "P-384" or "P-521".
   [[nodiscard]] static Result<Key> from_rsa(std::string_view modulus, std::string_view exponent);
   [[nodiscard]] static Result<Key> from_ec(const std::string& curve, std::string_view x, std::string_view y);
   [[nodiscard]] static Result<Key> from_ed25519(std::string_view bytes);
@@ -40,13 +41,14 @@ class Key {
   int bits() const { return bits_; }
   bool can_sign() const { return can_sign_; }
 
-  // A secret makes an HMAC.
+  // Returns true if `signature` is valid for `message`. A shared secret verifies an HMAC.
   bool verifies(const SignatureScheme& scheme, std::string_view message, std::string_view signature) const;
-  // With PKCS #1 v1.5, or in DER.
+  // Signs `message`. RSA uses PKCS #1 v1.5, EC signatures are DER-encoded, and a shared secret produces an
+  // HMAC.
   [[nodiscard]] Result<std::string> sign(DigestAlgorithm digest, std::string_view message) const;
 
  private:
-  // Takes the key, which may be nullptr.
+  // Takes ownership of `key`. Fails if it is nullptr or unsupported.
   [[nodiscard]] static Result<Key> adopt(evp_pkey_st* key, bool can_sign);
 
   Kind kind_ = Kind::kSecret;

@@ -53,7 +53,7 @@ Result<Keys> read_set(std::string_view text, bool is_published) {
 
 constexpr std::string_view kSpace = " \t\r\n";
 
-// How long the entry is that the text begins with: a block of PEM, or a line.
+// Returns the length of the first entry in `text`: a PEM block or a single line.
 std::size_t entry_size(std::string_view text) {
   const std::size_t last_line = text.starts_with("-----BEGIN ") ? text.find("-----END ") : 0;
   return std::min(text.find('\n', last_line), text.size());
@@ -74,7 +74,7 @@ Result<Keys> read_keys(std::string_view text) {
   Keys keys;
   while (at != std::string_view::npos && keys.size() <= kMaxKeys) {
     const std::string_view entry = text.substr(at, entry_size(text.substr(at)));
-    // `openssl ecparam -genkey` writes the curve in front of the key.
+    // Skip comments, and the EC PARAMETERS block that `openssl ecparam -genkey` writes before the key.
     if (!entry.starts_with('#') && !entry.starts_with("-----BEGIN EC PARAMETERS")) {
       Result<Key> key = read_entry(entry);
       const std::string_view above = text.substr(0, at);

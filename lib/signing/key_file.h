@@ -9,24 +9,23 @@
 
 namespace meridian::signing {
 
-// A key with what a JSON Web Key says of it.
+// A key with its JSON Web Key metadata.
 struct NamedKey {
   Key key;
   std::string id = {};         // `kid`; may be empty
-  std::string algorithm = {};  // `alg`; empty: the usual one of such a key
+  std::string algorithm = {};  // `alg`; empty means the default for the key type
 };
 using Keys = std::vector<NamedKey>;
 
-// A wrong signature is tried with each key, so their number bounds its cost.
+// An invalid signature is tried against every key, so this limit bounds its cost.
 inline constexpr std::size_t kMaxKeys = 32;
 
-// A file of keys: a JSON Web Key Set, or blocks of PEM and secrets as lines of hex digits, with comments
-// behind
-// "#". An error names the line. There is at least one key.
+// Parses a key file: either a JSON Web Key Set, or PEM blocks and hex-encoded secrets (one per line) with "#"
+// comments. Errors include the line number. Fails if there is no key.
 [[nodiscard]] Result<Keys> read_keys(std::string_view text);
 
-// A JSON Web Key Set (RFC 7517) as an issuer publishes it. Secrets, and keys that are of no use for
-// signatures, are skipped. There is at least one key.
+// Parses a JSON Web Key Set (RFC 7517) published by an issuer, skipping secrets and keys that cannot verify
+// signatures. Fails if no key remains.
 [[nodiscard]] Result<Keys> read_published_keys(std::string_view text);
 
 }  // namespace meridian::signing

@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
-// The counters that one thread keeps outside of its Sheet, for metrics whose labels the configuration
-// decides. Only that thread writes; any thread reads.
+// A per-thread counter outside Sheet, for metrics whose labels depend on the configuration. Only the owning
+// thread writes; any thread may read.
 namespace meridian::stats {
 
 class CounterCell {
@@ -21,7 +21,7 @@ class CounterCell {
   std::atomic<std::uint64_t> value_{0};
 };
 
-// Sums of several threads: one number for each bound, each by itself, and one for what is above them all.
+// A histogram summed over threads: one non-cumulative count per bucket, plus an overflow bucket.
 template <class Buckets>
 struct HistogramTotals {
   std::array<std::uint64_t, Buckets::kBounds.size() + 1> counts{};
@@ -37,7 +37,7 @@ struct HistogramTotals {
 template <class Buckets>
 class HistogramCells {
  public:
-  // `value` in the raw unit of the buckets, as for Sheet::observe().
+  // Records `value`, in the buckets' raw unit as for Sheet::observe().
   void observe(std::int64_t value) {
     value = std::max<std::int64_t>(value, 0);
     std::size_t bucket = 0;

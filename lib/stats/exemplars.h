@@ -10,24 +10,24 @@
 
 namespace meridian::stats {
 
-// A traced request that a bucket of a histogram has counted.
+// An OpenMetrics exemplar: one traced request that was counted in a histogram bucket.
 struct Exemplar {
   std::string trace_id = {};
   std::int64_t value = 0;  // in the raw unit of the buckets
   std::int64_t wall_ms = 0;
 };
-// The latest of each bucket, by the bucket's cell on a Sheet.
+// The latest exemplar of each bucket, keyed by the bucket's cell index in a Sheet.
 using ExemplarsByCell = std::map<std::size_t, Exemplar>;
 
-// The exemplars of one thread. Only that thread puts some in, a few a second at most; any thread reads them
-// at a scrape.
+// The exemplars of one thread. Only that thread adds them, at most a few per second; any thread may read them
+// during a scrape.
 class Exemplars {
  public:
   void put(std::size_t cell, Exemplar exemplar) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     latest_.insert_or_assign(cell, std::move(exemplar));
   }
-  // Where `to` has one already, the later one stays.
+  // Merges the exemplars into `to`, keeping the newer exemplar for each bucket.
   void merge_into(ExemplarsByCell& to) const EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     for (const auto& [cell, exemplar] : latest_) {
@@ -37,7 +37,7 @@ class Exemplars {
   }
 
  private:
-  // Guards the exemplars. Held while one is put in, and while they are copied for a scrape.
+  // Guards the exemplars. Held during an insertion and while they are copied for a scrape.
   mutable Mutex mutex_;
   ExemplarsByCell latest_ GUARDED_BY(mutex_);
 };

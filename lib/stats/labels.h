@@ -47,7 +47,7 @@ struct LabelTraits;
 #undef LABELS
 #undef REGISTERED_LABELS
 
-// The class of a status code; kAborted for 0, when no response was made.
+// Returns the class of an HTTP status code, or kAborted for 0 (no response was sent).
 constexpr StatusClass status_class(int status) {
   if (status < 100 || status > 599) return StatusClass::kAborted;
   return static_cast<StatusClass>(status / 100 - 1);

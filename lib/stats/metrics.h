@@ -10,23 +10,24 @@
 #include "lib/stats/exemplars.h"
 #include "lib/stats/labels.h"
 
-// The metrics of metrics.def as typed constants, and the sheet on which a worker counts them:
+// The metrics of metrics.def as typed constants, and the per-thread counters in which a worker records them:
 //
-//   sheet.add(stats::kRequests, stats::CacheResult::kHit, stats::status_class(200));
-//   sheet.add_n(stats::kBytesOut, bytes);
-//   sheet.change(stats::kConnections, +1, stats::Transport::kTls);
-//   sheet.observe(stats::kRequestDuration, microseconds, stats::CacheResult::kHit);
+//   counters.add(stats::kRequests, stats::CacheResult::kHit, stats::status_class(200));
+//   counters.add_n(stats::kBytesOut, bytes);
+//   counters.change(stats::kConnections, +1, stats::Transport::kTls);
+//   counters.observe(stats::kRequestDuration, microseconds, stats::CacheResult::kHit);
 //
 // A wrong or missing label does not compile. Labels of a registered set are written stats::label<T>(value).
 namespace meridian::stats {
 
-// The program that has the metric.
+// The program that exports a metric.
 enum class Program : std::uint8_t { kEdge, kOrigin, kControl, kDns, kEvery };
 
 template <class... L>
 struct Labels {
   static constexpr std::size_t kCells = (std::size_t{1} * ... * LabelTraits<L>::kCount);
-  // Row-major; a value beyond its set (only registered sets can have one) counts as the last.
+  // Returns the row-major index of a label combination. Out-of-range values (possible only in registered
+  // sets) are clamped to the last.
   static constexpr std::size_t index(L... labels) {
     std::size_t at = 0;
     ((at = at * LabelTraits<L>::kCount +
@@ -36,13 +37,13 @@ struct Labels {
   }
 };
 
-// A value of a registered label set, from the enumeration that the set was registered for.
+// Converts an enum value to a value of the label set that was registered for that enum.
 template <class Registered, class E>
 constexpr Registered label(E value) {
   return static_cast<Registered>(static_cast<std::uint8_t>(value));
 }
 
-// Bucket bounds in the raw unit of observe(); divided by kScale they are in the unit that is shown.
+// Bucket bounds are in the raw unit of observe(); dividing by kScale gives the exported unit.
 namespace buckets {
 #define BUCKETS(id, scale, ...)                                                 \
   struct id {                                                                   \
@@ -53,7 +54,8 @@ namespace buckets {
 #undef BUCKETS
 }  // namespace buckets
 
-// Handles: where the cells of a metric begin on a sheet, with its labels in its type.
+// Metric handles. Each holds the index of the metric's first cell in a Sheet, and has the metric's labels in
+// its type.
 template <class L>
 struct Counter {
   static constexpr std::size_t kCells = L::kCells;
@@ -64,7 +66,7 @@ struct Gauge {
   static constexpr std::size_t kCells = L::kCells;
   std::size_t first;
 };
-// For each combination of labels: one cell for each bucket, one for what is above all bounds, and the sum.
+// Each label combination has one cell per bucket, one for the overflow bucket, and one for the sum.
 template <class B, class L>
 struct Histogram {
   static constexpr std::size_t kStride = B::kBounds.size() + 2;
@@ -78,7 +80,7 @@ struct Histogram {
   }
 };
 
-// A row of the table like any other sourced metric; only table.cc needs its buckets.
+// Treat a sourced histogram like any other sourced metric here; only table.cc needs its buckets.
 #define SOURCED_HISTOGRAM(id, program, name, bounds, labels, help) \
   SOURCED(id, program, kHistogram, name, labels, help)
 #define NONE Labels<>
@@ -86,7 +88,7 @@ struct Histogram {
 #define TWO(a, b) Labels<a, b>
 
 namespace layout {
-// The rows of the table in order, and where each one's cells begin.
+// The per-thread metrics in table order, from which each metric's first cell index is computed.
 enum class Row : std::size_t {
 #define COUNTER(id, program, name, labels, help) id,
 #define LEVEL(id, program, name, labels, help) id,
@@ -115,7 +117,7 @@ constexpr std::size_t first_cell(Row row) {
 }
 }  // namespace layout
 
-// Metrics that are asked for at each scrape (Registry::add_source).
+// Metrics that are collected by callbacks at each scrape (Registry::add_source).
 enum class SourcedMetric : std::uint8_t {
 #define COUNTER(id, program, name, labels, help)
 #define LEVEL(id, program, name, labels, help)
@@ -145,8 +147,9 @@ enum class SourcedMetric : std::uint8_t {
 #undef ONE
 #undef TWO
 
-// The counters of one thread. Only that thread writes them, so a count is a load, an add and a store. Any
-// thread reads them at a scrape. The Registry owns the sheet and outlives its workers.
+// The counters of one thread. Only that thread writes them, so an increment needs no atomic
+// read-modify-write. Any thread may read them during a scrape. Owned by the Registry, which outlives the
+// workers.
 class alignas(64) ThreadCounters {
  public:
   static constexpr std::size_t kCells = layout::first_cell(layout::Row::kCount);
@@ -163,13 +166,14 @@ class alignas(64) ThreadCounters {
   void add_n(Counter<Labels<L...>> counter, std::uint64_t n, std::type_identity_t<L>... labels) {
     bump(counter.first + Labels<L...>::index(labels...), n);
   }
-  // A level may go below zero on one sheet when another thread's sheet went up; the sum is what counts.
+  // Adjusts a gauge. One thread's value may go negative if another thread did the increment; only the sum is
+  // meaningful.
   template <class... L>
   void change(Gauge<Labels<L...>> gauge, std::int64_t by, std::type_identity_t<L>... labels) {
     bump(gauge.first + Labels<L...>::index(labels...), static_cast<std::uint64_t>(by));
   }
-  // `value` in the raw unit of the buckets: microseconds for durations, bytes for sizes. Below zero counts as
-  // zero.
+  // Records a histogram sample in the buckets' raw unit: microseconds for durations, bytes for sizes.
+  // Negative values count as zero.
   template <class B, class... L>
   void observe(Histogram<B, Labels<L...>> histogram, std::int64_t value, std::type_identity_t<L>... labels) {
     const std::size_t first = histogram.first + histogram.kStride * Labels<L...>::index(labels...);
@@ -177,7 +181,7 @@ class alignas(64) ThreadCounters {
     bump(first + histogram.bucket_of(value), 1);
     bump(first + B::kBounds.size() + 1, static_cast<std::uint64_t>(value));
   }
-  // Links the sample that observe() has counted with the same value and labels to this trace.
+  // Attaches a trace ID as the exemplar of the sample that observe() recorded with the same value and labels.
   template <class B, class... L>
   void add_exemplar(Histogram<B, Labels<L...>> histogram, std::int64_t value, std::string_view trace_id,
                     std::int64_t wall_ms, std::type_identity_t<L>... labels) {

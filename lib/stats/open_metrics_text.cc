@@ -7,7 +7,7 @@
 
 #include "lib/stats/series.h"
 
-// OpenMetrics 1.0, which Prometheus asks for. prometheus-cpp cannot write it.
+// Writes the OpenMetrics 1.0 format, which Prometheus requests but prometheus-cpp does not support.
 namespace meridian::stats {
 namespace {
 
@@ -29,8 +29,8 @@ void append_number(double value, std::string& to) {
   to.append(text, end.ptr);
 }
 
-// The bound of a bucket is a label, so its text names the series. The format wants what Go would write, with
-// a point or an exponent.
+// Formats a bucket bound. The text is a label value and so identifies the series; OpenMetrics requires Go's
+// float formatting, with a decimal point or an exponent.
 std::string bound_text(double bound) {
   constexpr double kMaxPlain = 1e6;
   char text[64];
@@ -153,8 +153,8 @@ class Writer final : public SeriesVisitor {
   }
 
   std::string text_;
-  std::string labels_;               // of the current series
-  std::vector<std::string> bounds_;  // of the current histogram
+  std::string labels_;               // formatted labels of the current series
+  std::vector<std::string> bounds_;  // formatted bucket bounds of the current histogram
 };
 
 }  // namespace

@@ -11,12 +11,12 @@
 namespace meridian::stats {
 namespace {
 
-// Fields of /proc/self/stat behind the command's closing parenthesis, by their number in proc(5).
+// Fields of /proc/self/stat, numbered as in proc(5).
 struct ProcStat {
-  double threads = 0;         // 20
-  double start_ticks = 0;     // 22, since boot
-  double virtual_bytes = 0;   // 23
-  double resident_pages = 0;  // 24
+  double threads = 0;         // field 20
+  double start_ticks = 0;     // field 22, in clock ticks since boot
+  double virtual_bytes = 0;   // field 23
+  double resident_pages = 0;  // field 24
 };
 
 bool read_stat(ProcStat& to) {
@@ -49,7 +49,7 @@ double boot_time_s() {
   return 0;
 }
 
-// The descriptor that reads the folder is not counted.
+// Counts the open descriptors, excluding the descriptor used to read the directory.
 int open_descriptors() {
   DIR* folder = opendir("/proc/self/fd");
   if (folder == nullptr) return -1;

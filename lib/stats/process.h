@@ -4,7 +4,7 @@
 
 namespace meridian::stats {
 
-// Reports the process's own numbers (CPU, memory, descriptors, threads, start) from /proc/self and getrusage.
+// Reports process metrics (CPU, memory, descriptors, threads, start time) from /proc/self and getrusage.
 void report_process_metrics(MetricSink& scrape);
 
 }  // namespace meridian::stats

@@ -15,13 +15,13 @@ namespace meridian::stats {
 // The names of the values of each label set, in the order of their enumeration.
 using LabelNames = std::array<std::vector<std::string>, static_cast<std::size_t>(LabelSet::kCount)>;
 
-// The numbers of one scrape. Made by a Registry; any thread makes text of them.
+// The metric values of one scrape. Created by a Registry; any thread may format it.
 struct MetricsSnapshot {
   Program program = Program::kEdge;
   SourcedValues sourced;
-  std::vector<std::uint64_t> cells = {};  // of a Sheet, summed over all threads
+  std::vector<std::uint64_t> cells = {};  // Sheet cells, summed over all threads
   std::shared_ptr<const LabelNames> names = nullptr;
-  ExemplarsByCell exemplars = {};  // the latest of all threads
+  ExemplarsByCell exemplars = {};  // latest exemplars across all threads
 };
 
 enum class TextFormat : std::uint8_t {
@@ -30,8 +30,8 @@ enum class TextFormat : std::uint8_t {
 };
 std::string_view content_type(TextFormat format);
 
-// Counters and levels are shown from zero on, so that the first event is an increase; labelled histograms
-// show only the combinations that have occurred.
+// Formats the metrics. Counters and gauges are exported even at zero, so that the first event shows as an
+// increase; labelled histograms include only the label combinations that have occurred.
 std::string to_text(const MetricsSnapshot& snapshot, TextFormat format);
 
 }  // namespace meridian::stats

@@ -71,7 +71,8 @@ class RegistryImpl final : public Registry {
     {
       MutexLock lock(mutex_);
       to.names = names_;
-      // Levels wrap around below zero on one sheet, and so does their sum, back to what it should be.
+      // A gauge that is negative on one thread wraps around, but unsigned addition still gives the correct
+      // total.
       for (const auto& counters : thread_counters_) {
         counters->exemplars().merge_into(to.exemplars);
         for (std::size_t i = 0; i < ThreadCounters::kCells; ++i) to.cells[i] += counters->cell(i);
@@ -103,8 +104,8 @@ class RegistryImpl final : public Registry {
 
   const Program program_;
   const std::string version_;
-  // Guards sheets, sources and names. Held while the sources are called, which take their own locks, and
-  // while the sheets are summed, whose exemplars have locks that are taken behind this one.
+  // Guards the per-thread counters, sources and label names. Held while sources run and while counters are
+  // summed, so it precedes the sources' and exemplars' locks in lock order.
   Mutex mutex_;
   std::vector<std::unique_ptr<ThreadCounters>> thread_counters_ GUARDED_BY(mutex_);
   Sources sources_ GUARDED_BY(mutex_);

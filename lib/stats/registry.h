@@ -11,34 +11,34 @@
 
 namespace meridian::stats {
 
-// All metrics of a process: the sheets of its threads, and sources that are called at a scrape. There is one
-// registry for each process. The registry is created before the threads and destroyed after them. Any thread
-// may call it; the hit path never does.
+// All metrics of a process: its per-thread counters, and sources that are called at each scrape. There is one
+// registry per process, created before the threads and destroyed after them. Thread-safe; never used on the
+// cache hit path.
 class Registry {
  public:
-  // `version` is shown by meridian_build_info. Process numbers (CPU, memory, descriptors) need no source.
+  // `version` is exported in meridian_build_info. Process metrics (CPU, memory, descriptors) are built in.
   [[nodiscard]] static std::unique_ptr<Registry> create(Program program, std::string version);
   virtual ~Registry() = default;
 
-  // A sheet for one thread to count on; lives as long as the registry.
+  // Creates the counters for one thread. They live as long as the registry.
   virtual ThreadCounters& add_thread_counters() = 0;
-  // Names the values of a registered label set, in the order of their enumeration. Before the first scrape.
+  // Names the values of a registered label set, in enum order. Call before the first scrape.
   virtual void register_labels(LabelSet set, std::span<const std::string_view> values) = 0;
 
-  // Called at each scrape, on the thread that calls read_sources(), until the handle is dropped (which waits
-  // for a scrape that runs). Sources read the objects of that thread's loop, so they must be quick: the
-  // loop's other work waits for them.
+  // A handle for a callback that runs at each scrape, on the thread that calls read_sources(). Destroying the
+  // handle waits for a running scrape and unregisters the callback. Callbacks block that thread's event loop,
+  // so they must be fast.
   class SourceHandle {
    public:
     virtual ~SourceHandle() = default;
   };
   [[nodiscard]] virtual std::unique_ptr<SourceHandle> add_source(std::function<void(MetricSink&)> read) = 0;
 
-  // A scrape has three steps: the sources are read on their thread; read_threads() adds, on any thread, the
-  // counts of all threads and the process statistics; and to_text() makes the text.
+  // A scrape has three steps: read_sources() runs the source callbacks on their thread; read_threads() adds
+  // the per-thread counters and process metrics, on any thread; and to_text() formats the result.
   virtual MetricsSnapshot read_sources() = 0;
   virtual void read_thread_counters(MetricsSnapshot& to) = 0;
-  // All three at once.
+  // Performs a complete scrape and returns the formatted text.
   std::string text(TextFormat format = TextFormat::kPrometheus);
 };
 

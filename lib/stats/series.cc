@@ -31,9 +31,9 @@ class SeriesWalker {
   }
 
  private:
-  // Combination number `index` (row-major, as Labels::index) of a metric's labels. A cell that counts values
-  // beyond the registered ones is shown as "other". Returns whether every value has a name: a registered set
-  // may use less than it could.
+  // Loads label combination `index` (row-major, as in Labels::index) into `labels_`. Unregistered values are
+  // shown as "other". Returns false if any value has no name, which happens when a registered set has fewer
+  // values than its maximum.
   bool load_labels(const MetricDefinition& row, std::size_t index) {
     bool is_named = true;
     count_ = row.set_count;
@@ -92,7 +92,7 @@ class SeriesWalker {
   const MetricsSnapshot& reading_;
   const LabelNames& names_;
   SeriesVisitor& to_;
-  std::array<SeriesVisitor::Label, kMaxLabels> labels_;  // of the current series
+  std::array<SeriesVisitor::Label, kMaxLabels> labels_;  // labels of the current series
   std::size_t count_ = 0;
 };
 

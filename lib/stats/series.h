@@ -14,7 +14,7 @@ namespace meridian::stats {
 class BucketExemplars {
  public:
   BucketExemplars() = default;
-  // `first`: the cell of the first bucket. `all` outlives this.
+  // `first` is the cell index of the first bucket. `all` must outlive this object.
   BucketExemplars(const ExemplarsByCell& all, std::size_t first) : all_(&all), first_(first) {}
   // Returns nullptr if the bucket has no exemplar.
   const Exemplar* for_bucket(std::size_t bucket) const {
@@ -28,17 +28,17 @@ class BucketExemplars {
   std::size_t first_ = 0;
 };
 
-// Gets the series of a reading, each metric's together.
+// A visitor that receives the time series of a scrape, grouped by metric.
 class SeriesVisitor {
  public:
   struct Label {
     std::string_view name;
     std::string_view value;
   };
-  // The next values belong to this metric.
+  // Starts a metric; the following series belong to it.
   virtual void begin_metric(const MetricDefinition& row) = 0;
   virtual void on_sample(const MetricDefinition& row, std::span<const Label> labels, double value) = 0;
-  // `cells`: for each bucket, and then the sum, as on a Sheet.
+  // `cells` holds one count per bucket followed by the sum, as in a Sheet.
   virtual void on_histogram(const MetricDefinition& row, std::span<const Label> labels,
                             std::span<const std::uint64_t> cells, const BucketExemplars& exemplars) = 0;
 
@@ -46,16 +46,16 @@ class SeriesVisitor {
   ~SeriesVisitor() = default;
 };
 
-// Passes on the series to show: counters and levels from zero on, so that the first event is an increase; of
-// labelled histograms only the combinations that have occurred.
+// Visits every series to export: counters and gauges even at zero, so that the first event shows as an
+// increase, and labelled histograms only for combinations that have occurred.
 void visit_series(const MetricsSnapshot& reading, SeriesVisitor& to);
 
-// The two writers of to_text().
+// The two output formats behind to_text().
 std::string prometheus_text(const MetricsSnapshot& reading);
 std::string open_metrics_text(const MetricsSnapshot& reading);
 
-// `value` as it is, if it is UTF-8; else with other bytes than ASCII replaced. One value that is not UTF-8,
-// as the name of a file may be, would make Prometheus refuse the whole text.
+// Returns `value` if it is valid UTF-8, and otherwise replaces its non-ASCII bytes with "?". One invalid
+// label value, such as a file name, would make Prometheus reject the whole scrape.
 std::string sanitize_label_value(std::string_view value);
 
 }  // namespace meridian::stats

@@ -7,7 +7,8 @@
 
 namespace meridian::stats {
 
-// Ends each value, so that labels sort as their values do. No name or address has it.
+// Terminates each label value, so that concatenated labels sort like their values. Never occurs in a name or
+// address.
 constexpr char kEnd = '\0';
 
 void SourcedValues::set(SourcedMetric metric, double value, std::initializer_list<std::string_view> labels) {
@@ -23,7 +24,7 @@ void SourcedValues::set_histogram(SourcedMetric metric, std::span<const std::uin
   counts_.push_back(sum);
 }
 
-// A source that names more or fewer labels than the table is a bug of ours, not worth a crash at a scrape.
+// A wrong number of labels is counted as a bug instead of crashing the scrape.
 bool SourcedValues::begin_series(SourcedMetric metric, std::initializer_list<std::string_view> labels,
                                  bool is_histogram) {
   const MetricDefinition& row = metric_definition(metric);

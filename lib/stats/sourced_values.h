@@ -11,16 +11,16 @@
 
 namespace meridian::stats {
 
-// Receives the values of a source at a scrape. Both calls only copy what they get into a buffer, so a source
-// costs its thread little more than what it computes itself.
+// Receives metric values from a source during a scrape. Both functions only copy their arguments into a
+// buffer, so they add little load to the source's thread.
 class MetricSink {
  public:
-  // `labels`: one value for each label that the table names, in its order. Setting the same metric and labels
-  // twice in one scrape adds up, so that each part may report its own share.
+  // `labels` has one value per label in the metric's definition, in order. Values set for the same metric and
+  // labels in one scrape are summed, so each component may report its own share.
   virtual void set(SourcedMetric metric, double value,
                    std::initializer_list<std::string_view> labels = {}) = 0;
-  // The same for a SOURCED_HISTOGRAM. `counts`: for each bound of its buckets what lies below it and above
-  // the one before, and then what lies above them all. `sum`: of all values, in the raw unit of the buckets.
+  // Like set(), for a SOURCED_HISTOGRAM. `counts` has the non-cumulative count of each bucket, followed by
+  // the overflow bucket. `sum` is the sum of all samples in the buckets' raw unit.
   virtual void set_histogram(SourcedMetric metric, std::span<const std::uint64_t> counts, std::uint64_t sum,
                              std::initializer_list<std::string_view> labels = {}) = 0;
 
@@ -28,8 +28,8 @@ class MetricSink {
   ~MetricSink() = default;
 };
 
-// The values that the sources of one program have reported at one scrape. Filled on their thread; sorted, and
-// read, on any other one.
+// The values that a program's metric sources reported in one scrape. Filled on the sources' thread, then
+// sorted and read on any thread.
 class SourcedValues final : public MetricSink {
  public:
   explicit SourcedValues(Program program) : program_(program) {}
@@ -40,21 +40,21 @@ class SourcedValues final : public MetricSink {
 
   struct Series {
     SourcedMetric metric;
-    // All values, one behind the other; see next_label().
+    // Offset of the series' concatenated label values in `labels_`; see next_label().
     std::uint32_t labels_at;
     std::uint32_t labels_size;
-    std::uint32_t counts_at;  // of a histogram
+    std::uint32_t counts_at;  // offset into `counts_`, for histograms
     double value;
   };
-  // Sorts by metric and labels, and adds up what has the same. Call after the last value was set.
+  // Sorts the series by metric and labels, and sums duplicates. Call after the last value was set.
   void sort_and_merge();
   const std::vector<Series>& series() const { return series_; }
   std::string_view labels(const Series& of) const {
     return std::string_view(labels_).substr(of.labels_at, of.labels_size);
   }
-  // The counts of a histogram: one for each bucket, and then the sum.
+  // Returns a histogram's bucket counts followed by its sum.
   std::span<const std::uint64_t> counts(const Series& of) const;
-  // Takes the first value off the labels of a series.
+  // Removes and returns the first value from a series' concatenated labels.
   static std::string_view next_label(std::string_view& labels);
 
  private:

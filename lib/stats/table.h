@@ -7,7 +7,8 @@
 
 #include "lib/stats/metrics.h"
 
-// metrics.def and labels.def as data: for the registry, which prints the numbers, and for the reference page.
+// The contents of metrics.def and labels.def as runtime tables, used by the registry and the metrics
+// reference page.
 namespace meridian::stats {
 
 enum class MetricType : std::uint8_t { kCounter, kGauge, kHistogram };
@@ -18,26 +19,27 @@ struct MetricDefinition {
   Program program = Program::kEvery;
   MetricType type = MetricType::kCounter;
   bool sourced = false;
-  // For a counted metric: its label sets, the last one varying fastest, and where its cells begin on a sheet.
+  // Per-thread metrics only: the label sets (the last varies fastest) and the index of the first cell in a
+  // Sheet.
   LabelSet sets[2] = {};
   std::size_t set_count = 0;
   std::size_t first = 0;
-  // For a sourced metric: the names of its labels, joined by commas, and how many there are.
+  // Sourced metrics only: the comma-separated label names and their number.
   std::string_view label_names = {};
   std::size_t label_count = 0;
-  // For a histogram.
+  // Histograms only: the bucket bounds and their scale.
   std::span<const std::int64_t> bounds = {};
   double scale = 1;
 };
 
-// In the order of metrics.def.
+// Returns all metric definitions in the order of metrics.def.
 std::span<const MetricDefinition> metric_table();
 const MetricDefinition& metric_definition(SourcedMetric metric);
 
 struct LabelSetDefinition {
-  std::string_view name = {};                // "status"
+  std::string_view name = {};                // label name, such as "status"
   std::span<const std::string_view> values;  // empty for a registered set
-  std::size_t max_values = 0;                // how many values it can have
+  std::size_t max_values = 0;                // maximum number of values
 };
 const LabelSetDefinition& label_set_definition(LabelSet set);
 

@@ -22,7 +22,7 @@ void DrainingRegions::apply_drain_record(const wire::Json& record) {
 }
 
 std::vector<std::string> DrainingRegions::names() const {
-  std::map<std::string, bool> regions;  // whether all of their edges drain
+  std::map<std::string, bool> regions;  // region name -> whether all its edges are draining
   for (const auto& [name, edge] : edges_) {
     bool& all_drain = regions.try_emplace(edge.region, true).first->second;
     all_drain = all_drain && edge.is_draining;

@@ -10,14 +10,15 @@
 
 namespace meridian::steering {
 
-// Follows the log to tell which regions drain: those that an operator drains, and those whose edges all do.
+// Tracks from the control plane's log which regions are draining: those drained by an operator, and those
+// whose edges are all draining.
 class DrainingRegions {
  public:
   void apply_edge_update(const wire::EdgeRecordView& edge);
   // `record` is the payload of an entry of the kind "region-drain", or an item of a snapshot's "drains".
   // Ignores a record that cannot be parsed, because a later version wrote it.
   void apply_drain_record(const wire::Json& record);
-  // In their order.
+  // Returns the names of all draining regions, sorted.
   std::vector<std::string> names() const;
   const std::set<std::string>& drained_by_operators() const { return drained_; }
 
@@ -26,8 +27,8 @@ class DrainingRegions {
     std::string region;
     bool is_draining = false;
   };
-  std::map<std::string, Edge> edges_;  // that have joined
-  std::set<std::string> drained_;      // by operators
+  std::map<std::string, Edge> edges_;  // edges that have joined, by name
+  std::set<std::string> drained_;      // regions drained by an operator
 };
 
 }  // namespace meridian::steering

@@ -23,22 +23,22 @@ struct RegionConstraint {
   std::vector<geo::Country> countries;
 
   bool allows(std::string_view region, geo::Country country) const;
-  // Makes equal fences equal values.
+  // Sorts and deduplicates both lists, so that equivalent constraints compare equal.
   void normalize();
   bool operator==(const RegionConstraint&) const = default;
   auto operator<=>(const RegionConstraint&) const = default;
 };
 
-// A part of the clients of one area.
+// The share of one area's clients that is sent to one region.
 struct SteeringShare {
-  std::uint16_t region = 0;  // an index of Map::regions()
-  std::uint16_t parts = 0;   // of Map::kParts
+  std::uint16_t region = 0;  // index into Map::regions()
+  std::uint16_t parts = 0;   // size of the share, out of Map::kParts
   bool operator==(const SteeringShare&) const = default;
 };
 
-// Says for each class of sites and each area which regions serve it. A client's network has a fixed place
-// among the parts of its area, so that a change of the map moves just the clients that it has to move.
-// Immutable; any thread. Made by control::steering::next().
+// The steering map: assigns regions to each combination of site class and area. Each client network hashes to
+// a fixed position within its area, so a map change moves as few clients as possible. Immutable and
+// thread-safe. Built by control::steering::next().
 class SteeringMap {
  public:
   static constexpr unsigned kParts = 100;
@@ -46,16 +46,16 @@ class SteeringMap {
 
   struct Region {
     std::string name;
-    // State that next() remembers. A region that was ill or dead gets no clients before `back_ms`, and then
-    // few at first.
+    // State carried between calls to next(). A region that was ill or dead gets no clients before `back_ms`,
+    // and then ramps up gradually.
     bool is_out = false;
     std::int64_t back_ms = 0;
     bool operator==(const Region&) const = default;
   };
 
-  // A map without any region, and so without any class.
+  // Creates an empty map with no regions and no classes.
   SteeringMap() = default;
-  // `cells`: by class, and within it by area. The parts of each sum up to kParts.
+  // `cells` is indexed by class, then by area. The shares of each cell add up to kParts.
   SteeringMap(std::vector<Region> regions, std::vector<RegionConstraint> classes,
               const std::vector<std::vector<SteeringShare>>& cells, std::int64_t stepped_ms);
 
@@ -63,39 +63,40 @@ class SteeringMap {
   // clients.
   const std::vector<Region>& regions() const { return regions_; }
   std::optional<std::uint16_t> find_region_index(std::string_view name) const;
-  // The first one allows all regions, and is always there.
+  // Returns the region constraint of each site class. The first always exists and allows all regions.
   const std::vector<RegionConstraint>& classes() const { return classes_; }
-  // Returns nullopt if no site had this fence when the map was made.
+  // Returns nullopt if no site had this region constraint when the map was built.
   std::optional<ClassId> find_site_class(RegionConstraint constraint) const;
 
-  // Never empty. A region may come more than once, as the order decides who gets which.
+  // Returns the shares for a class and area; never empty. A region may appear more than once, because the
+  // order determines which clients it gets.
   std::span<const SteeringShare> shares(ClassId of, geo::AreaId area) const;
-  // `network`: by network_hash().
+  // Returns the index of the region that serves a client. `network` comes from network_hash().
   std::uint16_t region_for(ClassId of, geo::AreaId area, std::uint64_t network) const;
 
-  // The last time that the map moved clients whose move could have waited.
+  // Returns the time of the last non-urgent move of clients between regions.
   std::int64_t last_rebalance_ms() const { return last_rebalance_ms_; }
-  // Whether this map sends every client to the same region as the other one.
+  // Returns true if both maps send every client to the same region.
   bool has_same_routing(const SteeringMap& other) const;
   bool operator==(const SteeringMap&) const = default;
 
  private:
   std::vector<Region> regions_;
   std::vector<RegionConstraint> classes_;
-  std::vector<std::uint32_t> begins_;  // in shares_, of each cell; and the end
+  std::vector<std::uint32_t> begins_;  // start offset of each cell in `shares_`, plus the end offset
   std::vector<SteeringShare> shares_;
   std::int64_t last_rebalance_ms_ = 0;
 };
 
 inline constexpr std::uint8_t kV4NetworkBits = 20;
 inline constexpr std::uint8_t kV6NetworkBits = 40;
-// Returns the same value for all clients in a network of that size, which therefore get the same region.
+// Hashes the client's /20 (IPv4) or /40 (IPv6) network, so that all clients in it get the same region.
 std::uint64_t network_hash(const SocketAddress& client);
-// The same for the 4 or 16 bytes of an address.
+// Hashes the network of a raw 4-byte or 16-byte IP address.
 std::uint64_t network_hash(std::string_view address);
 
-// As JSON. Areas and regions are written by name, so that releases with other areas understand each other: an
-// area that the text lacks is served as the nearest one that it has.
+// Serializes the map as JSON. Areas and regions are written by name for compatibility between releases with
+// different areas: when parsing, a missing area is served like the nearest listed area.
 std::string to_text(const SteeringMap& map);
 [[nodiscard]] Result<SteeringMap> parse_map(std::string_view text);
 

@@ -14,7 +14,7 @@ constexpr wire::JsonLimits kLimits{.bytes = 4 * 1024 * 1024, .depth = 6, .values
 constexpr std::size_t kMaxNameBytes = 255;
 constexpr std::size_t kMaxCountries = 300;
 
-// "eu-west 60, us-east 40".
+// Formats shares like "eu-west 60, us-east 40".
 std::string shares_text(const SteeringMap& map, std::span<const SteeringShare> shares) {
   std::string text;
   for (const SteeringShare& share : shares)
@@ -29,7 +29,7 @@ Failure wrong_map(const std::string& what) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "the map is malformed: " + what);
 }
 
-// Reads what to_text() writes.
+// Parses the output of to_text().
 class MapReader {
  public:
   Result<SteeringMap> read(const wire::Json& json) {
@@ -110,14 +110,14 @@ class MapReader {
     if (shares.empty()) return wrong_map(path + " has the shares \"" + by.substr(0, kMaxNameBytes) + "\"");
     for (std::string_view rest = areas; !rest.empty();) {
       const auto area = geo::find_area(wire::consume_until(" ", rest));
-      if (!area) continue;  // of another release
+      if (!area) continue;  // skip areas that only another release knows
       if (!cells[*area].empty()) return wrong_map(path + " names an area twice");
       cells[*area] = shares;
     }
     return {};
   }
 
-  // Empty if the text is malformed.
+  // Parses the output of shares_text(). Returns an empty vector if the text is malformed.
   std::vector<SteeringShare> shares_of(std::string_view text) const {
     std::vector<SteeringShare> shares;
     std::uint64_t sum = 0;
@@ -136,7 +136,7 @@ class MapReader {
     return sum == SteeringMap::kParts ? shares : std::vector<SteeringShare>();
   }
 
-  // Gives areas that the text lacks the shares of the nearest one. False: there is none.
+  // Gives each missing area the shares of the nearest listed area. Returns false if no area is listed.
   static bool fill(std::vector<std::vector<SteeringShare>>& cells) {
     std::vector<std::size_t> known;
     for (std::size_t i = 0; i < cells.size(); ++i) {

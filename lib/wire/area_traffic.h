@@ -9,12 +9,12 @@
 
 namespace meridian::wire {
 
-// An edge's counts of the clients of one area since it started. The edge takes a sample, so only large
-// numbers are exact.
+// An edge's traffic counts for one area since the edge started. The counts are sampled, so only large values
+// are accurate.
 struct AreaTraffic {
-  std::string area;  // by its name, as releases may number them differently
+  std::string area;  // area name, since area IDs may differ between releases
   std::uint64_t requests = 0;
-  // To clients that have connected: how many were measured, and the sum.
+  // The number and the sum of RTT samples from client connections.
   std::uint64_t round_trips = 0;
   std::uint64_t round_trips_us = 0;
   bool operator==(const AreaTraffic&) const = default;
@@ -23,7 +23,8 @@ struct AreaTraffic {
 inline constexpr std::size_t kMaxAreas = 2000;
 inline constexpr std::size_t kMaxAreasBytes = 128 * 1024;
 
-// "DE 6400 23 460000, FR 640 0 0": a report has it each time, so it is short.
+// Serializes the counts like "DE 6400 23 460000, FR 640 0 0". The format is compact because every report
+// includes it.
 std::string serialize_area_traffic(std::span<const AreaTraffic> areas);
 // Returns nullopt if the text is malformed.
 std::optional<std::vector<AreaTraffic>> parse_area_traffic(std::string_view text);

@@ -63,9 +63,9 @@ class RecordDecoder {
   const std::optional<std::uint64_t> length_;
   IncrementalHash hash_;
   RecordHeader header_{};
-  std::size_t header_bytes_ = 0;   // received of the current record's header
-  std::size_t payload_bytes_ = 0;  // announced by that header
-  std::size_t missing_bytes_ = 0;  // of that payload
+  std::size_t header_bytes_ = 0;   // bytes of the current record's header received so far
+  std::size_t payload_bytes_ = 0;  // payload size declared by the current record's header
+  std::size_t missing_bytes_ = 0;  // payload bytes of the current record still to be received
   std::vector<SharedBytes> held_;
   std::uint64_t verified_bytes_ = 0;
   bool has_ended_ = false;

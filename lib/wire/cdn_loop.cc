@@ -30,7 +30,7 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(0, text.find_last_not_of(" \t") + 1);
 }
 
-// Where the member at the front ends: at a comma that is not within quotes.
+// Returns the end of the first member: the first comma outside quotes.
 std::size_t member_end(std::string_view text) {
   bool is_quoted = false;
   for (std::size_t at = 0; at < text.size(); ++at) {
@@ -52,7 +52,7 @@ std::optional<CdnInfo> CdnLoopReader::next() {
     const std::size_t end = member_end(rest_);
     const std::string_view member = trimmed(rest_.substr(0, end));
     rest_.remove_prefix(std::min(end + 1, rest_.size()));
-    // Empty members count for nothing (RFC 9110 section 5.6.1.2).
+    // Ignore empty list members (RFC 9110 section 5.6.1.2).
     if (member.empty()) continue;
     const std::size_t semicolon = std::min(member.find(';'), member.size());
     const CdnInfo info{.id = trimmed(member.substr(0, semicolon)),

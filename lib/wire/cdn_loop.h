@@ -9,15 +9,15 @@ namespace meridian::wire {
 // One member of CDN-Loop (RFC 8586 section 2): `cdn-id *( OWS ";" OWS parameter )`.
 struct CdnInfo {
   std::string_view id;          // a host with or without port, or a pseudonym
-  std::string_view parameters;  // as ParameterReader takes them; checked
+  std::string_view parameters;  // validated parameters, in the form that ParameterReader accepts
 };
 
-// Takes members off the front of a CDN-Loop field (for several lines their values joined by ", "). Strict, so
-// that a comma within quotes hides no member and makes none.
+// Iterates over the members of a CDN-Loop header field (multiple field lines joined by ", "). Parses
+// strictly, so that a quoted comma can neither hide nor create a member.
 class CdnLoopReader {
  public:
   explicit CdnLoopReader(std::string_view field) : rest_(field) {}
-  // Returns nothing at the end, or when the field is malformed.
+  // Returns the next member, or nullopt at the end or if the field is malformed.
   std::optional<CdnInfo> next();
   bool is_malformed() const { return is_malformed_; }
 
@@ -26,10 +26,10 @@ class CdnLoopReader {
   bool is_malformed_ = false;
 };
 
-// How often `id` has already handled the request, ignoring case. Returns nothing if the field is malformed;
-// refuse such a request.
+// Returns how often `id` appears in the CDN-Loop field, ignoring case. Returns nullopt if the field is
+// malformed; such a request should be rejected.
 std::optional<std::size_t> count_in_cdn_loop(std::string_view field, std::string_view id);
-// Returns the field with one more member at its end.
+// Returns the CDN-Loop field value with `id` appended.
 std::string append_to_cdn_loop(std::string_view field, std::string_view id);
 
 }  // namespace meridian::wire

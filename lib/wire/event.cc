@@ -19,7 +19,7 @@ JsonLimits event_limits() {
   return limits;
 }
 
-// The object under `name`, as text.
+// Returns the JSON object in member `name`, serialized.
 std::string object_text(JsonObjectReader& fields, std::string_view name) {
   const Json* const object = fields.object(name);
   return object == nullptr ? std::string() : object->to_text();

@@ -30,30 +30,31 @@ struct Event {
   Type type = Type::kHeartbeat;
   std::uint64_t epoch = 0;
   std::uint64_t seq = 0;
-  std::uint64_t prev = 0;  // of a delta
+  std::uint64_t prev = 0;  // deltas only: `seq` of the preceding event
   std::uint64_t chain = 0;
-  std::int64_t time_ms = 0;  // when it was logged; of a heartbeat, when it was sent; since the Unix epoch
-  bool is_current = true;    // of a heartbeat
-  std::string kind;          // of a delta: "purge", ...
-  std::string body;          // the payload of a delta or the state of a snapshot: JSON
+  std::int64_t time_ms = 0;  // Unix time at which the entry was logged, or the heartbeat was sent
+  bool is_current = true;    // heartbeats only: false if the sender cannot reach its store
+  std::string kind;          // deltas only: the entry kind, such as "purge"
+  std::string body;          // JSON payload of a delta, or JSON state of a snapshot
   bool operator==(const Event&) const = default;
 };
 std::string_view name_of(Event::Type type);
 
-// Longest line that is accepted. Snapshots are the longest.
+// Maximum accepted length of an event line. Snapshots are the longest events.
 inline constexpr std::size_t kMaxEventBytes = 64 * 1024 * 1024;
 inline constexpr std::size_t kMaxKindBytes = 32;
 
-// Returns the line without its end. `body` must have no line ends; JsonWriter and Json write none.
+// Returns the event as one line without a trailing newline. `body` must contain no newlines; JsonWriter and
+// Json write none.
 std::string serialize(const Event& event);
 [[nodiscard]] Result<Event> parse_event(std::string_view line);
 
-// The chain after one more delta. `payload` is the text in the line. The time distinguishes a purge from an
-// identical one that took its place after the log had lost the first.
+// Returns the chain checksum after one more delta. `payload` is the text as serialized. The time
+// distinguishes a purge from an identical purge that replaced it after the log lost the first.
 std::uint64_t next_chain_checksum(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms,
                                   std::string_view kind, std::string_view payload);
 
-// "00000000000000ff" and back; JSON's numbers are not safe with 64 bits everywhere.
+// Converts a chain checksum to and from 16 hex digits, because not all JSON parsers preserve 64-bit integers.
 std::string format_chain_checksum(std::uint64_t chain);
 [[nodiscard]] Result<std::uint64_t> parse_chain_checksum(std::string_view text);
 

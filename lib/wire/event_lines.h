@@ -10,15 +10,16 @@
 
 namespace meridian::wire {
 
-// Extracts events from bytes that arrive in pieces. Incomplete lines are kept, up to the largest length of a
-// line. Pure.
+// An incremental parser for the control plane's event stream. Buffers an incomplete line, up to the maximum
+// line length. Does no I/O.
 class EventStreamParser {
  public:
   explicit EventStreamParser(std::size_t max_bytes = kMaxEventBytes) : max_line_bytes_(max_bytes) {}
 
-  // Appends the events that are now complete. After an error the object must not be used any more.
+  // Consumes `bytes` and appends the completed events to `events`. The parser must not be used after an
+  // error.
   [[nodiscard]] Result<void> feed(std::string_view bytes, std::vector<Event>& events);
-  // Whether the last line is whole.
+  // Returns true if no partial line is buffered.
   bool is_at_line_boundary() const { return rest_.empty(); }
 
  private:

@@ -9,7 +9,7 @@
 
 #include "lib/wire/verdict.h"
 
-// Address faults for metrics and log lines. Pure functions.
+// Summaries of address faults for metrics and log messages.
 namespace meridian::wire {
 
 // Returns the number of addresses for each value of the label `fault`: dead, failing, draining and site.

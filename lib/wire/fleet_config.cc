@@ -18,7 +18,7 @@ FleetConfigVersion parse_document(JsonObjectReader& fields) {
   document.version = fields.number("version");
   document.digest = fields.text("digest", kDigestBytes, kDigestBytes);
   document.text = std::make_shared<const std::string>(fields.text("text", 0, kMaxDocumentBytes));
-  // Refuses a document that was damaged in transit or on disk.
+  // Reject a configuration that was corrupted in transit or on disk.
   if (fields.ok() && sha256_hex(*document.text) != document.digest)
     fields.report_invalid("text", "does not match its digest");
   return document;
@@ -86,8 +86,8 @@ std::optional<FleetConfigVersion> FleetConfig::assemble_chunks(const ConfigEntry
 bool FleetConfig::apply(const ConfigEntry& entry) {
   if (entry.version != version_ + 1 || entry.plan.stages.empty()) return false;
   const bool is_rollback = entry.restores != 0;
-  // Only one version may be rolled out at a time. But if a rollback is impossible, a new version is the only
-  // way out.
+  // Only one version may be rolled out at a time. The exception is a halted roll-out with nothing to roll
+  // back to, which only a new version can end.
   const bool is_dead_end = rollout_ && rollout_->is_halted && !stable_;
   if (is_rollback && (entry.restores >= entry.version || !entry.plan.stages.front().includes_all_edges()))
     return false;
@@ -95,7 +95,7 @@ bool FleetConfig::apply(const ConfigEntry& entry) {
   std::optional<FleetConfigVersion> document = assemble_chunks(entry);
   if (!document) return false;
   version_ = entry.version;
-  // Whatever else was on its way would be refused now.
+  // Drop other partly received configurations, which would now be rejected.
   pending_.clear();
   if (is_rollback) {
     stable_ = std::move(document);

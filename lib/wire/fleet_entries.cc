@@ -5,7 +5,7 @@
 #include "lib/wire/json_fields.h"
 #include "lib/wire/text.h"
 
-// The entries of a fleet's configuration as JSON.
+// JSON serialization of the fleet configuration's log entries.
 namespace meridian::wire {
 namespace {
 
@@ -13,7 +13,7 @@ constexpr std::uint64_t kMaxParts = 512;
 constexpr std::uint64_t kMillion = 1'000'000;
 constexpr std::array<std::string_view, 4> kSteps = {"stage", "halt", "resume", "finish"};
 
-// The size of a byte in JSON; see append_json_string().
+// Returns the number of bytes that `c` takes in a JSON string; see append_json_string().
 std::size_t json_encoded_size(char c) {
   const auto byte = static_cast<unsigned char>(c);
   if (c == '"' || c == '\\' || c == '\n' || c == '\t' || c == '\r' || c == '\b' || c == '\f') return 2;
@@ -33,7 +33,8 @@ std::vector<std::string> split_into_entry_chunks(std::string_view text) {
   std::vector<std::string> pieces;
   std::size_t begin = 0, cost = 0;
   for (std::size_t i = 0; i < text.size(); ++i) {
-    // A character has at most four bytes; a piece that is as much too long does no harm.
+    // Split only at a character boundary. This exceeds the limit by at most one UTF-8 character, which is
+    // harmless.
     if (cost >= kMaxPieceBytes && !is_utf8_continuation(text[i])) {
       pieces.emplace_back(text.substr(begin, i - begin));
       begin = i, cost = 0;

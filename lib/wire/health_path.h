@@ -4,8 +4,8 @@
 
 namespace meridian::wire {
 
-// The path at which edges tell DNS providers and load balancers whether they should get clients. "/" and a
-// host of a site may follow. It lies below /.well-known/ (RFC 8615), so that it hides no path of an app.
+// The health check path for DNS providers and load balancers, optionally followed by "/" and a site's host.
+// It is under /.well-known/ (RFC 8615) so that it shadows no application path.
 inline constexpr std::string_view kHealthPath = "/.well-known/meridian/health";
 
 }  // namespace meridian::wire

@@ -16,8 +16,8 @@ constexpr std::uint64_t kMost32 = std::numeric_limits<std::uint32_t>::max();
 constexpr std::string_view kBodyDigest = "xxh3";
 constexpr std::string_view kUnknownLength = "unknown";
 
-// The parameters of one of the two fields, each with its name at most once. `take` says whether it took the
-// value.
+// Calls `take` for each parameter. Returns false if the value is malformed, a name repeats, or `take` returns
+// false.
 template <class Take>
 bool each_parameter(std::string_view value, const Take& take) {
   if (value.size() > kMaxPeerHeaderBytes) return false;
@@ -168,7 +168,8 @@ std::optional<PeerResponseHeader> parse_peer_response_header(std::string_view va
     }
     return true;
   });
-  // Each requires the other, so that one damaged name cannot make records pass for a plain body.
+  // Require `digest` and `length` together, so that one corrupted name cannot make records pass for a plain
+  // body.
   if (fill.has_digest != has_length) return std::nullopt;
   if (!is_well || !has_seq || !has_age || !has_lifetime || !has_key) return std::nullopt;
   return fill;

@@ -11,46 +11,48 @@
 // that does not go to one.
 namespace meridian::wire {
 
-// The kind of a request from one edge to another. An edge that received one kind may only send a later one.
-// So no configuration, however wrong, can cause a loop: there are at most three hops between the client's
-// edge and the origin.
+// The role of a peer request. An edge that received one role may only send a later role, so no
+// misconfiguration can cause a loop: there are at most three peer requests between the client's edge and the
+// origin.
 enum class PeerRequestRole : std::uint8_t {
-  kNone,        // from a client
+  kNone,        // a client's request, not a peer request
   kPeer,        // to the key's owner within the region
   kShield,      // to the shield region
   kShieldPeer,  // to the key's owner within the shield region
 };
 std::string_view name_of(PeerRequestRole role);
-// Whether an edge that received a request of the kind `came` may send one of the kind `goes`.
+// Returns true if an edge that received a request with role `came` may forward it with role `goes`.
 constexpr bool may_forward_with_role(PeerRequestRole received, PeerRequestRole outgoing) {
   return outgoing > received;
 }
 
-// Whether the other edge is a relay: the requesting edge cannot reach the origin. A relay is asked in the
-// last role, and never asks another relay.
+// Whether the receiving edge acts as a relay, because the requesting edge cannot reach the origin. A relay
+// request has the last role, and is never forwarded to another relay.
 enum class PeerRelayMode : std::uint8_t {
   kNone,
-  kCached,  // the relay may use its cache. Earlier releases take this for an ordinary request
+  kCached,  // the relay may use its cache; earlier releases treat this as an ordinary request
   kPass,    // the relay must bypass its cache. Written as the role `pass`, which earlier releases reject
 };
 
-// The field of a request.
+// The Meridian-Hop header field of a peer request.
 struct PeerRequestHeader {
   static constexpr std::string_view kField = "Meridian-Hop";
   PeerRequestRole role = PeerRequestRole::kPeer;
-  std::string edge = {};    // the edge that asks
-  std::string region = {};  // where it is; may be empty
-  // The purge that the other edge must have applied before it answers from its cache.
+  std::string edge = {};    // name of the requesting edge
+  std::string region = {};  // region of the requesting edge; may be empty
+  // The sequence number of the purge that the receiving edge must have applied before it answers from its
+  // cache.
   std::uint64_t min_seq = 0;
   std::string client = {};      // the client's address, as the first edge saw it; may be empty
-  std::string scheme = {};      // "http" or "https": how it asked; may be empty
+  std::string scheme = {};      // the client's scheme, "http" or "https"; may be empty
   std::string request_id = {};  // may be empty
   // Which of the site's rules apply, where what is stored depends on more than the key; see
   // docs/internals/peer-protocol.md#rules. Else empty.
   std::string rules = {};
-  // The request's traceparent is the edge's own, and not what a client has sent.
+  // True if the edge generated the request's traceparent header, and false if it came from the client.
   bool traced = false;
-  // Names the site's requirements, by which the first edge has admitted the client. Empty: the site has none.
+  // Identifies the site's access requirements under which the first edge admitted the client. Empty if the
+  // site has none.
   std::string access = {};
   // If `client` is a trusted proxy: the address of the client behind it, or "unknown". Otherwise empty.
   std::string proxied_client = {};
@@ -60,34 +62,35 @@ struct PeerRequestHeader {
   bool operator==(const PeerRequestHeader&) const = default;
 };
 
-// The field of a response: exact values from the edge that sent it, so that the receiver need not estimate
-// age, freshness or fill_seq. Ages are durations, because the clocks of two edges may differ.
+// The Meridian-Fill header field of a peer response. Carries the sender's exact age, freshness and fill_seq,
+// so that the receiver need not estimate them. Ages are durations, because edges' clocks may differ.
 struct PeerResponseHeader {
   static constexpr std::string_view kField = "Meridian-Fill";
-  // The last purge applied by the edge that asked the origin, at the time it asked; never changed.
+  // The last purge that the fetching edge had applied when it sent its request to the origin. Never modified.
   std::uint64_t fill_seq = 0;
   std::uint32_t age_s = 0;  // current age (RFC 9111 section 4.2.3) when it was sent
   std::uint32_t lifetime_s = 0;
   std::uint32_t stale_revalidate_s = 0;
   std::uint32_t stale_error_s = 0;
-  bool may_store = false;  // the edge that asked the origin found that the response may be stored
+  bool may_store = false;  // the edge that fetched from the origin found the response cacheable
   // The hash of the primary key of this response. A response for another key is ignored.
   std::uint64_t key_hash = 0;
-  std::string rules = {};   // by which this response was chosen, as HopAsk names them
+  std::string rules = {};   // site rules that selected this response, identified as in HopAsk
   bool has_digest = false;  // the body is sent as records
   // With `has_digest`: the length of the body without the record headers, if it is known.
   std::optional<std::uint64_t> length = {};
   bool operator==(const PeerResponseHeader&) const = default;
 };
 
-// The field of a request from a client that checks its own purge, instead of HopAsk: the secret behind the
-// purge's challenge. The edge answers like any client's request, and adds HopFill to the response.
+// Serializes the Meridian-Hop value that a client sends, instead of HopAsk, to verify its own purge: the
+// secret behind the purge's challenge. The edge responds normally and adds HopFill.
 std::string serialize_purge_verifier(std::string_view verifier);
 std::optional<std::string> parse_purge_verifier(std::string_view value);
 
-// In the same field of a response: why the edge refused to answer. The other edge should ask elsewhere.
+// Why an edge refused a peer request, sent in the response's header field. The requester should try
+// elsewhere.
 enum class PeerRefusalReason : std::uint8_t {
-  kBehind,       // the edge has not applied least_seq
+  kBehind,       // the edge has not yet applied purge `least_seq`
   kLoop,         // the edge would have to send a request that its role does not allow
   kOverload,     // the edge has too many requests running
   kUnable,       // the edge does not know the site, or the site's rules refuse the request
@@ -95,20 +98,19 @@ enum class PeerRefusalReason : std::uint8_t {
 };
 std::string_view name_of(PeerRefusalReason refusal);
 
-// The field's value. Returns nothing if a text cannot be written in a header field (control characters, too
-// long).
+// Returns the header field's value, or nullopt if a string contains control characters or is too long.
 std::optional<std::string> serialize(const PeerRequestHeader& header);
 std::string serialize(const PeerResponseHeader& fill);
 std::string serialize(PeerRefusalReason refusal);
-// Returns nothing if the value is malformed, lacks a required part, repeats a name, or is longer than
-// kMostHopBytes. Unknown names are ignored, so that a later version can add some.
+// These return nullopt if the value is malformed, lacks a required parameter, repeats a name, or exceeds
+// kMostHopBytes. Unknown parameters are ignored for forward compatibility.
 std::optional<PeerRequestHeader> parse_peer_request_header(std::string_view value);
 std::optional<PeerResponseHeader> parse_peer_response_header(std::string_view value);
 std::optional<PeerRefusalReason> parse_peer_refusal(std::string_view value);
 inline constexpr std::size_t kMaxPeerHeaderBytes = 1024;
 inline constexpr std::size_t kMaxPeerParameterBytes = 255;
 
-// 102 Processing: an edge tells the one that asked it that the answer is still on its way.
+// 102 Processing: sent by an edge to notify the requesting edge that the response is still pending.
 inline constexpr int kPeerProgressStatus = 102;
 
 }  // namespace meridian::wire

@@ -8,31 +8,31 @@
 
 #include "lib/base/result.h"
 
-// One of the stored responses that the clients of an edge request most, as the edge tells another one that
-// asks for them: a line of JSON for each, the most requested first. Pure functions.
+// One of an edge's most requested cached responses, as listed to another edge on request. The list has one
+// JSON line per object, most requested first:
 //
 //   {"url":"https://shop.example.test/a.css","fields":{"accept-encoding":"br,gzip"},"bytes":5120}
 namespace meridian::wire {
 
 struct HotObject {
-  // The path of the question. Edges that do not know it answer 404.
+  // The request path for the list. Edges without this feature respond with 404.
   static constexpr std::string_view kPath = "/.meridian/hot-objects";
   static constexpr std::size_t kMaxUrlBytes = 16 * 1024;
   static constexpr std::size_t kMaxFields = 32;
-  // The size limit of a whole answer.
+  // The size limit of the whole list.
   static constexpr std::size_t kMaxAnswerBytes = std::size_t{2} << 20U;
 
-  std::string url = {};  // as the origin is asked for it
-  // The header fields by which a request gets this variant. Names are in lower case.
+  std::string url = {};  // the URL as requested from the origin
+  // The request header fields that select this variant, with lower-case names.
   std::vector<std::pair<std::string, std::string>> fields = {};
-  std::uint64_t bytes = 0;  // of memory
+  std::uint64_t bytes = 0;  // size in memory
   bool operator==(const HotObject&) const = default;
 };
 
-// Appends the line. False, and nothing is appended: JSON cannot carry the bytes of these texts, or they are
-// too long.
+// Appends the object's JSON line. Returns false and appends nothing if a string is not valid UTF-8 or a size
+// limit is exceeded.
 bool append_hot_object_line(const HotObject& object, std::string& to);
-// Unknown members are ignored.
+// Parses one line of the list, ignoring unknown JSON members.
 [[nodiscard]] Result<HotObject> parse_hot_object(std::string_view line);
 
 }  // namespace meridian::wire

@@ -18,7 +18,7 @@ constexpr std::size_t kMaxCertificatesBytes = 64 * 1024;
 
 bool is_hex_of(std::size_t digits, std::string_view text) { return text.size() == digits && is_hex(text); }
 
-// Takes the text before the next colon, and the colon, off the front.
+// Removes the text up to and including the next colon from `rest`, and returns it without the colon.
 std::string_view next_part(std::string_view& rest) {
   const std::string_view part = rest.substr(0, rest.find(':'));
   rest.remove_prefix(std::min(part.size() + 1, rest.size()));

@@ -72,7 +72,7 @@ void Json::write(std::string& to) const {
 
 namespace {
 
-// The length of the character that begins at `at`; 0 if it is invalid (RFC 3629 section 4).
+// Returns the length of the UTF-8 character at `at`, or 0 if it is invalid (RFC 3629 section 4).
 std::size_t utf8_length(std::string_view text, std::size_t at) {
   const auto byte = [&](std::size_t i) {
     return at + i < text.size() ? static_cast<unsigned char>(text[at + i]) : 0U;

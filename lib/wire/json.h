@@ -10,23 +10,23 @@
 
 namespace meridian::wire {
 
-// Limits for a JSON text. A text beyond them is refused.
+// Limits for parsing JSON. A text that exceeds them is rejected.
 struct JsonLimits {
   std::size_t bytes = 1024 * 1024;
-  std::size_t depth = 16;        // of arrays and objects within each other
-  std::size_t values = 100'000;  // of any kind, all together
+  std::size_t depth = 16;        // maximum nesting depth of arrays and objects
+  std::size_t values = 100'000;  // maximum total number of values
 };
 
-// One JSON value (RFC 8259), read strictly: a text that two readers could understand differently is refused.
-// That is: invalid UTF-8, lone surrogates, a name that comes twice in one object, anything behind the value.
-// A number stays the text that it was, so that nothing is rounded. Plain values; any thread.
+// One JSON value (RFC 8259). Parsing is strict and rejects ambiguous texts: invalid UTF-8, lone surrogates,
+// duplicate member names and trailing data. Numbers are kept as text, so nothing is rounded. A plain value
+// type, usable on any thread.
 class Json {
  public:
   enum class Kind : std::uint8_t { kNull, kBool, kNumber, kString, kArray, kObject };
-  // Members of one object, so that finding a repeated name stays cheap.
+  // Maximum number of members per object, which keeps the duplicate name check cheap.
   static constexpr std::size_t kMaxMembers = 256;
 
-  // Errors give the position in bytes, counted from 0.
+  // Parses `text`. Error messages include the zero-based byte offset.
   [[nodiscard]] static Result<Json> parse(std::string_view text, const JsonLimits& limits);
   [[nodiscard]] static Result<Json> parse(std::string_view text) { return parse(text, JsonLimits()); }
 
@@ -35,13 +35,14 @@ class Json {
   bool as_bool() const { return flag_; }
   // The content of a string, or the digits of a number as written.
   const std::string& text() const { return text_; }
-  // A whole number without sign, fraction and exponent, at most `most`.
+  // Returns the value if it is an unsigned integer of at most `most`, without fraction or exponent; otherwise
+  // nullopt.
   std::optional<std::uint64_t> number(std::uint64_t max_value = UINT64_MAX) const;
-  // Members of an array, or the values of an object.
+  // Returns the elements of an array, or the member values of an object.
   const std::vector<Json>& items() const { return items_; }
-  // The member names of an object, in the same order.
+  // Returns the member names of an object, in the same order as items().
   const std::vector<std::string>& names() const { return names_; }
-  // Nullptr if this is not an object, or has no member of that name.
+  // Returns the member `name`, or nullptr if it is absent or this is not an object.
   const Json* find(std::string_view name) const;
 
   // Appends the value as JSON without white space. Parsing that text gives the same value.
@@ -57,7 +58,7 @@ class Json {
   std::vector<std::string> names_;
 };
 
-// The name of a kind as an error says it: "a string".
+// Returns the name of a JSON type for error messages, such as "a string".
 std::string_view name_of(Json::Kind kind);
 
 // Appends a string with its quotes; invalid UTF-8 becomes U+FFFD.
@@ -66,8 +67,8 @@ void append_json_string(std::string_view text, std::string& to);
 // Whether a text is valid UTF-8: no overlong forms, no surrogates (RFC 3629).
 bool is_utf8(std::string_view text);
 
-// Writes one JSON value piece by piece into a string, with commas and colons in place. The caller keeps to
-// the grammar: every begin has its end, and in an object a key stands before each value.
+// A streaming JSON writer that appends to a string and inserts commas and colons. The caller must balance
+// begin and end calls, and call key() before each value in an object.
 class JsonWriter {
  public:
   explicit JsonWriter(std::string& to) : to_(to) {}
@@ -81,7 +82,7 @@ class JsonWriter {
   JsonWriter& integer(std::int64_t number);
   JsonWriter& boolean(bool value) { return raw(value ? "true" : "false"); }
   JsonWriter& null() { return raw("null"); }
-  // JSON that is already text.
+  // Appends an already serialized JSON value.
   JsonWriter& raw(std::string_view json);
 
  private:
@@ -93,7 +94,7 @@ class JsonWriter {
   bool needs_comma_ = false;
 };
 
-// An object with the members that `write_members(value, writer)` writes.
+// Returns a JSON object with the members that `write_members(value, writer)` writes.
 template <class Value>
 std::string to_json_object(const Value& value) {
   std::string text;

@@ -10,35 +10,35 @@
 
 namespace meridian::wire {
 
-// Reads the members of one object by name and reports mistakes: a member that is missing, of the wrong kind,
-// out of bounds, or unknown. The first mistake is kept; after it every member reads as absent. Lives for one
-// reading, as does the object.
+// Reads and validates the members of one JSON object by name. Detects missing, mistyped, out-of-range and
+// unknown members. Keeps the first error, after which all members read as absent. The object must outlive
+// this reader.
 class JsonObjectReader {
  public:
-  // `path` is the name of the object in errors: "targets[3]"; "" is the whole text.
+  // `path` names the object in error messages, such as "targets[3]"; "" means the top-level value.
   JsonObjectReader(const Json& object, std::string path);
 
   bool has(std::string_view name) const { return object_.find(name) != nullptr; }
-  // Required members. Return "" or 0 after a mistake.
+  // These read required members, and return "" or 0 after an error.
   std::string text(std::string_view name, std::size_t min_bytes, std::size_t max_bytes);
   std::uint64_t number(std::string_view name, std::uint64_t limit = UINT64_MAX);
-  // Milliseconds since the Unix epoch.
+  // Reads a required timestamp in milliseconds since the Unix epoch.
   std::int64_t time_ms(std::string_view name);
   bool boolean(std::string_view name);
   const Json* object(std::string_view name) { return require_member(name, Json::Kind::kObject); }
   const Json* array(std::string_view name, std::size_t limit);
-  // Optional members.
+  // These read optional members, and return `otherwise` if the member is absent.
   std::string text_or(std::string_view name, std::string fallback, std::size_t max_bytes);
   std::uint64_t number_or(std::string_view name, std::uint64_t fallback, std::uint64_t limit = UINT64_MAX);
   bool boolean_or(std::string_view name, bool fallback);
 
-  // Accepts a member that other code reads.
+  // Marks a member as known without reading it, because other code reads it.
   void skip(std::string_view name) { known_.push_back(name); }
 
-  // Reports a mistake that the caller has found.
+  // Records a validation error that the caller found in member `name`.
   void report_invalid(std::string_view name, std::string_view sentence);
   bool ok() const { return !problem_; }
-  // Returns the first mistake. A member that was not read counts as one.
+  // Returns the first error. A member that was never read is an error, unless allow_unknown() was called.
   [[nodiscard]] Result<void> finish();
   // Accepts unknown members, which a later version may add.
   void allow_unknown() { allows_unknown_ = true; }

@@ -5,12 +5,12 @@
 
 namespace meridian::wire {
 
-// Lays out what a JsonWriter wrote for people: one value a line, two spaces a level, a space after each
-// colon. An empty array or object stays on its line. `json` has no white space outside its strings.
+// Pretty-prints JsonWriter output with one value per line, two-space indentation and a space after each
+// colon. Empty arrays and objects stay on one line. `json` must have no white space outside strings.
 std::string indented_json(std::string_view json);
 
-// A JSON number with the fewest digits that read back as `number`: 0.25, 3.0, 1e-05. A whole number keeps its
-// ".0". Numbers below 0.0001 and from 1e15 have an exponent. JSON has no NaN and no infinity: both are null.
+// Formats `number` as the shortest JSON number that round-trips: 0.25, 3.0, 1e-05. Whole numbers keep ".0".
+// Magnitudes below 0.0001 or from 1e15 use an exponent. NaN and infinity become null.
 std::string json_double(double number);
 
 }  // namespace meridian::wire

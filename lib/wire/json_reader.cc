@@ -4,7 +4,7 @@
 
 namespace meridian::wire {
 
-// Reads one text from front to back. Lives for one call of Json::parse().
+// A recursive descent parser for one call of Json::parse().
 class JsonReader {
  public:
   JsonReader(std::string_view text, const JsonLimits& limits) : text_(text), limits_(limits) {}
@@ -78,7 +78,7 @@ class JsonReader {
     while (peek() >= '0' && peek() <= '9') ++at_;
     return at_ - begin;
   }
-  // RFC 8259 section 6.
+  // Parses a number (RFC 8259 section 6).
   bool read_number(Json& to) {
     const std::size_t begin = at_;
     consume_char('-');
@@ -161,7 +161,7 @@ class JsonReader {
     ++at_;
     return true;
   }
-  // Four hex digits, or two times four for a surrogate pair.
+  // Parses the four hex digits of a Unicode escape, and a second escape for a surrogate pair.
   bool read_code(std::string& to) {
     unsigned code = 0;
     if (!read_hex(code)) return false;

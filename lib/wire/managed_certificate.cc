@@ -8,7 +8,7 @@
 namespace meridian::wire {
 namespace {
 
-constexpr std::size_t kMaxCertifiedBytes = 245;  // leaves room for the ending of a file's name
+constexpr std::size_t kMaxCertifiedBytes = 245;  // leaves space for a file name extension
 constexpr std::size_t kMaxPausedAuthorities = 8;
 
 bool is_certified_label(std::string_view label) {
@@ -16,7 +16,7 @@ bool is_certified_label(std::string_view label) {
          label.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string_view::npos;
 }
 
-// Reads a member that is an object, and makes its mistake one of `fields`.
+// Reads an optional nested object, and reports its errors through `fields`.
 template <class Read>
 void read_certificate_part(JsonObjectReader& fields, std::string_view name, bool allows_unknown, Read read) {
   const Json* const object = fields.has(name) ? fields.object(name) : nullptr;

@@ -7,21 +7,20 @@
 
 namespace meridian::wire {
 
-// RFC 9110 section 5.6.2.
+// Returns true if `text` is an HTTP token (RFC 9110 section 5.6.2).
 bool is_token(std::string_view text);
 
-// Takes "name=value" pairs, separated by semicolons and optional white space, off the front of a text: the
-// parameters of RFC 9110 section 5.6.6, where a value is a token or a quoted string. Strict: the reader stops
-// at malformed text and reports it as broken. Views point into the text, except for a quoted value that holds
-// escapes.
+// Iterates over semicolon-separated "name=value" parameters (RFC 9110 section 5.6.6), whose values are tokens
+// or quoted strings. Strict: stops at malformed input and sets is_broken(). Views point into the input,
+// except for quoted values.
 class ParameterReader {
  public:
   explicit ParameterReader(std::string_view text) : rest_(text) {}
-  // Returns false at the end, or when the text is malformed.
+  // Advances to the next parameter. Returns false at the end, or if the input is malformed.
   bool next();
   bool is_malformed() const { return is_malformed_; }
   std::string_view name() const { return name_; }
-  // Valid until the next call of next().
+  // Returns the current value, which is valid until the next call to next().
   std::string_view value() const { return value_; }
 
  private:
@@ -39,11 +38,12 @@ class ParameterReader {
   bool is_malformed_ = false;
 };
 
-// Appends one pair, the value quoted where it has to be. Returns false, and appends nothing, if the value
-// contains control characters.
+// Appends a "name=value" parameter, quoting the value if necessary. Returns false and appends nothing if the
+// value contains control characters.
 bool append_parameter(std::string_view name, std::string_view value, std::string& to);
 
-// Digits only, without a leading zero, at most `most`.
+// Parses an unsigned decimal without leading zeros. Returns nullopt if it is malformed or greater than
+// `most`.
 std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t max_value = UINT64_MAX);
 
 }  // namespace meridian::wire

@@ -37,8 +37,7 @@ PurgeScope scope_of(const Json& json, JsonObjectReader& fields) {
   for (const PurgeScope scope : {PurgeScope::kUrl, PurgeScope::kPrefix, PurgeScope::kTag, PurgeScope::kAll}) {
     if (fields.has(name_of(scope))) return scope;
   }
-  // An unknown member is reported first, so that a typing error such as "tg" does not lead to a misleading
-  // message.
+  // Report an unknown member first, so that a typo such as "tg" does not produce a misleading message.
   if (json.names().empty()) {
     fields.report_invalid("", "must have one of url, prefix, tag, site and all");
   } else if (!fields.has(name_of(PurgeScope::kSite))) {

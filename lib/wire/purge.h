@@ -19,33 +19,33 @@ class JsonObjectReader;
 enum class PurgeScope : std::uint8_t { kUrl, kPrefix, kTag, kSite, kAll };
 enum class PurgeMode : std::uint8_t {
   kHard,  // matching objects are removed
-  // Matching objects become stale: they are served while they are revalidated, as far as the site's policy
-  // lets.
+  // Matching objects become stale. They may be served during revalidation if the site's policy allows it.
   kSoft,
 };
 std::string_view name_of(PurgeScope scope);
 std::string_view name_of(PurgeMode mode);
 
-// The target of a purge. As JSON {"url": U}, {"prefix": U}, {"tag": T}, {"site": S} or {"all": true}; beside
-// the first three, "site" restricts the target to objects of that site.
+// The target of a purge. In JSON it is {"url": U}, {"prefix": U}, {"tag": T}, {"site": S} or {"all": true}.
+// The first three may also have "site", which restricts them to that site's objects.
 struct PurgeTarget {
   PurgeScope scope = PurgeScope::kUrl;
-  // kUrl: "http(s)://host[:port]/path[?query]" in the normal form of http::make_key(). Matches all variants
-  // of
-  //   this url, and no other query. If a site drops or sorts query parameters, the edge does the same to this
-  //   url before it compares.
-  // kPrefix: the same form, ending anywhere after the host's "/". Matches every key that begins with it.
-  // kTag: as in Surrogate-Key and Cache-Tag, case-sensitive. kSite: the site's name. kAll: empty.
+  // The meaning depends on `scope`:
+  //   kUrl: "http(s)://host[:port]/path[?query]", normalized as by http::make_key(). Matches all variants of
+  //     exactly this URL. If a site drops or sorts query parameters, the edge does the same before comparing.
+  //   kPrefix: the same form, cut anywhere after the host's "/". Matches every key with this prefix.
+  //   kTag: a Surrogate-Key or Cache-Tag value, case-sensitive.
+  //   kSite: the site's name.
+  //   kAll: empty.
   std::string value;
-  std::string site;  // of kUrl, kPrefix and kTag; empty: any
+  std::string site;  // restricts kUrl, kPrefix and kTag to one site; empty means all sites
   bool operator==(const PurgeTarget&) const = default;
 };
 
 struct Purge {
   PurgeMode mode = PurgeMode::kHard;
   std::vector<PurgeTarget> targets;
-  // SHA-256, as 64 hex digits, of a secret of the client that purges. Edges tell a client that sends the
-  // secret how old a response is relative to purges (hop.h). Empty: edges tell no client.
+  // The SHA-256 (64 hex digits) of a secret chosen by the purging client. A client that presents the secret
+  // learns whether a response predates the purge (hop.h). Empty disables this.
   std::string challenge = {};
   bool operator==(const Purge&) const = default;
 };
@@ -58,23 +58,24 @@ inline constexpr std::size_t kMaxPurgeBytes = 48 * 1024;
 // Largest number of targets in one request. The request becomes as many purges as its size requires.
 inline constexpr std::size_t kMaxPurgeTargets = 10'000;
 
-// {"mode": "hard", "targets": [...]}, perhaps with "challenge"
+// Returns {"mode": "hard", "targets": [...]}, with "challenge" if it is set.
 std::string serialize(const Purge& purge);
-// Strict: an unknown name, or an invalid value, is refused with a sentence that names it. A program that
-// cannot parse a purge in the log must not skip it, but treat it as a purge of everything.
+// Parses a purge strictly; the error names any unknown member or invalid value. A program that cannot parse a
+// purge in the log must not skip it, but treat it as a purge of everything.
 [[nodiscard]] Result<Purge> parse_purge(const Json& json);
 [[nodiscard]] Result<Purge> parse_purge(std::string_view text);
 // Parses one target; `path` is its name in errors.
 [[nodiscard]] Result<PurgeTarget> parse_purge_target(const Json& json, const std::string& path);
 void write(const PurgeTarget& target, JsonWriter& to);
 
-// Reads the challenge next to the targets; "" if there is none.
+// Reads the "challenge" member of a purge. Returns "" if it is absent.
 std::string read_purge_challenge(JsonObjectReader& fields);
 
-// Whether a text is a valid tag: visible ASCII without a comma. No object has an invalid tag.
+// Returns true if `tag` is a valid purge tag: visible ASCII without commas. Cached objects never have invalid
+// tags.
 bool is_purge_tag(std::string_view tag);
 
-// The properties of an object that purges refer to.
+// The properties of a cached object that purges are matched against.
 struct PurgeableObject {
   std::string_view key;  // "scheme://host[:port]/path[?query]"
   std::string_view site;

@@ -38,7 +38,7 @@ bool is_purge_summary(std::int64_t time_ms, std::string_view payload) {
 std::vector<PurgeRetention::Item> PurgeRetention::summarized(const std::vector<Item>& items) const {
   // A purge's depth is the weight of its site's purges from it to the newest. Discarding by depth leaves
   // every site the same share. A purge of several sites has the smallest of their depths.
-  std::vector<std::pair<std::size_t, std::size_t>> depths;  // depth, index
+  std::vector<std::pair<std::size_t, std::size_t>> depths;  // pairs of depth and index
   std::map<std::string_view, std::size_t> site_weights;
   for (std::size_t i = items.size(); i-- > 0;) {
     std::size_t depth = SIZE_MAX;
@@ -51,7 +51,7 @@ std::vector<PurgeRetention::Item> PurgeRetention::summarized(const std::vector<I
   std::sort(depths.begin(), depths.end(), std::greater<>());
 
   std::vector<bool> is_discarded(items.size());
-  std::map<std::string_view, std::size_t> newest_discarded;  // index by site
+  std::map<std::string_view, std::size_t> newest_discarded;  // site -> index of its newest discarded purge
   std::size_t freed = 0;
   for (const auto& [depth, i] : depths) {
     if (freed >= max_bytes_ / 8) break;

@@ -15,23 +15,23 @@ namespace meridian::wire {
 // A purge that is retained for edges that have not applied it.
 struct RetainedPurge {
   std::uint64_t seq = 0;
-  std::int64_t time_ms = 0;             // of its log entry; a soft purge makes objects stale from then on
-  std::string payload;                  // a Purge as JSON
-  std::vector<std::string> sites = {};  // see sites_of()
+  std::int64_t time_ms = 0;  // time of the log entry; a soft purge makes objects stale from then on
+  std::string payload;       // a Purge as JSON
+  std::vector<std::string> sites = {};  // the sites that the purge is restricted to; see sites_of()
   bool operator==(const RetainedPurge&) const = default;
 };
 
 // Returns the sites that a purge is restricted to, sorted. Empty if a target can match objects of any site.
 std::vector<std::string> purge_target_sites(const Purge& purge);
 
-// Whether a retained purge is a summary, which stands for discarded purges of the sites that it names, up to
-// its seq. Older objects of these sites must be revalidated. A summary is a hard purge of the sites with a
-// reserved time, so that earlier releases, which do not know summaries, read it safely.
+// Returns true if a retained purge is a summary: a stand-in for the discarded purges of its sites up to its
+// seq. Older objects of these sites must be revalidated. A summary is encoded as a hard purge of the sites
+// with a reserved timestamp, so earlier releases read it safely.
 bool is_purge_summary(std::int64_t time_ms, std::string_view payload);
 
-// Keeps a list of purges within a count and a size. Discarding the oldest purge affects every site, so when
-// site-restricted purges fill a quarter of the list, the sites with the most of them lose their oldest ones
-// instead, and get a summary. Deterministic: the same list and purge give the same result on every node.
+// Bounds a list of purges by count and size. Discarding the oldest purge affects every site, so once
+// site-restricted purges fill a quarter of the list, the oldest purges of the heaviest sites are replaced by
+// summaries instead. Deterministic, so all nodes get the same result.
 class PurgeRetention {
  public:
   using Item = std::shared_ptr<const RetainedPurge>;
@@ -48,10 +48,10 @@ class PurgeRetention {
     while (is_over_limit(list.size())) discard_oldest(list);
   }
 
-  // The newest purge that was discarded without a summary; 0 if there is none.
+  // Returns the seq of the newest purge that was discarded without a summary, or 0 if there is none.
   std::uint64_t discarded_through_seq() const { return discarded_through_seq_; }
   void set_discarded_through_seq(std::uint64_t floor) { discarded_through_seq_ = floor; }
-  // The list holds every purge after this seq unchanged.
+  // Returns the seq after which the list holds every purge unmodified.
   std::uint64_t complete_after_seq() const { return std::max(discarded_through_seq_, newest_summary_); }
 
  private:
@@ -60,7 +60,7 @@ class PurgeRetention {
   std::size_t weight_of(const RetainedPurge& purge) const {
     return std::max(purge.payload.size(), max_bytes_ / max_purges_);
   }
-  // Returns `items` with an eighth of the limit replaced by summaries.
+  // Returns `items` with purges worth an eighth of the size limit replaced by summaries.
   std::vector<Item> summarized(const std::vector<Item>& items) const;
 
   template <class List>
@@ -87,14 +87,15 @@ class PurgeRetention {
     list = List();
     bytes_ = site_weight_ = 0;
     for (Item& item : summarized(items)) push(list, std::move(item));
-    // Summaries gain nothing if every site has few purges. Make room anyway, or each append would try again.
+    // Summaries save nothing if every site has few purges. Free space anyway, or every append would summarize
+    // again.
     while (site_weight_ > target_weight) discard_oldest(list);
   }
 
   std::size_t max_purges_;
   std::size_t max_bytes_;
   std::size_t bytes_ = 0;
-  std::size_t site_weight_ = 0;  // of the site-restricted purges
+  std::size_t site_weight_ = 0;  // total weight of the site-restricted purges
   std::uint64_t discarded_through_seq_ = 0;
   std::uint64_t newest_summary_ = 0;
 };

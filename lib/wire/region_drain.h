@@ -9,25 +9,25 @@
 
 namespace meridian::wire {
 
-// The payload of a log entry of kind "region-drain": the clients of a region are to leave it, until somebody
-// restores it or, at `until_ms`, the leader does. Pure functions.
+// The payload of a "region-drain" log entry. Clients are steered away from the region until an operator
+// restores it, or the leader does so at `until_ms`.
 //
 //   {"region":"eu-west","draining":true,"until_ms":1766000000000}
 struct RegionDrain {
   std::string region;
   bool draining = true;
-  // Since the Unix epoch; nothing: until somebody restores it. When the leader ends a drain, the entry
-  // applies only to a drain with this end time, because an operator may have prolonged it.
+  // The Unix time at which the drain ends, or nullopt if it lasts until restored. The leader's entry that
+  // ends a drain applies only if this time still matches, because an operator may have extended the drain.
   std::optional<std::int64_t> until_ms;
   bool operator==(const RegionDrain&) const = default;
 };
 
 inline constexpr std::string_view kRegionDrainKind = "region-drain";
 
-// The members of a drain, to an open object.
+// Writes the drain's members into an open JSON object.
 void write_members(const RegionDrain& drain, JsonWriter& to);
 std::string serialize(const RegionDrain& drain);
-// Unknown members are ignored.
+// Parses a drain, ignoring unknown JSON members.
 [[nodiscard]] Result<RegionDrain> parse_region_drain(const Json& json);
 
 }  // namespace meridian::wire

@@ -35,7 +35,7 @@ void write_sites(const std::vector<SiteTraffic>& sites, JsonWriter& writer) {
   writer.end_array();
 }
 
-// The newest are the last ones.
+// Returns the index of the first of the newest `most` items, which are at the end.
 template <class Item>
 std::size_t first_kept(const std::vector<Item>& items, std::size_t most) {
   return items.size() - std::min(items.size(), most);
@@ -59,7 +59,7 @@ void read_config(const Json& json, EdgeStatusReport& to, JsonObjectReader& outer
     outer.report_invalid("config", finished.error().context);
 }
 
-// The objects of an array, each read by `read`.
+// Parses an optional array of objects, calling `read` for each.
 template <class Item, class Read>
 std::vector<Item> read_list(JsonObjectReader& outer, std::string_view name, std::size_t most,
                             const Read& read) {

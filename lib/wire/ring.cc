@@ -13,13 +13,14 @@ namespace {
 constexpr std::uint64_t kKeySeed = 0x6D726452696E674BULL;
 constexpr std::uint64_t kNameSeed = 0x6D726452696E674EULL;
 
-// log2(1 + i / 1024) in units of 2^-32, digit by digit: squaring a number doubles its logarithm.
+// A table of log2(1 + i / 1024) in units of 2^-32, computed bit by bit: squaring a number doubles its
+// logarithm.
 constexpr unsigned kTableBits = 10;
 constexpr std::size_t kTableSize = (std::size_t{1} << kTableBits) + 1;
 constexpr std::array<std::uint64_t, kTableSize> make_table() {
   std::array<std::uint64_t, kTableSize> table{};
   for (std::size_t i = 0; i < kTableSize - 1; ++i) {
-    // In units of 2^-31, so that its square fits.
+    // `x` is in units of 2^-31, so that its square fits into 64 bits.
     std::uint64_t x = (std::uint64_t{1} << 31U) + (static_cast<std::uint64_t>(i) << (31U - kTableBits));
     std::uint64_t log = 0;
     for (int bit = 31; bit >= 0; --bit) {
@@ -36,21 +37,20 @@ constexpr std::array<std::uint64_t, kTableSize> make_table() {
 }
 constexpr std::array<std::uint64_t, kTableSize> kLog2 = make_table();
 
-// -log2(u / 2^64) in units of 2^-32; at least 1. Between the entries of the table it is a straight line,
-// which is off by less than 2e-7.
+// Returns -log2(u / 2^64) in units of 2^-32, at least 1. Interpolates linearly between table entries, with an
+// error below 2e-7.
 constexpr std::uint64_t distance_of(std::uint64_t u) {
   u |= 1U;
   const auto zeros = static_cast<unsigned>(std::countl_zero(u));
-  const std::uint64_t mantissa = (u << zeros) << 1U;  // without the leading one
+  const std::uint64_t mantissa = (u << zeros) << 1U;  // without the leading 1 bit
   const std::size_t at = mantissa >> (64U - kTableBits);
-  const std::uint64_t between = (mantissa << kTableBits) >> 40U;  // 24 bits
+  const std::uint64_t between = (mantissa << kTableBits) >> 40U;  // 24-bit interpolation fraction
   const std::uint64_t step = kLog2[at + 1] - kLog2[at];
   const std::uint64_t log = kLog2[at] + (step * between >> 24U);
   return (std::uint64_t{zeros + 1} << 32U) - std::min(log, (std::uint64_t{1} << 32U) - 1);
 }
 
-// Every bit of what comes in reaches every bit of what goes out (the finaliser of MurmurHash3, with
-// Stafford's constants).
+// Mixes all input bits into all output bits (the MurmurHash3 finaliser, with Stafford's constants).
 constexpr std::uint64_t mixed(std::uint64_t x) {
   x = (x ^ x >> 30U) * 0xBF58476D1CE4E5B9ULL;
   x = (x ^ x >> 27U) * 0x94D049BB133111EBULL;
@@ -79,13 +79,14 @@ std::uint64_t RendezvousHash::hash_key(std::string_view key) { return hash_bytes
 
 bool RendezvousHash::Score::is_better_than(const Score& other) const {
   if (is_early != other.is_early) return other.is_early;
-  // Distances have at most 39 bits and weights 10, so that no product is cut.
+  // Distances have at most 39 bits and weights 10, so the products cannot overflow.
   const std::uint64_t mine = distance * other.weight;
   const std::uint64_t theirs = other.distance * weight;
   return mine != theirs ? mine < theirs : seed < other.seed;
 }
 
-// Another draw than the one for the score, or the member would first take the keys that it is surest of.
+// Rehashes so that the ramp-up order is independent of the score; otherwise a member would get its
+// best-scoring keys first.
 std::int64_t RendezvousHash::key_ramp_in_time_ms(const Member& member, std::uint64_t mixed_hash) const {
   constexpr std::int64_t kParts = 1000;
   constexpr std::int64_t kAtOnce = 100;
@@ -115,7 +116,7 @@ RendezvousHash::Index RendezvousHash::owner(std::uint64_t hash, std::int64_t now
 std::span<const RendezvousHash::Index> RendezvousHash::preference_order(std::uint64_t hash,
                                                                         std::span<Index> choices,
                                                                         std::int64_t now_ms) const {
-  // The best so far, kept in order; few are asked for, so that sorting in is cheaper than a heap.
+  // Keep the best scores sorted by insertion, which is cheaper than a heap for so few.
   constexpr std::size_t kMax = 16;
   std::array<Score, kMax> best;
   const std::size_t wanted = std::min({choices.size(), members_.size(), kMax});
@@ -132,8 +133,8 @@ std::span<const RendezvousHash::Index> RendezvousHash::preference_order(std::uin
   return choices.first(found);
 }
 
-// From when on the owner at this time has had the key: it has taken the key then, or a member with a better
-// claim has left. Perhaps it was the owner before that, too. 0: always.
+// Returns when the current owner last acquired the key, either by ramping up or because a better-scoring
+// member left. It may also have owned the key earlier. Returns 0 if it always has.
 std::int64_t RendezvousHash::ownership_start_ms(Index owner, std::uint64_t hash, std::int64_t now_ms) const {
   const Member& m = members_[owner];
   const std::int64_t takes_ms = key_ramp_in_time_ms(m, mixed(hash ^ m.seed));
@@ -155,7 +156,8 @@ std::span<const RendezvousHash::Index> RendezvousHash::previous_owners(std::uint
   if (last_change_ms_ <= oldest_ms) return choices.first(0);
   Index owner = this->owner(hash, now_ms);
   if (owner != member && !compute_score(member, hash, now_ms).is_early) return choices.first(0);
-  // The last moment before this one at which anybody was there: all may have left before the next one came.
+  // Returns the last time before `ms` at which any member was present, since all may have left before the
+  // next joined.
   const auto moment_before = [this](std::int64_t ms) {
     std::int64_t last_ms = 0;
     for (const Member& each : members_) {

@@ -18,7 +18,7 @@ std::string words_of(const std::string& path, std::string_view name) {
 
 bool is_stage_text(const std::string& text) { return !text.empty() && text.size() <= kMaxStageTextBytes; }
 
-// "60s", "5m", "1h", "500ms".
+// Parses a duration such as "60s", "5m", "1h" or "500ms".
 Result<std::int64_t> parse_wait(std::string_view text) {
   constexpr std::pair<std::string_view, std::uint64_t> kUnits[] = {
       {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};

@@ -10,36 +10,38 @@
 #include "lib/base/result.h"
 #include "lib/wire/json.h"
 
-// In which order the edges of a fleet take a new version of its configuration; pure values.
+// Roll-out plans: the order in which a fleet's edges receive a new configuration version.
 namespace meridian::wire {
 
 using Label = std::pair<std::string, std::string>;
 
 inline constexpr std::size_t kMaxStages = 32;
-inline constexpr std::size_t kMaxStageTerms = 64;  // regions of a stage, and labels of one
+// Limit on the regions of a stage, and separately on its labels.
+inline constexpr std::size_t kMaxStageTerms = 64;
 inline constexpr std::size_t kMaxStageTextBytes = 128;
 inline constexpr std::int64_t kMaxStageWaitMs = 7 * 24 * 3600 * 1000LL;
 
-// The edges that receive a version together. As JSON {"regions": [R...], "labels": {K: V...}, "wait_ms": N},
-// where what is empty is left out: an edge belongs to the stage if it is in one of the regions, or no region
-// is given, and has all labels. Without regions and labels the stage is every edge.
+// A set of edges that receive a version together. In JSON: {"regions": [R...], "labels": {K: V...},
+// "wait_ms": N}, with empty members omitted. An edge belongs to the stage if it has all the labels and is in
+// one of the regions (or none is listed). A stage without regions and labels contains every edge.
 struct RolloutStage {
   std::vector<std::string> regions;
   std::vector<Label> labels;
-  std::int64_t wait_ms = 0;  // how long all of them have to run it within the budget before the next ones may
+  // How long the stage must stay within the error budget before the next stage starts.
+  std::int64_t wait_ms = 0;
   bool operator==(const RolloutStage&) const = default;
 
   bool includes_all_edges() const { return regions.empty() && labels.empty(); }
   bool includes_edge(std::string_view region, std::span<const Label> edge_labels) const;
 };
 
-// How a version is rolled out. The last stage is every edge.
+// The stages and limits of a configuration roll-out. The last stage contains every edge.
 struct RolloutPlan {
   std::vector<RolloutStage> stages;
-  // The allowed increase of the share of 5xx responses, in parts per million. The comparison is with the time
-  // before, or with the edges that do not run the version.
+  // The allowed increase in the rate of 5xx responses, in parts per million, relative to the period before
+  // the roll-out or to edges that do not run the version.
   std::uint64_t error_budget_ppm = 10'000;
-  std::uint64_t min_requests = 100;        // fewer are not judged
+  std::uint64_t min_requests = 100;        // the error rate is not evaluated on fewer requests
   std::int64_t apply_timeout_ms = 60'000;  // if a stage takes longer than this, the roll-out halts
   bool operator==(const RolloutPlan&) const = default;
 };
@@ -47,12 +49,12 @@ struct RolloutPlan {
 void write(const RolloutStage& stage, JsonWriter& to);
 [[nodiscard]] Result<RolloutStage> parse_stage(const Json& json, const std::string& path);
 void write(const RolloutPlan& plan, JsonWriter& to);
-// The plan must have at least one stage, and the last stage must be every edge.
+// Parses a plan. It must have at least one stage, and the last stage must contain every edge.
 [[nodiscard]] Result<RolloutPlan> parse_rollout_plan(const Json& json, const std::string& path);
 
-// "region=eu-west,label=canary:yes,wait=60s" or "all[,wait=60s]", the form of a stage on the command line.
+// Parses a stage's command-line form: "region=eu-west,label=canary:yes,wait=60s" or "all[,wait=60s]".
 [[nodiscard]] Result<RolloutStage> parse_stage_text(std::string_view text);
-// Describes a stage for people: "region eu-west", "label canary=yes", "all".
+// Returns a human-readable description of a stage, such as "region eu-west", "label canary=yes" or "all".
 std::string describe_stage(const RolloutStage& stage);
 
 }  // namespace meridian::wire

@@ -8,7 +8,7 @@
 namespace meridian::wire {
 namespace {
 
-// Calls `take` with each number of `counts` and the same one of `other`, in the order of the text.
+// Calls `take` with each pair of corresponding counters in `counts` and `other`, in serialization order.
 template <class Counts, class Other, class Take>
 void visit_numbers(Counts& counts, Other& other, const Take& take) {
   for (const auto number : {&SiteCounts::requests, &SiteCounts::hits, &SiteCounts::client_errors,

@@ -8,15 +8,16 @@
 
 namespace meridian::wire {
 
-// First bytes that came within so many milliseconds, each by itself; one more number counts the slower ones.
+// Upper bounds of the time-to-first-byte histogram buckets. Counts are non-cumulative, with one extra bucket
+// for slower responses.
 inline constexpr std::array<std::uint64_t, 5> kFirstByteBoundsMs = {5, 25, 100, 500, 2500};
 using FirstByteHistogram = std::array<std::uint64_t, kFirstByteBoundsMs.size() + 1>;
 
-// An edge's counts of the clients of one site.
+// An edge's request counters for one site.
 struct SiteCounts {
   std::uint64_t requests = 0;
-  std::uint64_t hits = 0;  // answered from the cache
-  // Answers of 400 and above, by whose fault they were.
+  std::uint64_t hits = 0;  // requests served from the cache
+  // Responses with status 400 or above, by the party at fault.
   std::uint64_t client_errors = 0;
   std::uint64_t edge_errors = 0;
   std::uint64_t origin_errors = 0;
@@ -25,27 +26,28 @@ struct SiteCounts {
   bool operator==(const SiteCounts&) const = default;
 
   SiteCounts& operator+=(const SiteCounts& other);
-  // A count that was larger earlier gives 0.
+  // Subtracts `earlier`, saturating at 0.
   SiteCounts& operator-=(const SiteCounts& earlier);
-  // The counts that belong to the first `part_ms` of `whole_ms`, if they came evenly.
+  // Returns the counts scaled by `part_ms` / `whole_ms`, assuming a uniform rate.
   SiteCounts prorated(std::int64_t part_ms, std::int64_t whole_ms) const;
 };
 
 // One site's part of a report: the counts since the last report to a node.
 struct SiteTraffic {
   std::string site;
-  std::uint64_t span_ms = 0;  // until now
+  std::uint64_t span_ms = 0;  // length of the counted interval, which ends now
   SiteCounts counts;
   bool operator==(const SiteTraffic&) const = default;
 };
 
-// The limit for one report. Sites that do not fit come with the next reports.
+// Maximum number of sites per report. The remaining sites follow in later reports.
 inline constexpr std::size_t kMaxReportedSites = 200;
 inline constexpr std::size_t kMaxSiteNameBytes = 256;
 
-// "120 90 3 0 1 80 10 0 0 0 0 20 9 1 0 0 0": the counts in their order.
+// Serializes the counts in declaration order, such as "120 90 3 0 1 80 10 0 0 0 0 20 9 1 0 0 0".
 std::string serialize_site_counts(const SiteCounts& counts);
-// Numbers behind the known ones, of a later version, are skipped. Returns nullopt if the text is malformed.
+// Parses the output of counts_text(), ignoring extra numbers from later versions. Returns nullopt if the text
+// is malformed.
 std::optional<SiteCounts> parse_site_counts(std::string_view text);
 
 }  // namespace meridian::wire

@@ -6,11 +6,11 @@
 
 namespace meridian::wire {
 
-// Whether a byte of UTF-8 continues a character that began before it.
+// Returns true if `c` is a UTF-8 continuation byte.
 inline bool is_utf8_continuation(char c) { return (static_cast<unsigned char>(c) & 0xC0U) == 0x80U; }
 
-// The longest beginning of a text that fits into `most` bytes: without half a character at the end, and as
-// valid UTF-8, because invalid bytes would take more space when written.
+// Truncates `text` to at most `most` bytes at a character boundary. If the text is not valid UTF-8, its
+// non-ASCII bytes become "?", because invalid bytes would expand when written as JSON.
 std::string truncate_utf8(std::string_view text, std::size_t max_bytes);
 
 // Removes the text up to and including the next separator from the front, and returns the part before the

@@ -45,7 +45,7 @@ std::vector<AddressFault> read_faults(JsonObjectReader& outer) {
     fields.allow_unknown();
     const std::string site = fields.text_or("site", "", kMaxSiteNameBytes);
     const std::string why = fields.text_or("why", "", kMaxEvidenceBytes);
-    // A state of a later release counts as failing.
+    // Treat an unknown state from a later release as failing.
     const auto* const known =
         std::find(kAddressStates.begin(), kAddressStates.end(), fields.text("state", 1, 32));
     const AddressState state = known == kAddressStates.end()
@@ -61,7 +61,7 @@ std::vector<AddressFault> read_faults(JsonObjectReader& outer) {
   return faults;
 }
 
-// Observations have the members of votes, and those about addresses.
+// Writes a Vote or an Observation. An Observation has the same members plus its per-address results.
 template <class Item>
 void write_item(const Item& item, JsonWriter& to) {
   to.begin_object().key("region").string(item.region).key("state").string(name_of(item.state));

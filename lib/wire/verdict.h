@@ -9,23 +9,22 @@
 #include "lib/base/result.h"
 #include "lib/wire/json.h"
 
-// The health of regions in messages: an edge's observations, the votes of regions, and the fleet's verdicts.
-// Pure functions.
+// Messages about region health: an edge's observations, the votes of regions, and the fleet's verdicts.
 namespace meridian::wire {
 
-// In the order of severity.
+// The health of a region, in order of increasing severity.
 enum class RegionState : std::uint8_t {
   kUp,
-  kIll,   // answers, but slowly or with errors
-  kDead,  // does not answer at all
+  kIll,   // responds, but slowly or with errors
+  kDead,  // does not respond at all
 };
 std::string_view name_of(RegionState state);
 
-// In the order of severity.
+// The fault state of one address, in order of increasing severity.
 enum class AddressState : std::uint8_t {
-  kDraining,  // serves, but asks for no new clients
-  kFailing,   // answers, but slowly, with errors, or with an expired certificate
-  kDead,      // does not answer
+  kDraining,  // still serves requests, but should get no new clients
+  kFailing,   // responds, but slowly, with errors, or with an expired certificate
+  kDead,      // does not respond
 };
 std::string_view name_of(AddressState state);
 
@@ -38,31 +37,32 @@ struct AddressFault {
   bool operator==(const AddressFault&) const = default;
 };
 
-// An observer's finding about a region.
+// One observer's assessment of a region's health.
 struct Observation {
   std::string region;
   RegionState state = RegionState::kUp;
   std::string why;  // the last failure; empty while the region is up
-  // Nullopt if the observer, of an older release, does not tell addresses apart.
+  // Per-address faults, or nullopt if the observer runs an older release that does not report them.
   std::optional<std::vector<AddressFault>> faults = {};
-  std::vector<std::string> abstains = {};  // addresses on which the observer has no opinion
+  std::vector<std::string> abstains = {};  // addresses for which the observer has no result
   bool operator==(const Observation&) const = default;
 };
 
-// An edge's report on the world outside its region.
+// An edge's view of the health of other regions, the control plane and the origins.
 struct HealthView {
-  std::uint64_t next_report_within_ms = 0;  // the edge's next report comes within this time
-  std::uint64_t nodes = 0;                  // of the control plane that have taken its last report
-  std::optional<bool> reaches_origin;       // false until one answers again; nothing: none was asked lately
+  std::uint64_t next_report_within_ms = 0;  // the edge's next report is due within this time
+  std::uint64_t nodes = 0;                  // number of control nodes that accepted the edge's last report
+  // False until an origin responds again; nullopt if none was contacted recently.
+  std::optional<bool> reaches_origin;
   std::vector<Observation> regions;
   bool operator==(const HealthView&) const = default;
 };
 
-// One region's vote on another, by the edges that observe it.
+// One region's vote on the health of another region, derived from its observing edges.
 struct Vote {
-  std::string region;  // that votes
+  std::string region;  // the voting region
   RegionState state = RegionState::kUp;
-  std::string why;  // the edge, and what it has found
+  std::string why;  // the observing edge and the failure that it saw
   bool operator==(const Vote&) const = default;
 };
 
@@ -77,11 +77,11 @@ struct Vote {
 struct Verdict {
   std::string region;
   RegionState state = RegionState::kUp;
-  // The regions that get no answer from this one, although the majority does not find it dead.
+  // The regions that cannot reach this region, although the majority does not consider it dead.
   std::vector<std::string> unreachable_from;
   // How often the region failed again soon after it had recovered.
   std::uint64_t relapses = 0;
-  std::vector<Vote> votes;  // the evidence
+  std::vector<Vote> votes;  // the votes on which the verdict is based
   // Sorted by site and address; empty while the region is dead. Older releases ignore this member.
   std::vector<AddressFault> faults = {};
   bool operator==(const Verdict&) const = default;
@@ -98,19 +98,19 @@ struct Verdict {
 
 inline constexpr std::size_t kMaxObservations = 64;
 inline constexpr std::size_t kMaxVotes = 16;
-inline constexpr std::size_t kMaxFaults = 320;  // of one region
+inline constexpr std::size_t kMaxFaults = 320;  // per region
 inline constexpr std::size_t kMaxEvidenceBytes = 300;
 
-// These compare everything but the evidence.
+// These compare for equality, ignoring the `why` texts.
 bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<AddressFault>& b);
 bool is_same_observation(const Observation& a, const Observation& b);
 
-// Texts and lists that are too long are shortened. Unknown members are ignored when they are read.
+// These write JSON, truncating overlong strings and lists. The parsers ignore unknown members.
 void write(const HealthView& view, JsonWriter& to);
 void write(const Vote& vote, JsonWriter& to);
-// Writes the member `faults` to an open object.
+// Writes the member "faults" into an open JSON object.
 void write_faults(const std::vector<AddressFault>& faults, JsonWriter& to);
-// The members of a verdict, to an open object.
+// Writes the verdict's members into an open JSON object.
 void write_members(const Verdict& verdict, JsonWriter& to);
 std::string serialize(const Verdict& verdict);
 [[nodiscard]] Result<HealthView> parse_health_view(const Json& json);

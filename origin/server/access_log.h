@@ -6,14 +6,14 @@
 
 namespace meridian::origin {
 
-// The logged properties of one request.
+// The fields of one access log entry.
 struct AccessLogRecord {
   std::string peer;
   std::int64_t wall_ms = 0;
   std::string_view method;
   std::string_view target;
   std::string_view version;
-  int status = 0;  // 0: no response was sent
+  int status = 0;  // 0 if no response was sent
   std::uint64_t bytes_sent = 0;
   std::string_view referer;
   std::string_view user_agent;

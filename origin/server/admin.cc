@@ -30,7 +30,7 @@ PreparedResponse json_response(std::string_view json) {
 
 bool is_read(Method method) { return method == Method::kGet || method == Method::kHead; }
 
-// {"version": N} and nothing else.
+// Parses a body of exactly the form {"version": N}.
 std::optional<std::uint64_t> parse_version(std::string_view body) {
   const auto skip = [&](std::string_view expected) {
     while (!body.empty() && std::string_view(" \t\r\n").find(body.front()) != std::string_view::npos)
@@ -50,7 +50,7 @@ std::optional<std::uint64_t> parse_version(std::string_view body) {
 
 }  // namespace
 
-// One command: its body is read whole, then it is answered.
+// Handles one admin request: buffers the whole body, then responds.
 class AdminApi::RequestHandler final : public http::ExchangeHandler {
  public:
   RequestHandler(AdminApi& admin, http::Exchange& exchange) : admin_(admin), exchange_(exchange) {}
@@ -63,7 +63,7 @@ class AdminApi::RequestHandler final : public http::ExchangeHandler {
       reply();
   }
   void on_request_body(std::string_view bytes, bool last, const http::FieldList&) override {
-    // The connection refuses more than kMaxBodyBytes by itself.
+    // The connection itself rejects bodies larger than kMaxBodyBytes.
     body_.append(bytes);
     if (last)
       reply();
@@ -106,7 +106,8 @@ class AdminApi::RequestHandler final : public http::ExchangeHandler {
   http::Exchange& exchange_;
   std::string body_;
   std::optional<BodyPump> pump_;
-  std::shared_ptr<bool> here_ = std::make_shared<bool>(true);  // until the exchange is over
+  // Liveness token for callbacks; reset when the exchange closes.
+  std::shared_ptr<bool> here_ = std::make_shared<bool>(true);
 };
 
 AdminApi::AdminApi(EventLoop& loop, ListenSocket socket, Dependencies parts)
@@ -116,7 +117,7 @@ AdminApi::AdminApi(EventLoop& loop, ListenSocket socket, Dependencies parts)
       metrics_(loop, parts.registry),
       connections_(loop, kMaxConnections),
       listener_(loop, socket_, nullptr, [this](std::unique_ptr<Stream> stream) {
-        // At the limit the new connection is simply closed.
+        // At the connection limit, add() closes the new connection.
         (void)connections_.add(std::move(stream), admin_limits(), *this);
       }) {}
 

@@ -16,17 +16,17 @@
 
 namespace meridian::origin {
 
-// The admin listener:
+// HTTP server for the admin API. Runs on the main event loop.
 //
 //   GET /healthz           200, or 503 while draining
 //   GET /metrics           Prometheus text format
-//   GET /faults            what is set, with hits
-//   PUT /faults            {"faults": [...]} takes the place of all that were set
-//   POST /faults           {"faults": [...]} is added; one of the same name is replaced
-//   DELETE /faults[/NAME]  removes all, or one
-//   GET, PUT /version      {"version": N}: the version of generated bodies that name none
+//   GET /faults            the configured faults, with hit counts
+//   PUT /faults            {"faults": [...]} replaces all faults
+//   POST /faults           {"faults": [...]} adds faults, replacing those of the same name
+//   DELETE /faults[/NAME]  removes all faults, or one
+//   GET, PUT /version      {"version": N}: the default version of generated bodies
 //
-// A wrong body changes nothing and is answered 400 with a line for each mistake. On the program's main loop.
+// An invalid body changes nothing and gets a 400 with one line per error.
 class AdminApi final : public http::ConnectionHost {
  public:
   struct Dependencies {
@@ -41,7 +41,7 @@ class AdminApi final : public http::ConnectionHost {
   void begin_drain() { draining_ = true; }
   const SocketAddress& address() const { return socket_.address(); }
 
-  // Answers one request for anything but the metrics, without using sockets.
+  // Computes the response to an admin request other than /metrics. Performs no I/O.
   PreparedResponse handle_request(http::Method method, std::string_view path, const std::string& body);
 
   void on_request(http::Exchange& exchange) override;

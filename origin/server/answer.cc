@@ -11,7 +11,7 @@ namespace {
 
 using http::FieldId;
 
-// More ranges than a reader of one document has use for are an attack (RFC 9110 section 17.15).
+// Limit the number of ranges, because many ranges indicate an attack (RFC 9110 section 17.15).
 constexpr http::RangeLimits kRangeLimits{16};
 
 HeaderBlock whole_headers(const Representation& representation) {
@@ -26,8 +26,8 @@ HeaderBlock whole_headers(const Representation& representation) {
 PreparedResponse not_modified(Representation representation) {
   PreparedResponse answer;
   answer.status = 304;
-  // Headers that describe a body which is not sent would only overwrite those that the client has stored (RFC
-  // 9110 section 15.4.5).
+  // Omit headers that describe the body; they would only overwrite those that the client has stored (RFC 9110
+  // section 15.4.5).
   answer.headers = std::move(representation.headers);
   for (const char* name : {"Content-Encoding", "Content-Language", "Content-Type"})
     answer.headers.remove(name);
@@ -86,8 +86,8 @@ PreparedResponse unsatisfiable(const Representation& representation) {
   return answer;
 }
 
-// If-Range with a date needs to know that Last-Modified is strong, which is judged by Date (RFC 9110
-// section 8.8.2.2): now.
+// Returns true if the Range header applies. If-Range with a date requires a strong Last-Modified, which is
+// determined from Date (RFC 9110 section 8.8.2.2); the current time serves as Date.
 bool may_be_partial(const http::RequestHead& request, http::Validators validators, std::int64_t now_s) {
   const bool asked = request.method == http::Method::kGet && request.fields.count(FieldId::kRange) == 1;
   char date[http::kHttpDateBytes];
@@ -150,7 +150,7 @@ PreparedResponse unsupported_method_response(http::Method method, std::string_vi
 
 PreparedResponse respond_with_representation(const http::RequestHead& request, Representation representation,
                                              std::int64_t now_s, std::string_view boundary) {
-  // Copies: the representation moves on while its validators are still looked at.
+  // Copy the validators, because `representation` is moved while they are still in use.
   const std::string etag = representation.etag;
   const std::string last_modified = representation.last_modified;
   const http::Validators validators{etag, last_modified, {}, 200};

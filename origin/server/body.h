@@ -11,21 +11,22 @@
 
 namespace meridian::origin {
 
-// The body of one response, in pieces. On one loop; dropping it cancels.
+// Asynchronous source of a response body. Used on one event loop; destroying it cancels a pending read.
 class BodyProducer {
  public:
-  // An empty slice is the end.
+  // Receives the next piece of the body. An empty buffer marks the end.
   using ReadCallback = std::function<void(Result<SharedBytes>)>;
   virtual ~BodyProducer() = default;
-  // Gives the next piece, perhaps at once. One at a time.
+  // Passes the next piece to `done`, possibly synchronously. Only one call may be pending.
   virtual void read_next(ReadCallback done) = 0;
 };
 
-// Literal text, or a range of the content: a whole body, one range, or the parts of multipart/byteranges.
+// One part of a response body: either literal text, such as a multipart delimiter, or a byte range of the
+// content.
 struct BodySegment {
   std::string text;
   std::uint64_t offset = 0;
-  std::uint64_t size = 0;  // of the range; unused with text
+  std::uint64_t size = 0;  // length of the range; unused if `text` is set
 };
 
 class SegmentBody final : public BodyProducer {
@@ -41,11 +42,11 @@ class SegmentBody final : public BodyProducer {
   std::uint64_t done_in_segment_ = 0;
 };
 
-// Pieces made one after the other with a pause between them: event streams, slow bodies. The first comes at
-// once.
+// A body whose pieces are generated at a fixed interval, for event streams and slow responses. The first
+// piece is immediate.
 class TimedBody final : public BodyProducer {
  public:
-  // Makes the piece with this number; an empty one ends the body.
+  // Generates the piece with the given index. An empty string ends the body.
   using PieceGenerator = std::function<std::string(std::uint64_t number)>;
   TimedBody(EventLoop& loop, std::int64_t interval_ms, PieceGenerator make);
   void read_next(ReadCallback done) override;

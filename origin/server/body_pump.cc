@@ -8,9 +8,9 @@ namespace {
 
 using config::FaultAbortMode;
 
-// How often a cut looks whether what was queued before it has left.
+// Interval at which an injected reset checks whether the queued output has been flushed.
 constexpr std::int64_t kFlushPollMs = 10;
-// A limited rate is met in this many portions a second, if the body has as many bytes.
+// A rate-limited body is sent in up to this many portions per second.
 constexpr std::uint64_t kRatePortions = 20;
 
 }  // namespace
@@ -31,8 +31,8 @@ void BodyPump::stop() {
 }
 
 void BodyPump::run() {
-  // Sending may call on_drained() and reading may give a piece at once: both lead here, and the loop below
-  // goes on.
+  // Guard against reentry: sending may call on_drained(), and a read may complete synchronously. The running
+  // loop below continues the work.
   if (running_ || stopped_) return;
   running_ = true;
   while (!stopped_ && step() == Step::kContinue) {
@@ -106,12 +106,12 @@ void BodyPump::wait_for_rate() {
 }
 
 BodyPump::Step BodyPump::inject_cut_fault() {
-  // A hang mostly ends when the client leaves: stop() comes then.
+  // An injected hang usually ends early, through stop(), when the client disconnects.
   if (plan_.cut == FaultAbortMode::kHang && !std::exchange(hung_, true)) {
     timer_.arm(kMaxHangMs);
     return Step::kWait;
   }
-  // The data before the cut must arrive; a reset would overtake it.
+  // Wait until queued data is flushed, because a reset would discard it.
   if (plan_.cut == FaultAbortMode::kReset && exchange_.queued_bytes() > 0) {
     timer_.arm(kFlushPollMs);
     return Step::kWait;

@@ -11,17 +11,19 @@
 
 namespace meridian::origin {
 
-// Sends a body to an exchange, no faster than the client accepts it, and applies the faults of the plan. Ends
-// the exchange: with finish() at the end, with abort() when the body fails, so that the client cannot take a
-// partial body for a complete one, or with the fault's cut. On the exchange's loop; owned by the responder.
+// Streams a body to an exchange with backpressure, and applies the injected faults. Ends the exchange with
+// finish() on success, with abort() if the body fails (so the client cannot mistake a partial body for a
+// complete one), or with the injected reset or truncation. Runs on the exchange's event loop; owned by the
+// responder.
 class BodyPump {
  public:
   BodyPump(http::Exchange& exchange, std::unique_ptr<BodyProducer> body, std::string trailer_block,
            const FaultPlan& plan);
 
-  // Sends what can be sent now. Call once, and again whenever the exchange has drained.
+  // Sends as much as backpressure and the rate limit allow. Call once to start, and again whenever the
+  // exchange has drained.
   void run();
-  // Call this when the exchange is closed. The pump then no longer uses it.
+  // Stops using the exchange. Call when the exchange is closed.
   void stop();
 
  private:
@@ -43,7 +45,7 @@ class BodyPump {
   std::int64_t started_ms_;
   bool running_ = false;
   bool read_pending_ = false;
-  bool ended_ = false;  // the body has no more
+  bool ended_ = false;  // the body has no more pieces
   bool stopped_ = false;
   bool hung_ = false;
   Timer timer_;

@@ -8,7 +8,7 @@
 namespace meridian::origin {
 namespace {
 
-// A weight in thousandths (RFC 9110 section 12.4.2); nothing when it is malformed.
+// Parses a qvalue into thousandths (RFC 9110 section 12.4.2). Returns nullopt if it is malformed.
 std::optional<int> parse_weight(std::string_view text) {
   if (text.empty() || text.size() > 5 || (text[0] != '0' && text[0] != '1')) return std::nullopt;
   if (text.size() > 1 && text[1] != '.') return std::nullopt;
@@ -26,7 +26,7 @@ struct Weighted {
   int weight = 1000;
 };
 
-// One member of the list; nothing when it is malformed and so says nothing.
+// Parses one Accept-Encoding entry. Returns nullopt if it is malformed.
 std::optional<Weighted> parse_member(std::string_view member) {
   const std::size_t semicolon = member.find(';');
   Weighted parsed{http::trim(member.substr(0, semicolon)), 1000};
@@ -53,7 +53,7 @@ struct Weights {
     }
   }
   int of_coding(std::size_t i) const { return codings[i].value_or(any.value_or(0)); }
-  // Named or not, the plain file loses only to codings that weigh at least as much.
+  // Returns the weight that a coding must reach to be preferred to the uncompressed file.
   int of_identity() const { return identity.value_or(any.has_value() && *any == 0 ? 0 : 1); }
 };
 

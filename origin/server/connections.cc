@@ -17,14 +17,14 @@ bool ConnectionSet::add(std::unique_ptr<Stream> stream, const http::ServerLimits
 void ConnectionSet::remove(http::ServerConnection& connection) {
   const auto found = open_.find(&connection);
   if (found == open_.end()) return;
-  // Shared, because what is posted must be copyable.
+  // Use a shared_ptr, because posted callbacks must be copyable.
   std::shared_ptr<http::ServerConnection> last = std::move(found->second);
   open_.erase(found);
   loop_.post([last = std::move(last)] {});
 }
 
 void ConnectionSet::drain() {
-  // Draining an idle connection removes it from the map.
+  // Iterate over a copy, because draining an idle connection removes it from the map.
   std::vector<http::ServerConnection*> all;
   for (const auto& [key, connection] : open_) all.push_back(key);
   for (http::ServerConnection* connection : all) {

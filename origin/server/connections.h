@@ -8,19 +8,19 @@
 
 namespace meridian::origin {
 
-// The open connections of one listener on one loop. Destroys those that have closed.
+// Owns the open connections of one listener on one event loop, and destroys them when they close.
 class ConnectionSet {
  public:
   ConnectionSet(EventLoop& loop, std::size_t limit) : loop_(loop), limit_(limit) {}
 
-  // Takes a new client; false at the limit, and then the stream is closed.
+  // Adds a new connection. Returns false and closes the stream if the limit is reached.
   bool add(std::unique_ptr<Stream> stream, const http::ServerLimits& limits, http::ConnectionHost& host);
-  // From on_connection_closed(): the connection is destroyed at the end of the turn, when nothing of it is on
-  // the stack.
+  // Call from on_connection_closed(). Defers destruction to the end of the event loop iteration, when no
+  // method of the connection is on the stack.
   void remove(http::ServerConnection& connection);
-  // Asks all to finish.
+  // Starts a graceful shutdown of all connections.
   void drain();
-  // Ends all at once.
+  // Closes all connections immediately.
   void clear() { open_.clear(); }
   std::size_t size() const { return open_.size(); }
 

@@ -12,21 +12,21 @@
 
 namespace meridian::origin {
 
-// A body whose length is known and of which any part can be read. On one loop; dropping it cancels a read.
+// Random-access content of known length. Used on one event loop; destroying it cancels a pending read.
 class SeekableContent {
  public:
   using ReadCallback = std::function<void(Result<SharedBytes>)>;
-  // The most that one read gives: keeps memory bounded and the loop's turns short.
+  // Maximum size of one read. Bounds memory use and the duration of an event loop iteration.
   static constexpr std::size_t kBlockBytes = 128 * 1024;
 
   virtual ~SeekableContent() = default;
   virtual std::uint64_t size() const = 0;
-  // Reads up to kBlockBytes of [offset, offset + size), at least one byte, and calls back once, perhaps at
-  // once. One read at a time.
+  // Reads 1 to kBlockBytes bytes of [offset, offset + size) and calls `done` once, possibly synchronously.
+  // Only one read may be pending.
   virtual void read(std::uint64_t offset, std::uint64_t size, ReadCallback done) = 0;
 };
 
-// Bytes in memory.
+// Content held in memory.
 class MemoryContent final : public SeekableContent {
  public:
   explicit MemoryContent(std::string_view bytes) : bytes_(SharedBytes::copy_of(bytes)) {}
@@ -37,7 +37,7 @@ class MemoryContent final : public SeekableContent {
   SharedBytes bytes_;
 };
 
-// Bytes of the oracle, made when they are asked for.
+// Deterministic pseudo-random content, generated on demand by oracle_fill().
 class GeneratedContent final : public SeekableContent {
  public:
   GeneratedContent(std::uint64_t key, std::uint64_t size) : key_(key), size_(size) {}
@@ -49,14 +49,14 @@ class GeneratedContent final : public SeekableContent {
   std::uint64_t size_;
 };
 
-// An open file with its first bytes, as an I/O thread found it.
+// An open file with its first block, prefetched by an I/O thread.
 struct PrefetchedFile {
   OpenFile file;
-  SharedBytes head;  // the first min(size, kBlockBytes) bytes, or nothing if they were not asked for
+  SharedBytes head;  // the first min(size, kBlockBytes) bytes; empty if not prefetched
 };
 
-// A file. The length is that at the time of opening. If the file becomes shorter or changes while it is being
-// read, a read fails, and the response is cut off so that the client cannot take it for complete.
+// Content read from a file, whose length is fixed when it is opened. If the file shrinks or changes later,
+// reads fail and the response is aborted, so the client cannot mistake it for complete.
 class FileContent final : public SeekableContent {
  public:
   FileContent(EventLoop& loop, IoPool& pool, PrefetchedFile ready);
@@ -66,14 +66,14 @@ class FileContent final : public SeekableContent {
  private:
   EventLoop& loop_;
   IoPool& pool_;
-  // Shared with the read that runs on the pool, which may outlive this object.
+  // Shared with the pending read on the I/O pool, which may outlive this object.
   std::shared_ptr<const OpenFile> file_;
   SharedBytes head_;
   std::uint64_t size_;
   std::shared_ptr<void> alive_ = std::make_shared<char>();
 };
 
-// Reads a part of a file and makes sure that the file is still as it was opened. On I/O threads.
+// Reads a range of a file, and fails if the file has changed since it was opened. Call on I/O threads only.
 [[nodiscard]] Result<SharedBytes> read_if_unchanged(const OpenFile& file, std::uint64_t offset,
                                                     std::size_t size);
 

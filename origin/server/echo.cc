@@ -20,7 +20,7 @@ std::string echo_json(const http::RequestHead& head, std::string_view peer, cons
   json.key("authority").string(head.authority);
   json.key("peer").string(peer);
   json.key("headers").begin_array();
-  // Field values may hold bytes that are no UTF-8: they are shown as replacement characters.
+  // Invalid UTF-8 in header values is written as replacement characters.
   for (const http::Field& field : head.fields)
     json.begin_array().string(field.name).string(field.value).end_array();
   json.end_array();

@@ -8,8 +8,8 @@
 
 namespace meridian::origin {
 
-// The received request as JSON: method, target, version, authority, peer, fields in order, size and digest of
-// the body.
+// Returns the received request as JSON: method, target, version, authority, peer, headers in order, and the
+// body's size and digest.
 std::string echo_json(const http::RequestHead& head, std::string_view peer, const BodyDigest& body);
 
 }  // namespace meridian::origin

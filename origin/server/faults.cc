@@ -160,7 +160,7 @@ void FaultTable::clear() {
 }
 
 const FaultSet& FaultTableCache::faults() {
-  // The version is read first: a change in between makes the next call read again, never keeps an old view.
+  // Read the version first, so that a concurrent change causes another refresh instead of a stale snapshot.
   if (const std::uint64_t version = table_.version(); version != version_) {
     faults_ = table_.snapshot();
     version_ = version;

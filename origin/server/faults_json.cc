@@ -11,7 +11,7 @@
 namespace meridian::origin {
 namespace {
 
-// Visits the table of a fault and notes each parameter as JSON text, as the loader would read it.
+// Visitor that serializes each parameter of a fault as JSON that the loader can read back.
 class ParameterList {
  public:
   explicit ParameterList(config::FaultConfig fault) { visit(*this, fault); }

@@ -7,9 +7,9 @@
 
 namespace meridian::origin {
 
-// The answer to GET /faults: {"faults": [{"fault": {...}, "hits": 3, "active": true}, ...]}. Each `fault` is
-// as it can be set again; parameters that have their default are left out. `active`: the fault would hit a
-// request that arrives now.
+// Returns the body for GET /faults: {"faults": [{"fault": {...}, "hits": 3, "active": true}, ...]}. Each
+// `fault` is in the format that PUT accepts, without default values. `active` is true if the fault would
+// apply to a request now.
 std::string faults_json(const FaultSet& faults, std::int64_t now_ms);
 
 }  // namespace meridian::origin

@@ -33,7 +33,7 @@ OwnedFd open_beneath(int root, const std::string& relative, int flags, config::S
   how.resolve = resolve_flags(policy);
   const char* path = relative.empty() ? "." : relative.c_str();
   long fd = -1;
-  // EAGAIN: a rename raced with a check of "..", which asks to try again (openat2(2)).
+  // Retry on EAGAIN, which means that a rename raced with the resolution of ".." (openat2(2)).
   for (int attempt = 0; attempt < 8; ++attempt) {
     fd = syscall(SYS_openat2, root, path, &how, sizeof how);
     if (fd >= 0 || (errno != EAGAIN && errno != EINTR)) break;
@@ -49,8 +49,8 @@ Failure open_failure(int error, const std::string& relative) {
     case ENOENT:
     case ENOTDIR:
     case ENAMETOOLONG:
-    case ELOOP:  // a link, and the policy forbids links
-    case EXDEV:  // a link that leads out of the root
+    case ELOOP:  // a symlink that the policy forbids
+    case EXDEV:  // a symlink that leads out of the root
     case EINVAL:
     case EAGAIN:
       return because(ErrorCode::kNotFound);
@@ -107,7 +107,8 @@ Result<DocumentRoot> DocumentRoot::create(const std::string& directory, config::
 }
 
 Result<OpenFile> DocumentRoot::open(const std::string& relative) const {
-  // First a handle that opens nothing: opening a pipe or a device for reading can have effects by itself.
+  // Check the file type with O_PATH first, because opening a pipe or device for reading can have side
+  // effects.
   const OwnedFd handle = open_beneath(root_.get(), relative, O_PATH, policy_);
   struct stat before {};
   if (!handle.valid() || ::fstat(handle.get(), &before) != 0) return open_failure(errno, relative);
@@ -119,7 +120,7 @@ Result<OpenFile> DocumentRoot::open(const std::string& relative) const {
   struct stat status {};
   if (!fd.valid() || ::fstat(fd.get(), &status) != 0) return open_failure(errno, relative);
   if (S_ISDIR(status.st_mode) != directory || (!directory && !S_ISREG(status.st_mode))) {
-    return open_failure(ENOENT, relative);  // replaced between the two opens by something else
+    return open_failure(ENOENT, relative);  // the file was replaced between the two opens
   }
   return OpenFile{std::move(fd), stamp_from(status), directory};
 }
@@ -138,7 +139,7 @@ Result<std::vector<ListingEntry>> DocumentRoot::list(const OpenFile& directory, 
     if (entry == nullptr) break;
     const std::string name = entry->d_name;
     if (name == "." || name == ".." || (name.front() == '.' && !hidden)) continue;
-    // An entry that a request could not get is not listed either.
+    // Skip entries that a request could not open.
     const OwnedFd handle = open_beneath(directory.fd.get(), name, O_PATH, policy_);
     struct stat status {};
     if (!handle.valid() || ::fstat(handle.get(), &status) != 0) continue;

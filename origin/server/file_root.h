@@ -10,26 +10,25 @@
 
 namespace meridian::origin {
 
-// Identifies one state of one file. Two equal stamps mean the same bytes, as far as a file system can tell:
+// Identifies one version of a file. Equal stamps imply equal content, as far as the file system can detect;
 // see entity_tag() for the exception.
 struct FileStamp {
   std::uint64_t size = 0;
   std::int64_t mtime_s = 0;
-  std::int64_t mtime_ns = 0;  // within the second
+  std::int64_t mtime_ns = 0;  // nanosecond part of the modification time
   std::uint64_t inode = 0;
   bool operator==(const FileStamp&) const = default;
 };
 
-// A strong entity tag (RFC 9110 section 8.8.1) of size, modification time in nanoseconds and inode, and of
-// the content coding, since codings are different representations. Replacing a file by rename always changes
-// it; writing in place changes it unless the size stays and the kernel's clock has not ticked (a few
-// milliseconds) since the last write.
+// Builds a strong entity tag (RFC 9110 section 8.8.1) from size, modification time in nanoseconds, inode and
+// content coding. Replacing a file by rename always changes the tag. An in-place write changes it unless the
+// size is the same and the kernel clock has not ticked (a few milliseconds) since the last write.
 std::string entity_tag(const FileStamp& stamp, std::string_view coding);
 
 struct OpenFile {
   OwnedFd fd;
   FileStamp stamp;
-  bool directory = false;  // then `fd` is good for listing only
+  bool directory = false;  // if true, `fd` can only be used for listing
 };
 
 struct ListingEntry {
@@ -39,22 +38,21 @@ struct ListingEntry {
   std::int64_t mtime_s = 0;
 };
 
-// The folder tree that is served, with the rule for symbolic links: with `never` a path with a link in it
-// does not exist; with `inside` relative links that stay beneath the root are followed; with `all` every link
-// is, wherever it leads. Every open goes through the kernel's path rules (openat2), not through string
-// checks: no path leaves the root, whatever is renamed meanwhile. Calls may wait for a disk: use I/O
-// threads only. Immutable after create(), so any thread may call.
+// The served directory tree and its symlink policy: `never` treats paths with a link as missing, `inside`
+// follows relative links that stay beneath the root, and `all` follows every link. openat2 enforces this in
+// the kernel, so concurrent renames cannot escape the root. Calls may block on disk I/O, so use I/O threads
+// only. Immutable and thread-safe after create().
 class DocumentRoot {
  public:
   [[nodiscard]] static Result<DocumentRoot> create(const std::string& directory,
                                                    config::SymlinkPolicy policy);
 
-  // Opens a regular file or a directory; `relative` has no dot segments. Fails with kNotFound (also for a
-  // link that the policy forbids and for special files, which are never opened for reading), kRefused
-  // (permission), kUnavailable (descriptors ran out), kIo.
+  // Opens a regular file or directory; `relative` must have no dot segments. Fails with kNotFound (also for
+  // forbidden symlinks and special files), kRefused (permission denied), kUnavailable (out of file
+  // descriptors) or kIo.
   [[nodiscard]] Result<OpenFile> open(const std::string& relative) const;
 
-  // Reads a directory's entries: regular files and directories, hidden ones only if asked; at most `limit`.
+  // Lists up to `limit` regular files and subdirectories. Includes dot files only if `hidden` is true.
   [[nodiscard]] Result<std::vector<ListingEntry>> list(const OpenFile& directory, bool hidden,
                                                        std::size_t limit) const;
 
@@ -64,10 +62,11 @@ class DocumentRoot {
   config::SymlinkPolicy policy_;
 };
 
-// The state of an open file now.
+// Returns the current size, modification time and inode of an open file.
 [[nodiscard]] Result<FileStamp> read_file_stamp(int fd);
 
-// Reads exactly [offset, offset + size) or fails: with kClosed when the file ends before, kIo otherwise.
+// Reads exactly [offset, offset + size). Fails with kClosed at a premature end of file, and with kIo
+// otherwise.
 [[nodiscard]] Result<void> read_exactly(int fd, std::uint64_t offset, char* to, std::size_t size);
 
 }  // namespace meridian::origin

@@ -15,7 +15,7 @@ using http::Method;
 constexpr std::uint64_t kMaxWaitMs = 3'600'000;
 constexpr std::uint64_t kMaxPieceBytes = 1024 * 1024;
 constexpr std::string_view kReadOnly = "GET, HEAD, OPTIONS";
-// Fields of the connection and of framing: the wire layer's business, which a query must not break.
+// Connection and framing headers, which the protocol layer controls and a query must not set.
 constexpr std::string_view kReservedFields[] = {
     "connection", "content-length", "keep-alive",        "proxy-connection",
     "te",         "trailer",        "transfer-encoding", "upgrade"};
@@ -28,10 +28,10 @@ std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t l
   return number;
 }
 
-// The query's parameters: those that a resource takes for itself, and the rest, which are header fields.
+// The query parameters of a request. A resource consumes those it knows; the rest become response headers.
 class Query {
  public:
-  // False when the query does not decode.
+  // Returns false if the query has invalid percent-encoding.
   bool parse(std::string_view query) {
     std::optional<QueryParameters> parsed = parse_query(query);
     if (!parsed) return false;
@@ -46,7 +46,8 @@ class Query {
     parameters_.erase(found);
     return value;
   }
-  // A number; `fallback` when absent. A mistake is kept for problem().
+  // Consumes a numeric parameter, or returns `fallback` if it is absent. An invalid value is reported by
+  // problem().
   std::uint64_t take_number(std::string_view name, std::uint64_t fallback, std::uint64_t limit) {
     const std::optional<std::string> text = take(name);
     if (!text) return fallback;
@@ -92,8 +93,8 @@ class Query {
 struct Target {
   std::string_view path;
   std::string_view query;
-  std::string_view name;      // "_bytes"
-  std::string_view argument;  // what follows the next slash
+  std::string_view name;      // first path segment, such as "_bytes"
+  std::string_view argument;  // rest of the path after the first segment
 };
 
 Target split_target(std::string_view target) {
@@ -109,7 +110,8 @@ Target split_target(std::string_view target) {
   return split;
 }
 
-// Names the fields that the response varies on, so that the body differs where the response says that it may.
+// Returns the name that seeds the generated body. Includes the request headers listed in Vary, so that each
+// variant has a different body.
 std::string oracle_name(const GeneratedRequest& request, const Target& target, std::string_view vary) {
   std::string name(target.path);
   http::for_each_member(vary, [&](std::string_view field) {
@@ -183,7 +185,7 @@ PreparedResponse answer_sse(const GeneratedRequest& request, Query& query) {
   }
   const auto interval_ms = static_cast<std::int64_t>(query.take_number("interval", 1000, kMaxWaitMs));
   const std::uint64_t count = query.take_number("count", 0, UINT64_MAX);
-  // Without a pause an endless stream would only be a flood.
+  // Reject an endless stream without a pause, which would flood the client.
   if (interval_ms == 0 && count == 0) query.record_error("interval: 0 needs a count");
   PreparedResponse answer;
   answer.headers.set("Content-Type", "text/event-stream; charset=utf-8");
@@ -198,7 +200,7 @@ PreparedResponse answer_sse(const GeneratedRequest& request, Query& query) {
   return answer;
 }
 
-// "Name:value" as a field line of the trailer section.
+// Adds the ?trailer=Name:value parameter to the response's trailer section.
 void take_trailer(Query& query, PreparedResponse& answer) {
   const std::optional<std::string> trailer = query.take("trailer");
   if (!trailer) return;

@@ -12,19 +12,19 @@
 #include "origin/server/answer.h"
 #include "origin/server/target_path.h"
 
-// Resources made on demand, for tests, benches and demos (docs/origin.md):
+// Generated resources for tests, benchmarks and demos (docs/origin.md):
 //
-//   /_bytes/N      N bytes of the oracle      ?seed= &version= &etag= &last-modified=
-//   /_echo         the request as JSON, and the size and digest of its body; every method
-//   /_status/N     status N; every method
-//   /_sse          an event stream            ?interval= (ms) &count= (0: no end)
-//   /_chunked/N    N oracle bytes in chunks   ?piece= (bytes) &interval= (ms) &trailer=Name:value
+//   /_bytes/N      N deterministic bytes      ?seed= &version= &etag= &last-modified=
+//   /_echo         the request as JSON, with the size and digest of its body; any method
+//   /_status/N     status N; any method
+//   /_sse          an event stream            ?interval= (ms) &count= (0: endless)
+//   /_chunked/N    N such bytes in chunks     ?piece= (bytes) &interval= (ms) &trailer=Name:value
 //
-// All take ?delay= (ms before the head), ?hint= (a Link for a 103 before it), and every other parameter as a
-// header field of the response: ?cache-control=max-age%3D60. An empty value removes the field.
+// All accept ?delay= (ms before the response head) and ?hint= (a Link for a 103 response). Any other
+// parameter sets a response header: ?cache-control=max-age%3D60. An empty value removes the header.
 namespace meridian::origin {
 
-// The request body as /_echo reports it.
+// Size and hash of a request body, as reported by /_echo.
 struct BodyDigest {
   std::uint64_t bytes = 0;
   std::uint64_t fnv1a64 = 0xcbf29ce484222325ULL;
@@ -36,18 +36,19 @@ struct GeneratedRequest {
   std::string_view peer;
   const BodyDigest& body;
   EventLoop& loop;
-  std::uint64_t content_version;  // stands in for ?version=
-  std::string_view boundary;      // for multipart/byteranges
+  std::uint64_t content_version;  // default for ?version=
+  std::string_view boundary;      // delimiter for multipart/byteranges
 };
 
-// The largest /_bytes and /_chunked: an exbibyte would only find overflows in others.
+// Maximum size of /_bytes and /_chunked. Larger sizes would only trigger overflows in other software.
 inline constexpr std::uint64_t kMaxGeneratedBytes = std::uint64_t{1} << 42;
 
-// True for paths that begin with "/_" and name one of the resources above.
+// Returns true if the path names a generated resource, such as /_bytes or /_echo.
 bool is_generated_path(std::string_view path);
-// True when the answer needs the whole request body first.
+// Returns true if the whole request body must be read before responding.
 bool needs_request_body(std::string_view path);
-// Answers; a mistake in the path or query is a 400 or 404 that says what is wrong.
+// Builds the response for a generated resource. An invalid path or query yields a 400 or 404 with an
+// explanation.
 PreparedResponse generate_response(const GeneratedRequest& request);
 
 }  // namespace meridian::origin

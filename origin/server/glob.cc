@@ -5,7 +5,7 @@
 namespace meridian::origin {
 namespace {
 
-// Where to go on when the text after a star did not match: the star takes one character more.
+// Backtracking point: after a mismatch, the preceding star consumes one more character.
 struct Retry {
   std::size_t pattern = std::string_view::npos;
   std::size_t path = 0;
@@ -15,8 +15,8 @@ struct Retry {
 }  // namespace
 
 bool glob_matches(std::string_view pattern, std::string_view path) {
-  Retry segment;   // after the last `*`
-  Retry anything;  // after the last `**`
+  Retry segment;   // backtracking point of the last `*`
+  Retry anything;  // backtracking point of the last `**`
   std::size_t p = 0;
   std::size_t s = 0;
   while (true) {
@@ -37,7 +37,8 @@ bool glob_matches(std::string_view pattern, std::string_view path) {
     } else if (segment.armed() && segment.path < path.size() && path[segment.path] != '/') {
       p = segment.pattern, s = ++segment.path;
     } else if (anything.armed() && anything.path < path.size()) {
-      // An earlier `*` cannot help where a later `**` starts over: its own text has matched already.
+      // Backtrack to the last `**`. Earlier stars need no retry, because the text before the `**` has already
+      // matched.
       p = anything.pattern, s = ++anything.path, segment = {};
     } else {
       return false;

@@ -4,9 +4,8 @@
 
 namespace meridian::origin {
 
-// Path patterns of rules: `?` is one character and `*` any run of characters within a segment, `**` any run
-// at all, everything else itself. The whole path must match. Takes time in proportion to pattern times path,
-// never more.
+// Returns true if the whole path matches the glob. `?` matches one character and `*` any characters within a
+// segment; `**` also matches across segments. Runs in O(pattern length * path length).
 bool glob_matches(std::string_view pattern, std::string_view path);
 
 }  // namespace meridian::origin

@@ -7,19 +7,19 @@
 
 namespace meridian::origin {
 
-// The fields of a response while it is being put together. Names are compared without case.
+// The header fields of a response under construction. Names are case-insensitive.
 class HeaderBlock {
  public:
   void add(std::string_view name, std::string_view value) { fields_.emplace_back(name, value); }
   void remove(std::string_view name);
-  // Replaces every field of this name by one.
+  // Replaces all header fields of this name with a single value.
   void set(std::string_view name, std::string_view value);
-  // Adds to a list-valued field, unless the member is there.
+  // Appends `member` to a comma-separated header, unless it is already present.
   void add_list_member(std::string_view name, std::string_view member);
   std::string_view value(std::string_view name) const;
   bool has(std::string_view name) const;
   bool empty() const { return fields_.empty(); }
-  // As append_field() writes it.
+  // Serializes the headers in the format of append_field().
   std::string serialize() const;
 
  private:

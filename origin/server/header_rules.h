@@ -10,11 +10,12 @@
 
 namespace meridian::origin {
 
-// The header rules of the configuration, ready for use. Immutable; shared by all workers.
+// The parsed header rules of the configuration. Immutable; shared by all workers.
 class HeaderRules {
  public:
   explicit HeaderRules(const std::vector<config::HeaderRuleConfig>& rules);
-  // Adds what every rule that matches the path says. Surrogate keys add up; of Cache-Control the last holds.
+  // Adds the headers of every rule that matches `path`. Surrogate keys accumulate; the last Cache-Control
+  // wins.
   void apply(std::string_view path, HeaderBlock& headers) const;
 
  private:

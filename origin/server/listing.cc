@@ -34,7 +34,7 @@ std::string row(const ListingEntry& entry) {
   const std::string slash = entry.directory ? "/" : "";
   char date[http::kHttpDateBytes];
   http::format_http_date(entry.mtime_s, date);
-  // "./" keeps a name with a colon in it from being read as a scheme.
+  // The "./" prefix prevents a name with a colon from being parsed as a URL scheme.
   return "<tr><td><a href=\"./" + escape_html(percent_encode_segment(entry.name)) + slash + "\">" +
          escape_html(entry.name) + slash + "</a></td><td class=\"n\">" +
          (entry.directory ? std::string() : std::to_string(entry.size)) + "</td><td>" +

@@ -4,8 +4,8 @@
 
 namespace meridian::origin {
 
-// The media type of a file by the end of its name (media_types.def); application/octet-stream when it says
-// nothing.
+// Returns the media type for the file's extension (media_types.def), or application/octet-stream if it is
+// unknown.
 std::string_view media_type_of(std::string_view file_name);
 
 }  // namespace meridian::origin

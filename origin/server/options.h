@@ -5,7 +5,7 @@
 
 namespace meridian::origin {
 
-// Reads the command line, and the file that it names; flags win over the file.
+// Parses the command line and the configuration file that it names. Flags override the file.
 config::CommandLine<config::OriginServerConfig> parse_command_line(int argc, const char* const* argv);
 
 config::CommandDescription command_text();

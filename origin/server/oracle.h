@@ -4,30 +4,29 @@
 #include <cstdint>
 #include <string_view>
 
-// Bodies that anybody can check without having seen them: every byte of a generated resource is a function of
-// the resource's name, its version and the byte's offset. The origin writes them, tests and benches check
-// them.
+// Deterministic response bodies: each byte is a function of the resource's name, its version and the offset.
+// The origin generates them, and tests and benchmarks verify them without a stored copy.
 namespace meridian::origin {
 
-// Names one body: `name` is the path as the origin sees it ("/_bytes/1024"), `seed` and `version` come from
-// the query.
+// Identifies one generated body. `name` is the request path at the origin ("/_bytes/1024"); `seed` and
+// `version` come from the query.
 struct GeneratedBodyId {
   std::string_view name;
   std::uint64_t seed = 0;
   std::uint64_t version = 0;
 };
 
-// FNV-1a (64 bit) of the name, then of seed and version as eight little-endian bytes each.
+// Returns the 64-bit FNV-1a hash of the name, then of seed and version as eight little-endian bytes each.
 std::uint64_t generated_body_key(const GeneratedBodyId& name);
 
-// Writes the bytes [offset, offset + size). Byte i is byte i % 8 (little-endian) of the word splitmix64(key +
-// i / 8). They are not text on purpose: a body that is decoded, trimmed or re-encoded on its way shows.
+// Generates the body bytes [offset, offset + size). Byte i is byte i % 8 (little-endian) of splitmix64(key +
+// i / 8). The data is binary so that any decoding, trimming or re-encoding in transit is detected.
 void fill_generated_body(std::uint64_t key, std::uint64_t offset, char* to, std::size_t size);
 
-// True when `bytes` is what stands at `offset`.
+// Returns true if `bytes` equals the generated body at `offset`.
 bool matches_generated_body(std::uint64_t key, std::uint64_t offset, std::string_view bytes);
 
-// FNV-1a (64 bit), for digests that a test can repeat in any language.
+// Returns the 64-bit FNV-1a hash, which a test can easily recompute in any language.
 std::uint64_t fnv1a64(std::string_view bytes, std::uint64_t state = 0xcbf29ce484222325ULL);
 
 }  // namespace meridian::origin

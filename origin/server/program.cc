@@ -70,7 +70,7 @@ Result<void> OriginServer::create_workers() {
   FaultRandom seeds(config_.seed != 0 ? config_.seed : std::random_device()());
   address_ = config_.listen;
   for (unsigned i = 0; i < config_.workers; ++i) {
-    // The first socket may be given its port by the kernel; the others share it.
+    // The kernel may choose the first socket's port; the other workers share that port.
     const auto port = i == 0 ? ListenSocket::PortSharing::kFree : ListenSocket::PortSharing::kShared;
     Result<ListenSocket> socket = ListenSocket::open(address_, ListenSocket::kBacklog, port);
     if (!socket) return Failure(socket.error());
@@ -105,7 +105,7 @@ void OriginServer::run() {
 
 void OriginServer::begin_shutdown() {
   if (admin_) admin_->begin_drain();
-  // The main loop goes on, so that the admin listener answers while the workers finish.
+  // Keep the main loop running, so that the admin listener responds while the workers drain.
   for (const auto& worker : workers_) {
     worker->drain(config_.drain_timeout_ms, [this] {
       loop_->post([this] {

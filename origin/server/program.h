@@ -12,11 +12,11 @@
 
 namespace meridian::origin {
 
-// A whole meridian-origin: workers, I/O threads, admin listener, faults. The owner's thread runs the main
-// loop.
+// The meridian-origin server: workers, I/O threads, admin listener and fault injection. The main event loop
+// runs on the caller's thread.
 class OriginServer {
  public:
-  // Opens everything that can fail: the root, the log, the sockets.
+  // Opens the document root, the access log and the sockets.
   [[nodiscard]] static Result<std::unique_ptr<OriginServer>> create(const config::OriginServerConfig& config);
   ~OriginServer();
 
@@ -24,9 +24,10 @@ class OriginServer {
   const AdminApi* admin() const { return admin_.get(); }
   EventLoop& loop() { return *loop_; }
 
-  // Serves until end(); returns when the last worker has ended.
+  // Serves until end() is called and the last worker has exited.
   void run();
-  // On the main loop: requests that are under way may finish until `drain_timeout`.
+  // Starts a graceful shutdown: requests in flight may finish within `drain_timeout`. Call on the main event
+  // loop.
   void begin_shutdown();
   void reopen_log();
 
@@ -36,7 +37,7 @@ class OriginServer {
   [[nodiscard]] Result<void> create_workers();
   void report_limit_metrics(stats::MetricSink& scrape) const;
 
-  // In the order in which each is used by what follows it.
+  // Declaration order matters: later members depend on earlier members.
   const config::OriginServerConfig config_;
   const HeaderRules rules_;
   FaultTable faults_;
@@ -48,7 +49,7 @@ class OriginServer {
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<SharedServerState> shared_;
   std::vector<std::unique_ptr<Worker>> workers_;
-  // After the workers: its threads post to their loops, so it ends first.
+  // Declared after the workers so that it is destroyed first, because its threads post to their event loops.
   std::unique_ptr<IoPool> pool_;
   std::unique_ptr<stats::Registry::SourceHandle> source_;
   std::unique_ptr<AdminApi> admin_;

@@ -66,7 +66,7 @@ void Responder::start() {
 void Responder::inject_fault_or_route() {
   const bool cut_now = plan_.cut != FaultAbortMode::kNone && !plan_.cut_in_body;
   if (cut_now && plan_.cut == FaultAbortMode::kHang && !std::exchange(hung_, true)) {
-    // Nothing more is done until the client leaves, or the hang has lasted long enough.
+    // Hang until the client disconnects or the maximum hang time passes.
     return timer_.arm(kMaxHangMs);
   }
   if (cut_now) return exchange_.abort();
@@ -80,7 +80,7 @@ void Responder::route() {
   if (services_.shared.config.generated && is_generated_path(request.path)) {
     if (request.method == Method::kOptions && !needs_request_body(request.path))
       return send_response(options_answer());
-    // An echo reports the body, so it comes first.
+    // Read the request body first, because /_echo reports its size and hash.
     if (needs_request_body(request.path) && exchange_.has_request_body()) return exchange_.read_body();
     return serve_generated();
   }

@@ -13,8 +13,8 @@
 
 namespace meridian::origin {
 
-// Answers one request: faults that come before the head, then the resource, then its body. On the exchange's
-// loop; owned by the worker, which is told when it has ended.
+// Handles one request: applies injected faults, resolves the resource, and sends the response. Runs on the
+// exchange's event loop. Owned by the worker, which it notifies when finished.
 class Responder final : public http::ExchangeHandler {
  public:
   using FinishedCallback = std::function<void(Responder&)>;
@@ -46,7 +46,7 @@ class Responder final : public http::ExchangeHandler {
   FaultPlan plan_;
   BodyDigest body_;
   std::optional<BodyPump> pump_;
-  std::optional<PreparedResponse> delayed_response_;  // behind its own delay
+  std::optional<PreparedResponse> delayed_response_;  // response held back until its `delay_ms` has passed
   Timer timer_;
   int status_ = 0;
   bool hung_ = false;

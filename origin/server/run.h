@@ -2,7 +2,7 @@
 
 namespace meridian::origin {
 
-// The program: reads its command line, starts a Program, and turns signals into its commands. Returns the
+// Entry point of meridian-origin: parses the command line, runs the server and handles signals. Returns the
 // exit status.
 int run(int argc, char** argv);
 

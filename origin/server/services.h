@@ -20,15 +20,15 @@ namespace meridian::origin {
 struct SharedServerState {
   const config::OriginServerConfig& config;
   const HeaderRules& rules;
-  const StaticFiles* files = nullptr;  // nullptr: no root was given
+  const StaticFiles* files = nullptr;  // nullptr if no document root is configured
   IoPool& pool;
   FaultTable& faults;
-  LineWriter* log = nullptr;                        // nullptr: none
-  std::atomic<std::uint64_t>& content_version;      // of generated bodies
-  std::atomic<std::uint64_t>& refused_connections;  // at the limit `connections`
+  LineWriter* log = nullptr;                        // nullptr if there is no access log
+  std::atomic<std::uint64_t>& content_version;      // default version of generated bodies
+  std::atomic<std::uint64_t>& refused_connections;  // connections rejected at the `connections` limit
 };
 
-// The objects of one worker, on its loop.
+// Per-worker state, used only on that worker's event loop.
 struct WorkerContext {
   WorkerContext(SharedServerState& shared, EventLoop& loop, stats::ThreadCounters& counters,
                 std::uint64_t seed)

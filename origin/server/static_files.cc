@@ -9,7 +9,7 @@
 namespace meridian::origin {
 namespace {
 
-// A file that is being replaced or written just now is opened again; after so many times it is given up.
+// Maximum attempts to open and read a file that is being replaced or written concurrently.
 constexpr int kOpenAttempts = 3;
 
 std::string join(const std::string& directory, const std::string& name) {
@@ -41,7 +41,7 @@ Result<FileLookupResult> StaticFiles::find(const FileQuery& query) const {
   Result<OpenFile> opened = root_.open(query.relative);
   if (!opened) return Failure(opened.error());
   if (!opened->directory) {
-    // "/file/" names something below the file, which cannot be.
+    // A regular file requested with a trailing slash is not found.
     if (query.wants_directory) return not_found(query.relative);
     return find_file(query, query.relative, *std::move(opened));
   }
@@ -116,7 +116,7 @@ Representation make_file_representation(FoundFile found, EventLoop& loop, IoPool
   const FileStamp stamp = found.ready.file.stamp;
   representation.etag = entity_tag(stamp, found.coding);
   char date[http::kHttpDateBytes];
-  // A date in the future would be a lie about the past (RFC 9110 section 8.8.2.1).
+  // Last-Modified must not be in the future (RFC 9110 section 8.8.2.1).
   http::format_http_date(std::min(stamp.mtime_s, loop.wall_ms() / 1000), date);
   representation.last_modified.assign(date, sizeof date);
   representation.content_type = media_type_of(found.name);

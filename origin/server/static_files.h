@@ -16,36 +16,36 @@
 
 namespace meridian::origin {
 
-// The part of a request that concerns files. A query holds nothing that a connection owns, because it is sent
-// to an I/O thread.
+// The inputs of a file lookup. Holds no references to connection memory, because it is passed to an I/O
+// thread.
 struct FileQuery {
   std::string relative;
   bool wants_directory = false;
-  std::string display_path;  // for a listing's title
+  std::string display_path;  // title of a directory listing
   std::vector<PrecompressedCoding> codings;
-  bool read_head = true;  // the first bytes will be needed
+  bool read_head = true;  // whether to prefetch the file's first block
 };
 
-// The file for a request.
+// The file selected for a request.
 struct FoundFile {
   PrefetchedFile ready;
-  std::string name;          // decides the type; without the extension of the coding
-  std::string_view coding;   // "" for the plain file
-  bool has_codings = false;  // some sibling exists, so the answer depends on Accept-Encoding
+  std::string name;          // file name without the coding's extension; determines the media type
+  std::string_view coding;   // empty for the uncompressed file
+  bool has_codings = false;  // a precompressed sibling exists, so the response varies on Accept-Encoding
 };
-struct FoundDirectory {};  // asked for without its slash
+struct FoundDirectory {};  // a directory requested without a trailing slash
 struct FoundListing {
   std::string html;
 };
 using FileLookupResult = std::variant<FoundFile, FoundDirectory, FoundListing>;
 
-// Files as resources: picks index and coding, lists folders, makes representations. One for the program;
-// immutable.
+// Resolves request paths to static files: selects index files and precompressed variants, and lists
+// directories. Immutable; one instance per process.
 class StaticFiles {
  public:
   StaticFiles(DocumentRoot root, const config::OriginServerConfig& config);
 
-  // On an I/O thread.
+  // Looks up the file or directory for a request. Call on an I/O thread.
   [[nodiscard]] Result<FileLookupResult> find(const FileQuery& query) const;
 
  private:
@@ -64,11 +64,11 @@ class StaticFiles {
   std::size_t listing_limit_;
 };
 
-// On the loop, from what was found.
+// Builds the HTTP representation of a file. Call on the event loop.
 Representation make_file_representation(FoundFile found, EventLoop& loop, IoPool& pool);
-// The page for a failure of find(): 404, 403, 503 or 500.
+// Returns the error response for a failed find(): 404, 403, 503 or 500.
 PreparedResponse file_error_response(const Error& error);
-// The page of a folder: what it holds, escaped for HTML and for URLs.
+// Returns the HTML listing of a directory, with names escaped for HTML and URLs.
 std::string render_directory_listing(std::string_view path, const std::vector<ListingEntry>& entries,
                                      bool cut_off);
 

@@ -3,7 +3,7 @@
 namespace meridian::origin {
 namespace {
 
-constexpr std::size_t kLongestSegment = 255;  // NAME_MAX of every file system in use
+constexpr std::size_t kLongestSegment = 255;  // NAME_MAX of all common file systems
 
 int hex_digit(char c) {
   if (c >= '0' && c <= '9') return c - '0';
@@ -24,7 +24,7 @@ bool is_hidden(const std::vector<std::string>& segments) {
   return false;
 }
 
-// Adds one raw segment to the decoded ones. `last` has a say only in what `.` and `..` at the end mean.
+// Decodes one raw segment and applies it to `segments`, resolving `.` and `..`.
 PathError add_segment(std::string_view raw, std::vector<std::string>& segments, bool& wants_directory) {
   std::optional<std::string> segment = percent_decode(raw);
   if (!segment || segment->find('\0') != std::string::npos) return PathError::kMalformed;

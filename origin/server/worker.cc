@@ -37,7 +37,7 @@ void Worker::run() {
   listener_.reset();
   connections_.clear();
   deadline_.reset();
-  loop_->run_once();  // destroys the objects that were due at the end of the last turn
+  loop_->run_once();  // runs the destructions deferred from the last event loop iteration
   if (ended_) ended_();
 }
 
@@ -52,7 +52,8 @@ void Worker::accept(std::unique_ptr<Stream> stream) {
 void Worker::on_request(http::Exchange& exchange) {
   auto responder = std::make_unique<Responder>(exchange, services_, [this](Responder& ended) {
     const auto found = responders_.find(&ended);
-    // Destroyed at the end of the turn: the responder that has ended may be on the stack.
+    // Defer destruction to the end of the event loop iteration, because the responder may still be on the
+    // stack.
     std::shared_ptr<Responder> last = std::move(found->second);
     responders_.erase(found);
     loop_->at_end_of_iteration([last = std::move(last)] {});

@@ -14,8 +14,8 @@
 
 namespace meridian::origin {
 
-// One thread that serves clients: its loop, its listening socket, its connections and the requests on them.
-// Owned by the program; everything but start(), drain(), join() and loop() happens on its own thread.
+// A thread that serves clients, with its own event loop, listening socket and connections. Owned by the
+// program. Everything except start(), drain(), join() and loop() runs on the worker's thread.
 class Worker final : public http::ConnectionHost {
  public:
   [[nodiscard]] static Result<std::unique_ptr<Worker>> create(SharedServerState& shared, ListenSocket socket,
@@ -24,8 +24,8 @@ class Worker final : public http::ConnectionHost {
   ~Worker();
 
   void start();
-  // From any thread: stops accepting, lets requests finish until the deadline, then ends the thread; `ended`
-  // is its last call.
+  // Stops accepting connections, lets requests finish until the deadline, then calls `ended` and exits the
+  // thread. Thread-safe.
   void drain(std::int64_t deadline_ms, std::function<void()> ended);
   void join();
   EventLoop& loop() { return *loop_; }

@@ -10,27 +10,27 @@
 
 namespace meridian::upstream {
 
-// How one attempt of a fetch has gone.
+// The timing and outcome of one attempt of an upstream fetch.
 struct AttemptRecord {
-  std::string_view target;    // the target's url
-  std::string_view tier;      // see Request
-  unsigned repeats = 0;       // attempts of the same fetch before it
-  std::int64_t began_us = 0;  // by the time of the loop
+  std::string_view target;    // the target's URL
+  std::string_view tier;      // the tier fetched from; see Request
+  unsigned repeats = 0;       // number of earlier attempts of the same fetch
+  std::int64_t began_us = 0;  // start time on the event loop's clock
   std::int64_t ended_us = 0;
   PhaseDurations phases = {};
-  int status = 0;                       // 0: no answer came
-  std::optional<ErrorCode> error = {};  // nothing: it went well, or was given up
+  int status = 0;                       // 0 if no response arrived
+  std::optional<ErrorCode> error = {};  // nullopt if the attempt succeeded or was cancelled
 };
 
-// Follows the attempts of fetches, for the trace of the request behind them. On the loop of the fetches,
-// which own it together.
+// Observes upstream attempts for request tracing. Shared by the fetches of one request and used on their
+// event loop.
 class AttemptTracer {
  public:
-  // An attempt begins. The result is sent to its target.
+  // Called when an attempt begins. Returns the traceparent to send to the target.
   virtual http::TraceParent begin_attempt() = 0;
-  // The attempt that got this parent is over.
+  // Called when the attempt identified by `parent` has finished.
   virtual void end_attempt(const http::TraceParent& parent, const AttemptRecord& attempt) = 0;
-  // The value of tracestate for all of them; may be empty.
+  // Returns the tracestate header value for all attempts; may be empty.
   virtual std::string_view tracestate() const = 0;
 
  protected:

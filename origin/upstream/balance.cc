@@ -7,7 +7,7 @@
 namespace meridian::upstream {
 namespace {
 
-// Draws by weight from all but `without` (candidates.size(): from all).
+// Draws a candidate by weight, excluding index `without`. Pass candidates.size() to exclude none.
 std::size_t draw(std::span<const BalanceCandidate> candidates, std::size_t without, std::uint64_t random) {
   std::uint64_t total = 0;
   for (std::size_t i = 0; i < candidates.size(); ++i) total += i == without ? 0 : candidates[i].weight;
@@ -22,7 +22,7 @@ std::size_t draw(std::span<const BalanceCandidate> candidates, std::size_t witho
   return last;
 }
 
-// Uniform in (0, 1].
+// Maps random bits to a uniform value in (0, 1].
 double unit(std::uint64_t bits) { return (static_cast<double>(bits >> 11U) + 1) * 0x1.0p-53; }
 
 }  // namespace
@@ -34,7 +34,7 @@ std::size_t PowerOfTwoChoices::pick(std::span<const BalanceCandidate> candidates
   const std::size_t b = draw(candidates, a, random >> 32U);
   const std::uint64_t load_a = std::uint64_t{candidates[a].running + 1U} * candidates[b].weight;
   const std::uint64_t load_b = std::uint64_t{candidates[b].running + 1U} * candidates[a].weight;
-  // Equals go to the first drawn, which keeps the weights.
+  // Break ties in favor of the first draw, which preserves the weights.
   return load_b < load_a ? b : a;
 }
 

@@ -9,7 +9,7 @@
 
 namespace meridian::upstream {
 
-// A target that a request may go to now.
+// An upstream target that is currently eligible for load balancing.
 struct BalanceCandidate {
   std::size_t index = 0;
   unsigned weight = 1;
@@ -17,25 +17,26 @@ struct BalanceCandidate {
   std::uint64_t seed = 0;
 };
 
-// Chooses one of several. Pure: `random` is a fresh random number, `hash` the request's. Any thread.
+// Load balancing algorithm. Stateless and thread-safe: the caller supplies a fresh `random` number and the
+// request's `hash`.
 class BalancePolicy {
  public:
   virtual ~BalancePolicy() = default;
-  // The position in `candidates`, which is not empty.
+  // Returns the index of the chosen entry in `candidates`, which must not be empty.
   virtual std::size_t pick(std::span<const BalanceCandidate> candidates, std::uint64_t hash,
                            std::uint64_t random) const = 0;
 };
 
-// Draws two targets at random by weight, and picks the one with less to do for its weight (Mitzenmacher, "The
-// power of two choices").
+// Draws two targets at random by weight, and picks the target with fewer active requests per weight
+// (Mitzenmacher, "The power of two choices").
 class PowerOfTwoChoices final : public BalancePolicy {
  public:
   std::size_t pick(std::span<const BalanceCandidate> candidates, std::uint64_t hash,
                    std::uint64_t random) const override;
 };
 
-// Weighted rendezvous hashing: a target that leaves moves only its own keys (Thaler and Ravishankar; weights
-// by the logarithmic method).
+// Weighted rendezvous hashing: removing a target remaps only its own keys (Thaler and Ravishankar; weights by
+// the logarithmic method).
 class RendezvousHashing final : public BalancePolicy {
  public:
   std::size_t pick(std::span<const BalanceCandidate> candidates, std::uint64_t hash,
@@ -44,11 +45,11 @@ class RendezvousHashing final : public BalancePolicy {
 
 std::unique_ptr<BalancePolicy> make_balance_policy(GroupOptions::Balance kind);
 
-// A small generator for balancing and jitter; not for secrets.
+// A fast pseudo-random generator for load balancing and jitter. Not cryptographically secure.
 class Random {
  public:
   explicit Random(std::uint64_t seed) : state_(seed) {}
-  // splitmix64 (Steele, Lea, Flood).
+  // Returns the next splitmix64 value (Steele, Lea, Flood).
   std::uint64_t next() {
     std::uint64_t z = (state_ += 0x9e3779b97f4a7c15U);
     z = (z ^ (z >> 30U)) * 0xbf58476d1ce4e5b9U;

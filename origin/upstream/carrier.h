@@ -11,32 +11,32 @@
 
 namespace meridian::upstream {
 
-// How an exchange failed.
+// Describes a failed request/response exchange with an origin.
 struct ExchangeFailure {
-  // Only HTTP/2 can tell that the origin has done nothing for a request (RFC 9113 section 8.7).
+  // Whether the origin processed the request. Only HTTP/2 can guarantee that it did not (RFC 9113 section
+  // 8.7).
   enum class Processing : std::uint8_t {
     kUnknown,
-    kNotReceived,     // none: the connection was ending
-    kRefused,         // none: the origin has refused the stream
-    kMaybeProcessed,  // perhaps all: the origin has reset the stream, and the connection is well
+    kNotReceived,     // not processed: the connection was closing
+    kRefused,         // not processed: the origin refused the stream
+    kMaybeProcessed,  // possibly processed: the origin reset the stream on a healthy connection
   };
   Error error;
-  bool response_begun = false;  // any byte of a response came
+  bool response_begun = false;  // at least one response byte was received
   Processing processing = Processing::kUnknown;
 };
 
-// Receives the events of an exchange. Every call but on_lines_dropped(), on_informational(), on_head(),
-// on_body() and on_request_progress() ends it, and is the last thing that the carrier does. The carrier may
-// be destroyed or used again inside any of them.
+// Receives the events of an upstream exchange. on_complete(), on_failed() and on_switched() end the exchange
+// and are the transport's last action. The transport may be destroyed or reused inside these callbacks.
 class ExchangeCallbacks {
  public:
-  // A head that is about to be handed on had lines that are no fields, and is without them. The carrier may
-  // not be destroyed inside this call.
+  // Called before a response head from which `count` malformed header lines were removed. Must not destroy
+  // the transport.
   virtual void on_header_lines_dropped(std::size_t count) = 0;
   virtual void on_informational(const http::ResponseHead& head) = 0;
   virtual void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) = 0;
   virtual void on_body(SharedBytes bytes) = 0;
-  // `reusable`: the carrier may serve another exchange.
+  // Called when the response is complete. `reusable` is true if the connection can serve another exchange.
   virtual void on_complete(const http::FieldList& trailers, bool reusable) = 0;
   virtual void on_failed(ExchangeFailure failure) = 0;
   virtual void on_protocol_switched(const http::ResponseHead& head, SharedBytes early) = 0;
@@ -51,42 +51,42 @@ struct ExchangeTimeouts {
   std::int64_t between_bytes_ms = 0;
 };
 
-// Carries one exchange with an origin: a connection of HTTP/1.1, or a stream of HTTP/2. On one loop;
-// destroying it ends the exchange.
+// Transport for one exchange with an origin: an HTTP/1.1 connection or an HTTP/2 stream. Used on one event
+// loop; destroying it cancels the exchange.
 class ExchangeTransport {
  public:
   struct Exchange {
     ExchangeCallbacks* callbacks = nullptr;
     OutgoingRequest* request = nullptr;
-    bool is_head_request = false;  // the request is HEAD
-    bool upgrade = false;          // a 101 is accepted
+    bool is_head_request = false;  // the request method is HEAD
+    bool upgrade = false;          // whether a 101 response is accepted
     ExchangeTimeouts timeouts;
-    // More interim responses than this before one response are an attack or a fault.
+    // Maximum number of 1xx responses before the final response. More indicate an attack or a bug.
     unsigned interim_responses = 32;
-    // These two count in HTTP/2 alone; see Request.
+    // The next two fields apply to HTTP/2 only; see Request.
     bool takes_trailers = false;
     std::optional<GrpcCall> call = {};
   };
   virtual ~ExchangeTransport() = default;
-  // Sends the available part of the request. Calls no handler.
+  // Starts the exchange and sends the available part of the request. Invokes no callbacks.
   virtual void begin(const Exchange& exchange) = 0;
-  // Call this when more of the request can be sent. Calls no handler.
+  // Sends newly available request data. Invokes no callbacks.
   virtual void send_more() = 0;
-  // Between pause() and resume() on_body() is not called, and the origin is made to wait.
+  // Suspends on_body() callbacks until resume(), applying backpressure to the origin.
   virtual void pause() = 0;
   virtual void resume() = 0;
 };
 
-// The Content-Length of a head, if it is a number.
+// Returns the Content-Length, or nullopt if it is missing or not a number.
 std::optional<std::uint64_t> declared_content_length(const http::ResponseHead& head);
-// Server-sent events are silent for as long as nothing happens.
+// Returns true for server-sent events, which may be idle indefinitely.
 bool is_event_stream(const http::ResponseHead& head);
 
-// One deadline is always enough: for the origin to take more of the request, for the first byte behind the
-// whole request, or between two pieces of the response. Returns nullopt while the edge itself waits for the
-// request's body, so the origin owes it nothing.
+// Returns the timeout that currently applies: for the origin to read more of the request, to send the first
+// response byte, or to send the next bytes. Returns nullopt while the edge is waiting for the client's
+// request body.
 std::optional<std::int64_t> current_timeout_ms(const ExchangeTransport::Exchange& exchange, bool has_head);
-// The origin's fault, in words, when that time has passed.
+// Returns the error message for an expired time_to_wait_ms() timeout.
 const char* timeout_reason(const ExchangeTransport::Exchange& exchange, bool has_head);
 
 }  // namespace meridian::upstream

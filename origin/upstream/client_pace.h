@@ -8,16 +8,18 @@
 
 namespace meridian::upstream {
 
-// Measures how fast the client of an exchange sends or reads, and offers the exchange's slot to waiting
-// requests while the client is slow. On one loop.
+// Measures how fast the client of an exchange sends or reads. While the client is slow, waiting requests may
+// preempt the exchange's concurrency slot. Used on one event loop.
 class SlowClientDetector {
  public:
-  // The length of one measurement. The kernel moves bytes in bursts, so that a shorter one would be wrong.
+  // Length of one measurement period. The kernel transfers bytes in bursts, so a shorter period would be
+  // inaccurate.
   static constexpr std::int64_t kPeriodMs = 3000;
 
   void begin_period() { bytes_ = 0; }
   void count_bytes(std::size_t bytes) { bytes_ += bytes; }
-  // `waits`: the exchange is waiting for the client now.
+  // Ends the period and marks the slot as preemptible if the client was slow. `waits` is true if the exchange
+  // is blocked on the client.
   void end_period(bool waits, WorkerGroupState& core, SharedTarget& target, PreemptibleRequest& holder) {
     if (!waits || bytes_ >= core.options().slow_client_bytes * kPeriodMs / 1000)
       cancel_slot_offer();
@@ -27,7 +29,7 @@ class SlowClientDetector {
   void cancel_slot_offer() { offer_ = PreemptibleSlot(); }
 
  private:
-  std::uint64_t bytes_ = 0;  // of either body
+  std::uint64_t bytes_ = 0;  // request and response body bytes in this period
   PreemptibleSlot offer_;
 };
 

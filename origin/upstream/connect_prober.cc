@@ -5,7 +5,7 @@
 namespace meridian::upstream {
 namespace {
 
-// A fault that has lasted this long is probed less often.
+// An outage that has lasted this long is probed less often.
 constexpr std::int64_t kLongFaultMs = 60'000;
 constexpr std::int64_t kLongFaultRetryMs = 5000;
 

@@ -10,8 +10,8 @@
 
 namespace meridian::upstream {
 
-// Connects to all targets of a group, again and again until one of them accepts, and records the results in
-// the group's Reachability. Sends no request. On one loop; destroying it cancels.
+// Repeatedly connects to all targets of a group until a target accepts, and records the results in the
+// group's Reachability. Sends no requests. Used on one event loop; destroying it cancels.
 class ConnectProber {
  public:
   // `core` must outlive the prober.

@@ -10,10 +10,10 @@
 namespace meridian::upstream {
 namespace {
 
-// Between two other events of the loop one connection reads this often at most.
+// Maximum reads per connection in one event loop iteration.
 constexpr int kMaxReadsPerEvent = 4;
 
-// The seconds of "timeout=5, max=100".
+// Parses a Keep-Alive value such as "timeout=5, max=100" and returns the timeout in milliseconds.
 std::optional<std::int64_t> keep_alive_timeout_ms(std::string_view value) {
   std::optional<std::int64_t> found;
   http::for_each_member(value, [&found](std::string_view member) {
@@ -29,7 +29,7 @@ std::optional<std::int64_t> keep_alive_timeout_ms(std::string_view value) {
   return found;
 }
 
-// A server of HTTP/2 begins with a SETTINGS frame, whatever it is sent.
+// Detects an HTTP/2-only server, which sends a SETTINGS frame first regardless of the request.
 bool begins_with_settings(std::string_view bytes) {
   return bytes.size() > 3 && bytes[0] == '\0' && bytes[1] == '\0' && bytes[3] == '\4';
 }
@@ -61,7 +61,7 @@ void Connection::begin(const Exchange& exchange) {
 void Connection::send_more() {
   if (phase_ == Phase::kIdle) return;
   if (batched_.can_batch() && !is_full_ && !exchange_.request->unsent_head().empty()) {
-    return batched_.schedule();  // on_sent() goes on
+    return batched_.schedule();  // continues in on_sent()
   }
   exchange_.request->record_write_result(batched_.cancel());
   exchange_.request->flush(*stream_);
@@ -82,7 +82,7 @@ void Connection::update_poll_events() {
   stream_->set_interest(!paused_, blocked && !batched_.scheduled());
 }
 
-// While the reader of the response pauses, the origin owes us nothing.
+// Arms the response timeout, or cancels it while reading is paused.
 void Connection::update_timeout() {
   const bool has_head = phase_ != Phase::kHead;
   const std::optional<std::int64_t> wait_ms = current_timeout_ms(exchange_, has_head);
@@ -164,7 +164,7 @@ void Connection::on_deadline() {
 
 void Connection::on_eof_or_error(const IoResult& result) {
   const bool clean = result.kind == IoResult::Kind::kEof;
-  // Only the end that was meant can end such a body (RFC 9112 section 9.8).
+  // Only a clean EOF completes a close-delimited body (RFC 9112 section 9.8).
   if (clean && phase_ == Phase::kUntilClose) return complete(http::FieldList());
   if (!received_) {
     fail(ErrorCode::kClosed,
@@ -176,7 +176,7 @@ void Connection::on_eof_or_error(const IoResult& result) {
   }
 }
 
-// --- the block that is read into
+// --- Read buffer management
 
 void Connection::ensure_read_buffer() {
   if (!read_buffer_.block) {
@@ -191,14 +191,14 @@ void Connection::ensure_read_buffer() {
     return;
   }
   if (read_buffer_.free_bytes() >= ReadBufferPool::kMinFreeBytes) return;
-  // Only unfinished framing is ever unread here, so there is little to move.
+  // Only incomplete framing is ever left unparsed here, so the copy is small.
   ReadBuffer larger{Block::allocate(std::max(ReadBufferPool::kBlockBytes, 2 * unread.size())), unread.size()};
   std::memcpy(larger.block->data(), unread.data(), unread.size());
   read_buffer_ = std::move(larger);
   begin_ = 0;
 }
 
-// In place of the first unread bytes, in a block of its own.
+// Replaces the first `instead_of` unparsed bytes with `head`, in a new buffer.
 void Connection::replace_buffered_head(std::string_view head, std::size_t instead_of) {
   const std::string_view rest = unparsed_bytes().substr(instead_of);
   const std::size_t size = head.size() + rest.size();
@@ -209,7 +209,8 @@ void Connection::replace_buffered_head(std::string_view head, std::size_t instea
   begin_ = 0;
 }
 
-// In the middle of a body the block stays here, so that a large body lies in blocks of its own.
+// Returns an empty read buffer to the pool, except in the middle of a body, so that a large body occupies its
+// own blocks.
 void Connection::release_empty_buffer() {
   if (!read_buffer_.block || !unparsed_bytes().empty()) return;
   if (phase_ != Phase::kIdle && phase_ != Phase::kHead) return;
@@ -218,7 +219,7 @@ void Connection::release_empty_buffer() {
   begin_ = 0;
 }
 
-// --- the response
+// --- Response parsing
 
 Connection::Flow Connection::parse_buffered() {
   bool progress = true;
@@ -244,7 +245,7 @@ Connection::Flow Connection::parse_step(bool& progress) {
   return Flow::kContinue;
 }
 
-// Applications break the grammar of heads in ways that every other proxy takes.
+// Repairs common syntax errors in a response head, which other proxies also tolerate.
 void Connection::repair_response_head(http::ParseResult& parsed) {
   std::string text;
   const http::HeadRepairResult mended = http::repair_response_head(unparsed_bytes(), parsed, limits_, text);
@@ -272,7 +273,7 @@ Connection::Flow Connection::read_head(bool& progress) {
   return handle_final_head();
 }
 
-// The head outlives the call even if the user drops us in it.
+// Delivers a 1xx response. The head stays valid even if the callback destroys this connection.
 Connection::Flow Connection::handle_informational() {
   if (++informational_ > exchange_.interim_responses)
     return fail(ErrorCode::kTooLarge, "sent too many interim responses");
@@ -307,7 +308,7 @@ Connection::Flow Connection::handle_final_head() {
                 "sent a response whose length is ambiguous: " + std::string(framed.reason));
   }
   using Kind = http::Framing::Kind;
-  // A 204 that announces a body may bring it later, where the next response is expected.
+  // A 204 that declares a body may send it later, where it would be parsed as the next response.
   const bool has_stray_body =
       head_.status == 204 && (framing.length > 0 || head_.fields.has(http::FieldId::kTransferEncoding));
   keep_alive_ = framing.keep_alive && framing.kind != Kind::kUntilClose && !has_stray_body;
@@ -325,7 +326,7 @@ Connection::Flow Connection::handle_final_head() {
     const DestructionGuard::Scope scope(life_);
     std::optional<std::uint64_t> length;
     if (framing.kind == Kind::kLength) length = framing.length;
-    // An answer to HEAD announces what a GET would send (RFC 9110 section 8.6).
+    // A response to HEAD declares the length that a GET would return (RFC 9110 section 8.6).
     else if (framing.kind == Kind::kNone)
       length = declared_content_length(head);
     exchange_.callbacks->on_head(head, length, no_body);
@@ -381,8 +382,7 @@ Connection::Flow Connection::deliver_body(std::string_view bytes) {
 void Connection::complete(const http::FieldList& trailers) {
   const http::FieldList kept = trailers;
   const Ref<Block> keep = kept.empty() ? Ref<Block>() : read_buffer_.block;
-  // After unexpected bytes, or a request that was not sent completely, the connection cannot be trusted any
-  // more.
+  // Do not reuse the connection after unexpected bytes or an incompletely sent request.
   const bool reusable = keep_alive_ && unparsed_bytes().empty() &&
                         exchange_.request->progress() == OutgoingRequest::Progress::kAllSent;
   ExchangeCallbacks* user = exchange_.callbacks;

@@ -18,8 +18,8 @@ namespace meridian::upstream {
 
 class Connection;
 
-// Called when an idle connection can no longer be used: its peer has closed it or sent unexpected bytes, or
-// it was idle for too long. The owner destroys it.
+// Owner of idle connections. Notified when a connection becomes unusable (closed by the peer, unexpected
+// bytes, or idle timeout), and must then destroy it.
 class IdleConnectionOwner {
  public:
   virtual void on_connection_unusable(Connection& connection) = 0;
@@ -28,9 +28,8 @@ class IdleConnectionOwner {
   ~IdleConnectionOwner() = default;
 };
 
-// The client's end of one HTTP/1.1 connection to an origin: one exchange at a time, then idle. Parses what
-// comes in the block that it was read into and hands the body on as slices of that. Owns its stream; on one
-// loop.
+// A client-side HTTP/1.1 connection to an origin, running one exchange at a time. Parses responses in place
+// and delivers the body as zero-copy views of the read buffer. Owns its stream; used on one event loop.
 class Connection final : public ExchangeTransport, private StreamHandler, private BatchedSend::Owner {
  public:
   Connection(EventLoop& loop, ReadBufferPool& blocks, std::unique_ptr<Stream> stream,
@@ -43,18 +42,19 @@ class Connection final : public ExchangeTransport, private StreamHandler, privat
   void pause() override;
   void resume() override;
   void go_idle(IdleConnectionOwner& owner, std::int64_t timeout_ms);
-  // Whether the peer has sent data or disconnected while the connection was idle; costs a system call.
+  // Returns true if the peer sent data or disconnected while the connection was idle. Costs a system call.
   bool stale() const { return stream_->stale(); }
 
   Stream& stream() { return *stream_; }
-  // After on_switched().
+  // Releases the underlying stream to the caller. Call after on_switched().
   std::unique_ptr<Stream> release_stream();
-  // The last response's Keep-Alive timeout, if it named one.
+  // Returns the Keep-Alive timeout of the last response, if it had that header.
   std::optional<std::int64_t> keep_alive_ms() const { return keep_alive_ms_; }
 
  private:
   enum class Phase : std::uint8_t { kIdle, kHead, kLength, kUntilClose, kChunked };
-  enum class Flow : std::uint8_t { kContinue, kStop };  // kStop: touch nothing more
+  // After kStop, `this` may be destroyed and must not be used.
+  enum class Flow : std::uint8_t { kContinue, kStop };
 
   void on_readable() override;
   void on_writable() override;
@@ -91,8 +91,8 @@ class Connection final : public ExchangeTransport, private StreamHandler, privat
   ReadBufferPool& blocks_;
   std::unique_ptr<Stream> stream_;
   const http::HeadLimits& limits_;
-  BatchedSend batched_;   // of the request's head
-  bool is_full_ = false;  // the stream took nothing of it
+  BatchedSend batched_;   // batched write of the request head
+  bool is_full_ = false;  // the last batched write would have blocked
   Timer deadline_;
   DeferredCall resumed_;
   Exchange exchange_;
@@ -100,13 +100,13 @@ class Connection final : public ExchangeTransport, private StreamHandler, privat
   Phase phase_ = Phase::kIdle;
   bool paused_ = false;
   bool keep_alive_ = false;
-  bool received_ = false;  // any byte in this exchange
+  bool received_ = false;  // at least one byte was received in this exchange
   unsigned informational_ = 0;
-  std::uint64_t left_ = 0;     // of a body with a length
-  bool event_stream_ = false;  // the response is one: it may be silent
+  std::uint64_t left_ = 0;     // remaining bytes of a body with Content-Length
+  bool event_stream_ = false;  // the response is an event stream, so no read timeout applies
   std::optional<std::int64_t> keep_alive_ms_;
-  ReadBuffer read_buffer_;  // empty while nothing is unread
-  std::size_t begin_ = 0;   // the first unread byte; the last is before room_.used
+  ReadBuffer read_buffer_;  // read buffer; released while there is nothing to parse
+  std::size_t begin_ = 0;   // offset of the first unparsed byte; the data ends at `room_`.used
   http::ResponseHead head_;
   http::ChunkDecoder chunks_;
   DestructionGuard life_;

@@ -7,11 +7,13 @@
 
 namespace meridian::upstream {
 
-// Chooses the lane of one fetch. A connection of HTTP/2 has as many requests in the main lane as a browser
-// has connections of HTTP/1.1; its other requests use the side lane. On one loop.
+// Chooses the origin connection class for one fetch. An HTTP/2 client connection may run as many fetches on
+// the main connections as a browser opens HTTP/1.1 connections; further fetches use the reserved connections.
+// Used on one event loop.
 class ClientFetchQuota {
  public:
-  // Requests in the main lane, by Request::client_connection. Must outlive its shares.
+  // Fetches on the main connections, by Request::client_connection. Must outlive the objects that refer to
+  // it.
   using Counts = std::unordered_map<std::uint64_t, unsigned>;
   static constexpr unsigned kMaxInMainLane = 6;
 
@@ -35,7 +37,7 @@ class ClientFetchQuota {
 
  private:
   Counts& counts_;
-  std::uint64_t counted_ = 0;  // the connection; 0: this share is not counted
+  std::uint64_t counted_ = 0;  // client connection that this fetch is counted for; 0 if not counted
   QueueClass lane_ = QueueClass::kMain;
 };
 

@@ -9,15 +9,15 @@
 
 namespace meridian::upstream {
 
-// Classifies a failure to connect. An address that the operator has forbidden is no fault of the path.
+// Classifies a connect failure. An address forbidden by the operator is not a network path fault.
 inline NetworkPathFault classify_connect_error(const Error& error) {
   const bool is_forbidden = error.code == ErrorCode::kRefused && !error.retryable;
   return error.source == ErrorSource::kOrigin && !is_forbidden ? NetworkPathFault::kNoConnection
                                                                : NetworkPathFault::kNone;
 }
 
-// One new connection to a target: resolves its name, then connects to the first of its addresses that accepts
-// (connect_any), all within one deadline. On one loop; destroying it cancels.
+// Opens one connection to a target: resolves its name, then connects to the first address that accepts
+// (connect_any), all within one deadline. Used on one event loop; destroying it cancels.
 class Connector {
  public:
   using Done = std::function<void(Result<std::unique_ptr<Stream>>)>;
@@ -45,7 +45,7 @@ class Connector {
   const SocketAddress source_;
   Done done_;
   Timer deadline_;
-  DeferredCall soon_;  // an answer that was known at once
+  DeferredCall soon_;  // defers open(), because the resolver may call back synchronously
   bool is_resolved_ = false;
   bool has_tried_address_ = false;
   std::vector<SocketAddress> addresses_;

@@ -7,7 +7,7 @@
 namespace meridian::upstream {
 namespace {
 
-// The handle that a worker holds; the fetches share the core behind it.
+// A worker's handle to an upstream group. Running fetches share ownership of its GroupCore.
 class WorkerGroup final : public UpstreamGroup {
  public:
   WorkerGroup(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedGroup> shared)
@@ -30,7 +30,7 @@ class WorkerGroup final : public UpstreamGroup {
 
  private:
   const std::shared_ptr<WorkerGroupState> core_;
-  std::unique_ptr<ConnectProber> prober_;  // made when it is first needed
+  std::unique_ptr<ConnectProber> prober_;  // created on first use
 };
 
 }  // namespace

@@ -5,7 +5,7 @@
 namespace meridian::upstream {
 namespace {
 
-// More spare strings than this, or larger ones, are not worth their memory.
+// Limits on the number and size of spare request head buffers kept for reuse.
 constexpr std::size_t kHeadMemoryMax = 64;
 constexpr std::size_t kHeadMemoryBytes = 16 * 1024;
 
@@ -49,8 +49,9 @@ void WorkerGroupState::add_candidates(Rank rank, Health health, const std::vecto
   }
 }
 
-// All targets that came back together take part in the same choices: otherwise several of them would get more
-// than their share between them. With consistent hashing a key stays where it is.
+// Returns true if a target in slow start is eligible for this selection. All targets use the same draw, so
+// that several recovering together do not exceed their share. With consistent hashing, the draw depends only
+// on the key.
 bool WorkerGroupState::passes_slow_start(const SharedTarget& target) {
   const double share = target.slow_start_share(loop_.now_ms());
   if (share >= 1) return true;
@@ -79,7 +80,7 @@ void WorkerGroupState::collect_any_candidates(const std::vector<std::size_t>& tr
   if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kAny, tried);
 }
 
-// The position in candidates_, which is not empty.
+// Returns the index of the selected entry in `candidates_`, which must not be empty.
 std::size_t WorkerGroupState::pick_candidate(std::uint64_t hash) {
   return candidates_.size() == 1 ? 0 : balance_->pick(candidates_, hash, random_.next());
 }
@@ -104,7 +105,8 @@ std::optional<TargetChoice> WorkerGroupState::choose_target(const SelectionInput
     collect_best_candidates(tried, input.path);
   }
   if (candidates_.empty() && input.last_unreachable && options().last_resort) {
-    // A target whose breaker is open may be back, while the one that was tried is certainly away.
+    // A target with an open breaker may have recovered, whereas the previous target is known to be
+    // unreachable.
     collect_any_candidates(tried);
     if (!candidates_.empty())
       return TargetChoice{candidates_[pick_candidate(input.hash)].index,
@@ -116,16 +118,16 @@ std::optional<TargetChoice> WorkerGroupState::choose_target(const SelectionInput
     const std::size_t index = candidates_[at].index;
     const CircuitBreaker::Admission pass = shared_->target(index).breaker().try_admit(loop_.now_ms());
     if (pass != CircuitBreaker::Admission::kRefused) return TargetChoice{index, pass};
-    // Another worker took the trial in between.
+    // Another worker claimed the breaker's half-open trial in the meantime.
     candidates_.erase(candidates_.begin() + static_cast<std::ptrdiff_t>(at));
   }
   if (!options().last_resort) return std::nullopt;
-  // A breaker is a guess too: one URL that fails opens it for all others. It may move requests to another
-  // target, and never take the last one away.
+  // A single failing URL can open a breaker for all URLs, so breakers may divert requests but never exclude
+  // the last target.
   collect_any_candidates(tried);
   if (candidates_.empty()) collect_any_candidates({});
   if (candidates_.empty()) {
-    // The last server that was up has gone down just now.
+    // The last healthy server went down during this selection.
     skips_down_targets_ = false;
     collect_any_candidates({});
   }
@@ -158,7 +160,8 @@ void WorkerGroupState::probe(std::size_t target) {
   prober->start();
 }
 
-// Idle connections may not survive the outage. The probe is taken over if its worker has dropped the group.
+// Closes idle connections to unreachable targets, which may not survive the outage. Takes over probing if the
+// probing worker has dropped the group.
 void WorkerGroupState::handle_unreachable() {
   for (std::size_t i = 0; i < shared_->size(); ++i) {
     if (!shared_->target(i).reachability().is_unreachable()) continue;

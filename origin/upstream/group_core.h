@@ -18,14 +18,14 @@
 
 namespace meridian::upstream {
 
-// A chosen target, which its breaker allows.
+// The target selected for an attempt, and how its circuit breaker admitted the request.
 struct TargetChoice {
   std::size_t target = 0;
   CircuitBreaker::Admission pass = CircuitBreaker::Admission::kNormal;
 };
 
-// One worker's part of a group: idle connections, and memory that fetches reuse. Held by the Group and by
-// each running fetch, so that fetches outlive a group that was replaced. On one loop.
+// One worker's state for an upstream group: idle connections and reusable buffers. Shared by the Group and
+// each running fetch, so that fetches can outlive a replaced group. Used on one event loop.
 class WorkerGroupState {
  public:
   WorkerGroupState(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedGroup> shared);
@@ -38,48 +38,48 @@ class WorkerGroupState {
   Random& random() { return random_; }
   ClientFetchQuota::Counts& client_fetch_counts() { return client_fetch_counts_; }
 
-  // A request's inputs to the choice of its target.
+  // The request properties that affect target selection.
   struct SelectionInput {
-    std::uint64_t hash = 0;         // for consistent hashing
-    std::uint64_t path = 0;         // see SharedGroup::judges_path()
-    bool last_unreachable = false;  // the last target that was tried cannot be reached
+    std::uint64_t hash = 0;         // key for consistent hashing
+    std::uint64_t path = 0;         // hash of the URL path; see SharedGroup::judges_path()
+    bool last_unreachable = false;  // the previously tried target is unreachable
   };
-  // Chooses a target for a request, and avoids those in `tried` if possible. The order is: healthy primary
-  // targets, healthy backups, any target that its breaker allows, and as a last resort any target. Healthy
-  // ones that were away until lately take part in some choices only (SharedTarget::share()). Targets that
-  // probes find down are left out, unless all are. Returns nothing only in a group without `last_resort`, if
-  // there is no such target.
+  // Selects a target, avoiding those in `tried` if possible. Prefers healthy primaries, then healthy backups,
+  // then any target that its breaker allows, and as a last resort any target. Recently recovered targets get
+  // only part of the traffic (SharedTarget::share()). Targets that fail health checks are skipped, unless all
+  // do. Returns nullopt only in a group without `last_resort`.
   std::optional<TargetChoice> choose_target(const SelectionInput& input,
                                             const std::vector<std::size_t>& tried);
 
-  // Whether there is a target to choose besides `tried` and `current`.
+  // Returns true if a target other than `tried` and `current` can be selected.
   bool has_untried_target(const std::vector<std::size_t>& tried, std::size_t current) const;
-  // The same, but the target must be neither down, nor ejected, nor behind an open breaker.
+  // Like has_other(), but the target must not be down, ejected, or behind an open circuit breaker.
   bool has_healthy_untried_target(const std::vector<std::size_t>& tried, std::size_t current) const;
   // Checks in the background whether packets reach the target; see TargetProber.
   void probe(std::size_t target);
 
   std::unique_ptr<Connection> take_idle_connection(std::size_t target) { return pools_[target]->take(); }
-  // Keeps a connection whose response is complete, or closes it: also when descriptors run short.
+  // Pools a connection whose response is complete. Closes it instead if the pool is full or file descriptors
+  // run short.
   void return_to_pool(std::size_t target, std::unique_ptr<Connection> connection);
-  // Returns false if the group is closed or descriptors run short.
+  // Returns false if the group is closed or file descriptors run short.
   bool may_pool_connection(Connection& connection) const;
-  // Only for a group with `http2`.
+  // Creates an HTTP/2 pool for the target. Requires a group with `http2`.
   std::unique_ptr<H2Pool> make_h2_pool(std::size_t target);
   H2Pool& h2_pool(std::size_t target) { return *h2_pools_[target]; }
-  // Call this when the group is destroyed. Closes the idle connections now, and the others after their
-  // exchange.
+  // Closes idle connections now, and the others after their exchange. Call when the group is destroyed.
   void close();
 
   void set_phase_histograms(std::shared_ptr<PhaseHistograms> cells) { phase_histograms_ = std::move(cells); }
-  PhaseHistograms* phase_histograms() const { return phase_histograms_.get(); }  // nullptr: nobody counts
+  // Nullptr if phase timings are not recorded.
+  PhaseHistograms* phase_histograms() const { return phase_histograms_.get(); }
 
   std::string acquire_head_buffer();
   void recycle_head_buffer(std::string memory);
 
  private:
   enum class Rank : std::uint8_t { kPrimary, kBackup };
-  // kFull: healthy, and within its share in this choice.
+  // Health required of a candidate. kFull means healthy and not skipped by slow start.
   enum class Health : std::uint8_t { kFull, kHealthy, kBreakerOnly, kAny };
   void add_candidates(Rank rank, Health health, const std::vector<std::size_t>& tried,
                       std::uint64_t path = 0);
@@ -95,15 +95,15 @@ class WorkerGroupState {
   const std::shared_ptr<SharedGroup> shared_;
   ReadBufferPool blocks_;
   ClientFetchQuota::Counts client_fetch_counts_;
-  std::vector<std::unique_ptr<IdleConnectionPool>> pools_;  // by target
-  std::vector<std::unique_ptr<H2Pool>> h2_pools_;           // the same; empty without `http2`
-  std::vector<std::unique_ptr<TargetProber>> probers_;      // by target; made on first use
+  std::vector<std::unique_ptr<IdleConnectionPool>> pools_;  // indexed by target
+  std::vector<std::unique_ptr<H2Pool>> h2_pools_;           // indexed by target; empty without `http2`
+  std::vector<std::unique_ptr<TargetProber>> probers_;      // indexed by target; created on first use
   std::unique_ptr<BalancePolicy> balance_;
   Random random_;
-  std::vector<BalanceCandidate> candidates_;  // memory for choose()
-  bool skips_down_targets_ = true;            // in the choice that is being made
-  std::uint64_t hash_ = 0;                    // of the request that it is made for
-  double draw_ = -1;                          // in [0, 1), for shares; negative: not drawn yet
+  std::vector<BalanceCandidate> candidates_;  // scratch space for choose()
+  bool skips_down_targets_ = true;  // whether the current selection skips targets that fail health checks
+  std::uint64_t hash_ = 0;          // request hash of the current selection
+  double draw_ = -1;                // slow-start random draw in [0, 1); negative until drawn
   std::shared_ptr<PhaseHistograms> phase_histograms_;
   std::vector<std::string> spare_head_buffers_;
   const int max_idle_fd_ = descriptor_limit() / 8 * 7;

@@ -5,7 +5,7 @@
 namespace meridian::upstream {
 namespace {
 
-// A flag for compression, and the length of the message in four bytes.
+// gRPC message prefix: a compression flag and a four-byte length.
 constexpr std::size_t kMessagePrefixBytes = 5;
 
 }  // namespace
@@ -13,7 +13,7 @@ constexpr std::size_t kMessagePrefixBytes = 5;
 std::string grpc_health_request_body(std::string_view service) {
   std::string message;
   if (!service.empty()) {
-    message += '\x0a';  // field 1, with a length
+    message += '\x0a';  // protobuf field 1, length-delimited
     std::size_t length = service.size();
     for (; length >= 0x80; length >>= 7U) message += static_cast<char>((length & 0x7fU) | 0x80U);
     message += static_cast<char>(length);
@@ -24,7 +24,8 @@ std::string grpc_health_request_body(std::string_view service) {
   return body + message;
 }
 
-// Field 1 has the number 1. The question offers no compression.
+// SERVING is protobuf field 1 with value 1. The response is uncompressed because the request offers no
+// compression.
 bool is_grpc_status_serving(std::string_view body) {
   return body.size() > kMessagePrefixBytes && body[0] == '\0' &&
          body.substr(kMessagePrefixBytes).starts_with("\x08\x01");

@@ -8,9 +8,9 @@ namespace meridian::upstream {
 
 inline constexpr std::string_view kGrpcHealthPath = "/grpc.health.v1.Health/Check";
 
-// The body of a call that asks about this service. Empty: about the whole server.
+// Returns the request body of a health check for `service`. An empty name checks the whole server.
 std::string grpc_health_request_body(std::string_view service);
-// Whether the body of the answer says SERVING.
+// Returns true if the response body reports SERVING.
 bool is_grpc_status_serving(std::string_view body);
 
 }  // namespace meridian::upstream

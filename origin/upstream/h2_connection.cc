@@ -11,15 +11,15 @@ namespace meridian::upstream {
 namespace {
 
 constexpr std::size_t kConnectionWindowBytes = std::size_t{1} << 30U;
-// So much of requests' bodies waits for the socket at most.
+// Maximum request body bytes buffered for the socket.
 constexpr std::size_t kUnsentBodyBytes = 64 * 1024;
-// With more than this unsent the origin does not read, and gets no further streams.
+// With more unsent bytes than this, the origin is not reading and gets no new streams.
 constexpr std::size_t kCloggedBytes = 4 * kUnsentBodyBytes;
-// An origin that makes the edge answer frames, and does not read, loses its connection at this size.
+// Close the connection at this many unsent bytes: the origin triggers reply frames but does not read them.
 constexpr std::size_t kMaxUnsentBytes = std::size_t{8} << 20U;
-// Between two other events of the loop one connection reads this often at most.
+// Maximum reads per connection in one event loop iteration.
 constexpr int kMaxH2ReadsPerEvent = 8;
-// A stream's window grows until the path could carry a gigabit a second.
+// Stream windows grow up to the bandwidth-delay product at 1 Gbit/s.
 constexpr std::int64_t kBytesPerUs = 125;
 
 Error broke_protocol(std::string_view how) {
@@ -62,7 +62,7 @@ H2Connection::H2Connection(const Context& setting, std::unique_ptr<Stream> strea
   deferred_flush_.schedule();
 }
 
-// --- room for streams
+// --- Stream capacity
 
 std::uint32_t H2Connection::remote_setting(nghttp2_settings_id id) const {
   return nghttp2_session_get_remote_settings(session_.get(), id);
@@ -80,7 +80,8 @@ bool H2Connection::can_open_stream() const {
          nghttp2_session_check_request_allowed(session_.get()) != 0;
 }
 
-// Near origins need no large windows, and a slow client holds as much memory as its window is large.
+// Limits the stream window by the RTT, because a slow client pins a full window of memory and nearby origins
+// need little.
 std::size_t H2Connection::max_window_bytes() const {
   const auto path_bytes = static_cast<std::uint64_t>(round_trip_us_.value_or(0) * kBytesPerUs);
   return static_cast<std::size_t>(std::min(path_bytes, options().window_bytes));
@@ -93,11 +94,11 @@ void H2Connection::attach(H2Stream& stream) {
 
 void H2Connection::detach(H2Stream& stream, bool is_unanswered) {
   std::erase(streams_, &stream);
-  // The origin still has the stream.
+  // Reset the stream if it is still open at the origin.
   if (find(stream.id()) != nullptr) {
     stream_entries_[stream.id()]->stream = nullptr;
     nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, stream.id(), NGHTTP2_CANCEL);
-    // Servers limit how often they answer probes.
+    // Probe only after a period of silence, because servers rate-limit their replies to probes.
     if (is_unanswered && loop().now_ms() - last_read_ms_ >= options().connect_timeout_ms)
       send_liveness_probe();
   }
@@ -110,7 +111,7 @@ H2Stream* H2Connection::find(std::int32_t id) const {
   return found == stream_entries_.end() ? nullptr : found->second->stream;
 }
 
-// --- sending
+// --- Sending
 
 std::int32_t H2Connection::submit(H2Stream& stream, const http::h2::HeaderNvList& fields, bool has_body) {
   auto entry = std::make_unique<StreamEntry>();
@@ -155,14 +156,14 @@ void H2Connection::on_frame_sent(const nghttp2_frame& frame) {
   if (stream != nullptr) stream->on_head_sent();
 }
 
-// Writes what all streams have submitted in this turn, and then tells the owner what has changed.
+// Writes the frames submitted in this event loop iteration, then notifies the owner of state changes.
 void H2Connection::flush_and_notify() {
   IoResult::Kind written = IoResult::Kind::kOk;
   for (bool has_more = !is_unwritable_; has_more && written == IoResult::Kind::kOk;) {
     has_more = session_.serialize_frames(kUnsentBodyBytes);
     written = session_.write(*stream_);
   }
-  // Responses may still wait to be read; the end of the connection follows them.
+  // Keep reading after a write error, because responses may still be buffered before the EOF.
   is_unwritable_ = is_unwritable_ || written == IoResult::Kind::kError;
   stream_->set_interest(true, written == IoResult::Kind::kWouldBlock);
   if (fault_) return close_with_error(is_ready_ ? Error(*fault_) : speaks_no_http2());
@@ -190,7 +191,7 @@ void H2Connection::send_goaway() {
   session_.write(*stream_);
 }
 
-// --- receiving
+// --- Receiving
 
 void H2Connection::on_readable() {
   ReadBuffer buffer = context_.blocks.acquire();
@@ -242,7 +243,7 @@ void H2Connection::on_frame(const nghttp2_frame& frame) {
   const bool is_reset = frame.hd.type == NGHTTP2_RST_STREAM;
   const bool is_last = (frame.hd.type == NGHTTP2_HEADERS || frame.hd.type == NGHTTP2_DATA) &&
                        (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-  // The stream is over for both sides, and needs no reset of ours.
+  // The stream is closed in both directions, so no RST_STREAM is needed.
   if (is_reset ||
       (is_last && nghttp2_session_get_stream_local_close(session_.get(), frame.hd.stream_id) == 1))
     stream_entries_[frame.hd.stream_id]->stream = nullptr;
@@ -250,13 +251,13 @@ void H2Connection::on_frame(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_DATA && is_last) stream->on_data_end();
   if (!is_reset) return;
   const std::uint32_t code = frame.rst_stream.error_code;
-  // Node resets every new stream like this while a large response waits for a slow client.
+  // Node.js resets every new stream with this code while a large response waits for a slow client.
   is_overloaded_ = is_overloaded_ || code == NGHTTP2_ENHANCE_YOUR_CALM;
   stream->fail(closed_because(std::string("reset the stream with ") + nghttp2_http2_strerror(code)),
                work_before_reset(code));
 }
 
-// A stream that is still here lies behind the last one of a GOAWAY, or nghttp2 has reset it.
+// A stream that is still attached here was above the last stream ID of a GOAWAY, or was reset by nghttp2.
 void H2Connection::on_stream_closed(std::int32_t id, std::uint32_t error_code) {
   H2Stream* const stream = find(id);
   stream_entries_.erase(id);
@@ -269,7 +270,7 @@ void H2Connection::on_stream_closed(std::int32_t id, std::uint32_t error_code) {
                   std::string("sent a malformed response: ") + nghttp2_http2_strerror(error_code)});
 }
 
-// --- silence and the end
+// --- Timeouts and shutdown
 
 void H2Connection::send_liveness_probe() {
   if (probed_us_) return;
@@ -279,7 +280,7 @@ void H2Connection::send_liveness_probe() {
   deferred_flush_.schedule();
 }
 
-// From now on.
+// Restarts the probe, idle or read timeout, whichever applies.
 void H2Connection::restart_timeout() {
   const GroupOptions& group = options();
   timer_.arm(probed_us_         ? std::max(group.first_byte_timeout_ms, group.between_bytes_timeout_ms)

@@ -21,27 +21,26 @@ namespace meridian::upstream {
 class H2Connection;
 class H2Stream;
 
-// Each call is the last thing that the connection does, and may destroy it.
+// Callbacks from an H2Connection to its owner. Each is the connection's last action and may destroy it.
 class H2ConnectionOwner {
  public:
-  // The origin has confirmed the settings, and the connection has room for a stream.
+  // Called when the origin has acknowledged the SETTINGS and the connection can accept a stream.
   virtual void on_ready(H2Connection& connection) = 0;
-  // The last stream has left.
+  // Called when the last stream has detached.
   virtual void on_idle(H2Connection& connection) = 0;
-  // The connection can no longer be used, and has no streams left.
+  // Called when the connection is unusable and has no streams left.
   virtual void on_connection_closed(H2Connection& connection, const Error& why) = 0;
 
  protected:
   ~H2ConnectionOwner() = default;
 };
 
-// The client's end of one HTTP/2 connection to an origin (RFC 9113). The connection always reads, and its own
-// window is always open: only the windows of single streams make the origin wait. On one loop; it outlives
-// its streams.
+// A client-side HTTP/2 connection to an origin (RFC 9113). It always reads and keeps the connection window
+// open; only stream windows apply backpressure. Used on one event loop; outlives its streams.
 //
-// A connection that has died silently would swallow every further request. So a silent connection with
-// streams probes the origin, and does so sooner when a stream is given up. The probe is an empty SETTINGS
-// frame, which needs an answer as PING does: servers of gRPC close connections that send PINGs too often.
+// A silently dead connection would lose every further request, so a silent connection with open streams
+// probes the origin, sooner if a stream is cancelled. The probe is an empty SETTINGS frame, which must be
+// acknowledged like a PING, because gRPC servers close connections that send too many PINGs.
 class H2Connection final : private StreamHandler, private http::h2::SessionListener {
  public:
   static constexpr std::size_t kFirstWindowBytes = 128 * 1024;
@@ -52,7 +51,7 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
     const GroupOptions& options;
     SharedTarget& target;
   };
-  // `ready_within_ms`: what is left of the time for connecting.
+  // `ready_within_ms` is the remainder of the connect timeout.
   H2Connection(const Context& setting, std::unique_ptr<Stream> stream, std::int64_t ready_within_ms,
                H2ConnectionOwner& owner);
   H2Connection(const H2Connection&) = delete;
@@ -63,25 +62,26 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   std::size_t max_streams() const;
   bool can_open_stream() const;
   const Stream& stream() const { return *stream_; }
-  // Tells the origin that no request will follow. The owner destroys the connection next.
+  // Sends GOAWAY. The owner destroys the connection next.
   void send_goaway();
 
-  // --- for its streams
+  // --- Interface for H2Stream
   EventLoop& loop() const { return context_.loop; }
   const GroupOptions& options() const { return context_.options; }
   const SharedTarget& target() const { return context_.target; }
   std::size_t max_window_bytes() const;
   std::size_t max_header_list_bytes() const { return remote_setting(NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE); }
   void attach(H2Stream& stream);
-  // `is_unanswered`: the origin owes the stream an answer.
+  // Removes a stream. `is_unanswered` is true if its request was sent but the response is incomplete.
   void detach(H2Stream& stream, bool is_unanswered);
-  // Returns the number of the stream; 0: the connection takes no more.
+  // Submits a request. Returns the stream ID, or 0 if the connection accepts no more streams.
   std::int32_t submit(H2Stream& stream, const http::h2::HeaderNvList& fields, bool has_body);
   void resume_body(std::int32_t id);
   void send_window_update(std::int32_t id, const http::h2::ReceiveWindow& window);
 
  private:
-  // Stands for a stream as long as nghttp2 knows it, which may be longer than the H2Stream lives.
+  // Per-stream state that exists as long as nghttp2 knows the stream, which may be longer than the H2Stream
+  // lives.
   struct StreamEntry final : http::h2::BodySource {
     NextChunk peek_next_chunk(std::size_t max_bytes) override;
     void move_chunk_to(std::string& output, std::size_t) override { output.append(offered); }
@@ -116,16 +116,16 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   std::vector<H2Stream*> streams_;
   http::h2::Session session_;
   const http::h2::ReceiveWindow window_;
-  std::optional<std::int64_t> probed_us_;      // when the SETTINGS went out that wait for their answer
-  std::optional<std::int64_t> round_trip_us_;  // the shortest so far
-  std::optional<Error> fault_;                 // the origin has broken the protocol
-  std::optional<std::uint32_t> goaway_;        // the origin's error code
-  std::int64_t last_read_ms_ = 0;              // when bytes last came
+  std::optional<std::int64_t> probed_us_;      // send time of the unacknowledged SETTINGS frame
+  std::optional<std::int64_t> round_trip_us_;  // minimum RTT so far
+  std::optional<Error> fault_;                 // protocol error by the origin
+  std::optional<std::uint32_t> goaway_;        // error code of the origin's GOAWAY
+  std::int64_t last_read_ms_ = 0;              // time of the last read
   bool is_ready_ = false;
   bool is_unwritable_ = false;
-  bool is_overloaded_ = false;  // as the origin says
-  bool has_emptied_ = false;    // the owner does not know yet
-  Timer timer_;                 // for getting ready, idleness, silence, or the answer to a probe
+  bool is_overloaded_ = false;  // the origin sent ENHANCE_YOUR_CALM
+  bool has_emptied_ = false;    // the last stream detached and on_idle() is still due
+  Timer timer_;                 // handshake, idle, read or probe timeout
   DeferredCall deferred_flush_;
 };
 

@@ -14,7 +14,7 @@ H2ResponseBuffer::FieldError H2ResponseBuffer::add_field(std::string_view name, 
     std::from_chars(value.data(), end, fields_.status);
     return fields_.status >= 100 ? FieldError::kNone : FieldError::kBadField;
   }
-  // The field may go on in HTTP/1.1.
+  // Validate the field, because it may be forwarded over HTTP/1.1.
   if (!http::is_token(name) || !http::is_field_value(value)) return FieldError::kBadField;
   const http::FieldId id = http::field_id(name);
   if (id == http::FieldId::kContentLength && !has_head_) std::from_chars(value.data(), end, length_);
@@ -33,7 +33,7 @@ void H2ResponseBuffer::end_fields(bool is_last) {
   heads_.push_back(std::exchange(fields_, Head()));
 }
 
-// A small response gets a small block. Without a length, the blocks grow with the body.
+// Allocates a block sized to the remaining body. If the length is unknown, blocks grow with the body.
 void H2ResponseBuffer::ensure_capacity(std::size_t bytes) {
   constexpr std::uint64_t kFirstBytes = 1024;
   if (buffer_.block && buffer_.block->unique()) buffer_.used = 0;

@@ -88,7 +88,7 @@ void H2Pool::on_connected(Result<std::unique_ptr<Stream>> stream, std::int64_t d
   open_for_waiters();
 }
 
-// Those for whom the connection was opened.
+// Fails as many waiters as the failed connection would have served.
 void H2Pool::fail_waiters(const Error& why) {
   for (std::size_t i = 0; i < expected_streams_ && !waiters_.empty(); ++i)
     waiters_.front()->give(Failure(why));

@@ -13,16 +13,16 @@
 
 namespace meridian::upstream {
 
-// One worker's HTTP/2 connections to one target. Requests fill the oldest connection first, so that those
-// which a lower load does not need become idle. Requests that find no room wait for the same new connection.
-// On one loop; the pool outlives its streams and waits.
+// One worker's HTTP/2 connections to one target. Requests use the oldest connection first, so that surplus
+// connections become idle. Requests that find no capacity share the wait for a new connection. Used on one
+// event loop; outlives its streams and waiters.
 class H2Pool final : private H2ConnectionOwner {
  public:
-  // One of the two is set.
+  // Result of wait(): exactly one of `stream` and `http1` is set.
   struct AcquiredTransport {
     std::unique_ptr<H2Stream> stream;
-    std::unique_ptr<Stream> http1;  // a new connection, on which the origin has chosen HTTP/1.1
-    std::int64_t tls_us = 0;        // how long the handshake of a new connection took
+    std::unique_ptr<Stream> http1;  // a new connection on which the origin negotiated HTTP/1.1
+    std::int64_t tls_us = 0;        // TLS handshake duration of a new connection
   };
   using Done = std::function<void(Result<AcquiredTransport>)>;
 
@@ -31,8 +31,8 @@ class H2Pool final : private H2ConnectionOwner {
   H2Pool(const H2Pool&) = delete;
   H2Pool& operator=(const H2Pool&) = delete;
 
-  // nullptr: no connection has room. `checks_idle`: an idle connection is skipped if the origin may have
-  // closed it, which costs a system call.
+  // Opens a stream on an existing connection, or returns nullptr if none has capacity. With `checks_idle`,
+  // skips idle connections that the origin may have closed, at the cost of a system call.
   std::unique_ptr<H2Stream> try_open_stream(bool checks_idle);
   // Waits for a new connection. `done` is called once, never inside wait(); it may destroy the pool.
   [[nodiscard]] std::unique_ptr<Operation> wait_for_stream(Done done);
@@ -57,7 +57,8 @@ class H2Pool final : private H2ConnectionOwner {
   std::list<std::unique_ptr<Connector>> connectors_;
   std::vector<std::unique_ptr<H2Connection>> connections_;
   std::list<Waiter*> waiters_;
-  std::size_t expected_streams_;  // of the next connection: as many as the last one took
+  // Expected stream limit of the next connection, based on the previous connection.
+  std::size_t expected_streams_;
   bool is_closed_ = false;
 };
 

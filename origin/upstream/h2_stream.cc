@@ -27,9 +27,10 @@ void H2Stream::detach_from_connection() {
     std::exchange(connection_, nullptr)->detach(*this, is_sent_ && !response_.is_complete());
 }
 
-// --- the request
+// --- Sending the request
 
-// Returns the size of the fields as SETTINGS_MAX_HEADER_LIST_SIZE counts it. `timeout` holds a value.
+// Builds the request's header list and returns its size as SETTINGS_MAX_HEADER_LIST_SIZE counts it. `timeout`
+// is storage for the grpc-timeout value.
 std::size_t H2Stream::build_header_list(std::string& timeout, http::h2::HeaderNvList& to) {
   using http::FieldId;
   constexpr http::FieldSet kOfHttp1 = {FieldId::kHost,      FieldId::kConnection, FieldId::kProxyConnection,
@@ -49,7 +50,7 @@ std::size_t H2Stream::build_header_list(std::string& timeout, http::h2::HeaderNv
   add(":path", head.path);
   add(":authority", fields.value(FieldId::kHost));
   if (exchange_.takes_trailers) add("te", "trailers");
-  // The time that the call has spent here is no longer the origin's.
+  // Deduct the time already spent at the edge from the gRPC timeout.
   if (exchange_.call && exchange_.call->deadline_ms) {
     timeout =
         http::format_grpc_timeout(std::max<std::int64_t>(*exchange_.call->deadline_ms - loop_.now_ms(), 1));
@@ -67,7 +68,7 @@ void H2Stream::begin(const Exchange& exchange) {
   if (connection_ == nullptr) return deferred_dispatch_.schedule();
   std::string timeout;
   http::h2::HeaderNvList& fields = http::h2::scratch_header_list();
-  // Some servers end the whole connection for such a request.
+  // Fail early, because some servers close the whole connection on an oversized header list.
   if (build_header_list(timeout, fields) > connection_->max_header_list_bytes()) {
     return fail({ErrorCode::kTooLarge, ErrorSource::kClient, false,
                  "the request's header is larger than the origin allows"});
@@ -94,7 +95,7 @@ OutgoingRequest::BodyPiece H2Stream::next_body_piece(std::size_t max_bytes) {
   return piece;
 }
 
-// --- the response, as it comes
+// --- Receiving the response
 
 void H2Stream::on_field(std::string_view name, std::string_view value) {
   const H2ResponseBuffer::FieldError fault = response_.add_field(name, value);
@@ -131,7 +132,7 @@ void H2Stream::on_data_end() {
 
 void H2Stream::fail(Error error, ExchangeFailure::Processing work) {
   if (!is_sent_) work = ExchangeFailure::Processing::kNotReceived;
-  // Whatever the origin says now, it has begun.
+  // Once a response has begun, the request cannot count as unprocessed, whatever the error code.
   if (response_.has_begun() || error.source != ErrorSource::kOrigin)
     work = ExchangeFailure::Processing::kUnknown;
   failure_ = ExchangeFailure{std::move(error), response_.has_begun(), work};
@@ -139,7 +140,7 @@ void H2Stream::fail(Error error, ExchangeFailure::Processing work) {
   if (exchange_.callbacks != nullptr) deferred_dispatch_.schedule();
 }
 
-// --- the response, as the user gets it
+// --- Delivering the response
 
 void H2Stream::deliver_head(const H2ResponseBuffer::Head& from) {
   http::ResponseHead head;
@@ -152,7 +153,7 @@ void H2Stream::deliver_head(const H2ResponseBuffer::Head& from) {
   update_timeout();
   const bool is_bodiless = exchange_.is_head_request || head.status == 204 || head.status == 304;
   std::optional<std::uint64_t> length = declared_content_length(head);
-  // A status of gRPC in a head goes on as it came.
+  // Forward a gRPC trailers-only response unchanged, without adding a length.
   if (!length && from.is_last && !is_bodiless && !http::parse_grpc_status(head.fields)) length = 0;
   exchange_.callbacks->on_head(head, length, from.is_last || is_bodiless);
 }
@@ -191,7 +192,7 @@ void H2Stream::resume() {
   update_timeout();
 }
 
-// --- deadlines
+// --- Timeouts
 
 void H2Stream::update_timeout() {
   std::optional<std::int64_t> wait_ms;
@@ -207,7 +208,7 @@ void H2Stream::update_timeout() {
     deadline_.cancel();
 }
 
-// A silent call is no fault of the origin.
+// An idle gRPC call does not count as an origin failure.
 void H2Stream::on_deadline() {
   if (exchange_.call) {
     return fail({ErrorCode::kTimeout, ErrorSource::kEdge, false,

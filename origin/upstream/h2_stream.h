@@ -17,12 +17,12 @@ namespace meridian::upstream {
 
 class H2Connection;
 
-// One exchange on a connection of HTTP/2. The stream holds a place on the connection until its response has
-// come or failed; destroying it earlier resets it.
+// One exchange on an HTTP/2 connection. Counts against the connection's stream limit until the response
+// completes or fails; destroying it earlier sends RST_STREAM.
 //
-// The connection only records events here. The stream tells its user later in the same turn, outside nghttp2,
-// so the user may destroy anything. While the user pauses, the stream's window stays shut, and the connection
-// goes on for the other streams.
+// The connection only records events here. Callbacks run later in the same event loop iteration, outside
+// nghttp2, so they may destroy anything. While paused, the stream's window is not replenished; other streams
+// continue.
 class H2Stream final : public ExchangeTransport {
  public:
   explicit H2Stream(H2Connection& connection);
@@ -35,8 +35,8 @@ class H2Stream final : public ExchangeTransport {
   void pause() override;
   void resume() override;
 
-  // --- for the connection; these call no user
-  std::int32_t id() const { return id_; }  // 0: not begun
+  // --- Interface for H2Connection; these functions invoke no callbacks
+  std::int32_t id() const { return id_; }  // 0 before begin()
   void on_head_sent() { is_sent_ = true; }
   OutgoingRequest::BodyPiece next_body_piece(std::size_t max_bytes);
   const std::string& request_trailers() const { return exchange_.request->trailer_block(); }
@@ -44,7 +44,8 @@ class H2Stream final : public ExchangeTransport {
   void on_fields_end(bool is_last);
   void on_data(std::string_view bytes);
   void on_data_end();
-  // Detaches the stream from its connection. The user gets the data received so far, and then the failure.
+  // Detaches the stream from its connection. The callbacks receive the data buffered so far, then the
+  // failure.
   void fail(Error error, ExchangeFailure::Processing work = ExchangeFailure::Processing::kUnknown);
 
  private:
@@ -56,15 +57,15 @@ class H2Stream final : public ExchangeTransport {
   void on_deadline();
 
   EventLoop& loop_;
-  H2Connection* connection_;  // nullptr: the stream has left it
+  H2Connection* connection_;  // nullptr once detached
   const std::int64_t call_idle_ms_;
   std::int32_t id_ = 0;
   Exchange exchange_;
   H2ResponseBuffer response_;
   http::h2::ReceiveWindow window_;
   std::optional<ExchangeFailure> failure_;
-  bool is_sent_ = false;    // the origin may have the head of the request
-  bool has_moved_ = false;  // more of the request was sent, and the user does not know yet
+  bool is_sent_ = false;    // the request headers may have reached the origin
+  bool has_moved_ = false;  // request data was sent and on_request_progress() is still due
   bool is_paused_ = false;
   bool is_event_stream_ = false;
   Timer deadline_;

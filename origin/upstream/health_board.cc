@@ -7,7 +7,7 @@
 namespace meridian::upstream {
 namespace {
 
-// A group of the one server, in which a request gets one attempt on a new connection.
+// Returns the options of a single-server group for health checks: one attempt, always on a new connection.
 GroupOptions make_check_group_options(const GroupOptions& group, std::size_t index,
                                       const std::shared_ptr<TlsClientContext>& tls) {
   const HealthCheckOptions& check = *group.health_check;
@@ -15,7 +15,7 @@ GroupOptions make_check_group_options(const GroupOptions& group, std::size_t ind
   to.name = "health check of " + group.targets[index].url;
   to.targets = {group.targets[index]};
   to.targets.front().backup = false;
-  // A server whose budget is used up must not look down.
+  // Exempt health checks from the origin budget, so that an exhausted budget does not mark the server down.
   to.targets.front().requests_per_s = to.targets.front().connections = 0;
   to.connect_timeout_ms = to.first_byte_timeout_ms = to.between_bytes_timeout_ms = to.total_timeout_ms =
       check.timeout_ms;
@@ -31,7 +31,7 @@ GroupOptions make_check_group_options(const GroupOptions& group, std::size_t ind
   return to;
 }
 
-// Everything that the outcome of a probe depends on, but the addresses that are allowed.
+// Returns a key of all options that affect a check's outcome, except the allowed addresses.
 std::string health_check_key(const GroupOptions& check_group, const HealthCheckOptions& check) {
   std::string text;
   for (const std::string& part :

@@ -13,19 +13,19 @@
 
 namespace meridian::upstream {
 
-// The health of all servers that are probed. Groups look it up here when they are made, so that a new
-// configuration does not forget which servers are down. Any thread.
+// Registry of the health state of all health-checked servers. New groups look up their servers here, so that
+// the state survives a configuration reload. Thread-safe.
 class ServerHealthRegistry {
  public:
-  // The health of the group's server at `index`: shared with any other group that has the same probe. `tls`:
-  // of the group. An error means that the options are wrong.
+  // Returns the health state of the group's server at `index`, shared by all groups with an identical check.
+  // `tls` is the group's TLS context. Fails if the options are invalid.
   [[nodiscard]] Result<std::shared_ptr<ServerHealth>> find_or_create(
       const GroupOptions& group, std::size_t index, const std::shared_ptr<TlsClientContext>& tls)
       EXCLUDES(mutex_);
-  // The health of the servers that some group still uses.
+  // Returns the health state of every server that a group still uses.
   std::vector<std::shared_ptr<ServerHealth>> servers_in_use() EXCLUDES(mutex_);
 
-  // How many edges probe these servers, this one included.
+  // Sets the number of edges that probe these servers, including this edge.
   void set_edge_count(std::size_t edges) { edge_count_.store(edges, std::memory_order_relaxed); }
   std::size_t edge_count() const { return edge_count_.load(std::memory_order_relaxed); }
 
@@ -33,7 +33,8 @@ class ServerHealthRegistry {
   std::atomic<std::size_t> edge_count_{1};
   // Guards the map. Held while a server is looked up or added.
   Mutex mutex_;
-  std::unordered_map<std::string, std::weak_ptr<ServerHealth>> servers_ GUARDED_BY(mutex_);  // by question
+  // Keyed by the serialized check options.
+  std::unordered_map<std::string, std::weak_ptr<ServerHealth>> servers_ GUARDED_BY(mutex_);
 };
 
 }  // namespace meridian::upstream

@@ -28,11 +28,11 @@ HealthCheck::HealthCheck(EventLoop& loop, Resolver& resolver, std::shared_ptr<Se
 
 void HealthCheck::set_min_interval(std::int64_t ms) {
   if (std::exchange(min_interval_ms_, ms) >= 0) return;
-  // All edges of a fleet get a new configuration at once, and must not all probe at once.
+  // Jitter the first check, because all edges of a fleet get a new configuration at the same time.
   timer_.arm(static_cast<std::int64_t>(loop_.random().u64() % static_cast<std::uint64_t>(ms + 1)));
 }
 
-// Comes four times in each interval, or as often as the rate allows.
+// Runs four times per check interval, or less often if the rate limit requires.
 void HealthCheck::on_timer() {
   const std::int64_t interval_ms = health_->options().interval_ms;
   timer_.arm(std::max(interval_ms / 4, min_interval_ms_));
@@ -93,7 +93,7 @@ void HealthCheck::evaluate_grpc_result() {
 }
 
 void HealthCheck::on_error(const Error& error) {
-  // The url stands before the reason.
+  // Strip the URL prefix from the error message.
   const std::string& url = health_->check_group()->options().targets.front().url;
   std::string why = error.context;
   if (why.starts_with(url + ": ")) why.erase(0, url.size() + 2);
@@ -103,7 +103,7 @@ void HealthCheck::on_error(const Error& error) {
 }
 
 void HealthCheck::finish(std::string why) {
-  // Destroys the handler's fetch inside its own call, which it allows.
+  // A fetch may be destroyed from inside its own callback.
   const std::unique_ptr<Fetch> ended = std::move(fetch_);
   if (health_->record_check_result(std::move(why), loop_.now_ms())) changed_(*health_);
 }

@@ -12,21 +12,22 @@
 
 namespace meridian::upstream {
 
-// Probes one server again and again: an ordinary request on a new connection, with the TLS of the group's
-// requests. On one loop; destroying it ends the probe that runs.
+// Periodically health-checks one server with an ordinary request on a new connection, using the group's TLS
+// settings. Used on one event loop; destroying it cancels the running check.
 class HealthCheck final : private FetchHandler {
  public:
-  // `changed`: the server went down or came back.
+  // `changed` is called when the server goes down or recovers.
   HealthCheck(EventLoop& loop, Resolver& resolver, std::shared_ptr<ServerHealth> health,
               std::function<void(const ServerHealth&)> changed);
   HealthCheck(const HealthCheck&) = delete;
   HealthCheck& operator=(const HealthCheck&) = delete;
 
   const std::shared_ptr<ServerHealth>& health() const { return health_; }
-  // The least time between two probes of this edge, so that all probes of the server stay within its rate.
+  // Sets the minimum interval between this edge's checks, so that all edges together stay within the server's
+  // check rate.
   void set_min_interval(std::int64_t ms);
 
-  // This many bytes of a body are searched for `text`.
+  // Maximum number of body bytes searched for the expected `text`.
   static constexpr std::size_t kMaxText = 64 * 1024;
 
  private:
@@ -48,11 +49,11 @@ class HealthCheck final : private FetchHandler {
   const std::shared_ptr<ServerHealth> health_;
   const std::function<void(const ServerHealth&)> changed_;
   const std::unique_ptr<UpstreamGroup> group_;
-  std::int64_t min_interval_ms_ = -1;  // not known yet
+  std::int64_t min_interval_ms_ = -1;  // -1 until set_least_pause() is called
   std::int64_t last_probe_ms_ = 0;
   std::unique_ptr<Fetch> fetch_;
   std::string body_;
-  std::optional<http::GrpcCode> code_;  // of a probe by gRPC
+  std::optional<http::GrpcCode> code_;  // status of a gRPC health check
   Timer timer_;
 };
 

@@ -19,7 +19,7 @@ HealthProber::HealthProber(EventLoop& loop, Resolver& resolver, ServerHealthRegi
 
 void HealthProber::sync_checks() {
   timer_.arm(kSyncIntervalMs);
-  // Only the check itself still holds the health of such a server.
+  // Drop checks whose server no group references any more.
   std::erase_if(checks_, [](const auto& check) { return check->health().use_count() == 1; });
   std::unordered_set<const ServerHealth*> known;
   for (const auto& check : checks_) known.insert(check->health().get());
@@ -32,7 +32,7 @@ void HealthProber::sync_checks() {
   update_min_intervals();
 }
 
-// Sites that ask different things of one server share its rate, and so do all edges.
+// Divides each server's check rate among all edges and all distinct checks of that server.
 void HealthProber::update_min_intervals() {
   const auto authority_of = [](const HealthCheck& check) -> const std::string& {
     return check.health()->check_group()->target(0).url().authority;

@@ -11,16 +11,17 @@
 
 namespace meridian::upstream {
 
-// Probes every server of a HealthBoard for as long as a group uses it. On one loop.
+// Runs health checks for every server in a HealthBoard while a group uses it. Used on one event loop.
 class HealthProber {
  public:
-  // `say`: for operators. All outlive the prober.
+  // `say` logs messages for operators. All references must outlive the prober.
   HealthProber(EventLoop& loop, Resolver& resolver, ServerHealthRegistry& registry,
                std::function<void(const std::string&)> say);
   HealthProber(const HealthProber&) = delete;
   HealthProber& operator=(const HealthProber&) = delete;
 
-  // Looks for servers that have come or gone; it also does so by itself, each kLookMs.
+  // Starts checks for new servers and stops checks for removed servers. Also runs automatically every
+  // kLookMs.
   void sync_checks();
 
  private:

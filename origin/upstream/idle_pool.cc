@@ -26,7 +26,7 @@ void IdleConnectionPool::on_connection_unusable(Connection& connection) {
   const auto at =
       std::find_if(idle_.begin(), idle_.end(), [&](const auto& c) { return c.get() == &connection; });
   CHECK(at != idle_.end());
-  // Out of the list first: a destructor must not find it in there.
+  // Remove the connection from the list before its destructor runs.
   const std::unique_ptr<Connection> dying = std::move(*at);
   idle_.erase(at);
 }

@@ -8,8 +8,8 @@
 
 namespace meridian::upstream {
 
-// One worker's idle connections to one target, the latest used first: so that those which a lower load does
-// not need grow old. On one loop.
+// One worker's idle connections to one target. LIFO order lets surplus connections time out. Used on one
+// event loop.
 class IdleConnectionPool final : private IdleConnectionOwner {
  public:
   IdleConnectionPool(std::size_t max_idle, std::int64_t timeout_ms)
@@ -17,7 +17,7 @@ class IdleConnectionPool final : private IdleConnectionOwner {
 
   // Returns nullptr if no connection is idle.
   std::unique_ptr<Connection> take();
-  // Keeps it if there is room for it and the peer will not close it at once.
+  // Pools the connection, or closes it if the pool is full or the peer's keep-alive timeout is too short.
   void put(std::unique_ptr<Connection> connection);
   void clear() { idle_.clear(); }
   std::size_t size() const { return idle_.size(); }
@@ -25,8 +25,8 @@ class IdleConnectionPool final : private IdleConnectionOwner {
  private:
   void on_connection_unusable(Connection& connection) override;
 
-  // An origin that closes after a time is given up a little before, as a request that crosses the close is
-  // lost.
+  // Close idle connections this long before the origin's keep-alive timeout, because a request that races
+  // with the close is lost.
   static constexpr std::int64_t kKeepAliveMarginMs = 1000;
   const std::size_t max_idle_;
   const std::int64_t timeout_ms_;

@@ -5,11 +5,10 @@
 
 namespace meridian::upstream {
 
-// The path at which a target has failed last. One slow report or one malformed answer says little about the
-// other paths of a server: as long as only one path fails, its first failure counts against the server, and
-// the others do not. After `failures` in a row at that path, the first of them at least `span_ms` ago, its
-// requests avoid the target for `open_ms`. Paths are hashes, not 0. Any thread; no locks, so that of failures
-// in the same moment some may not be counted.
+// Tracks the URL path at which a target last failed, so that one broken path does not mark the whole server
+// unhealthy. While only one path fails, only its first failure counts against the server. After `failures`
+// consecutive failures over at least `span_ms`, requests for that path avoid the target for `open_ms`. Paths
+// are nonzero hashes. Thread-safe and lock-free, so concurrent failures may be undercounted.
 class FailingPathTracker {
  public:
   FailingPathTracker(unsigned failures, std::int64_t span_ms, std::int64_t open_ms)
@@ -20,7 +19,7 @@ class FailingPathTracker {
     return path_.load(std::memory_order_relaxed) == path &&
            now_ms < until_ms_.load(std::memory_order_relaxed);
   }
-  // Returns whether the failure counts against the target.
+  // Records a failure at `path`. Returns true if it counts against the target.
   bool record_failure(std::uint64_t path, std::int64_t now_ms) {
     const std::uint64_t last = path_.exchange(path, std::memory_order_relaxed);
     if (last != path) {
@@ -41,7 +40,7 @@ class FailingPathTracker {
   }
 
  private:
-  // For this long after failures at several paths, all failures count.
+  // After failures at different URL paths, all failures count against the target for this long.
   static constexpr std::int64_t kMixedMs = 10'000;
   const unsigned limit_;
   const std::int64_t span_ms_;

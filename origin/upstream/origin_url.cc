@@ -78,7 +78,7 @@ Result<OriginUrl> OriginUrl::parse(std::string_view url) {
   out.host = host;
   for (char& c : out.host) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
   out.name = out.host;
-  // With a port it is a host like any other.
+  // A service name uses SRV records only if the URL has no explicit port.
   if (port.empty() && is_service_name(out.host)) {
     out.port = 0;
     const std::size_t name_at = out.host.find('.', out.host.find('.') + 1) + 1;

@@ -8,18 +8,18 @@
 
 namespace meridian::upstream {
 
-// A target's url in parts.
+// The parsed URL of an upstream target.
 struct OriginUrl {
   bool tls = false;
-  // To connect to; without brackets, lower case. Servers of a service are found by its SRV records:
-  // "_http._tcp.example.test".
+  // Host to connect to, in lower case and without brackets. A service name such as "_http._tcp.example.test"
+  // is resolved through SRV records.
   std::string host;
-  std::string name;        // for TLS: the host, or what follows the labels of the service
-  std::uint16_t port = 0;  // 0: those of the SRV records
-  std::string authority;   // for Host: as in the url, without a default port and the labels of a service
-  std::string base_path;   // put before every request's path; without the last slash, "" for none
+  std::string name;        // TLS server name: the host without any SRV service labels
+  std::uint16_t port = 0;  // 0 means the ports of the SRV records
+  std::string authority;   // Host header value, without a default port or SRV service labels
+  std::string base_path;   // prefix for every request path, without a trailing slash; may be empty
 
-  // "http://host[:port][/base]", "https://[::1]:8443". No user, query or fragment.
+  // Parses "http[s]://host[:port][/base]". Rejects userinfo, query and fragment.
   [[nodiscard]] static Result<OriginUrl> parse(std::string_view url);
 };
 

@@ -15,14 +15,14 @@ constexpr http::FieldSet kGeneratedFields{http::FieldId::kHost, http::FieldId::k
                                           http::FieldId::kExpect};
 
 constexpr std::size_t kLineEnd = 2;
-constexpr std::size_t kLineEnds = 2 * kLineEnd;  // of the request line and of the head
-constexpr std::size_t kColon = 2;                // with the space behind it
+constexpr std::size_t kLineEnds = 2 * kLineEnd;  // two CRLFs
+constexpr std::size_t kColon = 2;                // length of ": "
 constexpr std::string_view kTraceField = "traceparent";
 
-// Stands right behind Host, until the attempt is known.
+// Placeholder for the traceparent value, which follows Host and is filled in for each attempt.
 constexpr std::array<char, http::kTraceParentBytes> kNoParent = {};
 
-// "1a2b\r\n" into `out`.
+// Formats the hexadecimal chunk-size line, with its CRLF, into `out`.
 std::string_view chunk_head(std::size_t bytes, std::array<char, 20>& out) {
   char* end = std::to_chars(out.data(), out.data() + 16, bytes, 16).ptr;
   *end++ = '\r';
@@ -30,7 +30,7 @@ std::string_view chunk_head(std::size_t bytes, std::array<char, 20>& out) {
   return {out.data(), static_cast<std::size_t>(end - out.data())};
 }
 
-// A POST or the like without a body says so (RFC 9110 section 8.6).
+// Returns true for methods that send "Content-Length: 0" when they have no body (RFC 9110 section 8.6).
 bool anticipates_body(http::Method method) {
   return method == http::Method::kPost || method == http::Method::kPut || method == http::Method::kPatch;
 }
@@ -98,7 +98,7 @@ void OutgoingRequest::set_traceparent(const http::TraceParent& parent) {
 }
 
 void OutgoingRequest::set_target_url(const OriginUrl& url) {
-  // Back to front, so that the first offset stays right.
+  // Replace Host before the base path, so that the earlier offset stays valid.
   if (own_host_ && head_.compare(host_at_, host_size_, url.authority) != 0) {
     head_.replace(host_at_, host_size_, url.authority);
     host_size_ = url.authority.size();
@@ -137,7 +137,7 @@ OutgoingRequest::AddBodyResult OutgoingRequest::add_body(std::string_view bytes,
   return AddBodyResult::kYes;
 }
 
-// Queues only what the stream does not take at once.
+// Writes directly to the stream, and queues only the unwritten remainder.
 void OutgoingRequest::write_through(const std::array<std::string_view, 3>& pieces, Stream& stream) {
   std::array<iovec, 3> parts;
   for (std::size_t i = 0; i < pieces.size(); ++i) {
@@ -213,7 +213,7 @@ OutgoingRequest::BodyPiece OutgoingRequest::consume_body(std::size_t max_bytes) 
   dropped_ = dropped_ || (queue_sent_ > kQueueBytes && !finished_);
   if (dropped_) drop_sent();
   const auto rest = [this] { return std::string_view(queue_).substr(queue_sent_); };
-  // No other size begins with 0 than that of the last chunk.
+  // Only the last chunk has a size that begins with '0'.
   const auto is_at_last_chunk = [&] { return chunk_left_ == 0 && rest().starts_with('0'); };
   if (chunked_ && chunk_left_ == 0 && !rest().empty() && !is_at_last_chunk()) {
     std::from_chars(rest().data(), rest().data() + rest().size(), chunk_left_, 16);

@@ -14,45 +14,44 @@
 
 namespace meridian::upstream {
 
-// A request as HTTP/1.1 bytes (RFC 9112) on its way out: the head, and a bounded queue of its framed body.
-// Keeps what it has sent as long as that is little, so that it can be sent again. HTTP/2 takes the same
-// request apart, because each attempt may meet another version. On one loop.
+// An upstream request serialized as HTTP/1.1 (RFC 9112): the head and a bounded queue of framed body bytes.
+// Retains small bodies after sending so that the request can be retried. HTTP/2 reparses the same bytes,
+// because each attempt may use a different protocol. Used on one event loop.
 class OutgoingRequest {
  public:
-  // Above this the sender is asked to wait; bodies up to this stay replayable.
+  // Backpressure threshold of the body queue. Bodies up to this size can be replayed.
   static constexpr std::size_t kQueueBytes = 64 * 1024;
 
-  // `head_memory` is a string whose memory is used.
+  // `head_memory` is a recycled buffer for the serialized head.
   OutgoingRequest(const Request& request, std::string head_memory);
-  // Puts the target's base path and Host into the head; called before each attempt.
+  // Writes the target's base path and Host into the request head. Call before each attempt.
   void set_target_url(const OriginUrl& url);
-  // Tells the target which span of a trace it is asked in. Only of a request with a watcher; called before
-  // each attempt.
+  // Writes the traceparent header value. Call before each attempt, and only for a traced request.
   void set_traceparent(const http::TraceParent& parent);
 
   enum class AddBodyResult : std::uint8_t { kYes, kTooMuch };
-  // Frames and queues body bytes; with a stream whose queue is empty they go out without being copied.
-  // kTooMuch: more than was announced.
+  // Frames and queues body bytes, or writes them to `stream` without copying if the queue is empty. Returns
+  // kTooMuch if the body exceeds its declared length.
   [[nodiscard]] AddBodyResult add_body(std::string_view bytes, Stream* stream);
-  // False: less came than was announced.
+  // Ends the body. Returns false if it is shorter than its declared length.
   [[nodiscard]] bool finish(std::string_view trailer_block);
 
   enum class Progress : std::uint8_t { kAllSent, kBlocked, kWaitsForBody, kFailed };
   Progress flush(Stream& stream);
-  // For a writer that sends the head by itself: the unsent part, "" if a body is queued behind it; and then
-  // the result of sending it.
+  // Support for batched writes: unsent_head() returns the unsent part of the head ("" if body bytes are
+  // queued), and note_sent() records the write result.
   std::string_view unsent_head() const;
   void record_write_result(const IoResult& result);
   Progress progress() const;
 
-  // --- for HTTP/2. The data that these return counts as sent, and is valid until the next call.
+  // --- Interface for HTTP/2. Returned data counts as sent, and is valid until the next call.
   struct Head {
     std::string_view method, path;
-    std::string_view block;  // field lines, with Host and framing
+    std::string_view block;  // header lines, including Host and framing headers
   };
   Head consume_head();
   struct BodyPiece {
-    std::string_view bytes;  // of the body, without framing; empty: none are here
+    std::string_view bytes;  // body bytes without chunk framing; empty if none are queued
     bool is_last = false;
   };
   BodyPiece consume_body(std::size_t max_bytes);
@@ -61,12 +60,12 @@ class OutgoingRequest {
 
   bool finished() const { return finished_; }
   bool any_sent() const { return head_sent_ > 0 || broken_; }
-  // Everything that was sent is still here.
+  // Returns true if all sent bytes are still buffered, so the request can be retried.
   bool replayable() const { return !dropped_; }
   bool writable() const { return broken_ || queue_.size() - queue_sent_ < kQueueBytes; }
   void rewind() { head_sent_ = queue_sent_ = chunk_left_ = 0, broken_ = false; }
   int error() const { return error_; }
-  // The hash of the path without its query, whatever the target; never 0.
+  // Returns a nonzero hash of the request path, excluding the query and the target's base path.
   std::uint64_t path_hash() const;
   std::string release_head_buffer() { return std::move(head_); }
 
@@ -76,23 +75,23 @@ class OutgoingRequest {
   void drop_sent();
 
   std::string head_;
-  std::size_t base_at_ = 0;  // where the target's base path stands in the head, and its size
+  std::size_t base_at_ = 0;  // offset of the target's base path in `head_`
   std::size_t base_size_ = 0;
-  std::size_t host_at_ = 0;  // the same for the value of Host
+  std::size_t host_at_ = 0;  // offset of the Host value in `head_`
   std::size_t host_size_ = 0;
-  bool own_host_ = false;  // Host is the target's
-  bool asterisk_ = false;  // OPTIONS *
+  bool own_host_ = false;  // the Host header comes from the target's URL
+  bool asterisk_ = false;  // the request is "OPTIONS *"
   std::string queue_;
   std::size_t head_sent_ = 0;
   std::size_t queue_sent_ = 0;
   std::optional<std::uint64_t> body_left_;
-  std::size_t chunk_left_ = 0;  // of the chunk that take_piece() has begun
+  std::size_t chunk_left_ = 0;  // remaining bytes of the chunk that take_piece() is reading
   std::string trailer_block_;
   bool has_body_ = false;
   bool chunked_ = false;
   bool finished_ = true;
   bool dropped_ = false;
-  bool broken_ = false;  // writing failed; what is added is swallowed
+  bool broken_ = false;  // a write failed; further body bytes are discarded
   int error_ = 0;
 };
 

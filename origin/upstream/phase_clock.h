@@ -8,26 +8,27 @@
 
 namespace meridian::upstream {
 
-// Measures the parts of an attempt, one after the other. A part that ends in the turn in which it began has
-// taken no time, and does not count.
+// Times the consecutive phases of an upstream attempt. A phase that begins and ends in the same event loop
+// iteration is not recorded.
 class PhaseClock {
  public:
-  // `to`: what it measures; outlives it.
+  // `to` receives the durations and must outlive the clock.
   explicit PhaseClock(PhaseDurations& to) : to_(to) {}
 
-  // In place of the part that runs, which does not count then.
+  // Starts a phase, discarding the running phase without recording it.
   void begin(stats::OriginPhase phase, std::int64_t now_us) {
     phase_ = phase;
     began_us_ = now_us;
   }
-  // Forgets how long the part that runs has taken so far.
+  // Resets the start time of the running phase.
   void restart_phase(std::int64_t now_us) { began_us_ = now_us; }
-  // The part that runs has been another one since `at_us`, or since its own beginning if that was later.
+  // Retroactively ends the running phase and starts `phase` at `at_us`, or at the running phase's start if
+  // that is later.
   void switch_phase_at(stats::OriginPhase phase, std::int64_t at_us, PhaseHistograms* cells) {
     end(at_us, cells);
     begin(phase, std::max(at_us, began_us_));
   }
-  // Ends the part that runs, if there is one. `cells`: where it counts; nullptr: nowhere.
+  // Ends the running phase, if any, and records its duration in the histograms `cells` (may be nullptr).
   void end(std::int64_t now_us, PhaseHistograms* cells) {
     if (!phase_ || now_us <= began_us_) return phase_.reset();
     const auto phase = static_cast<std::size_t>(*phase_);
@@ -37,7 +38,7 @@ class PhaseClock {
   }
 
  private:
-  // By stats::OriginPhase.
+  // Indexed by stats::OriginPhase.
   static constexpr std::int64_t PhaseDurations::*kMembers[] = {
       &PhaseDurations::wait_us, &PhaseDurations::connect_us, &PhaseDurations::tls_us,
       &PhaseDurations::first_byte_us};

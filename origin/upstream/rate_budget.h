@@ -7,28 +7,27 @@
 
 namespace meridian::upstream {
 
-// Spaces the requests to a server so that it gets no more of them in a second than this edge may send. A
-// request books the next free moment and waits for it (the generic cell rate algorithm, ITU-T I.371). Any
-// thread; no locks.
+// Paces requests to a server to this edge's share of its rate limit. Each request reserves the next free send
+// time and waits for it (the generic cell rate algorithm, ITU-T I.371). Thread-safe and lock-free.
 class RequestPacer {
  public:
-  // Requests may come early by this much, so that a few at once need not wait.
+  // Burst tolerance: requests may be sent this much before their reserved time.
   static constexpr std::int64_t kBurstToleranceNs = 100'000'000;
 
-  // 0: no limit. Existing bookings stay.
+  // Sets the rate; 0 means no limit. Existing reservations remain.
   void set_rate(double requests_per_s) {
     interval_ns_.store(requests_per_s > 0 ? static_cast<std::int64_t>(1e9 / requests_per_s) : 0,
                        std::memory_order_relaxed);
   }
   bool is_limited() const { return interval_ns_.load(std::memory_order_relaxed) != 0; }
-  // 0: no limit.
+  // Returns the rate in requests per second; 0 means no limit.
   double rate_per_s() const {
     const std::int64_t pause_ns = interval_ns_.load(std::memory_order_relaxed);
     return pause_ns == 0 ? 0 : 1e9 / static_cast<double>(pause_ns);
   }
 
-  // After how many milliseconds the request may go. Nothing, and nothing is booked, when that is longer than
-  // `most_ms`.
+  // Reserves a send time and returns the delay in milliseconds. Returns nullopt, without reserving, if the
+  // delay would exceed `most_ms`.
   std::optional<std::int64_t> reserve_send_time(std::int64_t now_ms, std::int64_t max_ms) {
     const std::int64_t now_ns = now_ms * 1'000'000;
     const std::int64_t pause_ns = interval_ns_.load(std::memory_order_relaxed);
@@ -43,8 +42,8 @@ class RequestPacer {
   }
 
  private:
-  std::atomic<std::int64_t> interval_ns_{0};  // from one request to the next; 0: no limit
-  std::atomic<std::int64_t> next_ns_{0};      // the first moment that nobody has booked
+  std::atomic<std::int64_t> interval_ns_{0};  // interval between requests; 0 means no limit
+  std::atomic<std::int64_t> next_ns_{0};      // earliest unreserved send time
 };
 
 }  // namespace meridian::upstream

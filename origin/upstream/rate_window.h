@@ -7,9 +7,9 @@
 
 namespace meridian::upstream {
 
-// Two counts over the last ten seconds, in buckets of one second: requests and failures of a target, or
-// requests and retries of a group. Counted by all workers at once without a lock; at the turn of a second a
-// few counts may be lost, which a rate can bear.
+// Sliding ten-second window of two counts, a total and a subset: requests and failures of a target, or
+// requests and retries of a group. All workers update it without locks; a few counts may be lost when a
+// one-second bucket rolls over.
 class RateWindow {
  public:
   struct WindowCounts {

@@ -27,16 +27,17 @@ class Reachability {
     fault_.compare_exchange_strong(expected, NetworkPathFault::kNone, std::memory_order_relaxed);
   }
 
-  // Returns true if a request should take the direct path. A probe finds the end of kNoConnection, but only a
-  // trial request can find the end of kNoResponse. A request that cannot be repeated is lost if its trial
-  // fails, so it is used only if no other has come for a long time.
+  // Returns true if a request should use the direct path. A connect probe detects recovery from
+  // kNoConnection, but only a trial request detects recovery from kNoResponse. A non-retryable request is
+  // lost if its trial fails, so it is used only after a long time without other trials.
   bool should_try_direct(bool is_repeatable, std::int64_t now_ms) {
     const NetworkPathFault known = fault();
     if (known != NetworkPathFault::kNoResponse) return known == NetworkPathFault::kNone;
     return claim_once_per_interval(tried_ms_, is_repeatable ? kRetryMs : kUnsafeTrialMs, now_ms);
   }
 
-  // One worker probes at a time. While no fault is known, probes are rare.
+  // Returns true if the caller may probe. Only one worker probes at a time, and rarely while no fault is
+  // known.
   bool claim_probe(std::int64_t now_ms) {
     if (is_probed_.load(std::memory_order_relaxed)) return false;
     if (fault() != NetworkPathFault::kNoConnection && !claim_once_per_interval(checked_ms_, kCheckMs, now_ms))
@@ -45,11 +46,13 @@ class Reachability {
   }
   void release_probe() { is_probed_.store(false, std::memory_order_relaxed); }
 
-  // Returns false for a while after the relays have failed too: the targets are then down for everybody.
+  // Returns false for a while after the relays have also failed, which means that the targets are down for
+  // everybody.
   bool may_use_relays(std::int64_t now_ms) const {
     return now_ms - relays_failed_ms_.load(std::memory_order_relaxed) >= kRelayPauseMs;
   }
-  // A failure among successes is due to its request, and pauses nothing.
+  // Suspends the use of relays, unless a relayed request succeeded recently, which suggests that the failure
+  // is specific to this request.
   void record_relay_failure(std::int64_t now_ms) {
     if (now_ms - relayed_ms_.load(std::memory_order_relaxed) >= kRelayPauseMs)
       relays_failed_ms_.store(now_ms, std::memory_order_relaxed);
@@ -74,7 +77,7 @@ class Reachability {
   static constexpr std::int64_t kReportMs = 10'000;
   static constexpr std::int64_t kNever = INT64_MIN / 2;
 
-  // Returns true for one caller in each interval.
+  // Returns true for at most one caller per interval.
   static bool claim_once_per_interval(std::atomic<std::int64_t>& last_ms, std::int64_t interval_ms,
                                       std::int64_t now_ms) {
     std::int64_t last = last_ms.load(std::memory_order_relaxed);

@@ -7,30 +7,30 @@
 
 namespace meridian::upstream {
 
-// The unused rest of a block that responses are read into, behind what was read before.
+// A read buffer: a memory block and the offset at which its free space begins.
 struct ReadBuffer {
   Ref<Block> block;
-  std::size_t used = 0;  // bytes at the start that slices may refer to
+  std::size_t used = 0;  // filled bytes at the start, which may still be referenced
 
   char* write_ptr() { return block->data() + used; }
   std::size_t free_bytes() const { return block ? block->capacity() - used : 0; }
 };
 
-// One worker's block between responses: a connection takes it to read and gives it back when it holds no
-// unread bytes. Small responses follow one another in one block without a copy or an allocation; a block is
-// only replaced when slices of it are still in use and little of it is left. On one loop.
+// One worker's spare read buffer. A connection borrows it to read, and returns it when all bytes are parsed.
+// Small responses share a block without copies or allocations; a block is replaced only when it is nearly
+// full and still referenced. Used on one event loop.
 class ReadBufferPool {
  public:
-  // A stalled client holds two blocks: 128 KiB with all other memory.
+  // Sized so that a stalled client, which pins two blocks, uses 128 KiB in total.
   static constexpr std::size_t kBlockBytes = 56 * 1024;
-  // With less room than this, too many small reads would be needed.
+  // Minimum free space in a read buffer. Less would cause too many small reads.
   static constexpr std::size_t kMinFreeBytes = 16 * 1024;
 
   ReadBuffer acquire() { return ensure_free_space(std::exchange(spare_, ReadBuffer())); }
   void recycle(ReadBuffer buffer) {
     if (buffer.free_bytes() >= spare_.free_bytes()) spare_ = std::move(buffer);
   }
-  // Returns the same room if it is large enough, otherwise a new one. A block that no slice refers to is
+  // Returns the same buffer if it has enough free space, otherwise a new buffer. An unreferenced block is
   // reused from its start.
   static ReadBuffer ensure_free_space(ReadBuffer buffer) {
     if (buffer.block && buffer.block->unique()) buffer.used = 0;

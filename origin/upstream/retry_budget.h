@@ -6,15 +6,15 @@
 
 namespace meridian::upstream {
 
-// Retries as a share of the requests of the last ten seconds, so that retries cannot bring a weak origin
-// down. A few are always allowed: else a quiet group could never retry. Any thread.
+// Limits retries to a fraction of the requests of the last ten seconds, so that retries cannot overload a
+// struggling origin. A few retries are always allowed, so that a low-traffic group can retry. Thread-safe.
 class RetryBudget {
  public:
   static constexpr std::uint64_t kAlwaysAllowed = 3;
 
   explicit RetryBudget(double share) : share_(share) {}
   void count_request(std::int64_t now_ms) { window_.increment_total(now_ms); }
-  // True, and counted, when one more retry fits.
+  // Counts a retry and returns true if the budget allows it.
   bool try_consume(std::int64_t now_ms) {
     const RateWindow::WindowCounts sums = window_.window_counts(now_ms);
     const double share = share_ * static_cast<double>(sums.all);

@@ -6,11 +6,11 @@
 namespace meridian::upstream {
 namespace {
 
-// Beyond this doubling a backoff no longer makes sense.
+// Maximum number of times the retry backoff doubles.
 constexpr unsigned kBackoffDoublings = 8;
-// An origin whose connections end more often than this for one request is not just replacing them.
+// Maximum immediate resends after GOAWAY. More suggest a problem rather than routine connection recycling.
 constexpr unsigned kMaxMissed = 3;
-// An origin's timer for the deadline of a call may be so much earlier than ours.
+// The origin's timer for a gRPC deadline may fire this much earlier than ours.
 constexpr std::int64_t kDeadlineSlackMs = 5;
 
 }  // namespace
@@ -30,7 +30,8 @@ RunningFetch::RunningFetch(std::shared_ptr<WorkerGroupState> core, const Request
       upgrade_(request.upgrade),
       takes_trailers_(request.takes_trailers),
       call_(request.call),
-      // A body of unknown length may be a live one, and the target may answer before it ends.
+      // Do not buffer a body of unknown length: it may be a live stream, and the target may respond before it
+      // ends.
       is_buffering_body_(request.has_body && request.body_length &&
                          *request.body_length <= core_->options().max_buffered_body_bytes),
       timer_(core_->loop(), [this] { on_timer(); }),
@@ -53,7 +54,7 @@ RunningFetch::~RunningFetch() {
   core_->recycle_head_buffer(outgoing_.release_head_buffer());
 }
 
-// --- an attempt: target, slot, connection, exchange
+// --- One attempt: choose a target, acquire a slot, connect, run the exchange
 
 void RunningFetch::begin_attempt() {
   info_.phases = {};
@@ -75,7 +76,7 @@ void RunningFetch::begin_attempt() {
   acquire_slot();
 }
 
-// A login holds only at the target that has its connection.
+// Prefers the target of a pinned connection, because connection-based authentication is valid only there.
 std::optional<TargetChoice> RunningFetch::select_target() {
   if (const std::optional<std::size_t> own = pinned_ && tried_.empty() ? pinned_->target() : std::nullopt) {
     const CircuitBreaker::Admission pass =
@@ -87,7 +88,7 @@ std::optional<TargetChoice> RunningFetch::select_target() {
   return core_->choose_target({hash_, path, last_unreachable_}, tried_);
 }
 
-// IIS refuses connection logins over HTTP/2, so they use HTTP/1.1 wherever the target can be offered it.
+// IIS rejects connection-based authentication over HTTP/2, so pinned requests use HTTP/1.1 where possible.
 bool RunningFetch::uses_http2() {
   if (!core_->options().http2 || upgrade_) return false;
   return !pinned_ || call_ || !target().url().tls;
@@ -134,13 +135,13 @@ void RunningFetch::reuse_or_connect(bool fresh_only) {
   run_exchange();
 }
 
-// A request that can be repeated at once needs no check of the connection. For other requests the check is
-// worth a system call.
+// Tries to reuse a pooled connection. The staleness check costs a system call, so it is skipped for requests
+// that can be resent immediately.
 bool RunningFetch::try_reuse_connection() {
   const bool may_repeat = idempotent_ && outgoing_.finished() && outgoing_.replayable();
   if (uses_http2()) stream_ = h2_pool().try_open_stream(!may_repeat);
   if (stream_) return true;
-  // A gRPC call cannot use the HTTP/1.1 connection of its client's login.
+  // A gRPC call cannot use the client's pinned HTTP/1.1 connection.
   if (pinned_ && uses_http2()) return false;
   connection_ = take_idle_connection();
   while (connection_ && !may_repeat && connection_->stale()) connection_ = take_idle_connection();
@@ -204,12 +205,12 @@ void RunningFetch::run_exchange() {
                              .call = call_});
   if (paused_) active_transport()->pause();
   start_slow_client_check();
-  // Data that was queued without a connection may have been sent just now.
+  // Body data queued before the connection existed may have been sent just now.
   on_request_progress();
 }
 
-// Gives everything back that the attempt held, and says how it went. The connection is closed if it is still
-// here.
+// Releases the attempt's resources and records its outcome. Closes the connection unless it was returned to a
+// pool.
 void RunningFetch::finish_attempt(AttemptOutcome outcome) {
   end_phase();
   timer_.cancel();
@@ -229,7 +230,7 @@ void RunningFetch::finish_attempt(AttemptOutcome outcome) {
   shared.record_outcome(choice_.target, choice_.pass, outcome, path, core_->loop().now_ms());
 }
 
-// --- the response
+// --- Response callbacks
 
 void RunningFetch::on_header_lines_dropped(std::size_t count) {
   target().counters().dropped_lines.fetch_add(count, std::memory_order_relaxed);
@@ -241,7 +242,7 @@ void RunningFetch::on_informational(const http::ResponseHead& head) {
   handler_.on_informational(head);
 }
 
-// A target that answers is well: a trial is over here, not at the end of what may be an endless stream.
+// A response head completes a circuit breaker trial, because the body may be an endless stream.
 void RunningFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length,
                            bool no_body) {
   end_phase();
@@ -268,7 +269,7 @@ void RunningFetch::on_complete(const http::FieldList& trailers, bool reusable) {
   if (pinned_) {
     pinned_->on_response_complete(choice_.target, reusable ? std::move(connection_) : nullptr);
   } else if (reusable && !(upgrade_ && core_->options().http2)) {
-    // The next request is not to inherit the HTTP/1.1 of an upgrade.
+    // An HTTP/2 group does not pool the HTTP/1.1 connection opened for an upgrade request.
     core_->return_to_pool(choice_.target, std::move(connection_));
   }
   finish_attempt(core_->shared().classify_response(choice_.target, status_));
@@ -284,7 +285,8 @@ void RunningFetch::on_protocol_switched(const http::ResponseHead& head, SharedBy
   handler_.on_upgraded(head, std::move(stream), std::move(early));
 }
 
-// Whether the request has only crossed the end of a connection, which is no fault of the target.
+// Returns true if the request only raced with a connection close and can be resent without counting a target
+// failure.
 bool RunningFetch::should_resend_immediately(const ExchangeFailure& failure) {
   if (failure.response_begun || failure.error.code != ErrorCode::kClosed || !outgoing_.replayable())
     return false;
@@ -294,7 +296,7 @@ bool RunningFetch::should_resend_immediately(const ExchangeFailure& failure) {
 }
 
 void RunningFetch::on_failed(ExchangeFailure failure) {
-  // Servers of gRPC reset a call at its deadline.
+  // gRPC servers reset a call at its deadline.
   if (failure.error.code == ErrorCode::kClosed && call_ &&
       call_->is_past_deadline(core_->loop().now_ms() + kDeadlineSlackMs))
     return fail_on_grpc_deadline();
@@ -305,19 +307,21 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
     connection_.reset();
     stream_.reset();
     outgoing_.rewind();
-    // The closed connection counts for nothing.
+    // Restart the timing, so that the closed connection is not counted.
     begin_phase(stats::OriginPhase::kWait);
     return reuse_or_connect(!is_untouched);
   }
-  // A target that was too slow, or answered with nonsense, has done the work, and would do all of it again.
+  // By default, do not retry after a timeout or malformed response: the target has done the work and would
+  // repeat it.
   const bool is_silent = !failure.response_begun && failure.error.code == ErrorCode::kClosed;
   const bool may_repeat = is_silent || core_->options().retry_on == GroupOptions::RetryOn::kAny;
   const bool is_of_target = failure.error.source == ErrorSource::kOrigin;
   watched_.record_error(failure.error.code);
-  // Clients read what is no fault of the target, and are not to learn its address.
+  // Add the target's URL only to target failures; other errors are shown to clients, who must not learn its
+  // address.
   Error error = is_of_target ? annotate_error(std::move(failure.error)) : std::move(failure.error);
-  // A target that speaks HTTP/2 alone is well although it fails every upgrade and login, which any client can
-  // ask for.
+  // Do not count failures of forced HTTP/1.1 requests (upgrades, connection authentication), because any
+  // client could use them to mark an HTTP/2-only target unhealthy.
   const bool counts = is_of_target && uses_http2() == core_->options().http2;
   finish_attempt(counts ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   if (head_delivered_ || !is_of_target) return finish_with_error(std::move(error));
@@ -332,7 +336,7 @@ void RunningFetch::on_request_progress() {
   handler_.on_request_writable();
 }
 
-// --- failures
+// --- Retries and failures
 
 bool RunningFetch::may_retry() {
   if (retries_ >= core_->options().retries) return false;
@@ -340,7 +344,8 @@ bool RunningFetch::may_retry() {
          core_->shared().retry_budget().try_consume(core_->loop().now_ms());
 }
 
-// Returns true if the response was dropped for another target's. The last retry is kept for a backup.
+// Returns true if the response is discarded in order to try another target. The last retry is reserved for a
+// backup.
 bool RunningFetch::try_failover() {
   SharedGroup& shared = core_->shared();
   const std::int64_t now_ms = core_->loop().now_ms();
@@ -369,7 +374,8 @@ void RunningFetch::retry_or_fail(Error error, bool safe, NetworkPathFault fault)
 }
 
 void RunningFetch::leave_unreachable_target() {
-  // Idempotence is not enough: the kernel may deliver the first copy much later, after newer writes.
+  // Resend only safe methods. Idempotence is not enough, because the kernel may deliver the first copy much
+  // later, after newer writes.
   if (active_transport() != nullptr && (!http::is_safe(method_) || !outgoing_.replayable() || pinned_))
     return;
   if (retries_ >= core_->options().retries || !core_->has_healthy_untried_target(tried_, choice_.target))
@@ -388,8 +394,8 @@ void RunningFetch::schedule_retry() {
   timer_.arm(static_cast<std::int64_t>(core_->random().next() % static_cast<std::uint64_t>(max_ms + 1)));
 }
 
-// A ticket is held while it waits in the queue; without one, and without a wait for the budget, this was the
-// backoff.
+// Handles the slow-client check, the rate limit delay, the retry backoff or the queue poll, depending on the
+// state.
 void RunningFetch::on_timer() {
   if (active_transport() != nullptr) {
     const bool waits =
@@ -407,7 +413,7 @@ void RunningFetch::on_timer() {
       {ErrorCode::kRefused, ErrorSource::kEdge, false, "the request waited too long for a free connection"}));
 }
 
-// A client that waits but little must not make a target look broken.
+// Attributes a missed gRPC deadline to the client, so that short deadlines cannot mark a target unhealthy.
 void RunningFetch::fail_on_grpc_deadline() {
   watched_.record_error(ErrorCode::kTimeout);
   finish_with_error(
@@ -418,7 +424,7 @@ void RunningFetch::on_total_timeout() {
   if (call_ && call_->is_past_deadline(core_->loop().now_ms())) return fail_on_grpc_deadline();
   Error error = annotate_error(
       {ErrorCode::kTimeout, ErrorSource::kOrigin, false, "the exchange took longer than total_timeout"});
-  // Time that was spent in our own queue says nothing about the target.
+  // A timeout in the edge's own queue does not count against the target.
   finish_attempt(slot_ ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   finish_with_error(std::move(error));
 }
@@ -449,7 +455,8 @@ Error RunningFetch::annotate_error(Error error) {
   return error;
 }
 
-// Measures while the client sends its body or does not read. The client of a gRPC call may send seldom.
+// Starts a throughput measurement while the client is uploading or not reading. gRPC uploads are exempt,
+// because they may be sparse.
 void RunningFetch::start_slow_client_check() {
   const bool may_wait = paused_ || (!call_ && !outgoing_.finished());
   if (active_transport() == nullptr || !may_wait || timer_.armed() || core_->options().slow_client_bytes == 0)
@@ -467,7 +474,7 @@ void RunningFetch::on_slot_preempted() {
                       "the client was slow, and other requests waited for its connection to the origin"}));
 }
 
-// --- what the owner asks
+// --- Fetch interface
 
 void RunningFetch::send_body(std::string_view bytes) {
   if (is_finished_ || failure_) return;
@@ -489,7 +496,7 @@ void RunningFetch::finish_body(std::string_view trailer_block) {
   }
   if (std::exchange(is_buffering_body_, false)) return begin_attempt();
   if (active_transport() == nullptr) return;
-  // Until now the origin has waited for the client.
+  // Restart the first-byte timing, because the origin has been waiting for the client until now.
   phase_.restart_phase(core_->loop().now_us());
   active_transport()->send_more();
 }

@@ -18,33 +18,29 @@
 
 namespace meridian::upstream {
 
-// One request to the group: chooses a target, waits for a slot, gets a connection, runs the exchange, and
-// tries again where that is safe. Owned by the code that started it; on one loop.
+// One request to an upstream group: chooses a target, waits for a concurrency slot, gets a connection, runs
+// the exchange, and retries where safe. Owned by its caller; used on one event loop.
 //
-// The fetch tries again in these cases:
-// - A connection that was idle closed before any byte of a response came: that is the race of keep-alive, no
-// fault of the
-//   target. At once, on a fresh connection, and counted neither as a retry nor as a failure - if the method
-//   is idempotent and all of the request is still here, or if nothing of it was sent.
-// - A connection of HTTP/2 ended before the origin took the request, as GOAWAY tells: the same, for any
-//   method, a few times.
-// - No connection could be made: nothing was sent, so any method may be tried again.
-// - The connection ended before any byte of a response: if the method is idempotent and all of the request is
-// still here.
-// - With RetryOn::kAny, any other failure before the response's head, under the same conditions.
-// - The origin has refused the stream of HTTP/2: any method, if all of the request is still here.
-// The last four within `retries` and the group's budget, after a backoff, at another target if there is one.
-// A target that could not be reached is no reason to spare the others: then the next one is asked without
-// regard to the budget.
+// The request is resent immediately, counting as neither a retry nor a failure, if:
+// - a reused connection closed before any response byte (the keep-alive race), and the request is idempotent
+//   and replayable, or was not sent;
+// - an HTTP/2 GOAWAY shows that the origin did not process it (any method, a few times).
 //
-// In a group with backups, a safe request that a primary target answers with 502, 503 or 504 goes to another
-// target, and at last to a backup.
+// The request is retried after a backoff, within `retries` and the retry budget, at another target if
+// possible, if:
+// - the connect failed (any method);
+// - the connection closed before any response byte, and the request is idempotent and replayable;
+// - with RetryOn::kAny, anything else failed before the response head, under the same conditions;
+// - the origin refused the HTTP/2 stream, and the request is replayable (any method).
 //
-// In a group with several targets, a request that stalls has its target probed. If the target is unreachable,
-// the request goes to another one, provided that it is safe or has not been sent.
+// Moving from an unreachable target to another does not use the retry budget. In a group with backups, a safe
+// request that gets 502, 503 or 504 from a primary goes to another target, and finally to a backup.
 //
-// A slow client holds no slot that others need: a small body is gathered before the request takes one, and a
-// request whose client is slow in the middle of a body offers its slot to those who wait.
+// In a group with several targets, a stalled request triggers a probe of its target. If the target is
+// unreachable, a safe or unsent request moves to another target.
+//
+// Slow clients do not block slots: a small body is buffered before a slot is acquired, and waiting requests
+// may preempt the slot of a client that is slow in the middle of a body.
 class RunningFetch final : public Fetch,
                            private ExchangeCallbacks,
                            private SlotWaiter,
@@ -64,7 +60,7 @@ class RunningFetch final : public Fetch,
   const FetchInfo& info() const override { return info_; }
 
  private:
-  // ExchangeUser
+  // Implements ExchangeUser.
   void on_header_lines_dropped(std::size_t count) override;
   void on_informational(const http::ResponseHead& head) override;
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
@@ -73,9 +69,9 @@ class RunningFetch final : public Fetch,
   void on_failed(ExchangeFailure failure) override;
   void on_protocol_switched(const http::ResponseHead& head, SharedBytes early) override;
   void on_request_progress() override;
-  // SlotWaiter
+  // Implements SlotWaiter.
   void on_slot_granted(ConcurrencySlot slot) override;
-  // SlotHolder
+  // Implements SlotHolder.
   void on_slot_preempted() override;
 
   SharedTarget& target() { return core_->shared().target(choice_.target); }
@@ -92,7 +88,7 @@ class RunningFetch final : public Fetch,
   bool try_reuse_connection();
   void connect();
   void on_connected(Result<H2Pool::AcquiredTransport> granted);
-  // nullptr: no exchange runs.
+  // Returns the active connection or HTTP/2 stream, or nullptr if no exchange is running.
   ExchangeTransport* active_transport() const {
     return connection_ ? static_cast<ExchangeTransport*>(connection_.get()) : stream_.get();
   }
@@ -132,28 +128,28 @@ class RunningFetch final : public Fetch,
   const std::optional<GrpcCall> call_;
 
   TargetChoice choice_;
-  bool chosen_ = false;            // choice_ is held: its outcome has to be recorded
-  bool last_unreachable_ = false;  // the last target could not be reached
-  bool is_buffering_body_;         // the request's body, before any attempt
-  bool awaits_budget_ = false;     // timer_ is armed for that
+  bool chosen_ = false;            // `choice_` is valid and its outcome must still be recorded
+  bool last_unreachable_ = false;  // the previous target was unreachable
+  bool is_buffering_body_;         // buffering the request body before the first attempt
+  bool awaits_budget_ = false;     // `timer_` is armed for the rate limit delay
   bool head_delivered_ = false;    // on_head() was called
-  bool has_failed_over_ = false;   // a response was dropped for another target's
+  bool has_failed_over_ = false;   // a 5xx response was discarded in order to try another target
   bool paused_ = false;
   bool sender_blocked_ = false;
   bool is_finished_ = false;
   unsigned retries_ = 0;
-  unsigned missed_ = 0;  // connections that ended before they took the request
+  unsigned missed_ = 0;  // connections that closed before the origin processed the request
   int status_ = 0;
   std::vector<std::size_t> tried_;
   ConcurrencySlot slot_;
   SlotQueueTicket ticket_;
-  std::int64_t wait_until_ms_ = 0;  // for a slot
+  std::int64_t wait_until_ms_ = 0;  // deadline for acquiring a concurrency slot
   SlowClientDetector slow_client_;
   std::unique_ptr<Connector> connector_;
   std::unique_ptr<Operation> awaited_stream_;
-  std::unique_ptr<Connection> connection_;  // one of these two carries the exchange
+  std::unique_ptr<Connection> connection_;  // either this or `stream_` carries the exchange
   std::unique_ptr<H2Stream> stream_;
-  Timer timer_;  // of the budget, of the queue, of the backoff, or for looking at the client
+  Timer timer_;  // rate limit delay, queue poll, retry backoff or slow-client check
   Timer total_;
   StallDetector stall_;
   DeferredCall failing_;

@@ -11,13 +11,13 @@
 
 namespace meridian::upstream {
 
-// The probe results of one server. All groups that ask the same of the server share it. The loop
-// that probes writes it, and the workers read it. Any thread.
+// The health check results of one server, shared by all groups with an identical check. Written by the
+// probing event loop and read by the workers. Thread-safe.
 class ServerHealth {
  public:
   using State = TargetState::Health;
 
-  // `question`: a group of this server alone, by which it is probed.
+  // `question` is the single-server group through which health checks are sent.
   ServerHealth(std::shared_ptr<SharedGroup> group, HealthCheckOptions options)
       : check_group_(std::move(group)), options_(std::move(options)) {}
 
@@ -25,11 +25,10 @@ class ServerHealth {
   const HealthCheckOptions& options() const { return options_; }
 
   static constexpr std::int64_t kNever = INT64_MIN / 2;
-  // When the server was last found up again after it had been down.
+  // Returns the time at which the server last recovered from being down.
   std::int64_t recovered_at_ms() const { return recovered_at_ms_.load(std::memory_order_relaxed); }
   bool is_down() const { return state_.load(std::memory_order_relaxed) == State::kDown; }
-  // A request of a client has failed at the server. That changes nothing by itself, but the next probe comes
-  // sooner.
+  // Records that a client request failed at this server, which makes the next health check run sooner.
   void request_early_check() {
     if (!early_check_requested_.load(std::memory_order_relaxed))
       early_check_requested_.store(true, std::memory_order_relaxed);
@@ -37,11 +36,11 @@ class ServerHealth {
   // Fills in the health fields of a target's state.
   void copy_health_to(TargetState& to, std::int64_t now_ms) const EXCLUDES(mutex_);
 
-  // For the loop that probes. Takes the outcome of a probe, `why` empty if the server is well. The first one
-  // decides alone, since an edge that has just started must not send requests to a server that has long been
-  // down. Returns whether the server went down or came back.
+  // Records a health check result; `why` is empty on success. The first result decides the state by itself,
+  // so that a newly started edge avoids a server that is already down. Returns true if the server went down
+  // or recovered. Call on the probing event loop.
   bool record_check_result(std::string why, std::int64_t now_ms) EXCLUDES(mutex_);
-  // Whether the last probe contradicts the state, or a request has failed since the last call.
+  // Returns true if the last check contradicts the state, or a request has failed since the last call.
   bool needs_early_check() {
     return early_check_requested_.exchange(false, std::memory_order_relaxed) || contrary_results_ > 0;
   }
@@ -52,10 +51,10 @@ class ServerHealth {
   std::atomic<State> state_{State::kUnknown};
   std::atomic<std::int64_t> recovered_at_ms_{kNever};
   std::atomic<bool> early_check_requested_{false};
-  unsigned contrary_results_ = 0;  // probes that contradict the state; used by the loop that probes
-  // Guards the status for operators. Held while it is written or copied.
+  unsigned contrary_results_ = 0;  // consecutive checks that contradict the state; probing event loop only
+  // Guards the status fields below, which operators see. Held while they are written or copied.
   mutable Mutex mutex_;
-  std::string why_ GUARDED_BY(mutex_);  // of the last failure
+  std::string why_ GUARDED_BY(mutex_);  // reason for the last failed check
   std::int64_t since_ms_ GUARDED_BY(mutex_) = 0;
   std::uint64_t probes_ GUARDED_BY(mutex_) = 0;
   std::uint64_t failed_ GUARDED_BY(mutex_) = 0;

@@ -9,7 +9,7 @@
 namespace meridian::upstream {
 namespace {
 
-// Below this a rate says too little.
+// Minimum number of requests for the error rate to be significant.
 constexpr std::uint64_t kMinRequestsForEjection = 20;
 
 TargetState::Breaker to_reported_state(CircuitBreaker::State state) {
@@ -132,7 +132,7 @@ void SharedGroup::record_outcome(std::size_t index, CircuitBreaker::Admission pa
     has_failing_path_.store(true, std::memory_order_relaxed);
     counts = target.failing_path().record_failure(path, now_ms);
   }
-  // A server that answers 5xx is up: that is never the breaker's business.
+  // A 5xx response never counts against the circuit breaker, because the server is reachable.
   const bool is_server_error =
       outcome == AttemptOutcome::kServerError || outcome == AttemptOutcome::kUnavailable;
   if (outcome == AttemptOutcome::kGood || is_server_error) {
@@ -149,9 +149,9 @@ void SharedGroup::record_outcome(std::size_t index, CircuitBreaker::Admission pa
   consider_ejection(target, is_server_error, now_ms);
 }
 
-// Never more than half of the targets of a rank (primary or backup) are out at once, so that a fault that all
-// share cannot take the whole group away; a lone target is never ejected. Primary targets that answer with
-// errors are exempt while a backup can take over, because their breakers never open.
+// Ejects at most half of the primaries, or of the backups, so that a shared fault cannot disable the whole
+// group; a single target is never ejected. The cap does not apply to primaries that return 5xx while a backup
+// can take over, because their breakers never open.
 void SharedGroup::consider_ejection(SharedTarget& target, bool is_server_error, std::int64_t now_ms) {
   if (targets_.size() == 1) return;
   const RateWindow::WindowCounts sums = target.failure_window().window_counts(now_ms);

@@ -25,15 +25,16 @@
 
 namespace meridian::upstream {
 
-// The state of one target that all workers share. Any thread.
+// The state of one upstream target that all workers share. Thread-safe.
 class SharedTarget {
  public:
   SharedTarget(const GroupOptions& group, const TargetOptions& options, OriginUrl url);
 
   const TargetOptions& options() const { return options_; }
   const OriginUrl& url() const { return url_; }
-  const std::string& server_name() const { return server_name_; }  // for SNI and verification
-  std::uint64_t seed() const { return seed_; }                     // for consistent hashing
+  // Name for SNI and certificate verification.
+  const std::string& server_name() const { return server_name_; }
+  std::uint64_t seed() const { return seed_; }  // seed for consistent hashing
   CircuitBreaker& breaker() { return breaker_; }
   FailingPathTracker& failing_path() { return failing_path_; }
   ConcurrencyLimiter& slots() { return *slots_; }
@@ -55,12 +56,14 @@ class SharedTarget {
     ejected_until_ms_.store(ms, std::memory_order_release);
     recovered_at_ms_.store(ms, std::memory_order_relaxed);
   }
-  // Notes a response. A response to a trial or a last-resort request means that the target has recovered.
+  // Records a response. A response to a breaker trial or last-resort request means that the target has
+  // recovered.
   void record_success(CircuitBreaker::Admission pass, std::int64_t now_ms) {
     breaker_.record_success(pass);
     if (pass != CircuitBreaker::Admission::kNormal) recovered_at_ms_.store(now_ms, std::memory_order_relaxed);
   }
-  // The part of its requests that the target gets: less than 1 for a while after it has come back.
+  // Returns the fraction of its normal traffic that the target receives: less than 1 during slow start after
+  // a recovery.
   double slow_start_share(std::int64_t now_ms) const {
     const std::int64_t away_ms = recovered_at_ms_.load(std::memory_order_relaxed);
     const std::int64_t down_ms = health_ == nullptr ? kNever : health_->recovered_at_ms();
@@ -69,19 +72,19 @@ class SharedTarget {
     return kFirstShare +
            (1 - kFirstShare) * static_cast<double>(since_ms) / static_cast<double>(slow_start_ms_);
   }
-  // Whether probes find the server down or unreachable.
+  // Returns true if health checks or TCP probes find the server down or unreachable.
   bool is_down() const {
     return reachability_.is_unreachable() || (health_ != nullptr && health_->is_down());
   }
-  // Call this before other threads know the target.
+  // Attaches the health check state. Call before the target is shared with other threads.
   void set_server_health(std::shared_ptr<ServerHealth> health) { health_ = std::move(health); }
-  // A request has failed here.
+  // Makes the next health check run sooner, because a request to this target failed.
   void request_early_check() {
     if (health_ != nullptr) health_->request_early_check();
   }
-  // Whether the breaker allows requests.
+  // Returns true if the circuit breaker allows requests.
   bool breaker_allows(std::int64_t now_ms) const { return breaker_.would_admit(now_ms); }
-  // Whether both the breaker and ejection allow requests.
+  // Returns true if the circuit breaker allows requests and the target is not ejected.
   bool is_usable(std::int64_t now_ms) const { return breaker_allows(now_ms) && !ejected(now_ms); }
 
   TargetCounters& counters() { return *counters_; }
@@ -89,7 +92,7 @@ class SharedTarget {
 
  private:
   const TargetOptions options_;
-  const unsigned connections_;  // without a budget
+  const unsigned connections_;  // concurrency limit before the origin budget is applied
   const OriginUrl url_;
   const std::string server_name_;
   const std::uint64_t seed_;
@@ -105,26 +108,26 @@ class SharedTarget {
   static constexpr std::int64_t kNever = ServerHealth::kNever;
   const std::int64_t slow_start_ms_;
   std::atomic<std::int64_t> ejected_until_ms_{0};
-  std::atomic<std::int64_t> recovered_at_ms_{kNever};  // the end of the last time without requests
-  std::shared_ptr<ServerHealth> health_;               // nullptr: the server is not probed
+  std::atomic<std::int64_t> recovered_at_ms_{kNever};  // time of the last recovery, when slow start begins
+  std::shared_ptr<ServerHealth> health_;               // nullptr if the server has no health check
   const std::shared_ptr<TargetCounters> counters_ = std::make_shared<TargetCounters>();
 };
 
-// How one attempt at a target ended.
+// The result of one attempt at an upstream target.
 enum class AttemptOutcome : std::uint8_t {
-  kGood,         // a whole response
-  kServerError,  // a whole response with a 5xx status
+  kGood,         // a complete response with a status below 500
+  kServerError,  // a complete response with a 5xx status
   kUnavailable,  // 502, 503 or 504 from a primary target of a group with backups
-  kUnreachable,  // no connection
-  kFailed,       // a deadline, a broken response
-  kUnknown,      // the client left first
+  kUnreachable,  // the connection could not be established
+  kFailed,       // a timeout or a broken response
+  kUnknown,      // ended for a reason unrelated to the target, such as a client disconnect
 };
 
-// The state of a group that all workers share; see upstream.h. Any thread. Held by the workers' groups and
-// their fetches.
+// The state of an upstream group that all workers share; see upstream.h. Thread-safe. Owned jointly by the
+// workers' groups and their fetches.
 class SharedGroup {
  public:
-  // `board`: see make_shared_group().
+  // Creates the shared state. See make_shared_group() for `board`.
   [[nodiscard]] static Result<std::shared_ptr<SharedGroup>> make(const GroupOptions& options,
                                                                  ServerHealthRegistry* health_registry);
 
@@ -134,33 +137,34 @@ class SharedGroup {
   const SharedTarget& target(std::size_t index) const { return *targets_[index]; }
   RetryBudget& retry_budget() { return retry_budget_; }
   Reachability& reachability() { return reachability_; }
-  const std::shared_ptr<TlsClientContext>& tls() const { return tls_; }  // nullptr: no https target
-  // The same that offers HTTP/1.1 alone.
+  const std::shared_ptr<TlsClientContext>& tls() const { return tls_; }  // nullptr if no target uses https
+  // Returns a TLS context that offers only HTTP/1.1.
   const std::shared_ptr<TlsClientContext>& http1_tls() const { return http1_tls_ ? http1_tls_ : tls_; }
   bool has_backups() const { return has_backups_; }
-  // Whether a backup is neither down, nor ejected, nor behind an open breaker, and none is among `tried`.
+  // Returns true if no backup has been tried yet and some backup is not down, ejected, or behind an open
+  // breaker.
   bool has_usable_backup(const std::vector<std::size_t>& tried, std::int64_t now_ms) const;
   // Appends the indices of all primary targets.
   void add_primaries(std::vector<std::size_t>& to) const;
-  // The outcome of a whole response.
+  // Classifies a complete response by its status.
   AttemptOutcome classify_response(std::size_t target, int status) const {
     if (status < 500) return AttemptOutcome::kGood;
     const bool has_backup = has_backups_ && !targets_[target]->options().backup;
     return has_backup && status >= 502 && status <= 504 ? AttemptOutcome::kUnavailable
                                                         : AttemptOutcome::kServerError;
   }
-  // Whether probes find every server down. Then all of them are asked as if there were no probes.
+  // Returns true if probes find every server down. Target selection then ignores the probe results.
   bool is_all_down() const;
 
-  // Whether choose() and record() need to know the path (Outgoing::path_hash()): there is another target, and
-  // a failure that may be the fault of one path.
+  // Returns true if GroupCore::choose() and record() need the URL path hash (Outgoing::path_hash()): there
+  // are several targets, and a failure may be specific to one path.
   bool needs_path_hash(AttemptOutcome outcome) const {
     return size() > 1 && (outcome == AttemptOutcome::kFailed || outcome == AttemptOutcome::kUnavailable ||
                           has_failing_path_.load(std::memory_order_relaxed) ||
                           (outcome == AttemptOutcome::kServerError && options_.server_errors_count));
   }
-  // Counts an attempt's end, moves the breaker, and ejects a target whose rate of failures is too high.
-  // `path`: 0 where it is not needed.
+  // Records an attempt's outcome, updates the circuit breaker, and ejects a target whose failure rate is too
+  // high. `path` is the URL path hash, or 0 if not needed.
   void record_outcome(std::size_t target, CircuitBreaker::Admission pass, AttemptOutcome outcome,
                       std::uint64_t path, std::int64_t now_ms);
 
@@ -175,10 +179,10 @@ class SharedGroup {
   RetryBudget retry_budget_;
   Reachability reachability_;
   std::shared_ptr<TlsClientContext> tls_;
-  std::shared_ptr<TlsClientContext> http1_tls_;  // nullptr: tls_ is that
+  std::shared_ptr<TlsClientContext> http1_tls_;  // nullptr if `tls_` already offers only HTTP/1.1
   bool has_backups_ = false;
-  std::atomic<bool> has_failing_path_{false};  // since the first failure at one
-  // Held while one decision to leave a target out is made: several at once could eject too many.
+  std::atomic<bool> has_failing_path_{false};  // set once a failure has been attributed to a URL path
+  // Serializes ejection decisions, because concurrent decisions could eject too many targets.
   Mutex ejection_mutex_;
 };
 

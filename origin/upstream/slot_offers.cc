@@ -2,7 +2,8 @@
 
 namespace meridian::upstream {
 
-// `holder` belongs to the holder's loop; `listed` and `at` to the lock of the SlotOffers.
+// `holder` is accessed only on the holder's event loop; `listed` and `at` are guarded by the SlotOffers
+// mutex.
 struct PreemptibleSlot::Entry {
   Entry(PreemptibleSlotList& offers_in, EventLoop& loop_in, PreemptibleRequest& holder_in)
       : offers(offers_in), loop(loop_in), holder(&holder_in) {}

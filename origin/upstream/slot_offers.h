@@ -13,17 +13,18 @@ namespace meridian::upstream {
 
 class PreemptibleSlotList;
 
-// A request that holds a slot while its client is slow. Called on its own loop.
+// A request that holds a concurrency slot while its client is slow, and can be preempted. Called on its own
+// event loop.
 class PreemptibleRequest {
  public:
-  // Another request waits for the slot: this one is to end.
+  // Called when a waiting request preempts the slot. The holder must abort.
   virtual void on_slot_preempted() = 0;
 
  protected:
   ~PreemptibleRequest() = default;
 };
 
-// Destroying it takes the offer back. On the holder's loop.
+// RAII handle that marks a slot as preemptible until it is destroyed. Used on the holder's event loop.
 class PreemptibleSlot {
  public:
   PreemptibleSlot() = default;
@@ -46,8 +47,8 @@ class PreemptibleSlot {
   std::shared_ptr<Entry> entry_;
 };
 
-// The slots of one target that requests of slow clients would give up if others wait, the oldest offer first.
-// Any thread; outlives its offers.
+// FIFO of one target's slots that slow clients hold and that waiting requests may preempt. Thread-safe;
+// outlives its offers.
 class PreemptibleSlotList {
  public:
   PreemptibleSlotList() = default;
@@ -55,20 +56,20 @@ class PreemptibleSlotList {
   PreemptibleSlotList& operator=(const PreemptibleSlotList&) = delete;
 
   PreemptibleSlot mark_preemptible(EventLoop& loop, PreemptibleRequest& holder) EXCLUDES(mutex_);
-  // Asks for one slot, if any is offered. The slot comes through the queue of the target's Slots.
+  // Preempts the oldest offered slot, if any. The freed slot is granted through the target's Slots queue.
   void preempt_oldest() EXCLUDES(mutex_);
 
  private:
   friend class PreemptibleSlot;
   using Entry = PreemptibleSlot::Entry;
 
-  // Guards the offers. Held while one is added or removed.
+  // Guards the list of preemptible slots. Held while an entry is added or removed.
   Mutex mutex_;
   std::list<std::shared_ptr<Entry>> offers_ GUARDED_BY(mutex_);
 };
 
-// Returns the time until a request that waits for a slot next asks for an offer: five times within the
-// queue's timeout, and at least once a second.
+// Returns the delay until a queued request next tries to preempt a slot: five times per queue timeout, and at
+// least once a second.
 inline std::int64_t preemption_poll_ms(std::int64_t left_ms, std::int64_t timeout_ms) {
   return std::min({left_ms, timeout_ms / 5 + 1, std::int64_t{1000}});
 }

@@ -2,7 +2,7 @@
 
 namespace meridian::upstream {
 
-// `waiter` belongs to the waiter's loop; `queued` and `at` to the lock of the Slots.
+// `waiter` is accessed only on the waiter's event loop; `queued` and `at` are guarded by the Slots mutex.
 struct SlotQueueTicket::QueueEntry {
   QueueEntry(ConcurrencyLimiter& slots_in, EventLoop& loop_in, SlotWaiter& waiter_in, QueueClass lane_in)
       : slots(slots_in), loop(loop_in), waiter(&waiter_in), lane(lane_in) {}
@@ -14,8 +14,8 @@ struct SlotQueueTicket::QueueEntry {
   std::list<std::shared_ptr<QueueEntry>>::iterator at;
 };
 
-// A slot that is being handed to a waiter's loop. If the loop never runs the call, or the waiter no longer
-// wants the slot, the destructor gives it back.
+// A slot in transit to a waiter's event loop. The destructor releases it if the callback never runs or the
+// waiter has cancelled.
 struct ConcurrencyLimiter::Grant {
   std::shared_ptr<ConcurrencyLimiter> slots;
   std::shared_ptr<QueueEntry> place;
@@ -63,7 +63,7 @@ SlotQueueTicket ConcurrencyLimiter::enqueue_waiter(EventLoop& loop, SlotWaiter& 
   auto entry = std::make_shared<QueueEntry>(*this, loop, waiter, lane);
   entry->at = queue.insert(queue.end(), entry);
   waiting_.fetch_add(1, std::memory_order_seq_cst);
-  // A slot that was freed before the count increased had no waiter to go to.
+  // Check again, because a slot may have been freed before `waiting_` was incremented.
   grant_free_slots();
   return SlotQueueTicket(std::move(entry));
 }

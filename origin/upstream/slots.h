@@ -15,11 +15,11 @@ namespace meridian::upstream {
 
 class ConcurrencyLimiter;
 
-// Each lane has a queue of its own, and they get free slots in turns. The side lane is for clients with many
-// requests at once, and never has more than three quarters of the slots.
+// Queue class of a request. Each class has its own queue, and free slots alternate between them. kSide is for
+// clients with many concurrent requests, and is limited to three quarters of the slots.
 enum class QueueClass : std::uint8_t { kMain, kSide };
 
-// The right to run one request at a target. Destroying the slot gives it back.
+// RAII permit to run one request at a target. Destroying it releases the slot.
 class ConcurrencySlot {
  public:
   ConcurrencySlot() = default;
@@ -41,7 +41,7 @@ class ConcurrencySlot {
   QueueClass lane_ = QueueClass::kMain;
 };
 
-// Called, on its own loop, when a slot is free for it.
+// Receives a concurrency slot, on its own event loop, when a slot becomes free.
 class SlotWaiter {
  public:
   virtual void on_slot_granted(ConcurrencySlot slot) = 0;
@@ -50,8 +50,8 @@ class SlotWaiter {
   ~SlotWaiter() = default;
 };
 
-// A place in the queue; destroying it leaves the queue. A slot that was given to it in the meantime goes on
-// to the next. On the waiter's loop.
+// RAII position in the slot queue. Destroying it leaves the queue and passes any slot already granted to the
+// next waiter. Used on the waiter's event loop.
 class SlotQueueTicket {
  public:
   SlotQueueTicket() = default;
@@ -72,11 +72,10 @@ class SlotQueueTicket {
   std::shared_ptr<QueueEntry> entry_;
 };
 
-// Limits the number of requests that run at one target, over all workers, and queues the others, first come,
-// first served in each lane. Taking a free slot in the main lane is one compare-and-swap. A freed slot goes
-// to the first waiter by post() to its loop, so that a later request cannot take it. There is no polling, and
-// no wake-up is lost, because a waiter checks once more after it has been counted as waiting. Any thread;
-// held by shared_ptr, outlives its slots and tickets.
+// Limits concurrent requests to one target across all workers, and queues the rest in a FIFO per Lane.
+// Acquiring a free slot for kMain is one compare-and-swap. A freed slot is posted to the first waiter's event
+// loop, so a later request cannot steal it. No wake-up is lost, because a waiter checks again after it is
+// counted as waiting. Thread-safe; held by shared_ptr, and outlives its slots and tickets.
 class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimiter> {
  public:
   ConcurrencyLimiter(unsigned running_max, unsigned waiting_max)
@@ -86,11 +85,11 @@ class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimite
 
   // Returns an empty slot if all are taken, or others are already waiting.
   ConcurrencySlot try_acquire(QueueClass lane = QueueClass::kMain) EXCLUDES(mutex_);
-  // Returns an empty ticket if the lane's queue is full. on_slot() is never called inside.
+  // Queues a waiter. Returns an empty ticket if the queue is full. Never calls on_slot() synchronously.
   SlotQueueTicket enqueue_waiter(EventLoop& loop, SlotWaiter& waiter, QueueClass lane = QueueClass::kMain)
       EXCLUDES(mutex_);
 
-  // Running requests continue. With more slots than before, waiting requests begin.
+  // Changes the concurrency limit. Running requests continue; a higher limit starts waiting requests.
   void set_limit(unsigned running_max) EXCLUDES(mutex_);
 
   unsigned running() const { return running_.load(std::memory_order_relaxed); }
@@ -114,8 +113,8 @@ class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimite
   const unsigned waiting_max_;
   std::atomic<unsigned> running_{0};
   std::atomic<unsigned> waiting_{0};
-  // Guards the requests that wait for a slot. Held while one is pushed or popped and its loop is posted to;
-  // a free slot needs no lock in the main lane.
+  // Guards the wait queues. Held while a waiter is pushed, or popped and posted to. Acquiring a free slot for
+  // kMain needs no lock.
   Mutex mutex_;
   std::array<Queue, 2> queues_ GUARDED_BY(mutex_);
   unsigned running_in_side_ GUARDED_BY(mutex_) = 0;

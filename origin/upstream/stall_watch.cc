@@ -6,9 +6,9 @@
 namespace meridian::upstream {
 namespace {
 
-// A request that has waited this long for a response has its target probed.
+// Time without a response after which the target is probed.
 constexpr std::int64_t kTargetStallMs = 1000;
-// From then on it polls for the result, which another worker may find.
+// Interval at which a stalled request polls for the probe result, which another worker may produce.
 constexpr std::int64_t kTargetPollMs = 250;
 
 }  // namespace

@@ -8,8 +8,8 @@
 
 namespace meridian::upstream {
 
-// Has the target of an attempt probed while the attempt gets no response, because a connection whose packets
-// are dropped looks like a slow target. Does nothing in a group with one target. On one loop.
+// Triggers a TCP probe of the target while an attempt gets no response, because packet loss looks like a slow
+// target. Does nothing in a group with one target. Used on one event loop.
 class StallDetector {
  public:
   // `on_unreachable` is called repeatedly while the target is unreachable, until stop(). `core` outlives the
@@ -18,10 +18,10 @@ class StallDetector {
 
   void start(std::size_t target);
   void stop() { timer_.cancel(); }
-  // A new connection shows that the target is reachable, so that no probe is needed.
+  // Records a new connection, which proves that the target is reachable and needs no probe.
   void record_connected() { has_connected_ = true; }
   void record_response();
-  // Probes the target now, if another one could replace it.
+  // Probes the target now, if another target could replace it.
   void probe();
 
  private:

@@ -5,12 +5,12 @@
 
 namespace meridian::upstream {
 
-// The counts of events at a target so far.
+// A snapshot of the cumulative event counts of one upstream target.
 struct TargetCounts {
   std::uint64_t requests = 0, failures = 0, retries = 0, refused = 0, connects = 0, reuses = 0;
   std::uint64_t forbidden = 0;      // connections not made because no address is allowed
-  std::uint64_t dropped_lines = 0;  // of heads, that were no fields
-  std::uint64_t yielded = 0;        // requests of slow clients, broken off as others waited for their slots
+  std::uint64_t dropped_lines = 0;  // malformed response header lines that were removed
+  std::uint64_t yielded = 0;        // slow-client requests aborted to free their slots for waiting requests
 };
 inline constexpr std::uint64_t TargetCounts::*kTargetCounts[] = {
     &TargetCounts::requests,  &TargetCounts::failures,      &TargetCounts::retries,
@@ -23,7 +23,8 @@ inline TargetCounts& operator+=(TargetCounts& to, const TargetCounts& other) {
   return to;
 }
 
-// The counters of all workers for one target. A reader that sums them may hold them after the target ends.
+// Atomic counters for one target, shared by all workers. A metrics reader may keep them after the target is
+// destroyed.
 struct TargetCounters {
   std::atomic<std::uint64_t> requests{0}, failures{0}, retries{0}, refused{0}, connects{0}, reuses{0},
       forbidden{0}, dropped_lines{0}, yielded{0};

@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::int64_t kTargetProbePauseMs = 1000;
 
-// ErrorCode::kIo also covers local failures, such as a lack of descriptors; only the text tells them apart.
+// Matches on the error text, because ErrorCode::kIo also covers local failures such as running out of file
+// descriptors.
 bool is_packet_loss(const Error& error) {
   return error.code == ErrorCode::kTimeout || error.context.ends_with(std::strerror(EHOSTUNREACH)) ||
          error.context.ends_with(std::strerror(ENETUNREACH));
@@ -39,8 +40,8 @@ void TargetProber::connect() {
       [this](const Result<std::unique_ptr<Stream>>& stream) { on_result(stream); });
 }
 
-// A refusal proves that packets arrive. A failure of the resolver or of this process proves nothing, and
-// neither does a lost SYN while the target responds on other connections.
+// A refused connection proves that packets arrive. Resolver and local failures are inconclusive, as is a lost
+// SYN while the target responds on other connections.
 void TargetProber::on_result(const Result<std::unique_ptr<Stream>>& stream) {
   const bool has_tried = connector_->has_tried_address();
   connector_.reset();

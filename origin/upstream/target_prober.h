@@ -7,9 +7,9 @@
 
 namespace meridian::upstream {
 
-// Tells a target whose packets are dropped from a slow one by opening a TCP connection, and repeats that
-// until the target is reachable. There is no TLS handshake, because the kernel answers a SYN even while the
-// server is busy. On one loop; destroying it cancels.
+// Distinguishes packet loss from a slow target by opening a TCP connection, and repeats until the target is
+// reachable. Skips TLS, because the kernel answers a SYN even while the server is busy. Used on one event
+// loop; destroying it cancels.
 class TargetProber {
  public:
   // All arguments must outlive the prober.
@@ -33,7 +33,7 @@ class TargetProber {
   const GroupOptions& options_;
   Timer pause_;
   std::unique_ptr<Connector> connector_;
-  std::int64_t began_ms_ = 0;  // of connector_
+  std::int64_t began_ms_ = 0;  // start time of `connector_`
   bool is_running_ = false;
 };
 

@@ -5,7 +5,8 @@
 
 namespace meridian::upstream {
 
-// Whether packets from this process reach one target, as TargetProber finds. Thread-safe, without locks.
+// Whether packets from this process reach one target, as determined by TargetProber. Thread-safe and
+// lock-free.
 class TargetReachability {
  public:
   bool is_unreachable() const { return is_unreachable_.load(std::memory_order_relaxed); }
@@ -15,10 +16,10 @@ class TargetReachability {
     if (last_response_ms() < now_ms) last_response_ms_.store(now_ms, std::memory_order_relaxed);
     return is_unreachable() && is_unreachable_.exchange(false, std::memory_order_relaxed);
   }
-  // When the target last began a response or answered a probe.
+  // Returns the time at which the target last began a response or answered a probe.
   std::int64_t last_response_ms() const { return last_response_ms_.load(std::memory_order_relaxed); }
 
-  // One worker probes at a time.
+  // Returns true if the caller may probe. Only one worker probes at a time.
   bool claim_probe() {
     return !is_probed_.load(std::memory_order_relaxed) &&
            !is_probed_.exchange(true, std::memory_order_relaxed);

@@ -10,7 +10,7 @@
 
 namespace meridian::upstream {
 
-// Tells the watcher of a fetch, if it has one, of each attempt.
+// Reports each attempt of a fetch to the request's AttemptWatcher, if it has one.
 class AttemptReporter {
  public:
   explicit AttemptReporter(const Request& request) : watcher_(request.watcher), tier_(request.tier) {}
@@ -21,7 +21,7 @@ class AttemptReporter {
     error_.reset();
     request.set_traceparent(parent_);
   }
-  // Why the attempt that runs is about to end.
+  // Records the error that ends the current attempt.
   void record_error(ErrorCode error) { error_ = error; }
   void end(const FetchInfo& info, int status, std::int64_t now_us) {
     if (watcher_ == nullptr) return;

@@ -9,28 +9,28 @@
 #include "control-plane/cli/dns/geo_rules.h"
 #include "lib/base/result.h"
 
-// The records that a fleet needs at a DNS provider, in a form that is the same for all providers. Names are
-// in lower case and have no trailing dot.
+// Settings for exporting a fleet's DNS records in a provider-independent form. All names in this file are
+// lower case, without a trailing dot.
 namespace meridian::cli::dns_export {
 
 struct ExportSettings {
   std::string zone;
-  std::string site;  // empty: all sites
+  std::string site;  // the only site to export; empty means all sites
   bool uses_https = true;
   std::uint16_t port = 443;
-  bool shares_checks = false;  // health checks ask for the region, and not for each site
+  bool shares_checks = false;  // one health check per region instead of one per site and region
 };
 
 struct SteeredName {
-  std::string name;  // may begin with "*."
+  std::string name;  // DNS name; may begin with "*."
   std::vector<GeoRule> rules;
 };
 
 struct SitePlan {
   std::string name;
-  std::string check_host;  // a host of the site in the zone; never a wildcard
+  std::string check_host;  // host for health checks: in the zone, and never a wildcard
   std::string check_path;
-  std::vector<std::string> regions;  // all that may serve the site
+  std::vector<std::string> regions;  // all regions that may serve the site
   std::vector<SteeredName> names;
 };
 
@@ -45,13 +45,14 @@ struct ExportPlan {
   std::vector<SitePlan> sites;  // never empty
   std::vector<std::string> warnings;
 
-  // Whether some region of the site has addresses of this kind, and whether all have.
+  // Return true if any, or all, of the site's regions have addresses of this kind.
   using AddressKind = std::vector<std::string> RegionAddresses::*;
   bool any_region_has(const SitePlan& site, AddressKind kind) const;
   bool all_regions_have(const SitePlan& site, AddressKind kind) const;
 };
 
-// `healthy`: the fleet's snapshot without verdicts and drains, which reach a provider by its health checks.
+// Builds the provider-independent record plan. `healthy` is the fleet's snapshot without verdicts and drains,
+// which the provider detects through its own health checks.
 [[nodiscard]] Result<ExportPlan> plan_export(const config::FleetConfig& fleet,
                                              control::steering::SteeringSnapshot healthy,
                                              const ExportSettings& settings);
@@ -61,7 +62,7 @@ struct WeightedValue {
   std::string value;    // an IP address or a host name
   unsigned weight = 1;  // 1 to 100
 };
-// Spreads the weight of each region over its addresses of these kinds. Each value occurs once.
+// Divides each region's weight among its addresses of the given kinds. Duplicate addresses are dropped.
 std::vector<WeightedValue> weighted_values(const ExportPlan& plan, const RegionPool& pool,
                                            const std::vector<ExportPlan::AddressKind>& kinds);
 

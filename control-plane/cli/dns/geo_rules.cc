@@ -12,10 +12,11 @@ namespace {
 
 using control::steering::SteeringModel;
 
-// After so many single regions a chain falls back on all regions. Longer chains would make nearly every
-// country differ from its continent.
+// Number of single-region fallbacks before a chain falls back to all regions. With longer chains nearly every
+// country would need its own rule.
 constexpr std::size_t kNearestFallbacks = 2;
-// In thousands. Providers lack some tiny territories, and one unknown location fails a whole change.
+// Minimum population, in thousands, for a country rule. Providers lack some tiny territories, and one unknown
+// location fails the whole change.
 constexpr std::uint64_t kMinPeople = 50;
 
 // Countries that GeoIP vendors place in different continents, with the continents in question.
@@ -58,7 +59,7 @@ FailoverChain chain_of_area(const SteeringModel& world, const steering::Steering
   return with_fallbacks(world, map.classes()[of], area, first);
 }
 
-// Votes for the one chain that stands for several places.
+// Picks one failover chain for several locations by weighted vote.
 class ChainVotes {
  public:
   void add(const FailoverChain& chain, std::uint64_t votes) {
@@ -66,7 +67,8 @@ class ChainVotes {
     first_pools_[chain.front()] += votes;
     total_ += votes;
   }
-  // The first pool decides, because the fallbacks matter only in an outage.
+  // Returns the winning chain. Votes for the first pool decide, because the fallbacks matter only in an
+  // outage.
   const FailoverChain& winner() const {
     const auto rank = [&](const auto& each) {
       return std::pair(first_pools_.at(each.first.front()), each.second);
@@ -99,7 +101,7 @@ bool is_pinned(const SteeringModel& world, geo::Country country) {
   return false;
 }
 
-// The continents whose rule a provider may apply to the country.
+// Returns the continents in which a provider may place the country.
 std::string_view continents_of(geo::Country country) {
   for (const auto& [code, continents] : kDisputedContinents) {
     if (code == country.text()) return continents;
@@ -160,7 +162,7 @@ std::vector<GeoRule> geo_rules(const SteeringModel& world, const steering::Steer
     const bool is_wanted = is_pinned(world, country);
     if (votes.total() < kMinPeople && !is_wanted) continue;
     const FailoverChain& chain = votes.winner();
-    // The rules of the states depend on that of the US, so it is never dropped.
+    // Never drop the US rule: the state rules depend on it.
     RankedRule rule{{std::string(country.continent()), country.text(), "", chain},
                     country == us,
                     country == us || is_wanted ? UINT64_MAX - 1 : votes.total()};

@@ -16,32 +16,34 @@ struct RegionShare {
   unsigned weight = 1;  // 1 to 100
   auto operator<=>(const RegionShare&) const = default;
 };
-// Regions that share clients by weight, as long as one of them is healthy.
+// Regions that share clients by weight, as long as at least one of them is healthy.
 using RegionPool = std::vector<RegionShare>;
-// Pools in the order of failover. Never empty.
+// Region pools in failover order. Never empty.
 using FailoverChain = std::vector<RegionPool>;
 
-// A US state, a country, a continent, or with all members empty the default.
+// The failover chain for one location: a US state, a country, a continent, or the default if all three are
+// empty.
 struct GeoRule {
   std::string continent;
   std::string country;
   std::string state;
   FailoverChain chain;
 
-  // 0 for a state, up to 3 for the default.
+  // Returns 0 for a state, 1 for a country, 2 for a continent and 3 for the default rule.
   int breadth() const { return !state.empty() ? 0 : !country.empty() ? 1 : !continent.empty() ? 2 : 3; }
 };
 
 // Route 53's quota of geolocation records with the same name and type.
 inline constexpr std::size_t kMaxGeoRules = 100;
 
-// The rules for the sites of one class of the map: the narrowest first, the default last. A location has a
-// rule only if it differs from the one around it. `map` must have been made from the world's snapshot.
+// Returns the geolocation rules for one site class of the map, narrowest first and the default last. A
+// location gets a rule only if it differs from the enclosing location. `map` must come from the same snapshot
+// as `world`.
 std::vector<GeoRule> geo_rules(const control::steering::SteeringModel& world,
                                const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
                                std::vector<std::string>& warnings);
 
-// The chain that begins with this region and goes on to its nearest neighbours that the fence allows.
+// Returns a failover chain from `first` to its nearest neighbours that the region constraint allows.
 FailoverChain failover_chain_from(const control::steering::SteeringModel& world,
                                   const steering::RegionConstraint& constraint,
                                   const control::steering::Region& first);

@@ -27,8 +27,8 @@ struct NaturalOrder {
 };
 using YamlEntries = std::map<std::string, std::string, NaturalOrder>;
 
-// Returns an empty code for Kosovo, which octoDNS does not know. Three territories lie in another continent
-// there.
+// Returns the rule's octoDNS geo code, or "" for Kosovo, which octoDNS does not know. octoDNS places three
+// territories in a different continent.
 std::string octodns_geo(const GeoRule& rule) {
   if (rule.country == "XK") return {};
   std::string code = rule.country == "CC" || rule.country == "CX" ? "AS"
@@ -53,7 +53,7 @@ class DynamicRecord {
             "'\n      path: '" + site_.check_path + "'\n      port: " + std::to_string(plan_.settings.port) +
             "\n      protocol: " + (plan_.settings.uses_https ? "HTTPS" : "HTTP") +
             "\n  ttl: " + std::to_string(plan_.ttl_s) + "\n  type: " + type_ + "\n";
-    // Providers answer with these when all pools are unhealthy.
+    // Providers return these default values when all pools are unhealthy.
     const std::vector<WeightedValue> last = weighted_values(plan_, name.rules.back().chain.front(), {kind_});
     if (type_ == "CNAME") return text + "  value: " + quoted(last.front()) + "\n";
     text += "  values:\n";
@@ -66,7 +66,8 @@ class DynamicRecord {
     return "'" + value.value + (type_ == "CNAME" ? ".'" : "'");
   }
 
-  // Adds the pools of the chain, and returns the name of the first. `variant` makes that one a copy.
+  // Adds the chain's pools and returns the first pool's name. Each `variant` gives that pool a different
+  // name.
   std::string add_chain(const FailoverChain& chain, int variant) {
     std::string name;
     for (std::size_t i = chain.size(); i-- > 0;) {
@@ -84,9 +85,8 @@ class DynamicRecord {
     return name;
   }
 
-  // octoDNS wants narrow locations before broad ones, and lets only one rule with `geos` name a pool. So
-  // locations of equal breadth share a rule, and a chain that recurs at another breadth gets a copy of its
-  // pool.
+  // octoDNS requires narrow locations before broad ones, and allows only one rule with `geos` per pool. So
+  // locations of equal breadth share a rule, and a chain reused at another breadth gets a copy of its pool.
   std::string write_rules(const std::vector<GeoRule>& rules) {
     std::string text;
     std::set<std::string> used;

@@ -7,7 +7,7 @@
 
 namespace meridian::cli::dns_export {
 
-// Returns a zone file for octoDNS's YamlProvider, with dynamic records. Adds to the plan's warnings.
+// Returns a zone file with dynamic records for octoDNS's YamlProvider. May add warnings to `plan`.
 [[nodiscard]] Result<std::string> octodns_zone(ExportPlan& plan);
 
 }  // namespace meridian::cli::dns_export

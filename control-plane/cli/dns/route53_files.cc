@@ -35,7 +35,7 @@ class ChangeBatches {
     values_ += values;
     characters_ += characters;
   }
-  // Makes the next change begin a batch.
+  // Closes the current batch, so that the next change starts a new batch.
   void close() { values_ = kMaxValues; }
 
   std::size_t size() const { return batches_.size(); }
@@ -46,7 +46,7 @@ class ChangeBatches {
  private:
   static constexpr std::size_t kMaxValues = 1000;
   static constexpr std::size_t kMaxCharacters = 32'000;
-  std::vector<std::string> batches_;  // each change begins with a comma
+  std::vector<std::string> batches_;  // each batch's JSON changes, every one preceded by a comma
   std::size_t values_ = 0;
   std::size_t characters_ = 0;
 };
@@ -119,7 +119,7 @@ Result<std::vector<CurrentRecord>> parse_current_records(std::string_view text, 
       set.values = std::max<std::size_t>(values->items().size(), 1);
       for (const wire::Json& value : values->items()) set.characters += member_text(value, "Value").size();
     }
-    // The ID goes into the script.
+    // Validate the ID, because it is written into a shell script.
     std::string check = member_text(item, "HealthCheckId");
     if (check.find_first_not_of("0123456789abcdef-") != std::string::npos)
       return export_error("the HealthCheckId of " + set.name + " is malformed");
@@ -146,7 +146,7 @@ std::map<std::string, std::string> route53_files(const Route53Records& records,
     if (!record.health_check.empty()) old_checks.insert(record.health_check);
     if (!wanted.contains(identity_of(set))) (is_steered ? replaced[set.name] : stale).push_back(set);
   }
-  // An alias goes before its target, whose name begins with a lower digit.
+  // Delete each alias before its target, whose name begins with a lower digit.
   std::stable_sort(stale.begin(), stale.end(),
                    [](const RecordSet& a, const RecordSet& b) { return a.name > b.name; });
 

@@ -11,8 +11,8 @@
 namespace meridian::cli::dns_export {
 namespace {
 
-constexpr std::size_t kMaxWeightedRecords = 100;  // with the same name and type
-constexpr std::size_t kDefaultCheckQuota = 200;   // of an AWS account
+constexpr std::size_t kMaxWeightedRecords = 100;  // Route 53's limit per name and type
+constexpr std::size_t kDefaultCheckQuota = 200;   // default health check quota of an AWS account
 constexpr std::size_t kMaxNameBytes = 253;
 
 using RecordFields = std::function<void(wire::JsonWriter&)>;
@@ -71,7 +71,8 @@ class RecordTree {
   std::size_t largest_pool() const { return largest_pool_; }
 
  private:
-  // The label begins with the height in the tree, which gives the order in which stale records are deleted.
+  // Names an intermediate record. The label starts with its height in the tree, which orders the deletion of
+  // stale records.
   std::string inner_name(std::size_t height, const RegionPool& pool, const std::string& content) const {
     const std::string hint =
         std::to_string(height) + "-" + (pool.size() == 1 ? pool.front().region : "shared");
@@ -125,8 +126,8 @@ class RecordTree {
     return name;
   }
 
-  // Without a domain name Route 53 sends the IP address as Host, which tells the edge which address is
-  // meant.
+  // For an IP target, omit the domain name: Route 53 then sends the IP address as Host, which tells the edge
+  // which address is checked.
   std::string add_health_check(const WeightedValue& target) {
     const ExportSettings& settings = parts_.plan.settings;
     const bool is_ip = SocketAddress::from_ip(target.value, 0).has_value();
@@ -152,8 +153,8 @@ class RecordTree {
 
 using RecordTypes = std::map<std::string, std::vector<ExportPlan::AddressKind>>;
 
-// A host name becomes an alias if its hosted zone is known. CNAME records need no such ID, but cannot stand
-// at the apex or beside addresses.
+// Chooses the site's record types. A host name becomes an alias if its hosted zone ID is known. A CNAME needs
+// no ID, but is not allowed at the zone apex or alongside address records.
 Result<RecordTypes> record_types(ExportPlan& plan, const Route53Settings& settings, const SitePlan& site) {
   std::string unknown;
   for (const std::string& region : site.regions) {
@@ -194,7 +195,7 @@ Result<Route53Records> route53_records(ExportPlan& plan, const Route53Settings& 
   for (const SitePlan& site : plan.sites) {
     const Result<RecordTypes> types = record_types(plan, settings, site);
     if (!types) return Failure(types.error());
-    // Named after a host, because two fleets in one zone may have sites of the same name.
+    // Name the subtree after a host, because two fleets in one zone may use the same site name.
     const std::string subtree = hashed_label("", site.check_host) + "._meridian." + plan.settings.zone;
     records.subtrees.push_back(subtree);
     for (const auto& [type, kinds] : *types) {

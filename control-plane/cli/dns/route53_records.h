@@ -15,30 +15,30 @@ namespace meridian::cli::dns_export {
 
 struct Route53Settings {
   std::map<std::string, std::string> alias_zones;  // the hosted zone ID of each load balancer, by host name
-  std::string reference;                           // varies the CallerReference of health checks
+  std::string reference;                           // salt for the health checks' CallerReference
 };
 
 struct RecordSet {
   std::string name;
   std::string type;
   std::string identifier;  // empty for a simple record
-  std::string json;        // a ResourceRecordSet
-  // The share of a change batch's limits. An alias counts as one value.
+  std::string json;        // the ResourceRecordSet as JSON
+  // How much this record set counts toward a change batch's limits. An alias counts as one value.
   std::size_t values = 1;
   std::size_t characters = 0;
 };
 
 struct Route53Records {
-  // CreateHealthCheck requests, by key. Records name a health check as "@KEY@".
+  // CreateHealthCheck requests by key. Records refer to a health check as "@KEY@".
   std::map<std::string, std::string> health_checks;
-  std::vector<RecordSet> inner;                             // each alias comes after its target
-  std::map<std::string, std::vector<RecordSet>> locations;  // by steered name
-  std::vector<std::string> subtrees;                        // the names below which `inner` lies
+  std::vector<RecordSet> inner;  // intermediate records; each alias comes after its target
+  std::map<std::string, std::vector<RecordSet>> locations;  // geolocation records, keyed by DNS name
+  std::vector<std::string> subtrees;                        // parent domains of the `inner` records
 };
 // The placeholder for the ID of the hosted zone.
 inline constexpr std::string_view kZonePlaceholder = "@HOSTED_ZONE_ID@";
 
-// Adds to the plan's warnings.
+// Builds the Route 53 record sets and health checks for `plan`, and may add warnings to it.
 [[nodiscard]] Result<Route53Records> route53_records(ExportPlan& plan, const Route53Settings& settings);
 
 }  // namespace meridian::cli::dns_export

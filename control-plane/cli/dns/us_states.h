@@ -7,8 +7,8 @@
 namespace meridian::cli::dns_export {
 
 struct UsState {
-  std::string_view code;    // as in ISO 3166-2, without "US-"
-  geo::Coordinates centre;  // roughly, of the population
+  std::string_view code;    // ISO 3166-2 code without "US-"
+  geo::Coordinates centre;  // approximate centre of population
 };
 
 inline constexpr UsState kUsStates[] = {

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kMaxAtOnce = 100;
 constexpr std::size_t kMaxBytes = std::size_t{16} << 20U;
 
-// A conversation with one server. `over` is called once.
+// Runs the probe of one server, and calls `over` once when it has finished.
 class RunningProbe {
  public:
   RunningProbe(EventLoop& loop, Resolver& resolver, const ServerProbe& question,
@@ -22,7 +22,7 @@ class RunningProbe {
 
   void begin() {
     if (!question_.target.empty()) return ask();
-    // The answer may come inside the call.
+    // The resolver may call the callback synchronously.
     lookup_ =
         resolver_.resolve(question_.server.host, question_.server.port,
                           [this](Result<std::vector<SocketAddress>> found) { connect(std::move(found)); });
@@ -89,7 +89,7 @@ Result<std::vector<ProbeResponse>> probe_servers(const std::vector<ServerProbe>&
   std::vector<std::unique_ptr<RunningProbe>> conversations;
   conversations.reserve(probes.size());
   std::size_t begun = 0, running = 0;
-  // After each turn, so that no conversation begins inside the end of another one.
+  // Stop the loop after each completion, so that no probe starts inside another probe's callback.
   const auto on_done = [&] {
     --running;
     (*loop)->stop();

@@ -13,15 +13,15 @@ namespace meridian::doctor {
 
 struct ServerProbe {
   http::ServerEndpoint server;
-  std::string target = {};  // of a GET; "": only a connection is tested
+  std::string target = {};  // request target of a GET; "" only tests connecting
 };
 
 struct ProbeResponse {
-  std::string error = {};  // why there is none
+  std::string error = {};  // error message; empty if the server responded
   int status = 0;
   std::string body = {};
-  // By how much the server's clock is ahead of this machine's, between these two. The result is a range,
-  // because the answer has whole seconds only and took some time.
+  // Bounds on how far the server's clock is ahead of the local clock. This is a range because the Date header
+  // has whole seconds and the request takes time.
   struct ClockOffset {
     std::int64_t min_ms = 0, max_ms = 0;
   };
@@ -30,10 +30,10 @@ struct ProbeResponse {
   bool is_ok() const { return error.empty() && status == 200; }
 };
 
-// The timeout for each server to accept a connection, and then to answer.
+// Timeout for a server to accept the connection, and again to respond.
 inline constexpr std::int64_t kProbeTimeoutMs = 3000;
 
-// Asks all servers, many of them at once. The answers have the order of the questions.
+// Probes all servers concurrently, and returns the results in the same order.
 [[nodiscard]] Result<std::vector<ProbeResponse>> probe_servers(const std::vector<ServerProbe>& probes,
                                                                const Resolver::Options& resolver);
 

@@ -9,15 +9,15 @@
 #include "lib/net/certificate_index.h"
 #include "lib/net/tls.h"
 
-// The certificates that a configuration names.
+// Checks of the certificate files named in a configuration.
 namespace meridian::doctor {
 namespace {
 
-// A certificate that a program shows, with its key.
+// A certificate that a program presents, with its private key.
 struct OwnCertificate {
-  std::string key;  // of the configuration: "listen[0].tls"
+  std::string key;  // configuration key, such as "listen[0].tls"
   std::string certificate_file, key_file;
-  bool is_one_of_many = false;  // the program goes on without it
+  bool is_one_of_many = false;  // true if the program can start without this certificate
 };
 struct TrustedCaFile {
   std::string key;
@@ -60,7 +60,7 @@ void collect(const config::EdgeConfig& edge, std::vector<OwnCertificate>& shown,
   if (edge.tracing) trusted.push_back({"tracing.ca", edge.tracing->ca_file});
 }
 
-// All of them, each file once.
+// Collects the configuration's own and CA certificate files, without duplicates.
 void collect(const CheckContext& subject, std::vector<OwnCertificate>& shown,
              std::vector<TrustedCaFile>& trusted) {
   if (subject.edge) collect(*subject.edge, shown, trusted);
@@ -79,7 +79,7 @@ void collect(const CheckContext& subject, std::vector<OwnCertificate>& shown,
   std::erase_if(trusted, [&](const TrustedCaFile& each) { return !seen.insert(each.file).second; });
 }
 
-// Empty: the file cannot be read, or holds none.
+// Returns the certificates in `file`, or none if it is unreadable.
 std::vector<CertificateInfo> certificates_in(const std::string& file) {
   const Result<std::string> text = read_bounded_file(file, kMaxPemFileBytes);
   if (!text) return {};
@@ -93,7 +93,7 @@ std::vector<CertificateInfo> certificates_in(const std::string& file) {
 
 ValidityPeriod validity_of(const CertificateInfo& info) { return {info.not_before_ms, info.not_after_ms}; }
 
-// Of a chain all have to be valid.
+// Returns the period in which every certificate of the chain is valid.
 ValidityPeriod common_validity(const std::vector<CertificateInfo>& chain) {
   ValidityPeriod common = validity_of(chain.front());
   for (const CertificateInfo& each : chain) {
@@ -116,7 +116,8 @@ void report_validity(const std::string& key, const std::string& file, const Vali
   to.add_error(what, means, next);
 }
 
-// "*.example.test" is for one label in place of the star (RFC 6125 section 6.4.3).
+// Returns true if any of `names` matches `host`. A wildcard matches exactly one label (RFC 6125 section
+// 6.4.3).
 bool matches_host(const std::vector<std::string>& names, const std::string& host) {
   const auto lower = [](std::string text) {
     for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
@@ -129,8 +130,8 @@ bool matches_host(const std::vector<std::string>& names, const std::string& host
   });
 }
 
-// The names in the certificates of listeners for clients. Nothing: there is no such listener, or a proxy in
-// front of it may show clients another certificate.
+// Returns the names in the client-facing listeners' certificates. Returns nullopt if there is no TLS
+// listener, or if a proxy in front may present a different certificate.
 std::optional<std::vector<std::string>> names_for_clients(const config::EdgeConfig& edge) {
   std::optional<std::vector<std::string>> names;
   for (const config::ListenConfig& listen : edge.listen) {
@@ -165,7 +166,7 @@ void check_hosts(const config::EdgeConfig& edge, Findings& to) {
       "`systemctl reload meridian-edge`.";
   const bool has_plain = std::any_of(edge.listen.begin(), edge.listen.end(),
                                      [](const config::ListenConfig& listen) { return !listen.tls; });
-  // Such a host may be meant for http alone.
+  // Only warn if there is a plain listener: these hosts may be meant for HTTP only.
   if (has_plain)
     return to.add_warning(what, "Browsers refuse https for these hosts. Plain http works.", next);
   to.add_error(what, "Browsers refuse these hosts.", next);
@@ -185,7 +186,7 @@ void check_certificate_expiry(const CheckContext& subject, Findings& to) {
   }
   for (const TrustedCaFile& each : trusted) {
     const std::vector<CertificateInfo> authorities = certificates_in(each.file);
-    // A collection may hold some that have ended. The last one counts.
+    // A CA bundle may contain expired certificates; check only the one that expires last.
     const auto last = std::max_element(
         authorities.begin(), authorities.end(),
         [](const CertificateInfo& a, const CertificateInfo& b) { return a.not_after_ms < b.not_after_ms; });
@@ -204,7 +205,7 @@ void check_certificate_keys(const CheckContext& subject, Findings& to) {
     TlsServerOptions options;
     options.certificate_file = each.certificate_file;
     options.key_file = each.key_file;
-    // As the program would do it.
+    // Load the certificate and key in the same way as the program would.
     const auto used = TlsServerContext::create(options);
     if (used) continue;
     to.add_error("`" + each.key + "` cannot be used: " + used.error().context,

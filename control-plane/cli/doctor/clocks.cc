@@ -5,7 +5,7 @@
 namespace meridian::doctor {
 namespace {
 
-// By how much `a` is ahead of `b`, at the least; 0: perhaps not at all.
+// Returns a lower bound on how far `a` is ahead of `b`; 0 if it may not be ahead.
 std::int64_t min_ahead_ms(const ClockReading& a, const ClockReading& b) {
   return std::max<std::int64_t>(a.offset.min_ms - b.offset.max_ms, 0);
 }
@@ -24,7 +24,7 @@ void report_clock_skew(const std::vector<ClockReading>& clocks, Findings& to) {
     return std::count_if(clocks.begin(), clocks.end(),
                          [&](const ClockReading& each) { return is_apart(clock, each); });
   };
-  // The one that most others agree with.
+  // Use the clock that agrees with the most others as the reference.
   const ClockReading& good = *std::min_element(
       clocks.begin(), clocks.end(),
       [&](const ClockReading& a, const ClockReading& b) { return apart_from(a) < apart_from(b); });

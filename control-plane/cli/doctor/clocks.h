@@ -9,16 +9,16 @@
 
 namespace meridian::doctor {
 
-// Clocks that are set by NTP never differ by more than this.
+// Maximum tolerated clock skew; NTP-synchronized clocks never differ by this much.
 inline constexpr std::int64_t kMaxClockSkewMs = 5000;
 
 struct ClockReading {
-  std::string name = {};  // of the clock's owner
+  std::string name = {};  // the machine that the clock belongs to
   ProbeResponse::ClockOffset offset = {};
 };
 
-// Reports the clocks that certainly differ from most of the others. With only two clocks the wrong one is
-// unknown, and the finding names none as wrong.
+// Reports clocks that definitely differ from the majority. With only two clocks the faulty one is unknown, so
+// the finding only states the difference.
 void report_clock_skew(const std::vector<ClockReading>& clocks, Findings& to);
 
 }  // namespace meridian::doctor

@@ -10,11 +10,11 @@
 #include "config/values.h"
 #include "control-plane/cli/doctor/file_checks.h"
 
-// The disks that the configuration names: whether they can be written, and have room.
+// Checks that the disks used by the configuration are writable and have free space.
 namespace meridian::doctor {
 namespace {
 
-// Less than this is gone in a moment.
+// Minimum free space; anything less would fill up almost at once.
 constexpr std::uint64_t kMinFreeBytes = 64 * config::kMiB;
 
 std::string mib(std::uint64_t bytes) {
@@ -22,12 +22,13 @@ std::string mib(std::uint64_t bytes) {
 }
 
 struct Disk {
-  std::string trouble;  // why nothing can be written there; "": it can
-  std::string unknown;  // why that is not known
+  std::string trouble;  // why the folder is not writable; "" if it is
+  std::string unknown;  // why writability could not be checked
   std::uint64_t free_bytes = UINT64_MAX;
 };
 
-// Another user may write where this one may not.
+// Inspects the folder's file system. A permission error counts as unknown, because the service may run as
+// another user.
 Disk inspect_disk(const std::string& folder) {
   struct statvfs info {};
   if (::statvfs(folder.c_str(), &info) != 0) {
@@ -41,17 +42,17 @@ Disk inspect_disk(const std::string& folder) {
   return disk;
 }
 
-// What the file has of the disk already.
+// Returns the disk space already allocated to `file`.
 std::uint64_t allocated_size(const std::string& file) {
   struct stat info {};
   constexpr std::uint64_t kBlockBytes = 512;
   return ::stat(file.c_str(), &info) == 0 ? static_cast<std::uint64_t>(info.st_blocks) * kBlockBytes : 0;
 }
 
-// A folder in which a program keeps what it needs to start.
+// Checks a data folder, which holds the state that a program needs to start.
 void check_data(const std::string& key, const std::string& folder, std::uint64_t needed, Findings& to) {
   std::error_code failed;
-  // The program makes the folder.
+  // A missing folder is fine: the program creates it.
   if (folder.empty() || !std::filesystem::exists(folder, failed)) return;
   const Disk disk = inspect_disk(folder);
   const std::string means = "The program loses its state at the next start, and may not start at all.";
@@ -88,7 +89,7 @@ void check_ssd(const CheckContext& subject, Findings& to) {
 
 void check_folders(const CheckContext& subject, Findings& to) {
   if (subject.edge && subject.edge->control)
-    // The journal is written anew beside the old one.
+    // Rewriting the journal needs space for both the old and the new copy.
     check_data("control.data", subject.edge->control->data_folder,
                std::max(kMinFreeBytes, 2 * subject.edge->control->journal_bytes), to);
   if (subject.control) check_data("data", subject.control->data_folder, kMinFreeBytes, to);
@@ -96,7 +97,7 @@ void check_folders(const CheckContext& subject, Findings& to) {
     check_data("control.data", subject.dns->control->data_folder, kMinFreeBytes, to);
   if (!subject.edge) return;
   const std::string& log = subject.edge->access_log.path;
-  // /dev/stdout needs no room there.
+  // Standard output and devices need no disk space.
   if (log.empty() || log == "-" || log.starts_with("/dev/")) return;
   const std::string folder = std::filesystem::path(log).parent_path();
   const Disk disk = inspect_disk(folder.empty() ? "." : folder);

@@ -22,7 +22,7 @@ Result<void> examine(const std::string& file, const std::vector<RunningProgram>&
   return {};
 }
 
-// Of a program whose file is not known, only what the machine says of it.
+// Runs only the machine checks for a program whose configuration file is unknown.
 void examine_alone(const RunningProgram& program, DoctorReport& to) {
   const std::string name = program.name + " (process " + program.process + ")";
   CheckContext subject;

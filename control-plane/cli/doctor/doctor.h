@@ -7,8 +7,7 @@
 #include "control-plane/cli/doctor/fleet.h"
 #include "lib/base/result.h"
 
-// `meridian doctor`: looks at files, machines and fleets, and says what is wrong, what that means and what to
-// do.
+// The result of `meridian doctor`: the problems found, with consequences and remedies, and what was examined.
 namespace meridian::doctor {
 
 struct DoctorReport {
@@ -16,11 +15,11 @@ struct DoctorReport {
   std::vector<std::string> examined = {};
 };
 
-// Looks at a configuration file, with the machine and the servers that it needs.
+// Checks a configuration file, the local machine and the servers that the file names.
 [[nodiscard]] Result<void> examine_file(const std::string& file, DoctorReport& to);
-// The same for all programs of Meridian that run on this machine.
+// Checks all Meridian programs running on this machine, with their configuration files.
 [[nodiscard]] Result<void> examine_machine(DoctorReport& to);
-// `urls`, `trust`, `calls`: see look_at_fleet().
+// Checks a fleet through its control plane. For the parameters, see look_at_fleet().
 [[nodiscard]] Result<void> examine_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
                                          const FleetApiCallbacks& calls, DoctorReport& to);
 

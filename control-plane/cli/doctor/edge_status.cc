@@ -3,7 +3,7 @@
 namespace meridian::doctor {
 namespace {
 
-// The members of an array, or the value itself if it is an object.
+// Returns the items of the array member `name`, or the member itself if it is an object.
 std::vector<const wire::Json*> parts_of(const wire::Json& status, std::string_view name) {
   std::vector<const wire::Json*> parts;
   const wire::Json* const value = status.find(name);
@@ -14,10 +14,10 @@ std::vector<const wire::Json*> parts_of(const wire::Json& status, std::string_vi
 }
 
 struct StatusProblemRule {
-  std::string_view part;    // "geo"
-  std::string_view member;  // that says what is wrong; it is missing, or empty, when nothing is
-  std::string_view name;    // a member with the name of the thing; "": there is one only
-  std::string_view kind;    // "the database file"
+  std::string_view part;    // section of the status JSON, such as "geo"
+  std::string_view member;  // member that holds the error; missing or empty if there is none
+  std::string_view name;    // member that names the affected item; "" if there is only one item
+  std::string_view kind;    // noun for messages, such as "the database file"
   std::string_view means;
   std::string_view next;
 };
@@ -50,7 +50,7 @@ void report_matching(const wire::Json& status, const StatusProblemRule& kind, Fi
     std::string what(kind.kind);
     if (!kind.name.empty()) what.append(" ").append(json_text_at(*part, kind.name));
     what.append(what.empty() ? "" : ": ").append(trouble);
-    // A certificate that has expired.
+    // A negative `left_s` means that the certificate has expired.
     const bool is_over = json_text_at(*part, "left_s").starts_with('-');
     if (is_over)
       to.add_error(what, std::string(kind.means), std::string(kind.next));

@@ -7,19 +7,20 @@
 #include "control-plane/cli/doctor/findings.h"
 #include "lib/wire/json.h"
 
-// The status that an edge reports at /readyz (edge/admin/status_json.h). Older edges report less.
+// Interprets the status that an edge reports at /readyz (edge/admin/status_json.h). Older edges report fewer
+// fields.
 namespace meridian::doctor {
 
-// A member of an object as text; "" when it is missing.
+// Returns a JSON object's member as text, or "" if it is missing.
 std::string json_text_at(const wire::Json& json, std::string_view name);
 
-// Reports what waits for a restart of the edge.
+// Reports configuration changes that take effect only after the edge restarts.
 void report_pending_restart(const wire::Json& status, Findings& to);
 
-// Reports troubles that the edge alone sees: with its tiers, its database files of places, its announcements
-// and its journal.
+// Reports problems that only the edge can see: in its cache tiers, geolocation databases, route announcements
+// and journal.
 void report_edge_problems(const wire::Json& status, Findings& to);
-// The troubles that a check of the edge's machine finds too: certificates, names, origins.
+// Reports the problems that a local check would also find: certificates, name resolution and origins.
 void report_machine_problems(const wire::Json& status, Findings& to);
 
 }  // namespace meridian::doctor

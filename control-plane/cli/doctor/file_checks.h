@@ -9,15 +9,15 @@
 
 namespace meridian::doctor {
 
-// Checks one thing and reports its problems. A check that cannot tell reports no finding.
+// A named check of a configuration file or its machine. An inconclusive check reports no finding.
 struct FileCheck {
   std::string_view name;
   void (*run)(const CheckContext&, Findings&);
 };
-// All checks of a configuration file and the machine that it is for, in the order of a report.
+// Returns all checks of a configuration file and its machine, in report order.
 std::span<const FileCheck> file_checks();
 
-// --- the checks, by what they look at
+// --- individual checks
 
 void check_open_files(const CheckContext& subject, Findings& to);
 void check_max_map_count(const CheckContext& subject, Findings& to);
@@ -42,11 +42,11 @@ void check_clock(const CheckContext& subject, Findings& to);
 void check_pending_restart(const CheckContext& subject, Findings& to);
 void check_edge_status(const CheckContext& subject, Findings& to);
 
-// --- what they share
+// --- helpers shared by the checks
 
-// The edge's name in a message: "the running edge" or "an edge that is started from here".
+// Returns how messages refer to the edge: "the running edge" or "an edge that is started from here".
 std::string_view edge_description(const CheckContext& subject);
-// The program's unit name for `systemctl`.
+// Returns the program's systemd unit name.
 std::string systemd_unit_name(const CheckContext& subject);
 
 }  // namespace meridian::doctor

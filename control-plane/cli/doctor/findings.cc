@@ -23,7 +23,7 @@ std::string counted(std::size_t count, std::string_view one, std::string_view mo
   return std::to_string(count).append(" ").append(count == 1 ? one : more);
 }
 
-// "edge.yaml and the fleet of control-1": what a report is about.
+// Joins names for a sentence, such as "edge.yaml and the fleet of control-1".
 std::string joined(const std::vector<std::string>& names) {
   std::string text;
   for (std::size_t i = 0; i < names.size(); ++i)
@@ -31,7 +31,7 @@ std::string joined(const std::vector<std::string>& names) {
   return text;
 }
 
-// Further lines of a text begin below its first word.
+// Appends `text`, indenting its continuation lines by `indent`.
 void append_lines(std::string_view text, std::size_t indent, std::string& to) {
   for (const char c : text) {
     to += c;

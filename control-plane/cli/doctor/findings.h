@@ -8,24 +8,24 @@
 namespace meridian::doctor {
 
 enum class Severity : std::uint8_t {
-  kError,    // somebody has to act
-  kWarning,  // works now, but perhaps not for long
+  kError,    // an error that the operator must fix
+  kWarning,  // works now, but may fail later
   kUnknown,  // could not be checked
 };
 
 struct Finding {
   Severity level = Severity::kError;
-  std::string check = {};  // the name of the check that has found it
+  std::string check = {};  // name of the check that produced this finding
   std::string where = {};  // a configuration file, or a part of the fleet
   std::string what = {};
-  std::string consequence = {};  // the consequence
-  std::string remedy = {};       // the remedy
+  std::string consequence = {};  // consequence of the problem
+  std::string remedy = {};       // recommended fix
 };
 
-// The results of the checks so far.
+// Collects the findings of the doctor's checks.
 class Findings {
  public:
-  // The next findings come from this check of this file, or of this part of the fleet.
+  // Sets the check name and location for the findings that follow.
   void begin_check(std::string_view check, std::string_view where) { check_ = check, where_ = where; }
 
   void add_error(std::string what, std::string consequence, std::string next) {
@@ -34,7 +34,7 @@ class Findings {
   void add_warning(std::string what, std::string consequence, std::string next) {
     add(Severity::kWarning, std::move(what), std::move(consequence), std::move(next));
   }
-  // `why` it could not be checked.
+  // Records that the check could not run, with the reason.
   void add_inconclusive(std::string why) { add(Severity::kUnknown, std::move(why), {}, {}); }
 
   const std::vector<Finding>& all() const { return all_; }
@@ -53,15 +53,15 @@ class Findings {
   std::vector<Finding> all_;
 };
 
-// "a, b and 30 more".
+// Joins the first few names, such as "a, b and 30 more".
 std::string abbreviated_list(const std::vector<std::string>& names);
 
-// The findings for people: what is wrong first, then warnings, then, if `is_verbose`, what could not be
-// checked. Empty: nothing is to be told.
+// Formats the findings: errors first, then warnings, then, if `is_verbose`, skipped checks. Returns "" if
+// there is nothing to report.
 std::string to_text(const Findings& findings, bool is_verbose);
-// All of them in one line. `examined`: what was looked at.
+// Summarizes the findings in one line. `examined` lists what was checked.
 std::string summary_line(const Findings& findings, const std::vector<std::string>& examined, bool is_verbose);
-// Everything, for programs.
+// Serializes all findings as JSON.
 std::string to_json(const Findings& findings, const std::vector<std::string>& examined);
 
 }  // namespace meridian::doctor

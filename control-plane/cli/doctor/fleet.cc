@@ -29,7 +29,7 @@ Result<std::vector<ControlNodeStatus>> probe_nodes(const std::vector<std::string
   return nodes;
 }
 
-// Where the admin listeners of the edges are, by name, as Prometheus is told.
+// Returns the edges' admin URLs by edge name, from the Prometheus target list.
 std::map<std::string, std::string> admin_urls(const wire::Json& targets) {
   std::map<std::string, std::string> urls;
   for (const wire::Json& each : targets.items()) {
@@ -42,7 +42,7 @@ std::map<std::string, std::string> admin_urls(const wire::Json& targets) {
   return urls;
 }
 
-// The cluster's authorities as PEM, which have signed the certificates of its edges.
+// Returns the cluster's CA certificates as PEM; they sign the edges' certificates.
 std::string authorities_in(const wire::Json& answer) {
   std::string pem;
   const wire::Json* const all = answer.find("authorities");
@@ -62,7 +62,8 @@ void store_edge_status(ProbeResponse answer, FleetEdgeStatus& to) {
     to.status_error = "the edge's admin listener returns no status";
 }
 
-// `authorities`: whom to trust. What anybody else says in the place of an edge is no finding.
+// Fetches each edge's /readyz. Trusts only the CAs in `authorities`, so that an impostor cannot produce
+// findings.
 Result<void> probe_edges(const std::map<std::string, std::string>& urls, const std::string& authorities,
                          std::vector<FleetEdgeStatus>& edges) {
   TlsClientOptions options;
@@ -95,7 +96,7 @@ Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls, c
   auto nodes = probe_nodes(urls, trust);
   if (!nodes) return Failure(nodes.error());
   fleet.nodes = *std::move(nodes);
-  // Nobody else could answer.
+  // No control node is reachable, so skip the API calls.
   if (std::none_of(fleet.nodes.begin(), fleet.nodes.end(),
                    [](const ControlNodeStatus& node) { return node.ready.error.empty(); }))
     return fleet;
@@ -111,7 +112,7 @@ Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls, c
     edge.name = json_text_at(record, "name");
     edge.record = std::move(record);
   }
-  // A node that has just started does not know them all yet.
+  // This request fails on a node that has just started and has not heard from all edges yet.
   const auto targets = calls.get("/v1/targets");
   fleet.has_all_reports = targets.has_value();
   const auto authorities = calls.get("/v1/authority");

@@ -14,50 +14,51 @@
 
 namespace meridian::doctor {
 
-// The API of a control plane, as the user's login opens it. Both block until they are answered.
+// Blocking callbacks for the control plane API, authenticated with the user's saved login.
 struct FleetApiCallbacks {
   std::function<Result<wire::Json>(const std::string& target)> get;
-  // All pages of a list, which is the member `name` of the answers.
+  // Fetches all pages of a list. `name` is the JSON member that holds the items.
   std::function<Result<std::vector<wire::Json>>(const std::string& target, std::string_view name)> list;
 };
 
 struct ControlNodeStatus {
   std::string url = {};
-  ProbeResponse ready = {};    // /readyz
-  ProbeResponse metrics = {};  // /metrics
+  ProbeResponse ready = {};    // response to GET /readyz
+  ProbeResponse metrics = {};  // response to GET /metrics
 };
 
 struct FleetEdgeStatus {
   std::string name = {};
-  wire::Json record = {};  // as the API has it
+  wire::Json record = {};  // the edge's item in GET /v1/edges
   std::optional<ProbeResponse::ClockOffset> clock_offset = {};
-  std::optional<wire::Json> status = {};  // the edge's answer at /readyz
+  std::optional<wire::Json> status = {};  // the edge's response to GET /readyz
   std::string status_error = {};
 };
 
-// The status that the control plane and the edges report.
+// The status that the control nodes and the edges report.
 struct FleetStatus {
   std::vector<ControlNodeStatus> nodes = {};
-  std::string api_error = {};  // why the API does not answer; nothing below is known then
+  std::string api_error = {};  // API error message; if set, the members below are empty
   std::vector<FleetEdgeStatus> edges = {};
   bool has_all_reports =
-      false;  // or the node that was asked has just started, and takes edges for unreachable
+      false;  // false if the node has just started, and may wrongly list edges as unreachable
   wire::Json overview = {};
 };
 
-// `urls`: the nodes; `trust`: how their certificates are checked.
+// Collects the status of the control nodes at `urls` and of all edges. `trust` configures the verification of
+// the nodes' certificates.
 [[nodiscard]] Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls,
                                                        const TlsClientOptions& trust,
                                                        const FleetApiCallbacks& calls);
 
-// As FileCheck, for a fleet.
+// A named check of a whole fleet's status; compare FileCheck.
 struct FleetCheck {
   std::string_view name;
   void (*run)(const FleetStatus&, Findings&);
 };
 std::span<const FleetCheck> fleet_checks();
 
-// The subject of a finding about the fleet as a whole.
+// The location shown for findings about the fleet as a whole.
 inline constexpr std::string_view kFleet = "the fleet";
 
 }  // namespace meridian::doctor

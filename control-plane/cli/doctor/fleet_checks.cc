@@ -12,7 +12,7 @@ namespace {
 
 constexpr double kDayS = 86'400;
 
-// A value of a metric, with the text of its labels: {what="edge"}.
+// One sample of a Prometheus metric, with its raw label text, such as {what="edge"}.
 struct Sample {
   std::string labels;
   double value = 0;
@@ -32,7 +32,8 @@ std::vector<Sample> samples_of(std::string_view text, std::string_view metric) {
   return found;
 }
 
-// The value of a label in such a text; the label stands once, and its value has no quotes in it.
+// Returns a label's value from raw label text. Assumes that the label occurs once and its value contains no
+// quotes.
 std::string label_in(const std::string& labels, const std::string& name) {
   const std::size_t at = labels.find(name + "=\"");
   if (at == std::string::npos) return {};
@@ -62,7 +63,7 @@ void check_login(const FleetStatus& fleet, Findings& to) {
                "The edges cannot be checked.", "Log in again with `meridian login`.");
 }
 
-// Edges in states that nobody has ordered.
+// Reports edges that are unreachable or lagging.
 void check_edges(const FleetStatus& fleet, Findings& to) {
   if (!fleet.edges.empty() && !fleet.has_all_reports)
     return to.add_inconclusive("the node has just started, and not every edge has reported to it yet");
@@ -148,14 +149,14 @@ void check_clocks(const FleetStatus& fleet, Findings& to) {
   report_clock_skew(clocks, to);
 }
 
-// Those that the nodes know of. The thresholds are those of the alert MeridianClusterCertificateEnds, and for
-// the authority the longest life of what it signs by default.
+// Checks the expiry of the certificates that the nodes export as metrics. Uses the threshold of the alert
+// MeridianClusterCertificateEnds; for the CA, the longest default lifetime of the certificates that it signs.
 void check_certificates(const FleetStatus& fleet, Findings& to) {
   std::map<std::string, double> left_s;
   for (const ControlNodeStatus& node : fleet.nodes) {
     for (const Sample& left : samples_of(node.metrics.body, "meridian_control_certificate_left_seconds")) {
       const std::string what = label_in(left.labels, "what");
-      // Each node has its own, but for the cluster's.
+      // Edge and CA certificates are cluster-wide; all others belong to one node.
       const std::string name = what == "edge"        ? "of an edge"
                                : what == "authority" ? "of the cluster's authority"
                                                      : "`" + what + "` of " + node.url;
@@ -175,12 +176,12 @@ void check_certificates(const FleetStatus& fleet, Findings& to) {
   }
 }
 
-// Each edge by its own words.
+// Reports the problems in each edge's own /readyz status.
 void check_edge_statuses(const FleetStatus& fleet, Findings& to) {
   for (const FleetEdgeStatus& edge : fleet.edges) {
     to.begin_check("edge-status", edge.name);
     const std::string state = json_text_at(edge.record, "state");
-    // It is not expected to answer.
+    // Skip edges that are not expected to respond.
     if (state == "not-joined" || state == "unreachable") continue;
     if (!edge.status) {
       to.add_inconclusive("the edge cannot be asked from here: " + edge.status_error +

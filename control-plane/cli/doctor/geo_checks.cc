@@ -23,7 +23,7 @@ void report_geo_files(const config::GeoInspection& files, const CheckContext& su
 }
 
 void check_name_server_geo(const config::DnsConfig& dns, const config::GeoInspection& files, Findings& to) {
-  // A name server that follows a control plane saves the document in its data folder.
+  // A name server that follows a control plane saves the fleet configuration in its data folder.
   const Result<config::FleetZoneConfig> document =
       config::load_fleet_zone_config(dns.control ? dns.control->data_folder + "/fleet.yaml" : dns.fleet_file);
   if (!document) return to.add_inconclusive("cannot read the fleet's regions: " + document.error().context);

@@ -13,7 +13,7 @@ namespace meridian::doctor {
 namespace {
 
 constexpr std::string_view kPrograms[] = {"meridian-edge", "meridian-control", "meridian-dns"};
-// So much of a program's name is told.
+// The kernel truncates /proc/PID/comm to this length.
 constexpr std::size_t kNameBytes = 15;
 
 std::string folder_of(std::string_view process) { return std::string("/proc/").append(process).append("/"); }
@@ -32,7 +32,7 @@ std::optional<std::uint64_t> number_in(std::string_view text, int base = 10) {
   return failed == std::errc() ? std::optional(number) : std::nullopt;
 }
 
-// The hard limit on a line of /proc/PID/limits: name, soft limit, hard limit, unit.
+// Parses the hard limit from a line of /proc/PID/limits: name, soft limit, hard limit, unit.
 std::uint64_t hard_limit(std::string_view line, std::string_view name) {
   line.remove_prefix(name.size());
   line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
@@ -42,7 +42,7 @@ std::uint64_t hard_limit(std::string_view line, std::string_view name) {
 
 bool may_lock_all(std::string_view process) {
   constexpr std::string_view kEffective = "CapEff:";
-  constexpr unsigned kIpcLock = 14;  // capabilities(7)
+  constexpr unsigned kIpcLock = 14;  // CAP_IPC_LOCK; see capabilities(7)
   std::ifstream file(folder_of(process) + "status");
   for (std::string line; std::getline(file, line);) {
     if (!line.starts_with(kEffective)) continue;
@@ -70,7 +70,8 @@ std::string config_in(const std::vector<std::string>& arguments) {
   return {};
 }
 
-// In a container the same path leads to another file.
+// Finds the process's --config file. Verifies it through /proc/PID/root, because in a container the same path
+// is a different file.
 void find_config(RunningProgram& program) {
   std::string path = config_in(arguments_of(program.process));
   if (path.empty()) return;

@@ -4,17 +4,17 @@
 #include "config/values.h"
 #include "control-plane/cli/doctor/file_checks.h"
 
-// The limits of the machine against what the configuration wants.
+// Compares the machine's resource limits with the configuration's needs.
 namespace meridian::doctor {
 namespace {
 
-// Fewer files than this are an old default, not a choice.
+// An open file limit below this is probably an old default rather than a deliberate choice.
 constexpr std::uint64_t kFewFiles = 4096;
-// Bodies in memory are mapped in pieces of this size (lib/base/page_file.h).
+// Size of each memory mapping for cached bodies (lib/base/page_file.h).
 constexpr std::uint64_t kMappedBytes = 256 * config::kMiB;
-// Areas of memory besides those of stored bodies: libraries, threads, and what the allocator asks for.
+// Estimated mappings besides cached bodies: libraries, thread stacks and the allocator.
 constexpr std::uint64_t kOtherMappings = 1000;
-// What Linux counts for one ring of 256 entries.
+// Locked memory that Linux charges for one io_uring of 256 entries.
 constexpr std::uint64_t kRingBytes = 32 * config::kKiB;
 
 std::string size_text(std::uint64_t bytes) {
@@ -22,7 +22,7 @@ std::string size_text(std::uint64_t bytes) {
   return config::show(config::Bytes{}, bytes / unit * unit);
 }
 
-// Besides `cache.ram`.
+// Returns the buffer memory that the cache needs in addition to `cache.ram`.
 std::uint64_t buffers_of(const config::CacheConfig& cache) {
   return cache.fill_bytes + (cache.ssd ? cache.ssd->buffer_bytes + cache.ssd->read_buffer_bytes : 0);
 }

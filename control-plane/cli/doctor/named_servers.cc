@@ -8,7 +8,7 @@
 #include "lib/base/bounded_file.h"
 #include "lib/http/authority.h"
 
-// Which servers a configuration names, and how the program would connect to them.
+// Lists the servers named in a configuration, with the connection settings that the program would use.
 namespace meridian::doctor {
 namespace {
 
@@ -17,13 +17,14 @@ std::string text_of_file(const std::string& path) {
   return text ? *text : std::string();
 }
 
-// Nullptr: the files are wrong, which the checks of certificates say.
+// Returns nullptr if the TLS files are invalid; the certificate checks report that.
 std::shared_ptr<TlsClientContext> context(const TlsClientOptions& options) {
   auto made = TlsClientContext::create(options);
   return made ? *std::move(made) : nullptr;
 }
 
-// The server of a url, whatever path it has. `tls` is for https; without it there is nothing to ask then.
+// Parses the server part of a URL, ignoring its path. Returns nullopt for an invalid URL, or for https
+// without `tls`.
 std::optional<http::ServerEndpoint> server_of(std::string_view url,
                                               const std::shared_ptr<TlsClientContext>& tls) {
   url = url.substr(0, url.find('/', url.find("://") + 3));
@@ -33,7 +34,7 @@ std::optional<http::ServerEndpoint> server_of(std::string_view url,
   return server ? std::optional(*std::move(server)) : std::nullopt;
 }
 
-// A name such as _http._tcp.example.test, without a port, stands for several servers; see Resolver.
+// Treats a name such as _http._tcp.example.test without a port as a DNS SRV name; see Resolver.
 void use_service_name(std::string_view url, http::ServerEndpoint& server) {
   std::string_view host, port;
   std::string_view authority = url.substr(url.find("://") + 3);
@@ -43,7 +44,7 @@ void use_service_name(std::string_view url, http::ServerEndpoint& server) {
   server.server_name = server.host.substr(server.host.find('.', server.host.find('.') + 1) + 1);
 }
 
-// Origins, each once: thousands of sites may share one.
+// Collects the distinct origins; thousands of sites may share an origin.
 class Origins {
  public:
   explicit Origins(std::vector<ConfiguredServer>& to) : to_(to) {}
@@ -59,13 +60,13 @@ class Origins {
 
  private:
   void add_own(const config::SiteConfig& site) {
-    // Nobody asks them.
+    // Sites that only redirect or deny never contact their origins.
     if (site.redirect || site.deny != config::DenyStatus::kOff) return;
     const config::UpstreamTlsConfig& tls = site.upstream.tls;
     const std::string trust = std::to_string(static_cast<int>(tls.verify)) + "\n" + tls.ca_file + "\n" +
                               tls.certificate_file + "\n" + tls.key_file;
     for (const config::OriginConfig& origin : site.origins) {
-      // With other settings of TLS the same server may answer one site and not another.
+      // Include the TLS settings in the key: the same server may work for one site and fail for another.
       const bool is_tls = origin.url.starts_with("https://");
       const auto [known, is_new] = known_.emplace(
           origin.url + (is_tls ? "\n" + trust + "\n" + tls.server_name : std::string()), to_.size());
@@ -105,14 +106,14 @@ class Origins {
   std::map<std::string, std::shared_ptr<TlsClientContext>> contexts_;
 };
 
-// As an edge trusts the nodes: by the cluster's authority once it has joined.
+// Returns the TLS options with which an edge verifies control nodes: the cluster CA once it has joined.
 TlsClientOptions control_tls(const config::EdgeConfig& config) {
   TlsClientOptions options;
   options.ca_file = config.control->ca_file;
   if (!config::joins_cluster(config)) return options;
   options.ca_pem = read_cluster_ca_pem(config);
-  // Before it has joined, its token says whom to trust. The question holds no secret, and the answer opens
-  // nothing.
+  // Before joining, only the join token identifies the CA. Skipping verification is safe: the probe sends no
+  // secret, and its response grants nothing.
   options.verify = !options.ca_pem.empty() || !options.ca_file.empty();
   return options;
 }
@@ -125,7 +126,7 @@ void add_urls(ServerRole use, const std::vector<std::string>& urls, const std::s
   }
 }
 
-// Other edges ask for a certificate, so that a connection has to be enough.
+// Only tests the TCP connection, because peers require a client certificate.
 void add_peers(const std::vector<config::PeerConfig>& edges, const std::string& self,
                std::vector<ConfiguredServer>& to) {
   for (const config::PeerConfig& edge : edges) {
@@ -144,7 +145,7 @@ std::string read_cluster_ca_pem(const config::EdgeConfig& config) {
 
 std::vector<ConfiguredServer> configured_servers(const config::EdgeConfig& config) {
   std::vector<ConfiguredServer> servers;
-  // Sites of the control plane take the place of those in the file.
+  // Skip the file's origins if the sites come from the control plane.
   Origins origins(servers);
   for (std::size_t i = 0; i < config.sites.size() && !config::has_control_plane(config); ++i)
     origins.add(config.sites[i]);

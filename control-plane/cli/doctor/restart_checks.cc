@@ -1,7 +1,7 @@
 #include "control-plane/cli/doctor/edge_status.h"
 #include "control-plane/cli/doctor/file_checks.h"
 
-// What the running program has not taken up yet.
+// Checks for binary or configuration changes that the running program has not loaded yet.
 namespace meridian::doctor {
 
 void check_pending_restart(const CheckContext& subject, Findings& to) {
@@ -17,7 +17,7 @@ void check_pending_restart(const CheckContext& subject, Findings& to) {
   if (!subject.edge) return;
   if (!subject.status)
     return to.add_inconclusive("cannot ask the edge which changes need a restart: " + subject.status_error);
-  // "1a2b+7": the version of the file, and that of the fleet's document.
+  // The format is "1a2b+7": the local file's version, then the fleet configuration's version.
   const std::string version = json_text_at(*subject.status, "config");
   if (version.substr(0, version.find('+')) != subject.edge->version)
     to.add_warning("the file was changed after the running edge had read it",

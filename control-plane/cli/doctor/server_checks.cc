@@ -4,18 +4,18 @@
 #include "control-plane/cli/doctor/clocks.h"
 #include "control-plane/cli/doctor/file_checks.h"
 
-// The servers that a configuration names.
+// Reachability checks for the servers named in a configuration.
 namespace meridian::doctor {
 namespace {
 
 struct ServerMessages {
   std::string_view kind;
-  std::string_view all_gone;   // what follows when no server of the kind answers
-  std::string_view some_gone;  // when others do
+  std::string_view all_gone;   // consequence if no server of this kind responds
+  std::string_view some_gone;  // consequence if other servers of this kind still respond
   std::string_view next;
 };
 
-// Why the server cannot be used; "": it can. One that is only asked for a connection has no status.
+// Returns why the server is unusable, or "" if it works. A connect-only probe has no HTTP status.
 std::string server_error(const ConfiguredServer& server) {
   if (!server.response.error.empty()) return server.response.error;
   if (server.probe.target.empty() || server.response.status == 200) return {};
@@ -24,10 +24,9 @@ std::string server_error(const ConfiguredServer& server) {
   return "the server answers " + std::to_string(server.response.status) + (said.empty() ? "" : ": " + said);
 }
 
-// Of a kind of servers, tells those that cannot be used. Those of different sites do not stand in for each
-// other.
+// Reports the unusable servers of one kind. An origin is a fallback only for the sites that use it.
 void report_unusable(const CheckContext& subject, ServerRole use, const ServerMessages& words, Findings& to) {
-  std::set<std::string> served = {};  // sites that have a server left; "" for other kinds
+  std::set<std::string> served = {};  // sites with a working origin; contains "" if a non-origin server works
   for (const ConfiguredServer& server : subject.servers) {
     if (server.role != use || !server_error(server).empty()) continue;
     served.insert(server.sites.begin(), server.sites.end());

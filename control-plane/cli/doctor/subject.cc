@@ -9,7 +9,8 @@
 namespace meridian::doctor {
 namespace {
 
-// A file does not say whose it is. Whoever finds the fewest mistakes in it knows best.
+// Tries the edge, control and DNS loaders, because a file does not name its program. If all fail, keeps the
+// shortest error list.
 void read_file(CheckContext& subject) {
   std::vector<Error> errors;
   const auto take = [&](auto read, auto& to) {
@@ -30,7 +31,8 @@ void read_file(CheckContext& subject) {
   subject.load_errors = least->context;
 }
 
-// After an upgrade two edges have the file for a while. The older one only ends what it has begun.
+// Returns the newest process that uses `file`. During an upgrade, the old edge also runs until it has
+// drained.
 std::optional<RunningProgram> program_with(const std::string& file,
                                            const std::vector<RunningProgram>& programs) {
   const auto youngest = std::find_if(programs.rbegin(), programs.rend(), [&](const RunningProgram& program) {
@@ -39,7 +41,7 @@ std::optional<RunningProgram> program_with(const std::string& file,
   return youngest == programs.rend() ? std::nullopt : std::optional(*youngest);
 }
 
-// Where the running edge says how it is. An error says why it cannot be asked.
+// Builds the probe for the running edge's /readyz, or returns why the edge cannot be probed.
 Result<ServerProbe> make_status_probe(const CheckContext& subject) {
   const auto nowhere = [](std::string why) {
     return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, std::move(why));
@@ -51,7 +53,7 @@ Result<ServerProbe> make_status_probe(const CheckContext& subject) {
   http::ServerEndpoint server{admin.address.is_any() ? (is_v6 ? "::1" : "127.0.0.1") : admin.address.ip(),
                               admin.address.port(), nullptr};
   if (admin.has_tls) {
-    // It shows the certificate that the edge has from its cluster.
+    // The admin listener presents a certificate issued by the cluster CA.
     TlsClientOptions options;
     options.ca_pem = read_cluster_ca_pem(*subject.edge);
     if (options.ca_pem.empty())

@@ -14,43 +14,43 @@
 
 namespace meridian::doctor {
 
-// The purpose of a server that a configuration names.
+// The role of a server named in a configuration.
 enum class ServerRole : std::uint8_t { kOrigin, kControl, kMemcached, kPeer, kEtcd };
 
 struct ConfiguredServer {
   ServerRole role = ServerRole::kOrigin;
-  std::string name = {};                // "http://127.0.0.1:3000"
-  std::vector<std::string> sites = {};  // of an origin: who needs it
+  std::string name = {};                // name for messages, such as "http://127.0.0.1:3000"
+  std::vector<std::string> sites = {};  // for an origin, the sites that use it
   ServerProbe probe = {};
   ProbeResponse response = {};
 };
 
-// A configuration file of one of the programs, and what is known around it.
+// The input of the doctor's checks: one configuration file, and facts about its process, machine and servers.
 struct CheckContext {
   std::string file = {};
-  std::string load_errors =
-      {};  // why the file cannot be read. One of the programs' configurations below is present
+  std::string load_errors = {};  // load errors; if empty, one of the configurations below is set
   std::optional<config::EdgeConfig> edge = {};
   std::optional<config::ControlConfig> control = {};
   std::optional<config::DnsConfig> dns = {};
-  std::optional<RunningProgram> program = {};  // that runs with the file
-  ProcessLimits limits = {};                   // of that program, or of one that is started from here
+  std::optional<RunningProgram> program = {};  // the running process that uses this file
+  ProcessLimits limits = {};                   // limits of that process, or else of this process
   KernelInfo kernel = {};
   std::vector<ConfiguredServer> servers = {};
-  std::optional<wire::Json> status = {};  // the running edge's answer at /readyz
+  std::optional<wire::Json> status = {};  // the running edge's response to GET /readyz
   std::string status_error = {};
-  std::vector<std::string> warnings = {};  // from loading an edge's file
+  std::vector<std::string> warnings = {};  // warnings from loading an edge configuration
 };
 
-// Reads the file, and asks the servers that it names. `programs`: those that run on this machine.
+// Loads the configuration file and probes the servers that it names. `programs` are the Meridian processes on
+// this machine.
 [[nodiscard]] Result<CheckContext> load_check_context(const std::string& file,
                                                       const std::vector<RunningProgram>& programs);
 
-// The authorities of the cluster that an edge has joined, as PEM; "": it has not joined, or this user may not
-// read them.
+// Returns the PEM CA certificates of the cluster that an edge has joined, or "" if it has not joined or the
+// file is unreadable.
 std::string read_cluster_ca_pem(const config::EdgeConfig& config);
 
-// The servers of a configuration, each once, without answers.
+// Return the distinct servers named in a configuration, not yet probed.
 std::vector<ConfiguredServer> configured_servers(const config::EdgeConfig& config);
 std::vector<ConfiguredServer> configured_servers(const config::ControlConfig& config);
 std::vector<ConfiguredServer> configured_servers(const config::DnsConfig& config);

@@ -13,18 +13,18 @@ namespace meridian::drill {
 // A line of an edge's JSON access log that a drill can replay.
 struct LoggedRequest {
   std::string method;    // "GET" or "HEAD"
-  std::string host;      // in lower case, without a port
+  std::string host;      // lower case, without a port
   std::string site;      // may be empty
-  std::string path;      // with the query
-  SocketAddress client;  // not valid(): the log hides it
+  std::string path;      // includes the query string
+  SocketAddress client;  // invalid if the log hides client addresses
   int status = 0;
   std::uint64_t bytes = 0;
-  std::uint64_t weight = 1;  // the number of requests that the line stands for
+  std::uint64_t weight = 1;  // number of requests that this sampled line represents
   bool is_cacheable = true;
 };
 
-// Returns nullopt for a valid line that must not be replayed: other methods, tunnels, requests between edges
-// and requests that the edge could not read. Method, host and path are safe to put into a request. Pure.
+// Parses an access log line. Returns nullopt for a valid line that must not be replayed: other methods,
+// tunnels, peer requests and malformed requests. The returned method, host and path are safe to send.
 [[nodiscard]] Result<std::optional<LoggedRequest>> parse_log_line(std::string_view line);
 
 }  // namespace meridian::drill

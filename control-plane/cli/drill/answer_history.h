@@ -10,11 +10,11 @@
 
 namespace meridian::drill {
 
-// The DNS answers for one name in one place, over time. Derives the content of a resolver's cache from them.
+// The DNS answers for one name at one location over time, used to simulate resolver caches.
 //
-// When an answer changes, the caches of a population of resolvers expire evenly over the next TTL. A real
-// resolver samples one of these phases by chance. Here each client has a fixed Client::cache_phase, and keeps
-// a replaced answer for that share of its TTL, so no result depends on when the fault began. Pure.
+// When an answer changes, the caches of many resolvers expire evenly over the next TTL. A real resolver has a
+// random phase. Here each client has a fixed Client::cache_phase and keeps a replaced answer for that
+// fraction of its TTL, so that results do not depend on when the fault began. Does no I/O.
 class DnsAnswerHistory {
  public:
   using Addresses = std::vector<SocketAddress>;
@@ -22,7 +22,8 @@ class DnsAnswerHistory {
   // Answers that were replaced before `warm_us` are not cached: the fleet may still have been starting.
   explicit DnsAnswerHistory(std::int64_t warm_us) : warm_us_(warm_us) {}
 
-  // Times must not decrease. No addresses: the lookup failed, which resolvers do not cache.
+  // Records an answer; times must not decrease. Empty `addresses` mean a failed lookup, which resolvers do
+  // not cache.
   void add(std::int64_t at_us, Addresses addresses, std::int64_t ttl_ms);
   bool empty() const { return entries_.empty(); }
 
@@ -42,15 +43,16 @@ class DnsAnswerHistory {
   std::vector<Entry> entries_;
 };
 
-// The addresses that one connection tries.
+// The addresses that one connection tries, in order.
 struct ConnectTargets {
   std::vector<SocketAddress> addresses;
-  std::uint16_t region = kNoRegion;  // of the answer: the watched one if the answer has an address of it
+  // Region of the DNS answer; the drilled region if any address belongs to it.
+  std::uint16_t region = kNoRegion;
   bool is_single_region = true;
 };
-// Returns the address whose turn it is, followed by those of other regions (`serve_from.next`). There is no
-// fallback within a region, so that a dead edge fails its share of the connections. `port` is for addresses
-// without a port in `world`.
+// Returns the round-robin address selected by `turn`, followed by other regions' addresses
+// (`serve_from.next`). There is no fallback within a region, so that a dead edge fails its share of the
+// connections. `port` is the default for addresses without a port in `world`.
 ConnectTargets select_connect_targets(const DnsAnswerHistory::Addresses& answer, std::uint64_t turn,
                                       const DrillTopology& world, std::size_t watched, std::uint16_t port);
 

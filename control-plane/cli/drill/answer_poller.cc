@@ -26,7 +26,7 @@ void DnsAnswerPoller::poll() {
 void DnsAnswerPoller::send_query(DnsChannel& channel, DnsType type) {
   channel.query(name_, type, [this, &channel, type](DnsAnswer answer) {
     if (type == type_ && answer.kind == DnsAnswer::Kind::kFound) has_family_ = true;
-    // A site that has never had this family is measured by the other one.
+    // If the site has never had addresses of this family, query the other family instead.
     if (type == type_ && answer.kind == DnsAnswer::Kind::kNone && !has_family_)
       return send_query(channel, type == DnsType::kA ? DnsType::kAaaa : DnsType::kA);
     record_answer(std::move(answer));

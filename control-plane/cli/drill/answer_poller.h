@@ -11,16 +11,17 @@
 
 namespace meridian::drill {
 
-// Records the answers for one name and address family by asking DNS servers in turn. A server that fails
-// costs nothing while another one answers. On its loop's thread.
+// Polls DNS servers round-robin and records their answers for one name and address family. Ignores a failing
+// server while another still answers. Used only on its event loop's thread.
 class DnsAnswerPoller {
  public:
-  // No divisor of a second, so that the turns of the servers are not in step with those of the requests.
+  // Poll interval. Does not divide a second, so that the server rotation does not synchronize with the
+  // requests.
   static constexpr std::int64_t kPollIntervalMs = 130;
 
   using Channels = std::vector<std::unique_ptr<DnsChannel>>;
-  // `began_ns`: time 0 of the history, by the monotonic clock. The channels outlive the poller, and do not
-  // call back after its end. `anycast`: addresses that are added to each answer of their family.
+  // `began_ns` is the history's time zero on the monotonic clock. The channels must outlive the poller, and
+  // must not call back after its destruction. `anycast` addresses are added to every answer of their family.
   DnsAnswerPoller(EventLoop& loop, const Channels& channels, std::string name, DnsType type,
                   std::int64_t began_ns, std::int64_t warm_us, std::vector<SocketAddress> anycast = {});
 
@@ -39,9 +40,9 @@ class DnsAnswerPoller {
   const std::vector<SocketAddress> anycast_;
   DnsAnswerHistory history_;
   std::size_t polls_ = 0;
-  std::size_t failures_ = 0;  // since the last answer
+  std::size_t failures_ = 0;  // failed lookups since the last answer
   std::optional<std::int64_t> answered_us_;
-  bool has_family_ = false;  // an answer has had addresses of `type_`
+  bool has_family_ = false;  // true once an answer has contained addresses of `type_`
   Timer timer_;
 };
 

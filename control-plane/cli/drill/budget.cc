@@ -11,14 +11,14 @@ namespace {
 using config::DrillBudget;
 using config::DrillLimits;
 
-// Clients for which one block of the budget sets a limit.
+// The clients to which one section of the budget applies.
 struct Group {
-  std::string prefix;  // "bystanders."
+  std::string prefix;  // key prefix, such as "bystanders."
   const DrillLimits* limits;
   std::vector<bool> has;
 };
 
-// Divides all clients by the block that counts for them, among those that set this limit.
+// Groups the clients by the most specific budget section that sets this limit.
 template <class Value>
 std::vector<Group> groups_of(const DrillBudget& budget, const DrillAnalyzer& accounts,
                              std::optional<Value> DrillLimits::*limit) {
@@ -75,12 +75,12 @@ BudgetCheck check_error_rate(const DrillAnalyzer& accounts, const Group& group, 
                                                    pluralize(figures.rate_denominator(), "request") +
                                                    " failed, allowed: " + percent(allowed)};
   finding.is_exceeded = share > allowed;
-  // See share_text().
+  // Rule of three: with no failures, proof needs at least 3 / `allowed` requests. See share_text().
   finding.is_unproven = figures.failed() == 0 && 3 > allowed * static_cast<double>(figures.sent);
   return finding;
 }
 
-// In the place where the latency has grown most.
+// Checks the p99 latency limit at the location where latency has grown most.
 BudgetCheck check_p99(const DrillAnalyzer& accounts, const Group& group) {
   const std::vector<Client>& clients = accounts.record().clients;
   std::size_t places = 0;

@@ -8,18 +8,18 @@
 
 namespace meridian::drill {
 
-// A limit of the budget and what it was compared with.
+// The result of comparing a drill's measurement with one limit of its budget.
 struct BudgetCheck {
-  std::string limit;  // "errors", "bystanders.blackout": as the file has it
-  std::string found;  // "2.1 % of 5,400 requests failed, allowed: 0.1 %"
+  std::string limit;  // key in the budget file, such as "errors" or "bystanders.blackout"
+  std::string found;  // result text, such as "2.1 % of 5,400 requests failed, allowed: 0.1 %"
   bool is_exceeded = false;
-  // Too few requests to show that the limit holds, though none contradicts it.
+  // True if the limit was not exceeded, but there were too few requests to prove that it holds.
   bool is_unproven = false;
 };
 
-// Compares the impact on the clients of a drill with the limits that hold for them: those for bystanders, for
-// the kind of client, or for all, whichever names the figure first. While a drill still runs, errors are a
-// share of at least as many requests as the clients make within `least_us`. Pure.
+// Compares a drill's impact on clients with the budget. Each client gets the most specific limit: for
+// bystanders (clients outside the faulty region), for its kind, or for all. During a drill, the error rate's
+// denominator is at least the number of requests sent in `least_us`.
 std::vector<BudgetCheck> check_budget(const config::DrillBudget& budget, const DrillAnalyzer& accounts,
                                       std::int64_t min_us = 0);
 

@@ -6,8 +6,8 @@ namespace meridian::drill {
 
 // The parsed Cache-Status field of a response (RFC 9211).
 struct ParsedCacheStatus {
-  std::string_view edge;  // that has answered: the last member; "": there is no field
-  bool is_hit = false;    // of this edge, or of another one that it has asked
+  std::string_view edge;  // the responding edge (last list member); "" if the field is absent
+  bool is_hit = false;    // true if this edge or an upstream edge had a cache hit
 };
 ParsedCacheStatus read_cache_status(std::string_view field);
 

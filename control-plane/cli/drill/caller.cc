@@ -37,7 +37,7 @@ RequestOutcome end_of_error(ErrorCode code) {
 // A connection, the clients that share it, and the requests that wait for it.
 class ClientGroup::Connection final : private Resolver {
  public:
-  // `members`: indices in Caller::members_. `turn` selects the first address to connect to.
+  // `members` are indexes into Caller::members_. `turn` selects the first address to connect to.
   Connection(ClientGroup& caller, ConnectionGroup& lane, std::size_t site, std::vector<std::size_t> members,
              std::uint64_t turn)
       : caller_(caller),
@@ -53,7 +53,7 @@ class ClientGroup::Connection final : private Resolver {
   }
   bool is_idle() const { return running_ == nullptr && waiting_.empty(); }
 
-  // Takes over the clients of `other` if both connections are idle, work and lead to the same addresses.
+  // Takes over the clients of `other` if both connections are idle, healthy and use the same addresses.
   // Returns false otherwise.
   bool absorb(const Connection& other) {
     const bool are_ready = is_idle() && other.is_idle() && sample_.succeeded() && other.sample_.succeeded();
@@ -68,7 +68,8 @@ class ClientGroup::Connection final : private Resolver {
     std::int64_t planned_us;
   };
 
-  // Called for each new connection. Clients with another answer than the first continue on their own.
+  // Resolves each new connection from the DNS history. Clients whose cached answer differs from the first
+  // client's split off to a new connection.
   std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port,
                                      Resolver::Done done) override {
     const std::int64_t now_us = caller_.now_us();
@@ -167,11 +168,11 @@ class ClientGroup::Connection final : private Resolver {
   const std::size_t site_;
   std::vector<std::size_t> members_;
   std::uint64_t turn_;
-  ConnectTargets route_;  // of the latest connection
+  ConnectTargets route_;  // addresses of the latest connection attempt
   http::Client client_;
   std::unique_ptr<Operation> running_;
-  std::deque<Waiting> waiting_;  // the first one runs
-  RequestSample sample_;         // of the first one
+  std::deque<Waiting> waiting_;  // queued requests; the first is in flight
+  RequestSample sample_;         // measurement of the request in flight
   int status_ = 0;
   bool may_repeat_ = false;
 };

@@ -16,36 +16,37 @@
 
 namespace meridian::drill {
 
-// The settings that all clients of a drill share. Outlives them.
+// The traffic settings shared by all clients of a drill. Must outlive the clients.
 struct TrafficSettings {
   const DrillTopology* world = nullptr;
-  std::size_t region = 0;                     // that the fault is in
-  std::vector<http::ServerEndpoint> servers;  // the sites, as DNS knows them
-  // The targets that the clients of each place request in turn.
+  std::size_t region = 0;                     // index of the region with the fault
+  std::vector<http::ServerEndpoint> servers;  // one server per site, addressed by its DNS name
+  // The request targets for each client location, used round-robin.
   std::vector<std::vector<RequestTarget>> targets;
-  std::vector<SocketAddress> anycast;  // that clients use besides the addresses from DNS
-  std::int64_t began_ns = 0;           // by the monotonic clock
-  std::int64_t warm_us = 0;            // see Record
-  std::int64_t interval_us = 0;        // between two requests of a client
+  std::vector<SocketAddress> anycast;  // addresses that clients use in addition to those from DNS
+  std::int64_t began_ns = 0;           // start of the drill, on the monotonic clock
+  std::int64_t warm_us = 0;            // end of the warm-up; see Record
+  std::int64_t interval_us = 0;        // time between two requests of one client
   std::int64_t timeout_ms = 0;
 };
 
-// Sends the requests of clients that differ only in their DNS caches. Clients with the same DNS answer share
-// one request, so more cache phases cost no more traffic. Each request begins when it was planned, however
-// long earlier ones take. On its loop's thread.
+// Sends the requests of simulated clients that differ only in their DNS caches. Clients with the same DNS
+// answer share one request, so more cache phases add no traffic. Requests start on schedule, however long
+// earlier ones take (open loop). Used only on its event loop's thread.
 class ClientGroup {
  public:
   using Done = std::function<void(const RequestSample&)>;
-  // `histories`: one for each of Load::servers. They outlive the caller.
+  // `histories` has one DNS history per entry of Load::servers; they must outlive this object.
   ClientGroup(EventLoop& loop, const TrafficSettings& load, std::vector<const DnsAnswerHistory*> histories,
               Done done);
   ~ClientGroup();
   ClientGroup(const ClientGroup&) = delete;
   ClientGroup& operator=(const ClientGroup&) = delete;
 
-  // Call before call(). All clients have the same place and kind. `number` is for Sample::client.
+  // Adds a client; must precede call(). All clients must have the same place and kind. `number` becomes
+  // Sample::client.
   void add_client(std::uint32_t number, const Client& client);
-  // Begins request `number`, counted from 0. No history may be empty.
+  // Starts the request with the zero-based index `number`. Every DNS history must be non-empty.
   void send_request(std::uint64_t number, std::int64_t planned_us);
   bool is_idle() const;
 
@@ -54,9 +55,9 @@ class ClientGroup {
   struct Member {
     std::uint32_t number;
     Client client;
-    std::vector<std::size_t> cursors;  // in each history
+    std::vector<std::size_t> cursors;  // this client's cursor in each DNS history
   };
-  // The connections for one sequence of requests. Each member uses exactly one of them.
+  // The connections for one sequence of requests. Each client uses exactly one of them.
   using ConnectionGroup = std::list<Connection>;
 
   std::int64_t now_us() const;
@@ -68,8 +69,8 @@ class ClientGroup {
   const std::vector<const DnsAnswerHistory*> histories_;
   const Done done_;
   std::vector<Member> members_;
-  // By site and slot. Clients that keep connections have so many slots that each has a second for an answer.
-  // Other clients have one for each running request.
+  // Connection groups by site and slot. Keep-alive clients have enough slots to allow one second per
+  // response; other clients have one slot per request in flight.
   std::map<std::pair<std::size_t, std::uint64_t>, ConnectionGroup> groups_;
   DeferredCall clean_;
 };

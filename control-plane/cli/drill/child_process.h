@@ -19,7 +19,7 @@ class CapturedOutput {
  public:
   CapturedOutput();
   int fd() const { return file_.get(); }
-  // Returns the output so far, without the last newline.
+  // Returns the output so far, without the trailing newline.
   std::string text() const;
 
  private:

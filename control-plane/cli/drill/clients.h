@@ -11,9 +11,9 @@ namespace meridian::drill {
 // See Client::cache_phase. The phases include both extremes and the median.
 inline constexpr std::array kCachePhases = {0.0, 0.25, 0.5, 0.75, 1.0};
 
-// Returns the clients of a drill, ordered by place, kind and resolver. Each place has clients with new
-// connections for each of its resolvers, and the other kinds for one resolver. Each of these exists for each
-// address family and, if the world's name servers are known, for each cache phase. Pure.
+// Returns the simulated clients of a drill, ordered by place, kind and resolver. Each place has
+// new-connection clients for every resolver, and the other kinds for one resolver. Each exists per address
+// family and, if the name servers are known, per cache phase.
 std::vector<Client> make_drill_clients(const DrillTopology& world);
 
 }  // namespace meridian::drill

@@ -4,7 +4,8 @@
 
 namespace meridian::drill {
 
-// Closes a descriptor in its destructor. As a member, declare it before the descriptor's watch.
+// Owns a file descriptor and closes it on destruction. As a member, declare it before the watch on that
+// descriptor.
 class Descriptor {
  public:
   explicit Descriptor(int fd) : fd_(fd) {}

@@ -30,7 +30,7 @@ class CauseFinder {
     }
     if (std::optional<FailureCause> shortage = find_capacity_flaw(setup_, name_);
         shortage && loses_region()) {
-      shortage->is_flaw = false;  // `drill all` has a row of its own for capacity
+      shortage->is_flaw = false;  // `drill all` reports capacity in a separate row
       found.push_back(*shortage);
     }
     if (evidence_.has_recovered && evidence_.stale_hurt_us > evidence_.hurt_us + kSecondUs)
@@ -42,7 +42,7 @@ class CauseFinder {
   bool loses_region() const {
     return is_whole_region_outage(evidence_.fault) || evidence_.fault == Fault::kDrain;
   }
-  // Whether this region, and no other one, has a property.
+  // Returns true if the drilled region is the only region with this property.
   bool is_only(bool LabDeployment::Region::*property) const {
     return !setup_.regions.empty() &&
            std::all_of(setup_.regions.begin(), setup_.regions.end(), [&](const LabDeployment::Region& each) {

@@ -6,7 +6,7 @@
 namespace meridian::drill {
 namespace {
 
-// The leader looks once a second whether a drain is over.
+// Allowance for the leader, which checks for expired drains once per second.
 constexpr std::int64_t kLeaderMs = 2000;
 
 }  // namespace
@@ -29,7 +29,7 @@ void DrainLease::request_lease(Done done) {
   const std::int64_t for_ms = std::min(until_ms_ - loop_.now_ms(), kTermMs);
   const auto work = [region = region_, for_ms, held = held_](const ApiRequestFn& ask) {
     Result<std::uint64_t> seq = start_or_extend_drain(ask, region, for_ms);
-    // What was refused has changed nothing.
+    // A rejected request (kInvalid) has changed nothing.
     if (seq || seq.error().code != ErrorCode::kInvalid) *held = seq.value_or(kAnySeq);
     return seq;
   };

@@ -10,9 +10,9 @@
 
 namespace meridian::drill {
 
-// Drains a region for as long as this program runs and reaches the control plane: the drain always has a near
-// end time, which is extended until the drill is over. So the drain ends by itself if this program dies. On
-// the loop of the drill; the line outlives it.
+// Keeps a region drained with a short lease that is renewed until the drill ends, so that the drain expires
+// if this program dies or loses the control plane. Runs on the drill's event loop. The FleetLine must outlive
+// it.
 class DrainLease {
  public:
   static constexpr std::int64_t kTermMs = 60'000;
@@ -20,15 +20,16 @@ class DrainLease {
   static constexpr std::int64_t kRetryMs = 2000;
 
   using Done = std::function<void(Result<void>)>;
-  // `on_refusal`: the control plane refuses to extend the drain, because the other regions have no room.
+  // `on_refusal` is called if the control plane refuses to renew the drain because the other regions lack
+  // capacity.
   DrainLease(EventLoop& loop, std::string region, ControlPlaneClient& fleet,
              std::function<void(const std::string& why)> on_refusal);
 
   void begin(std::int64_t for_ms, Done done);
-  // Answers when the region does not drain any more, by order or because the end of the drain has come.
+  // Ends the drain. Calls `done` once the drain has been removed or its lease has expired.
   void end(Done done);
 
-  // The log's last entry of this drain; 0: there is none; kAnySeq: unknown.
+  // Returns the number of this drain's latest log entry: 0 if there is none, kAnySeq if unknown.
   std::uint64_t seq() const { return seq_; }
 
  private:
@@ -40,12 +41,12 @@ class DrainLease {
   const std::string region_;
   ControlPlaneClient& fleet_;
   const std::function<void(const std::string&)> on_refusal_;
-  // The same, on the line's thread: there the call that ends the drain sees the result of a start that was
-  // still running.
+  // Copy of `seq_` for the FleetLine's thread, so that ending the drain sees the result of a start that was
+  // still in flight.
   const std::shared_ptr<std::uint64_t> held_ = std::make_shared<std::uint64_t>(0);
   std::uint64_t seq_ = 0;
-  std::int64_t until_ms_ = 0;   // when the drain is to end, by the loop's clock
-  std::int64_t expiry_ms_ = 0;  // when the drain ends at the latest unless it is extended; 0: there is none
+  std::int64_t until_ms_ = 0;   // planned end of the drain, on the loop's clock
+  std::int64_t expiry_ms_ = 0;  // latest expiry of the lease unless renewed; 0 if there is no lease
   Done ended_;
   Timer renew_, retry_;
 };

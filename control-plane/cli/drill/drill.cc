@@ -36,7 +36,7 @@ void FailoverDrill::add_event(std::string_view what, std::string text, std::int6
 
 Result<void> FailoverDrill::start_threads() {
   const DrillTopology& world = *options_.load.world;
-  // In a real fleet the control plane tells what the edges report.
+  // Only labs are polled directly; for a real fleet, the control plane relays the edges' reports.
   for (std::size_t i = 0; options_.is_lab && i < world.regions.size(); ++i) {
     RegionMetricsPoller::Handlers handlers;
     handlers.count = [this](OriginCount count) {
@@ -100,7 +100,7 @@ Result<void> FailoverDrill::run() {
   return result_;
 }
 
-// What is wrong before there is a fault; "": nothing.
+// Returns why the baseline before the fault is unfit for a drill, or "" if it is fine.
 std::string FailoverDrill::baseline_problem() const {
   constexpr std::size_t kOneOf = 20;
   std::vector<std::size_t> good(options_.load.world->places.size());
@@ -190,7 +190,7 @@ void FailoverDrill::end_fault() {
   options_.fault_switch->end([this](const Result<void>& ended) {
     is_healing_ = false;
     if (ended) {
-      // The clients of a drained region return later.
+      // Omit this event for a drain, whose clients return only gradually.
       if (options_.fault != Fault::kDrain) add_event("heal", region_ + " is free of the fault");
     } else {
       notes_.push_back("Ending the fault failed: " + ended.error().context);
@@ -209,7 +209,7 @@ void FailoverDrill::stop_traffic() {
     place->post([](NetnsThread::HostedObject& tenant) { static_cast<TrafficGenerator&>(tenant).finish(); });
 }
 
-// Once all have their answers, and the fault is over.
+// Stops the event loop once all requests have finished and the fault has been removed.
 void FailoverDrill::stop_loop_if_done() {
   if (!is_finishing_ || running_places_ > 0 || is_healing_) return;
   if (options_.fleet == nullptr) return loop_.stop();
@@ -236,10 +236,11 @@ void FailoverDrill::on_progress_tick() {
   if (has_fault && options_.guarded_budget && now_us() >= next_check_us_) enforce_budget();
 }
 
-// Takes longer the longer the drill lasts, and the same loop renews the drain of a real fleet.
+// Stops the drill if it exceeds its budget. Rate-limited, because the check slows down as samples accumulate
+// and the same loop must renew the drain.
 void FailoverDrill::enforce_budget() {
-  constexpr std::int64_t kPause = 20;  // times as long as the check took
-  // Of fewer requests a single failure would be too large a share.
+  constexpr std::int64_t kPause = 20;  // pause between checks, as a multiple of a check's duration
+  // Minimum window for the error rate, so that one early failure does not exceed the budget.
   constexpr std::int64_t kMinUs = 60 * kSecondUs;
   const std::int64_t began_us = record_.end_us = now_us();
   for (BudgetCheck& finding : check_budget(*options_.guarded_budget, DrillAnalyzer(record_),

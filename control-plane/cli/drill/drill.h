@@ -16,9 +16,9 @@
 
 namespace meridian::drill {
 
-// One drill from its first request to its last: load without a fault, with it, and after it. SIGINT and
-// SIGTERM end the fault and then the drill, whose record is good up to there; a second one ends it at once.
-// Lives on one loop, whose thread has blocked these signals before it started any other.
+// Runs one failover drill: traffic before, during and after a fault. SIGINT or SIGTERM ends the fault and
+// then the drill, keeping the record so far; a second signal ends it at once. Runs on one event loop, whose
+// thread must block these signals before starting other threads.
 class FailoverDrill {
  public:
   struct Options {
@@ -27,10 +27,10 @@ class FailoverDrill {
     Fault fault = Fault::kKill;
     std::int64_t before_ms, for_ms, after_ms;
     FaultInjector* fault_switch;
-    ControlPlaneClient* fleet;  // nullptr: none is known
+    ControlPlaneClient* fleet;  // control plane client; nullptr if there is no control plane
     bool is_lab = true;
-    bool needs_clients = true;  // no fault is injected into a region that serves none of the clients
-    // Ends the drill as soon as the impact on users exceeds this budget; nothing: the drill continues.
+    bool needs_clients = true;  // if true, skip the fault when the region serves none of the clients
+    // If set, the drill stops as soon as the impact on users exceeds this budget.
     std::optional<config::DrillBudget> guarded_budget = std::nullopt;
   };
   FailoverDrill(EventLoop& loop, Options parts);
@@ -38,17 +38,17 @@ class FailoverDrill {
   FailoverDrill(const FailoverDrill&) = delete;
   FailoverDrill& operator=(const FailoverDrill&) = delete;
 
-  // Blocks until the drill is over. An error: there was no drill, because the fleet was not well before it,
-  // or the fault could not be made.
+  // Runs the drill and blocks until it ends. Fails if the fleet was unhealthy beforehand or the fault could
+  // not be injected.
   [[nodiscard]] Result<void> run();
-  // Ends the fault early, or keeps it from beginning. Later calls change nothing.
+  // Ends the fault early, or prevents it from starting. Later calls have no effect.
   void stop(const std::string& why);
   void record_region_loads(const std::vector<RegionView>& views);
   void record_fault_step(const std::string& text) { add_event("fault", text); }
   const DrillRecord& record() const { return record_; }
   std::vector<TimelineEvent> take_events() { return std::move(events_); }
   std::vector<std::string> take_notes() { return std::move(notes_); }
-  // The limit of the budget that has ended the drill.
+  // Returns the budget limit that stopped the drill, if any.
   const std::optional<BudgetCheck>& exceeded_limit() const { return exceeded_limit_; }
 
  private:
@@ -73,8 +73,8 @@ class FailoverDrill {
   std::vector<std::string> notes_;
   std::optional<BudgetCheck> exceeded_limit_;
   Result<void> result_;
-  std::int64_t next_check_us_ = 0;  // of the budget
-  bool has_probe_ = false;          // an event for the first failed one
+  std::int64_t next_check_us_ = 0;  // time of the next budget check
+  bool has_probe_ = false;          // the first failed probe is already in the timeline
   bool has_announcement_ = false;
   bool is_finishing_ = false;
   bool is_healing_ = false;
@@ -83,7 +83,7 @@ class FailoverDrill {
   ProgressPrinter progress_;
   Timer fault_timer_, heal_timer_, end_timer_, second_timer_;
   SignalWatch signals_;
-  std::vector<std::unique_ptr<NetnsThread>> watches_;  // of regions
+  std::vector<std::unique_ptr<NetnsThread>> watches_;  // one metrics polling thread per region
   std::vector<std::unique_ptr<NetnsThread>> places_;
 };
 

@@ -10,13 +10,14 @@ constexpr std::int64_t kFailureGapUs = 3 * kSecondUs;
 
 using FailedSamples = std::vector<const RequestSample*>;
 
-// A client with a working connection never asks DNS again, whatever the status of the responses.
+// Returns true if a DNS change could have prevented this failure. A client with a working connection never
+// resolves again, even on 5xx responses.
 bool follows_dns(const Client& client, const RequestSample& sample) {
   if (!client.honours_ttl()) return false;
   return client.kind == ClientKind::kNewConnection || sample.outcome != RequestOutcome::kServerError;
 }
 
-// Sorts by time, and drops late single failures, which a busy machine causes without any fault.
+// Sorts by time and drops isolated late failures, which a busy machine causes even without a fault.
 void drop_strays(FailedSamples& failed, std::int64_t fault_us) {
   std::sort(failed.begin(), failed.end(),
             [](const RequestSample* a, const RequestSample* b) { return a->planned_us < b->planned_us; });

@@ -7,8 +7,8 @@
 
 namespace meridian::drill {
 
-// Extracts the evidence from the requests and the timeline of a drill whose fault has begun. The caller adds
-// `limit_us`, `hurt_share` and `verdict`. Pure.
+// Extracts the evidence from the samples and timeline of a drill whose fault has begun. The caller must set
+// `limit_us`, `hurt_share` and `verdict`.
 FaultEvidence collect_evidence(const DrillTopology& world, const DrillRecord& record,
                                const std::vector<TimelineEvent>& events);
 

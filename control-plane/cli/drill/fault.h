@@ -44,12 +44,15 @@ inline std::string_view name_of(Fault fault) {
       "control-kill"};
   return kNames[static_cast<std::size_t>(fault)];
 }
-std::string_view describe(Fault fault);  // "was killed", to follow the region's name
+// past-tense phrase to follow the region's name, such as "was killed".
+std::string_view describe(Fault fault);
 std::optional<Fault> parse_fault(std::string_view name);
 
-// Whether everything in the region becomes unreachable: edges, origins, name servers and control nodes.
+// Returns true if the fault makes everything in the region unreachable: edges, origins, name servers and
+// control nodes.
 bool is_whole_region_outage(Fault fault);
-// Whether the fault is in the region's edges or their network, so that a drill needs clients of that region.
+// Returns true if the fault affects the region's edges or their network, so that the drill needs clients in
+// that region.
 bool affects_local_clients(Fault fault);
 
 }  // namespace meridian::drill

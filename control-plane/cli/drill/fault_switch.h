@@ -10,26 +10,28 @@
 
 namespace meridian::drill {
 
-// Puts a fault into a region, and ends it. No fault outlives the drill: the lab ends those of a connection
-// that closes, and a drain ends by itself. On the loop of the drill; the lines outlive it.
+// Injects a fault into a region and removes it. No fault outlives the drill: the lab removes a connection's
+// faults when it closes, and a drain expires. Runs on the drill's event loop. The LabLine and FleetLine must
+// outlive it.
 class FaultInjector {
  public:
-  // How long a flapping region is cut off, and then reachable.
+  // Duration of each unreachable and each reachable period of a flapping region.
   static constexpr std::int64_t kFlapMs = 5000;
 
   using Done = std::function<void(Result<void>)>;
   struct Handlers {
-    std::function<void(const std::string& why)> on_refusal;  // the fault cannot go on
-    std::function<void(const std::string& text)> on_step;    // a later step of the fault, for the timeline
+    std::function<void(const std::string& why)> on_refusal;  // called if the fault cannot be continued
+    // Called for each later step of the fault, for the timeline.
+    std::function<void(const std::string& text)> on_step;
   };
-  // `lab`: not for a drain. `fleet`: only for a drain.
+  // A drain uses only `fleet`; all other faults use only `lab`.
   FaultInjector(EventLoop& loop, Fault fault, std::string region, LabConnection* lab,
                 ControlPlaneClient* fleet, Handlers handlers);
 
-  // `for_ms`: how long the fault is to last. The caller ends it.
+  // Injects the fault for a planned duration of `for_ms`. The caller must still call end().
   void begin(std::int64_t for_ms, Done done);
   void end(Done done);
-  // Nothing for another fault.
+  // Returns the drain lease, or nullopt if the fault is not a drain.
   const std::optional<DrainLease>& drain() const { return drain_; }
 
  private:

@@ -11,13 +11,13 @@
 namespace meridian::drill {
 namespace {
 
-// By nearest rank. `sorted` is not empty.
+// Returns the nearest-rank percentile. `sorted` must not be empty.
 std::int64_t percentile(const std::vector<std::int64_t>& sorted, double share) {
   const auto rank = static_cast<std::size_t>(std::ceil(share * static_cast<double>(sorted.size())));
   return sorted[std::clamp<std::size_t>(rank, 1, sorted.size()) - 1];
 }
 
-// `answers`: how many of the latencies are no copies.
+// `answers` is the number of distinct responses, excluding copies shared between clients.
 LatencyPercentiles latency_of(std::vector<std::int64_t> latencies_us, std::size_t answers) {
   LatencyPercentiles latency;
   latency.answers = answers;
@@ -46,13 +46,13 @@ Span span_of(const DrillRecord& record, Phase phase) {
   return {heal_us, record.end_us};
 }
 
-// The part of the time between two counts that lies within a span.
+// Returns the fraction of the interval from `from_us` to `to_us` that lies within `span`.
 double overlap(std::int64_t from_us, std::int64_t to_us, const Span& span) {
   const std::int64_t common_us = std::min(to_us, span.to_us) - std::max(from_us, span.from_us);
   return common_us <= 0 ? 0 : static_cast<double>(common_us) / static_cast<double>(to_us - from_us);
 }
 
-// Requests to all origins within a span, and the seconds of it that were counted.
+// The requests to all origins within a time span, and the seconds that were measured.
 struct OriginLoad {
   double requests = 0;
   double seconds = 0;
@@ -67,7 +67,7 @@ OriginLoad origin_load(const DrillRecord& record, const Span& span) {
     last[count.origin] = &count;
     if (before == nullptr || count.at_us <= before->at_us) continue;
     const double part = overlap(before->at_us, count.at_us, span);
-    // An origin that was started again counts from 0.
+    // A restarted origin's counter starts again from 0.
     const std::uint64_t more =
         count.requests >= before->requests ? count.requests - before->requests : count.requests;
     load.requests += part * static_cast<double>(more);
@@ -79,9 +79,9 @@ OriginLoad origin_load(const DrillRecord& record, const Span& span) {
 
 struct Outages {
   std::int64_t total_us = 0;
-  double failed_share = 0;  // of the requests during the outages
+  double failed_share = 0;  // fraction of the requests during the outages that failed
 };
-// `samples`: of one client, in the order of time.
+// `samples` must belong to one client and be ordered by time.
 Outages outages_of(const DrillRecord& record, const std::vector<RequestSample>& samples) {
   const std::int64_t max_gap_us = std::max(2 * kSecondUs, 8 * record.interval_us);
   std::int64_t total_us = 0;
@@ -89,7 +89,7 @@ Outages outages_of(const DrillRecord& record, const std::vector<RequestSample>& 
   const RequestSample* last = nullptr;
   for (const RequestSample& sample : samples) {
     if (sample.succeeded() || record.phase_of(sample) == Phase::kBefore) continue;
-    // A request that was running when the fault began counts from there.
+    // A request in flight when the fault began counts only from that moment.
     const std::int64_t early_us = std::max<std::int64_t>(record.fault_us - sample.planned_us, 0);
     const std::int64_t own_us = std::max<std::int64_t>(record.interval_us - early_us, 1);
     const bool continues = last != nullptr && sample.planned_us - last->planned_us <= max_gap_us;
@@ -160,7 +160,7 @@ std::int64_t DrillAnalyzer::longest_blackout_us(std::size_t client) const {
   for (const RequestSample& sample : by_client_[client]) {
     if (record_.phase_of(sample) == Phase::kBefore) continue;
     if (!sample.succeeded() && !since_us) since_us = std::max(sample.planned_us, record_.fault_us);
-    // One that goes on at the end has lasted until the next request.
+    // A blackout still in progress at the end counts until the next request would have been sent.
     const std::int64_t until_us = sample.planned_us + (sample.succeeded() ? 0 : record_.interval_us);
     if (since_us) longest_us = std::max(longest_us, until_us - *since_us);
     if (sample.succeeded()) since_us.reset();
@@ -169,11 +169,11 @@ std::int64_t DrillAnalyzer::longest_blackout_us(std::size_t client) const {
 }
 
 UserImpact DrillAnalyzer::user_impact(const std::function<bool(std::size_t client)>& include) const {
-  std::map<std::size_t, double> clients_in;  // by place
+  std::map<std::size_t, double> clients_in;  // number of clients per place
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
     if (include(client)) ++clients_in[record_.clients[client].place];
   }
-  std::vector<std::pair<std::int64_t, double>> hurt;  // length and weight
+  std::vector<std::pair<std::int64_t, double>> hurt;  // pairs of outage duration and weight
   double all_weight = 0;
   double hurt_weight = 0;
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
@@ -229,7 +229,7 @@ ImpactStats DrillAnalyzer::impact_stats(const std::function<bool(std::size_t cli
   return figures;
 }
 
-// In steps of a second. A step with few answers says nothing.
+// Evaluates the hit ratio in one-second steps, ignoring steps with too few responses.
 std::optional<std::int64_t> DrillAnalyzer::hit_ratio_recovery_us(double share_before) const {
   constexpr double kAsGoodAs = 0.05;
   constexpr std::size_t kMinAnswers = 10;
@@ -246,7 +246,7 @@ std::optional<std::int64_t> DrillAnalyzer::hit_ratio_recovery_us(double share_be
     ++steps[at].answers;
     steps[at].hits += sample.is_hit ? 1 : 0;
   }
-  std::size_t cold = 0;  // steps up to the last one that was colder than before
+  std::size_t cold = 0;  // number of steps up to the last one with a reduced hit ratio
   for (std::size_t i = 0; i < steps.size(); ++i) {
     const double share = static_cast<double>(steps[i].hits) / static_cast<double>(steps[i].answers);
     if (steps[i].answers >= kMinAnswers && share < share_before - kAsGoodAs) cold = i + 1;
@@ -277,7 +277,7 @@ CacheEffectiveness DrillAnalyzer::cache_effectiveness() const {
   if (record_.fault_us == INT64_MAX) return warmth;
   if (warmth.hit_share[0]) warmth.warm_after_us = hit_ratio_recovery_us(*warmth.hit_share[0]);
   if (loads[0].seconds <= 0) return warmth;
-  // Where there was no request before, one could have been the next.
+  // Assume at least one request before the fault, to avoid dividing by zero.
   const double before_per_s = std::max(loads[0].requests, 1.0) / loads[0].seconds;
   for (std::size_t phase = 1; phase < kPhases; ++phase) {
     if (!warmth.origin_requests_per_s[phase]) continue;

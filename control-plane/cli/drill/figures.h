@@ -9,12 +9,12 @@
 
 #include "control-plane/cli/drill/record.h"
 
-// The impact of a drill on its clients, in figures. Pure.
+// Statistics about a drill's impact on its clients. Does no I/O.
 namespace meridian::drill {
 
-// The latency of good answers.
+// Latency percentiles of successful responses.
 struct LatencyPercentiles {
-  // With fewer answers than these there is no median, and no 99th percentile.
+  // Minimum sample counts for reporting the median and the 99th percentile.
   static constexpr std::size_t kMinForP50 = 10;
   static constexpr std::size_t kMinForP99 = 100;
   std::size_t answers = 0;
@@ -22,13 +22,14 @@ struct LatencyPercentiles {
   std::optional<std::int64_t> p99_us;
 };
 
-// How many users had failed requests from the fault on, and for how long. The clients of a place divide its
-// share evenly. An outage of a client lasts from a failed request to the last one of a series, also if good
-// answers lie between them, as they do when one edge of several is dead.
+// How many users had failed requests after the fault began, and for how long. A place's share of users is
+// split evenly among its clients. A client's outage lasts from the first to the last failure of a series,
+// even with successes in between, as when one of several edges is dead.
 struct UserImpact {
-  // Of all users, from 0 to 1. A client counts with the share of its requests that failed during its outages.
+  // Fraction of all users affected, from 0 to 1. Each client is weighted by the fraction of its requests that
+  // failed during its outages.
   double users = 0;
-  // The total length of the outages of a user, among the users that had any.
+  // Median and maximum total outage time per user, among the users who had an outage.
   std::int64_t median_us = 0;
   std::int64_t worst_us = 0;
 };
@@ -36,60 +37,61 @@ struct UserImpact {
 struct ImpactStats {
   std::size_t clients = 0;
   UserImpact harm;
-  std::uint64_t sent = 0;      // `requests` without copies: the size of the statistical sample
-  std::uint64_t requests = 0;  // from the fault on
-  std::array<std::uint64_t, kRequestOutcomes.size()> outcome_counts{};  // of these requests
-  // The longest time without a good answer that one of the clients had from the fault on: from the first
-  // request that failed to the next one that did not. The resolution is the interval of the requests.
+  std::uint64_t sent = 0;      // requests actually sent, without shared copies; the statistical sample size
+  std::uint64_t requests = 0;  // requests since the fault began
+  std::array<std::uint64_t, kRequestOutcomes.size()> outcome_counts{};  // request counts by outcome
+  // The longest time that any client went without a successful response after the fault began: from a failed
+  // request to the next success. The resolution is the request interval.
   std::int64_t blackout_us = 0;
-  std::size_t longest = 0;  // the client that had it
+  std::size_t longest = 0;  // index of the client with the longest blackout
   std::array<LatencyPercentiles, kPhases> latency;
-  // Clients that moved to a region which did not serve them before the fault. Of these, those that the faulty
-  // region had not served moved without need.
+  // Clients that moved to a region that had not served them before the fault. A move was needless if the
+  // faulty region had not served the client.
   std::size_t moved = 0;
   std::size_t moved_without_need = 0;
 
   std::uint64_t failed() const { return requests - outcome_counts[0]; }
-  // The number of requests that failed_text() refers to.
+  // Returns the number of requests on which failed_text() is based.
   std::uint64_t rate_denominator() const { return failed() == 0 ? sent : requests; }
-  // "1.2 %"; without a failure, the upper bound that the requests sent can prove.
+  // Formats the failure rate, such as "1.2 %". With no failures, gives the upper bound that the sample size
+  // supports.
   std::string failure_rate_text() const;
 };
 
-// A client that another region has served from the fault on.
+// A client's move to another region after the fault began.
 struct ClientMove {
   std::size_t client = 0;
-  std::uint16_t from = 0, to = 0;  // places in World::regions
-  std::int64_t at_us = 0;          // the first answer of the other region
-  bool was_needed = false;         // the client's own region had the fault
+  std::uint16_t from = 0, to = 0;  // indexes into World::regions
+  std::int64_t at_us = 0;          // time of the first response from the new region
+  bool was_needed = false;         // true if the client's previous region had the fault
 };
 
-// How much load the caches kept away from the origins.
+// Cache hit ratio and origin load in each phase of a drill.
 struct CacheEffectiveness {
-  std::array<std::optional<double>, kPhases> hit_share;              // of good answers
-  std::array<std::optional<double>, kPhases> origin_requests_per_s;  // of all origins together
-  // The time from the fault until the hit ratio was back at its previous level for good. 0: the ratio never
-  // fell. Empty: the ratio did not recover, or is unknown.
+  std::array<std::optional<double>, kPhases> hit_share;  // hit ratio of successful responses, per phase
+  std::array<std::optional<double>, kPhases> origin_requests_per_s;  // total for all origins, per phase
+  // Time from the fault until the hit ratio recovered for good. 0 if it never fell; nullopt if it did not
+  // recover or is unknown.
   std::optional<std::int64_t> warm_after_us;
-  // How many times as many requests as before the origins got, in the worse of the two phases after that.
+  // Origin request rate during or after the fault, whichever is higher, as a multiple of the rate before it.
   std::optional<double> origin_factor;
 };
 
-// Sorts a record once, for many questions. The record outlives it.
+// Indexes a drill's samples by client, and computes statistics from them. The record must outlive it.
 class DrillAnalyzer {
  public:
   explicit DrillAnalyzer(const DrillRecord& record);
 
   const DrillRecord& record() const { return record_; }
-  // In the order in which the requests were planned.
+  // Returns a client's samples in order of their scheduled time.
   const std::vector<RequestSample>& client_samples(std::size_t client) const { return by_client_[client]; }
-  // Whether the region with the fault had served the client before.
+  // Returns true if the faulty region served this client before the fault.
   bool is_affected(std::size_t client) const;
-  // The figures of the clients for which `is_meant` returns true.
+  // Computes the statistics of the clients for which `is_meant` returns true.
   ImpactStats impact_stats(const std::function<bool(std::size_t client)>& include) const;
   UserImpact user_impact(const std::function<bool(std::size_t client)>& include) const;
   CacheEffectiveness cache_effectiveness() const;
-  // By client. Only the first move of each.
+  // Returns each client's first move to another region, ordered by client.
   std::vector<ClientMove> client_moves() const;
 
  private:
@@ -100,7 +102,7 @@ class DrillAnalyzer {
 
   const DrillRecord& record_;
   std::vector<std::vector<RequestSample>> by_client_;
-  std::vector<std::vector<std::uint16_t>> homes_;  // of each client: the regions that served it before
+  std::vector<std::vector<std::uint16_t>> homes_;  // per client, the regions that served it before the fault
 };
 
 }  // namespace meridian::drill

@@ -29,13 +29,13 @@ Failure no_list(std::string_view name) {
               "the server's answer has no member '" + std::string(name) + "'");
 }
 
-// What the edges of a region report, to its sums.
+// Adds an edge's reported rates to its region's totals.
 void add_report(const wire::Json& edge, std::vector<RegionView>& to) {
   const std::string name = json_field_text(&edge, "region");
   const auto region =
       std::find_if(to.begin(), to.end(), [&](const RegionView& each) { return each.name == name; });
   const wire::Json* const report = edge.find("report");
-  // Of one that is silent nobody knows what it does.
+  // Skip unreachable edges, whose last report is stale.
   if (region == to.end() || report == nullptr || json_field_text(&edge, "state") == "unreachable") return;
   const double requests_per_s = decimal(report, "requests_per_s");
   region->requests_per_s += requests_per_s;
@@ -59,7 +59,7 @@ std::span<const wire::Json> json_array_items(const wire::Json* json, std::string
 Result<wire::Verdict> fetch_region_verdict(const ApiRequestFn& call_api, const std::string& region) {
   const Result<wire::Json> answer = call_api("GET", path_of(region), "");
   if (!answer) return Failure(answer.error());
-  // Nobody observes such a region.
+  // "unknown" means that no observer probes the region.
   if (json_field_text(&*answer, "state") == "unknown") return wire::Verdict();
   return wire::parse_verdict(*answer);
 }
@@ -132,7 +132,7 @@ Result<void> end_drain(const ApiRequestFn& call_api, const std::string& region, 
   if (!*before) return {};
   const Result<wire::Json> ended = call_api("DELETE", path_of(region) + "/drain", "");
   if (ended) return {};
-  // Its end may have come in between.
+  // The DELETE may have failed because the drain expired in the meantime.
   const Result<bool> after = is_there();
   return after && !*after ? Result<void>() : Result<void>(Failure(ended.error()));
 }

@@ -40,10 +40,10 @@ std::string DrainSafetyMonitor::check_drain_ownership(const std::vector<RegionVi
   const auto region =
       std::find_if(views.begin(), views.end(), [&](const RegionView& each) { return each.name == region_; });
   const std::uint64_t seq = region == views.end() ? 0 : region->drain_seq;
-  // Answers come in the order of the questions, so a later entry is not of this drill.
+  // Responses arrive in request order, so a newer entry cannot belong to this drill.
   if (seq > lease_.seq())
     return "somebody else has started a drain of " + region_ + " (" + region->drained_by + ")";
-  // A node may be a moment behind the one that took the drain.
+  // Tolerate one poll without the drain: this node may lag behind the node that accepted it.
   const bool is_gone = seq == 0 && lease_.seq() != 0;
   without_drain_ = is_gone ? without_drain_ + 1 : 0;
   return without_drain_ > 1 ? "somebody has ended the drain of " + region_ : "";

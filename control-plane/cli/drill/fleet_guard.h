@@ -10,18 +10,18 @@
 
 namespace meridian::drill {
 
-// Watches a real fleet while a region of it drains, and says why the drain should stop: another region is
-// lost or drains too, somebody else has taken over, or the control plane does not answer. On the loop of the
-// drill; the line and the lease outlive it.
+// Monitors a real fleet during a drill's drain, and reports when the drain should stop: another region is
+// down or draining, someone else has taken over the drain, or the control plane is unreachable. Runs on the
+// drill's event loop. The FleetLine and the lease must outlive it.
 class DrainSafetyMonitor {
  public:
   static constexpr std::int64_t kPollIntervalMs = 2000;
-  // The control plane counts as lost after this time without an answer.
+  // The control plane counts as unreachable after this long without a response.
   static constexpr std::int64_t kMaxSilentMs = 10'000;
 
   struct Handlers {
     std::function<void(const std::vector<RegionView>&)> on_views;
-    std::function<void(const std::string& why)> on_danger;  // perhaps again and again
+    std::function<void(const std::string& why)> on_danger;  // may be called repeatedly
   };
   DrainSafetyMonitor(EventLoop& loop, std::string region, ControlPlaneClient& fleet, const DrainLease& lease,
                      Handlers handlers);
@@ -37,7 +37,7 @@ class DrainSafetyMonitor {
   const DrainLease& lease_;
   const Handlers handlers_;
   std::int64_t answered_ms_;
-  int without_drain_ = 0;  // looks one after the other that did not find the drain
+  int without_drain_ = 0;  // consecutive polls that did not find the drain
   Timer timer_;
 };
 

@@ -29,7 +29,7 @@ std::string verdict_text(const wire::Json& verdict) {
   return text;
 }
 
-// A map comes in several entries, and the last one puts it into force.
+// A steering map spans several log entries, and takes effect with the last.
 bool is_last_part(const wire::Json& map) {
   const wire::Json* const part = map.find("part");
   const wire::Json* const parts = map.find("parts");
@@ -54,7 +54,7 @@ std::vector<TimelineEvent> events_from_log(const std::vector<wire::Json>& entrie
       const wire::Json* const draining = payload->find("draining");
       const bool begins = draining != nullptr && draining->as_bool();
       const std::string region = json_field_text(payload, "region");
-      // One that drains may be told so again, with a later end.
+      // Ignore renewals of a drain that is already active.
       const bool is_news = begins ? draining_now.insert(region).second : draining_now.erase(region) > 0;
       if (is_news) events.push_back({at_us, "drain", region + (begins ? kDrains : " serves again")});
     }

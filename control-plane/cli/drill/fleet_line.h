@@ -14,24 +14,24 @@
 
 namespace meridian::drill {
 
-// The events that the control plane's log tells: verdicts on regions, drains, and maps. `region`: the one
-// with the fault. Times count from `began_ms`, by the clock of the node that wrote an entry. Pure.
+// Converts control plane log entries into timeline events: region verdicts, drains and steering maps. Times
+// are relative to `began_ms`, on the clock of the node that wrote each entry.
 std::vector<TimelineEvent> events_from_log(const std::vector<wire::Json>& entries, std::int64_t began_ms);
-// Undoes the difference between that clock and the one of this machine: `region` has begun to drain when this
-// machine ordered it. Pure.
+// Corrects the events for clock skew, by aligning the start of the drain of `region` with the local time at
+// which it was requested.
 void correct_clock_skew(std::vector<TimelineEvent>& events, const std::string& region,
                         std::int64_t ordered_us);
 
-// The control plane of the fleet, asked by a thread of its own within one of the fleet's networks. On the
-// loop of the drill.
+// An asynchronous client for the control plane, which makes blocking calls on its own thread inside one of
+// the fleet's networks. Used on the drill's event loop.
 class ControlPlaneClient {
  public:
-  // `began_ms`: when the drill began, since the Unix epoch.
+  // `began_ms` is the start of the drill in Unix time.
   ControlPlaneClient(EventLoop& loop, const std::string& network, const std::string& login,
                      ApiClientFactory open, std::int64_t began_ms);
 
-  // Runs `work` with the control plane on the line's thread, one after the other, and then `done` with what
-  // it returned on the loop.
+  // Runs `work` with the API client on the worker thread, in FIFO order, and then calls `done` with its
+  // result on the event loop.
   template <class Work, class Done>
   void run_async(Work work, Done done) {
     thread_.submit_job([line = state_, work = std::move(work)] { return work(line->ask); }, std::move(done));
@@ -40,10 +40,10 @@ class ControlPlaneClient {
   void read_events(std::function<void(Result<std::vector<TimelineEvent>>)> done);
 
  private:
-  // Only the thread uses it.
+  // State used only on the worker thread.
   struct ThreadState {
     ApiRequestFn ask;
-    std::string after;  // the newest entry at the beginning
+    std::string after;  // newest log entry when the drill began
     std::int64_t began_ms = 0;
   };
   static Result<std::vector<TimelineEvent>> events_since(const ThreadState& line);

@@ -9,7 +9,8 @@
 namespace meridian::drill {
 namespace {
 
-// The addresses at which clients reach an edge. A name among them says nothing about who has answered.
+// Adds an edge's client-facing IP addresses to its region. Skips host names, which cannot identify the
+// responding edge.
 void add_edge(const wire::Json& edge, Region& to) {
   Edge known{json_field_text(&edge, "name"), {}, ""};
   const wire::Json* const urls = edge.find("addresses");

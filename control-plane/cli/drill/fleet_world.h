@@ -8,10 +8,10 @@
 
 namespace meridian::drill {
 
-// A real fleet as a drill sees it from one place, this machine.
+// Builds the drill topology for a real fleet, with this machine as the only client location.
 //
-// `regions`: with the addresses that DNS gives for them, as edges without a name. `edges`: as the API lists
-// them. `name_servers`: whom clients ask, as "192.0.2.53" or "192.0.2.53:5353"; none: those of this machine.
+// `regions` hold their DNS addresses as unnamed edges. `edges` is the API's edge list. `name_servers` are the
+// resolvers to use, as "192.0.2.53" or "192.0.2.53:5353"; if empty, this machine's.
 [[nodiscard]] Result<DrillTopology> topology_from_fleet(std::vector<Region> regions,
                                                         const std::vector<wire::Json>& edges,
                                                         const std::vector<std::string>& name_servers);

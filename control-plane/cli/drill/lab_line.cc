@@ -11,7 +11,7 @@
 namespace meridian::drill {
 namespace {
 
-// Nothing has changed, and it would be the same again.
+// Returns a non-retryable error that means that nothing was changed.
 Failure lab_refused(const std::string& why) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, why); }
 
 }  // namespace
@@ -42,7 +42,7 @@ LabConnection::LabConnection(EventLoop& loop, int fd)
 void LabConnection::send_command(const std::string& command, Done done) {
   waiting_.push_back(std::move(done));
   const std::string line = command + "\n";
-  // A command is far shorter than what the socket takes at once.
+  // Treat a short write as fatal: a command is far smaller than the socket buffer.
   if (::send(socket_.get(), line.data(), line.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(line.size()))
     closed_.schedule();
 }

@@ -11,19 +11,19 @@
 
 namespace meridian::drill {
 
-// The control socket of a running lab. The lab ends every fault that was set here when the connection ends,
-// so that none outlives the drill, however that ends. On its loop's thread.
+// A connection to the control socket of a running lab. When it closes, the lab removes every fault injected
+// through it, so that no fault outlives the drill. Used only on its event loop's thread.
 class LabConnection final : private FdHandler {
  public:
-  // `folder`: the lab's state folder.
+  // Connects to the lab whose state folder is `folder`.
   [[nodiscard]] static Result<std::unique_ptr<LabConnection>> open(EventLoop& loop,
                                                                    const std::string& folder);
   LabConnection(const LabConnection&) = delete;
   LabConnection& operator=(const LabConnection&) = delete;
 
   using Done = std::function<void(Result<void>)>;
-  // Sends a command such as "fault kill eu-west". Answers come in the order of the commands, and never inside
-  // say(). When the connection ends, so do all commands under way.
+  // Sends a command such as "fault kill eu-west". Callbacks run in command order, never synchronously.
+  // Pending commands fail when the connection closes.
   void send_command(const std::string& command, Done done);
 
  private:

@@ -26,10 +26,10 @@ Result<geo::Locator> locator_of(const DrillTopology& world) {
 }
 
 struct LogCounts {
-  std::uint64_t good = 0, bad = 0;  // lines
-  std::uint64_t skipped = 0;        // of the good ones
-  std::uint64_t unlocated = 0;      // of the good ones
-  std::string first_error;          // "access.json:17: not a JSON object"
+  std::uint64_t good = 0, bad = 0;  // valid and malformed lines
+  std::uint64_t skipped = 0;        // valid lines that cannot be replayed
+  std::uint64_t unlocated = 0;      // valid lines with an unknown client location
+  std::string first_error;          // for example "access.json:17: not a JSON object"
 };
 
 Result<LogCounts> count_log(const std::string& file, const DrillTopology& world, TrafficMix& mix) {

@@ -6,8 +6,8 @@
 
 namespace meridian::drill {
 
-// Reads an edge's JSON access log, and locates its clients with the world's GeoIP files. A few bad lines are
-// skipped and named in the notes; a file with more bad lines than good ones is an error.
+// Reads an edge's JSON access log and locates its clients with the lab's GeoIP files. Skips malformed lines
+// and mentions them in the notes; fails if most lines are malformed.
 [[nodiscard]] Result<TrafficReplay> load_replay(const std::string& log_file, const DrillTopology& world);
 
 }  // namespace meridian::drill

@@ -10,14 +10,14 @@
 
 namespace meridian::drill {
 
-// Moves the calling thread into the network namespace of a file; "": the thread stays where it is. Sockets
-// that it opens from then on belong there.
+// Moves the calling thread into the network namespace that `file` refers to; "" does nothing. Affects the
+// sockets opened afterwards.
 [[nodiscard]] Result<void> enter_network_namespace(const std::string& file);
 
 // A thread with an event loop in a network namespace. Owned by another thread.
 class NetnsThread {
  public:
-  // An object that lives on the loop. Made and destroyed on the thread.
+  // Base class for the object that runs on the thread's event loop. Constructed and destroyed on that thread.
   class HostedObject {
    public:
     virtual ~HostedObject() = default;
@@ -25,18 +25,18 @@ class NetnsThread {
   using Factory = std::function<std::unique_ptr<HostedObject>(EventLoop&)>;
 
   [[nodiscard]] static Result<std::unique_ptr<NetnsThread>> start(const std::string& network, Factory make);
-  // Destroys the tenant, and waits for the thread's end.
+  // Destroys the hosted object and joins the thread.
   ~NetnsThread();
   NetnsThread(const NetnsThread&) = delete;
   NetnsThread& operator=(const NetnsThread&) = delete;
 
-  // `work` runs on the thread with the tenant.
+  // Runs `work` on the thread, passing it the hosted object.
   void post(std::function<void(HostedObject&)> work);
 
  private:
   NetnsThread() = default;
 
-  EventLoop* loop_ = nullptr;  // on the thread's stack, until the thread is told to end
+  EventLoop* loop_ = nullptr;  // owned by the thread; valid until the thread is stopped
   HostedObject* hosted_ = nullptr;
   std::thread thread_;
 };

@@ -18,7 +18,7 @@ Failure no_lab(const std::string& why) {
   return fail(ErrorCode::kIo, ErrorSource::kOperator, "the lab did not start: " + why);
 }
 
-// Beside this program, else wherever the shell would look.
+// Returns the meridian-lab next to this executable, or else the bare name for a PATH lookup.
 std::string lab_program() {
   std::error_code error;
   const std::filesystem::path beside =

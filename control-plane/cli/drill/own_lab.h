@@ -11,21 +11,22 @@
 
 namespace meridian::drill {
 
-// Reads the GeoIP files. A lab would wait minutes for a name server that cannot use them.
+// Validates the GeoIP files up front; otherwise the lab would wait minutes for a name server that cannot load
+// them.
 [[nodiscard]] Result<void> check_geo_files(const LabOptions& options);
 
-// A lab that runs for one drill: meridian-lab as a child process, with a temporary folder. The lab ends with
-// the object, and also if this program is killed, because it then loses its standard input.
+// A lab for one drill: meridian-lab as a child process, with a temporary folder. The lab exits when its
+// standard input closes, so it ends when this object is destroyed or this program is killed.
 class LabProcess {
  public:
-  // Blocks until every region of the world answers. An error includes the lab's own message.
+  // Starts the lab and blocks until all its regions respond. An error includes the lab's own message.
   [[nodiscard]] static Result<std::unique_ptr<LabProcess>> start(const LabOptions& options);
   ~LabProcess();
   LabProcess(const LabProcess&) = delete;
   LabProcess& operator=(const LabProcess&) = delete;
 
   const std::string& folder() const { return folder_; }
-  // The lab's standard error so far: warnings, and programs that have exited by themselves.
+  // Returns the lab's standard error so far: warnings, and reports of programs that exited unexpectedly.
   std::string stderr_text() const { return errors_.text(); }
 
  private:
@@ -33,8 +34,8 @@ class LabProcess {
   Result<void> wait_until_ready() const;
 
   std::string folder_;
-  int input_ = -1;   // the lab's standard input
-  int output_ = -1;  // and output; it says little once it is ready
+  int input_ = -1;   // pipe to the lab's standard input
+  int output_ = -1;  // pipe from the lab's standard output, which is nearly silent after startup
   const CapturedOutput errors_;
   pid_t pid_ = -1;
 };

@@ -10,13 +10,14 @@
 
 namespace meridian::drill {
 
-// Maps the location of a real client to the places of a lab. Pure.
+// Maps a real client's geolocation to the simulated client locations (places) of a lab.
 class PlaceFinder {
  public:
   explicit PlaceFinder(const std::vector<ClientLocation>& places);
 
-  // Returns the nearest place, preferring those in the client's country; all places of the country if the
-  // client has no coordinates; and none if its location is unknown. The result lives as long as the finder.
+  // Returns the nearest place, preferring the client's country. Returns all places in that country if the
+  // client has no coordinates, and none if its location is unknown. The result is valid for the finder's
+  // lifetime.
   const std::vector<std::size_t>& find(const geo::Place& client);
 
  private:

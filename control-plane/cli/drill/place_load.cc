@@ -56,7 +56,7 @@ TrafficGenerator::TrafficGenerator(EventLoop& loop, const TrafficSettings& load,
     }
     caller->add_client(static_cast<std::uint32_t>(number), client);
   }
-  // Places take turns too.
+  // Stagger the locations' start times, so that their requests interleave.
   const auto places = static_cast<std::int64_t>(load.world->places.size());
   const std::int64_t step_us = load.interval_us / static_cast<std::int64_t>(callers_.size());
   first_us_ = step_us * static_cast<std::int64_t>(place) / places;
@@ -90,7 +90,7 @@ const DnsAnswerHistory& TrafficGenerator::dns_history_for(EventLoop& loop, const
 void TrafficGenerator::on_fd_ready(bool, bool) {
   std::uint64_t due = 0;
   if (::read(timer_fd_.get(), &due, sizeof due) != sizeof due || is_ending_) return;
-  // Clients start when DNS has answered or failed for the first time.
+  // Send nothing until every DNS lookup has succeeded or failed once.
   if (std::any_of(pollers_.begin(), pollers_.end(),
                   [](const auto& poller) { return poller.second.history().empty(); })) {
     calls_ += due;

@@ -15,21 +15,22 @@
 
 namespace meridian::drill {
 
-// All clients of one place. They call one after the other, evenly over the interval, from the moment that the
-// load names as its beginning. A call that comes late, because this thread was held up, still counts from the
-// moment for which it was planned. On its loop's thread.
+// Generates the traffic of all clients at one location. Requests are spread evenly over the interval,
+// starting at Load::began_ns. A request that starts late because the thread was delayed is still timed from
+// its scheduled start. Used only on its event loop's thread.
 class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandler {
  public:
   struct Handlers {
-    std::function<void(std::vector<RequestSample>)> on_samples;  // a few times a second
-    std::function<void()> on_end;  // after finish(), when all have their answers
+    // Receives new samples a few times per second.
+    std::function<void(std::vector<RequestSample>)> on_samples;
+    std::function<void()> on_end;  // called after finish(), once all requests have completed
   };
-  // `clients`: all of the drill; those of other places are left out. Arguments passed by reference outlive
-  // the object.
+  // `clients` lists all clients of the drill; only those at `place` are used. Arguments passed by reference
+  // must outlive this object.
   TrafficGenerator(EventLoop& loop, const TrafficSettings& load, const std::vector<Client>& clients,
                    std::size_t place, Handlers handlers);
 
-  // Makes no further calls.
+  // Stops sending new requests.
   void finish();
 
  private:
@@ -42,14 +43,14 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
 
   const TrafficSettings& load_;
   const Handlers handlers_;
-  // By resolver; nullptr stands for the world's name servers.
+  // DNS channels by resolver; the key nullptr means the lab's own name servers.
   std::map<const ClientResolver*, DnsAnswerPoller::Channels> channels_;
   std::map<std::tuple<const ClientResolver*, bool, std::string>, DnsAnswerPoller>
-      pollers_;  // see history_of()
+      pollers_;  // keyed by resolver, IPv6 flag and host name
   std::vector<std::unique_ptr<ClientGroup>> callers_;
   std::vector<RequestSample> samples_;
   Timer flush_timer_;
-  std::int64_t first_us_ = 0;  // when the first call is planned
+  std::int64_t first_us_ = 0;  // scheduled time of the first request
   std::uint64_t calls_ = 0;
   bool is_ending_ = false;
   const Descriptor timer_fd_;

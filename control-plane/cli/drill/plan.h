@@ -7,42 +7,43 @@
 
 namespace meridian::drill {
 
-// How long a drill takes, and how much its clients ask.
+// The duration of each drill phase, and the clients' request rate.
 struct DrillSchedule {
   std::int64_t before_ms, for_ms, after_ms;
-  std::uint64_t rate;  // requests per second of each client
+  std::uint64_t rate;  // requests per second per client
 };
 inline constexpr DrillSchedule kLabSchedule = {15'000, 60'000, 30'000, 10};
-// The pace for a real fleet: steering needs minutes to move all clients, and the load goes to real servers.
+// Defaults for a real fleet: steering needs minutes to move all clients, and the traffic hits production
+// servers.
 inline constexpr DrillSchedule kFleetSchedule = {30'000, 600'000, 60'000, 5};
 inline constexpr std::uint64_t kMaxFleetRate = 20;
 
-// The options of a lab that the drill starts itself, as meridian-lab takes them.
+// The meridian-lab options for a lab that the drill starts itself.
 struct LabOptions {
   std::string world, fleet, site;
   std::vector<std::string> origins, geo_files;
   bool is_https = false;
 
-  // The file that describes the lab; "": the drill starts none.
+  // Returns the file that describes the lab, or "" if the drill starts no lab.
   const std::string& source() const { return fleet.empty() ? world : fleet; }
 };
 
-// The options of a drill, from its command line.
+// The command-line options of a drill.
 struct DrillOptions {
   std::string region;
-  std::string kind;  // "kill"; see Fault
+  std::string kind;  // name of the fault, such as "kill"; see Fault
   std::string lab;   // state folder of a running lab
   LabOptions own_lab;
-  bool allows_idle = false;  // the region need not serve any client
+  bool allows_idle = false;  // inject the fault even if the region serves no client
   std::optional<std::int64_t> before_ms, for_ms, after_ms;
   std::optional<std::uint64_t> rate;
   std::int64_t timeout_ms = 3000;
-  std::vector<std::string> paths;  // that clients ask for; empty: objects of the lab, or "/"
+  std::vector<std::string> paths;  // request paths; if empty, the lab's generated objects or "/"
   std::string json_file, html_file, budget_file;
   std::string log_file;  // an access log whose traffic the clients replay in a lab
   // Options for a real fleet.
-  std::string url;                        // of a site: "https://shop.example.com"
-  std::vector<std::string> name_servers;  // that clients ask; empty: those of this machine
+  std::string url;                        // site to request, such as "https://shop.example.com"
+  std::vector<std::string> name_servers;  // DNS servers for the clients; if empty, this machine's
   bool is_confirmed = false;
   // Options of `drill all`.
   bool tries_all = false;
@@ -50,7 +51,7 @@ struct DrillOptions {
   std::vector<std::string> only, skip;
   std::optional<unsigned> jobs;
 
-  // False: the drill is for the fleet of the user's login.
+  // Returns true for a lab drill, and false for a drill on the user's real fleet.
   bool is_in_lab() const { return !lab.empty() || !own_lab.source().empty(); }
   DrillSchedule schedule() const {
     const DrillSchedule& usual = is_in_lab() ? kLabSchedule : kFleetSchedule;

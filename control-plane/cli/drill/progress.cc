@@ -13,7 +13,7 @@ std::string last_second_summary(const DrillTopology& world, const DrillRecord& r
   std::size_t requests = 0;
   std::size_t failed = 0;
   std::vector<bool> fails_in(world.places.size());
-  // Places hand over their samples a few times a second, so the newest are not all there, and not in order.
+  // Samples arrive in batches, so the newest are incomplete and unordered: use the second before the last.
   for (auto sample = record.samples.rbegin(); sample != record.samples.rend(); ++sample) {
     const std::int64_t ago_us = now_us - sample->ended_us();
     if (ago_us > 3 * kSecondUs) break;
@@ -42,7 +42,7 @@ void ProgressPrinter::print_message(std::string_view sentence) {
 
 void ProgressPrinter::update_status_line(const std::string& line) {
   if (!is_terminal_) return;
-  // The terminal cuts it off at its edge: only the last line of several could be replaced.
+  // Disable line wrapping: a carriage return could only overwrite the last row of a wrapped line.
   std::fprintf(stderr, "\r\033[K\033[?7l%s\033[?7h", line.c_str());
   has_line_ = true;
 }

@@ -9,10 +9,11 @@
 
 namespace meridian::drill {
 
-// The last second in one line: "18 s: 400 requests, 40 failed in berlin, paris". Pure.
+// Summarizes the last complete second in one line, such as "18 s: 400 requests, 40 failed in berlin, paris".
 std::string last_second_summary(const DrillTopology& world, const DrillRecord& record, std::int64_t now_us);
 
-// Says on standard error how a drill progresses. A terminal also shows a line that changes each second.
+// Prints a drill's progress to standard error. On a terminal, also shows a status line that is updated every
+// second.
 class ProgressPrinter {
  public:
   ProgressPrinter();

@@ -10,47 +10,47 @@
 
 #include "control-plane/cli/drill/fault.h"
 
-// The observations of a drill, with an entry for each request of its clients. Plain values.
+// The raw measurements of a drill, with one sample per client request.
 namespace meridian::drill {
 
-// How a client finds its way to the fleet.
+// How a simulated client resolves names and reuses connections.
 enum class ClientKind : std::uint8_t {
-  kNewConnection,  // asks DNS and opens a connection for each request
-  kKeepAlive,      // keeps its connections, and asks DNS again when one has failed
-  kStaleDns,       // keeps its first DNS answer for ever, and opens a connection for each request
+  kNewConnection,  // resolves and opens a new connection for each request
+  kKeepAlive,      // keeps connections alive, and resolves again only after one fails
+  kStaleDns,       // keeps its first DNS answer forever, and opens a new connection for each request
 };
 inline constexpr std::array kClientKinds = {ClientKind::kNewConnection, ClientKind::kKeepAlive,
                                             ClientKind::kStaleDns};
-std::string_view name_of(ClientKind kind);   // "new"
-std::string_view describe(ClientKind kind);  // "new connections"
+std::string_view name_of(ClientKind kind);   // short name, such as "new"
+std::string_view describe(ClientKind kind);  // description for reports, such as "new connections"
 
-// How a request has ended.
+// The outcome of a request.
 enum class RequestOutcome : std::uint8_t {
   kGood,
-  kNoAddress,     // DNS gave none
-  kNoConnection,  // nobody accepted it
-  kTimedOut,      // no answer in time
-  kBroken,        // the connection ended before the answer was whole
-  kServerError,   // 5xx
-  kClientError,   // 4xx: the site does not know what was asked for
+  kNoAddress,     // DNS returned no address
+  kNoConnection,  // connecting or the TLS handshake failed
+  kTimedOut,      // the request timed out
+  kBroken,        // the connection closed before the response was complete
+  kServerError,   // 5xx response
+  kClientError,   // unexpected 4xx response
 };
 inline constexpr std::array kRequestOutcomes = {RequestOutcome::kGood,         RequestOutcome::kNoAddress,
                                                 RequestOutcome::kNoConnection, RequestOutcome::kTimedOut,
                                                 RequestOutcome::kBroken,       RequestOutcome::kServerError,
                                                 RequestOutcome::kClientError};
-std::string_view name_of(RequestOutcome end);  // "no connection"
+std::string_view name_of(RequestOutcome end);  // name for reports, such as "no connection"
 
-// A simulated client. Clients of one place and kind that ask different DNS servers are different clients.
+// A simulated client. Clients of the same place and kind are distinct if they use different DNS servers.
 struct Client {
   std::size_t place = 0;
   ClientKind kind = ClientKind::kNewConnection;
-  std::string resolver;  // the kind of DNS server that it asks
+  std::string resolver;  // kind of DNS resolver that the client uses
   bool is_ipv6 = false;
-  // The share of its lifetime for which a DNS answer stays in the client's cache after the name servers have
-  // replaced it. 0: the cache expires just then. 1: the cache was filled just before, the worst case.
+  // The fraction of its TTL for which a DNS answer stays cached after the name servers have replaced it. 0
+  // means that it expires at that moment; 1, the worst case, that it was cached just before.
   double cache_phase = 0;
-  std::int64_t min_ttl_ms = 0;  // the resolver keeps answers at least this long, whatever their TTL
-  std::uint64_t share = 1;      // of its place; see Place
+  std::int64_t min_ttl_ms = 0;  // the resolver caches answers at least this long, regardless of their TTL
+  std::uint64_t share = 1;      // relative user share of the client's location; see Place
 
   bool honours_ttl() const { return kind != ClientKind::kStaleDns && min_ttl_ms == 0; }
 };
@@ -58,37 +58,37 @@ struct Client {
 inline constexpr std::int64_t kSecondUs = 1'000'000;
 inline constexpr std::uint16_t kNoRegion = UINT16_MAX;
 
-// One request. Times are in microseconds since the drill began. Each request is planned for a moment, and its
-// latency counts from there, so that one that had to wait does not look quick.
+// The measurement of one request. Times are in microseconds since the drill began. Latency counts from the
+// scheduled start, to avoid coordinated omission.
 struct RequestSample {
   std::uint32_t client = 0;
   std::uint32_t latency_us = 0;
   std::int64_t planned_us = 0;
-  std::uint16_t served_by = kNoRegion;  // the region that has answered
-  std::uint16_t sent_to = kNoRegion;    // the region whose address DNS gave, if it was asked
+  std::uint16_t served_by = kNoRegion;  // region that served the response
+  std::uint16_t sent_to = kNoRegion;    // region of the address from DNS, if the client resolved the name
   RequestOutcome outcome = RequestOutcome::kGood;
-  bool is_hit = false;  // answered by a cache
-  // The request was sent once for several clients, and another sample is the original.
+  bool is_hit = false;  // true for a cache hit
+  // True if this sample duplicates another client's sample, because both shared one request.
   bool is_copy = false;
 
   bool succeeded() const { return outcome == RequestOutcome::kGood; }
   std::int64_t ended_us() const { return planned_us + latency_us; }
 };
 
-// How many requests an origin had got by some moment.
+// An origin's cumulative request count at one point in time.
 struct OriginCount {
-  std::size_t origin = 0;  // place in World::origins
+  std::size_t origin = 0;  // index into World::origins
   std::int64_t at_us = 0;
   std::uint64_t requests = 0;
 };
 
-// The load on the edges of a region at some moment, as they report it: means of the last ten seconds.
+// A region's load at one point in time, as reported by its edges and averaged over ten seconds.
 struct RegionLoad {
-  std::size_t region = 0;  // place in World::regions
+  std::size_t region = 0;  // index into World::regions
   std::int64_t at_us = 0;
   double requests_per_s = 0;
-  double errors_per_s = 0;  // 5xx
-  double hits_per_s = 0;    // answered by caches
+  double errors_per_s = 0;  // 5xx responses per second
+  double hits_per_s = 0;    // cache hits per second
 };
 
 enum class Phase : std::uint8_t { kBefore, kDuring, kAfter };
@@ -97,19 +97,19 @@ inline constexpr std::size_t kPhases = 3;
 struct DrillRecord {
   Fault fault = Fault::kKill;
   std::vector<Client> clients;
-  std::int64_t interval_us = 1;  // between two requests of a client
-  std::size_t region = 0;        // that the fault is in
+  std::int64_t interval_us = 1;  // time between two requests of one client
+  std::size_t region = 0;        // index of the region with the fault
   std::vector<RequestSample> samples;
-  std::vector<OriginCount> origins;  // of each origin in the order of time
-  std::vector<RegionLoad> loads;     // of each region in the order of time; only of real fleets
-  // Requests that were planned before this only fill the caches, and count for nothing.
+  std::vector<OriginCount> origins;  // ordered by time for each origin
+  std::vector<RegionLoad> loads;     // ordered by time for each region; real fleets only
+  // End of the warm-up. Requests scheduled earlier only fill the caches and are not counted.
   std::int64_t warm_us = 0;
-  // When the fault began and ended. INT64_MAX: that has not happened, because the drill was stopped before.
+  // Start and end of the fault; INT64_MAX if the drill stopped before that point.
   std::int64_t fault_us = INT64_MAX;
   std::int64_t heal_us = INT64_MAX;
   std::int64_t end_us = 0;
 
-  // A request that was running when the fault began counts as affected by it.
+  // Returns a sample's phase. A request in flight when the fault began counts as during the fault.
   Phase phase_of(const RequestSample& sample) const {
     if (sample.ended_us() < fault_us) return Phase::kBefore;
     return sample.planned_us < heal_us ? Phase::kDuring : Phase::kAfter;

@@ -9,7 +9,7 @@ std::size_t phase_at(const DrillRecord& record, std::int64_t at_us) {
   return at_us < record.fault_us ? 0 : at_us < record.heal_us ? 1 : 2;
 }
 
-// All regions together, which are looked at at once.
+// The total traffic of all regions in one poll.
 struct Moment {
   std::int64_t at_us = 0;
   double requests_per_s = 0, hits_per_s = 0;
@@ -51,7 +51,7 @@ std::vector<RegionTraffic> traffic_by_region(const DrillRecord& record, std::siz
 }
 
 CacheEffectiveness fleet_cache_effectiveness(const DrillRecord& record) {
-  // Caches are as warm as before again when hardly fewer answers come from them.
+  // The caches count as recovered once the hit ratio is within this margin of its previous level.
   constexpr double kAsGoodAs = 0.05;
   const std::vector<Moment> moments = moments_of(record);
   struct Sum {

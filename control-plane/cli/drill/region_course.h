@@ -9,16 +9,16 @@
 
 namespace meridian::drill {
 
-// The traffic of a region's edges before the fault, during it, and after it, by their own reports. A value is
-// unset if there was no traffic. Pure.
+// A region's traffic before, during and after the fault, from its edges' reports. A value is unset if there
+// was no traffic.
 struct RegionTraffic {
-  std::array<std::optional<double>, kPhases> requests_per_s;  // at the end of each phase
-  std::array<std::optional<double>, kPhases> error_share;     // 5xx, of all requests of the phase
+  std::array<std::optional<double>, kPhases> requests_per_s;  // request rate at the end of each phase
+  std::array<std::optional<double>, kPhases> error_share;     // fraction of 5xx responses in each phase
 };
-// The course of each region; empty if the record has no reports.
+// Returns each region's traffic per phase, or an empty vector if the record has no edge reports.
 std::vector<RegionTraffic> traffic_by_region(const DrillRecord& record, std::size_t regions);
 
-// How much load the caches of all regions kept from the origins, by the same reports.
+// Computes the fleet-wide hit ratio and origin load per phase from the edges' reports.
 CacheEffectiveness fleet_cache_effectiveness(const DrillRecord& record);
 
 }  // namespace meridian::drill

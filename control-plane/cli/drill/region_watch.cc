@@ -73,7 +73,7 @@ void RegionMetricsPoller::add_target(const std::string& admin, std::function<voi
   targets_.push_back(std::move(program));
 }
 
-// One that has not answered yet is not asked again.
+// Requests /metrics from every target, except those with a request still in flight.
 void RegionMetricsPoller::scrape_all() {
   for (const auto& each : targets_) {
     ScrapeTarget& program = *each;

@@ -16,32 +16,33 @@
 
 namespace meridian::drill {
 
-// The sum of a metric in the text of a program's /metrics, over the lines that have all of these labels.
+// Sums the samples of a metric in Prometheus text that have all the given labels.
 std::uint64_t sum_metric(std::string_view metrics, std::string_view name,
                          std::initializer_list<std::string_view> labels);
 
-// Reads, within one region, the load of the origins there, when its edges first find that the region with the
-// fault does not answer them, and when they first announce its addresses in its place. On its loop's thread.
+// Polls the metrics of one region's origins and edges. Reports the origins' load, the first failed probe of
+// the faulty region, and the first BGP takeover of its addresses. Used only on its event loop's thread.
 class RegionMetricsPoller final : public NetnsThread::HostedObject {
  public:
   static constexpr std::int64_t kPollIntervalMs = 500;
 
   struct Handlers {
-    std::function<void(OriginCount)> count;  // without its time
-    // Called for the first edges after expect_failure() that get no good answer, or announce more addresses.
+    std::function<void(OriginCount)> count;  // receives an origin's request count; `at_us` is not set
+    // After expect_failure(), called for the first edge whose probes fail, and the first that announces more
+    // addresses.
     std::function<void(const std::string&edge)> failure, announcement;
   };
-  // `world` outlives it.
+  // `world` must outlive this object.
   RegionMetricsPoller(EventLoop& loop, const DrillTopology& world, std::size_t region, std::size_t watched,
                       Handlers handlers);
 
   void expect_failure() { expects_failure_ = true; }
 
  private:
-  // The counters of an edge when it was last asked.
+  // An edge's counters at the last poll.
   struct EdgeCounts {
-    std::uint64_t failed = 0;     // requests by which it observes the region
-    std::uint64_t announced = 0;  // addresses that it announces by BGP
+    std::uint64_t failed = 0;     // failed probes of the faulty region
+    std::uint64_t announced = 0;  // addresses announced by BGP
   };
   struct ScrapeTarget {
     std::unique_ptr<http::Client> client;

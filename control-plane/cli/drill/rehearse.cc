@@ -23,9 +23,9 @@ Result<DrillTopology> load_world(const std::string& folder) {
   return parse_topology(*text, file);
 }
 
-// Objects that the origins of a lab generate. Half of them are requested everywhere, half only in one place,
-// so that a region which takes over has misses. One in five always needs an origin, so that caches cannot
-// hide its loss: such an object either expires at once and must be revalidated, or is not cacheable.
+// Returns request paths for objects that the lab's origins generate. Half are requested everywhere and half
+// only at one place, so that a region taking over sees misses. One in five is uncacheable or must be
+// revalidated, so that caches cannot hide an origin outage.
 std::vector<std::string> objects_for(std::size_t place) {
   constexpr std::size_t kObjects = 40;
   std::vector<std::string> targets;
@@ -50,7 +50,7 @@ Result<void> check_possible(const LabDeployment::Region& region, Fault fault) {
                  " of this lab; possible are: " + names);
 }
 
-// Whether the fault can hurt clients of other regions.
+// Returns true if the fault can affect clients of other regions.
 bool reaches_beyond(const LabDeployment& setup, const LabDeployment::Region& region, Fault fault) {
   const bool has_origin =
       std::any_of(setup.origins.begin(), setup.origins.end(),

@@ -9,18 +9,18 @@
 
 namespace meridian::drill {
 
-// The results of a drill, for its caller.
+// A drill's rendered reports and budget violations.
 struct DrillResult {
-  std::string text;  // the report for a terminal
+  std::string text;  // plain-text report for a terminal
   std::string json, html;
-  std::vector<std::string> exceeded_limits;  // a sentence for each limit of the budget that was broken
-  std::size_t inconclusive = 0;              // failures of `drill all` without a result
+  std::vector<std::string> exceeded_limits;  // one message per exceeded budget limit
+  std::size_t inconclusive = 0;              // number of `drill all` scenarios without a result
 };
 
-// Runs the drill of a command line in a lab, and says on standard error how it progresses.
+// Runs a drill in a lab, and prints its progress to standard error.
 [[nodiscard]] Result<DrillResult> run_lab_drill(const DrillOptions& plan, const ApiClientFactory& open_fleet,
                                                 bool has_colours);
-// The same in a real fleet, of which a region is drained. `world`: its regions and edges; see fleet_world().
+// Runs a drill on a real fleet by draining a region. `world` holds its regions and edges; see fleet_world().
 [[nodiscard]] Result<DrillResult> run_drain_drill(const DrillOptions& plan, DrillTopology world,
                                                   const ApiClientFactory& open_fleet, bool has_colours);
 

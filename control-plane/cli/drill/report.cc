@@ -14,7 +14,7 @@ std::string where_of(const DrillTopology& world, const Client& client) {
   return world.places[client.place].name + resolver_suffix(world, client);
 }
 
-// The requests that failed first and last, among those of each kind of client.
+// Adds timeline events for the first failed request, and for the last failed request of each client kind.
 void add_failures(const DrillTopology& world, const DrillRecord& record, std::vector<TimelineEvent>& events) {
   const RequestSample* first = nullptr;
   std::array<const RequestSample*, kClientKinds.size()> last{};
@@ -27,7 +27,7 @@ void add_failures(const DrillTopology& world, const DrillRecord& record, std::ve
   const auto add = [&](const RequestSample* sample, std::string_view which) {
     if (sample == nullptr) return;
     const Client& client = record.clients[sample->client];
-    // One that was under way has failed by the fault, not before it.
+    // Date a request that was already in flight at the start of the fault, not before it.
     events.push_back({std::max(sample->planned_us, record.fault_us), "users",
                       std::string(which) + " failed request with " + std::string(describe(client.kind)) +
                           " (" + where_of(world, client) + ": " + std::string(name_of(sample->outcome)) + ")",
@@ -37,7 +37,7 @@ void add_failures(const DrillTopology& world, const DrillRecord& record, std::ve
   for (const RequestSample* const sample : last) add(sample, "last");
 }
 
-// When DNS servers stopped sending clients to the region.
+// Adds timeline events for when DNS stopped sending clients to the faulty region.
 void add_answers(const DrillTopology& world, const DrillAnalyzer& accounts,
                  std::vector<TimelineEvent>& events) {
   const DrillRecord& record = accounts.record();
@@ -69,7 +69,7 @@ void add_answers(const DrillTopology& world, const DrillAnalyzer& accounts,
                     record.interval_us});
 }
 
-// Steering moves clients by many maps, one after the other: they become one event.
+// Merges consecutive steering map events into one, because steering moves clients in many small steps.
 void join_maps(std::vector<TimelineEvent>& events, std::int64_t fault_us) {
   std::vector<TimelineEvent> joined;
   std::size_t more = 0;
@@ -89,14 +89,14 @@ std::vector<ServingInterval> stretches_of(const DrillAnalyzer& accounts,
                                           const std::vector<std::size_t>& cohort) {
   constexpr std::int64_t kSteps = 120;
   const DrillRecord& record = accounts.record();
-  // A step has several requests, so that addresses which take turns show as a share and not as stripes.
+  // Each step spans several requests, so that round-robin addresses appear as a share rather than as stripes.
   const std::int64_t step_us = std::max(record.end_us / kSteps, 4 * record.interval_us);
   struct Step {
     std::size_t requests = 0;
     std::size_t failed = 0;
     std::map<std::uint16_t, std::size_t> served;
   };
-  // A step begins exactly with the fault, so that no failure seems to precede it.
+  // Align a step boundary with the fault, so that no failure seems to precede it.
   const std::int64_t start_us = std::min(record.fault_us, record.end_us) % step_us - step_us;
   std::vector<Step> steps(static_cast<std::size_t>((record.end_us - start_us) / step_us) + 1);
   for (const std::size_t client : cohort) {
@@ -144,7 +144,7 @@ std::vector<std::vector<std::size_t>> cohorts_of(const std::vector<Client>& clie
 
 UserImpact harm_within_ttl(const DrillAnalyzer& accounts) {
   const std::vector<Client>& clients = accounts.record().clients;
-  std::set<std::size_t> places;  // with clients that honour the TTL
+  std::set<std::size_t> places;  // places that have clients that honour the TTL
   for (const Client& client : clients) {
     if (client.honours_ttl()) places.insert(client.place);
   }
@@ -163,7 +163,7 @@ std::string resolver_suffix(const DrillTopology& world, const Client& client) {
 }
 
 bool ImpactRow::has_visible_impact() const {
-  // Without any fault the slowest hundredth is now and then some 30 ms slower than before.
+  // Thresholds above the noise: even without a fault, p99 sometimes rises by about 30 ms.
   constexpr double kMuchSlower = 1.5;
   constexpr std::int64_t kClearlyUs = 50'000;
   const auto is_slower = [&](std::optional<std::int64_t> LatencyPercentiles::*of) {
@@ -227,7 +227,7 @@ ReportData make_report(const DrillTopology& world, const DrillRecord& record, Re
         "within one `ttl`. A longer --for shows more.");
   }
   if (inputs.budget) report.findings = check_budget(*inputs.budget, accounts);
-  // What has ended the drill stays broken, however well the rest went.
+  // The limit that stopped the drill counts as exceeded, whatever the final statistics are.
   for (BudgetCheck& finding : report.findings) {
     if (inputs.exceeded_limit && inputs.exceeded_limit->limit == finding.limit)
       finding = *inputs.exceeded_limit;

@@ -12,56 +12,57 @@
 #include "control-plane/cli/drill/region_course.h"
 #include "control-plane/cli/drill/world.h"
 
-// The report of a drill, for people and for programs. Pure functions.
+// Builds and formats the report of a drill. These functions do no I/O.
 namespace meridian::drill {
 
 struct TimelineEvent {
-  std::int64_t at_us = 0;  // since the drill began
-  std::string what;        // "fault", "health", "verdict", "map", "DNS", "users"
+  std::int64_t at_us = 0;  // time since the drill began
+  std::string what;        // category: "fault", "health", "verdict", "map", "DNS" or "users"
   std::string text;
-  std::int64_t resolution_us = 0;  // the event may have been this much earlier; 0: less than 0.1 s
+  std::int64_t resolution_us = 0;  // how much earlier the event may have happened; 0 means less than 0.1 s
 };
 
-// The clients of one kind in one place.
+// A report row: the statistics of all clients of one kind at one location.
 struct ImpactRow {
   std::size_t place = 0;
   ClientKind kind = ClientKind::kNewConnection;
   bool is_affected = false;
   ImpactStats figures;
-  // Whether the fault has affected these clients enough to be reported.
+  // Returns true if these clients saw failures, moved, or became noticeably slower.
   bool has_visible_impact() const;
 };
 
-// The region that served a cohort of clients, in steps of time.
+// A time span in which a cohort of clients had the same serving region and failure rate.
 struct ServingInterval {
   std::int64_t from_us = 0;
   std::int64_t to_us = 0;
-  std::uint16_t region = kNoRegion;  // that gave most of the good answers
-  double failed = 0;                 // share of the requests
+  std::uint16_t region = kNoRegion;  // region that served most of the successful responses
+  double failed = 0;                 // fraction of the requests that failed
 };
 
 struct ReportData {
-  const DrillTopology* world = nullptr;  // these two outlive the report
+  const DrillTopology* world = nullptr;  // `world` and `record` must outlive the report
   const DrillRecord* record = nullptr;
   bool is_lab = true;
-  std::int64_t began_ms = 0;  // since the Unix epoch
+  std::int64_t began_ms = 0;  // Unix time
   ImpactStats all;
-  // The harm to the users whose resolvers and apps honour the TTL, which is what failover can influence. A
-  // place without such clients counts with those that ask DNS at all. `all.harm` includes every client.
+  // The impact on users whose resolvers and apps honour the TTL, which is all that failover can influence. A
+  // place without such clients uses those that ever resolve again. `all.harm` covers every client.
   UserImpact harm;
-  std::size_t affected = 0;     // clients that the region with the fault had served
-  std::vector<ImpactRow> rows;  // by place
-  // The clients with the same place, kind and resolver, which differ in address family and cache phase.
+  std::size_t affected = 0;     // number of clients that the faulty region served before the fault
+  std::vector<ImpactRow> rows;  // ordered by place
+  // Groups of clients with the same place, kind and resolver, which differ only in address family and cache
+  // phase.
   std::vector<std::vector<std::size_t>> cohorts;
-  std::vector<std::vector<ServingInterval>> stretches;  // for each cohort
-  std::vector<TimelineEvent> events;                    // in the order of time
+  std::vector<std::vector<ServingInterval>> stretches;  // serving region over time, per cohort
+  std::vector<TimelineEvent> events;                    // timeline, ordered by time
   std::vector<ClientMove> moves;
   CacheEffectiveness warmth;
-  std::vector<RegionTraffic> regions;  // by the reports of the edges; empty in labs
-  std::vector<BudgetCheck> findings;   // of the budget
+  std::vector<RegionTraffic> regions;  // per-region traffic from the edges' reports; empty for labs
+  std::vector<BudgetCheck> findings;   // results of the budget checks
   std::vector<std::string> notes;      // limitations and failures of the drill itself
 
-  std::optional<Diagnosis> diagnosis;  // of a drill in a lab; not set by make_report()
+  std::optional<Diagnosis> diagnosis;  // only for lab drills; not set by make_report()
 
   std::string region() const { return world->regions[record->region].name; }
   bool exceeds_budget() const;
@@ -70,26 +71,27 @@ struct ReportData {
 struct ReportInputs {
   bool is_lab = true;
   std::int64_t began_ms = 0;
-  std::vector<TimelineEvent> events;  // that the clients do not know
+  std::vector<TimelineEvent> events;  // timeline events that cannot be derived from the samples
   std::vector<std::string> notes;
   std::optional<config::DrillBudget> budget;
-  std::optional<BudgetCheck> exceeded_limit;  // that has ended the drill early
+  std::optional<BudgetCheck> exceeded_limit;  // the budget limit that stopped the drill early
 };
 ReportData make_report(const DrillTopology& world, const DrillRecord& record, ReportInputs inputs);
 
-// ", DNS server 'late'" if several clients of the same kind are in the place; else "".
+// Returns a label suffix such as ", DNS server 'late'" if the place has several resolvers for this kind of
+// client, otherwise "".
 std::string resolver_suffix(const DrillTopology& world, const Client& client);
 
-// The most important figures in a few sentences.
+// Returns a few sentences with the drill's key results.
 std::vector<std::string> summary_sentences(const ReportData& report);
-// The effect on caches and origins.
+// Returns sentences about the effect on hit ratio and origin load.
 std::vector<std::string> cache_effect_sentences(const ReportData& report);
-// The questions that no drill of this kind can answer.
+// Returns the caveats: what this kind of drill cannot measure.
 std::vector<std::string> measurement_caveats(const ReportData& report);
 
-// For a terminal of 100 columns, with colours if it can show them.
+// Formats the report for a 100-column terminal, with colours if `has_colours`.
 std::string to_text(const ReportData& report, bool has_colours);
 std::string to_json(const ReportData& report);
-std::string to_html(const ReportData& report);  // one page that loads nothing else
+std::string to_html(const ReportData& report);  // a self-contained page
 
 }  // namespace meridian::drill

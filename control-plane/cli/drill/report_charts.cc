@@ -49,7 +49,7 @@ class TimeAxis {
   explicit TimeAxis(const DrillRecord& record)
       : record_(record), span_us_(std::max<std::int64_t>(record.end_us - record.warm_us, 1)) {}
 
-  // In hundredths of a percent, which is less than a pixel.
+  // Returns the x position in hundredths of a percent, which is finer than a pixel.
   std::int64_t position(std::int64_t at_us) const {
     return (std::clamp(at_us, record_.warm_us, record_.warm_us + span_us_) - record_.warm_us) * 10'000 /
            span_us_;
@@ -73,7 +73,7 @@ class TimeAxis {
   }
 
   std::string ticks() const {
-    constexpr std::int64_t kMaxTicks = 7;  // that fit a phone
+    constexpr std::int64_t kMaxTicks = 7;  // as many as fit on a phone screen
     std::int64_t step_s = 1;
     for (const std::int64_t next_s : {2, 5, 10, 20, 30, 60, 120, 300, 600}) {
       if (span_us_ > kMaxTicks * step_s * kSecondUs) step_s = next_s;
@@ -122,10 +122,10 @@ std::string strip(const ReportData& report, const TimeAxis& axis,
   return out + "</div>\n";
 }
 
-// The median latency of good answers, by the number of the time step. Steps without an answer are absent.
+// Median latency of successful responses, by time step. Steps without a response are absent.
 using Medians = std::map<std::int64_t, std::int64_t>;
 
-// Returns the medians of new and of kept connections for each place.
+// Returns the median latencies of new and of keep-alive connections for each place.
 std::vector<std::array<Medians, 2>> medians_by_place(const ReportData& report, std::int64_t step_us) {
   const DrillRecord& record = *report.record;
   using Steps = std::map<std::int64_t, std::vector<std::uint32_t>>;

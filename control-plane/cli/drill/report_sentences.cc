@@ -6,7 +6,8 @@
 namespace meridian::drill {
 namespace {
 
-// "2 s with new connections (berlin) and 60 s with old DNS answers (paris)".
+// Formats the longest blackouts, such as "2 s with new connections (berlin) and 60 s with old DNS answers
+// (paris)".
 std::string blackouts_of(const ReportData& report) {
   std::vector<std::string> parts;
   for (const ClientKind kind : kClientKinds) {
@@ -33,7 +34,7 @@ std::string harm_sentence(const UserImpact& harm) {
          " at worst.";
 }
 
-// "4 of 7 clients of eu-west moved to another region. No other client moved."
+// Describes the moves, such as "4 of 7 clients of eu-west moved to another region. No other client moved."
 std::string moves_of(const ReportData& report) {
   const std::size_t without_need = report.all.moved_without_need;
   const std::size_t needed = report.all.moved - without_need;
@@ -46,7 +47,7 @@ std::string moves_of(const ReportData& report) {
   return text + pluralize(without_need, text.empty() ? "client" : "other client") + " moved needlessly.";
 }
 
-// "The fleet found after 1.4 s that eu-west is dead. The first DNS answer without eu-west came after 18 s."
+// Describes how long the fleet took to detect the fault and to change its DNS answers.
 std::string reaction_of(const ReportData& report) {
   const std::int64_t fault_us = report.record->fault_us;
   const auto first = [&](std::string_view what, const std::string& text) {

@@ -21,7 +21,7 @@ std::string error_mark(std::int64_t resolution_us) {
   return resolution_us == 0 ? "" : "± " + format_duration_us(resolution_us);
 }
 
-// "21 → 48 → 21 ms": before the fault, during it and after it.
+// Formats the latency before, during and after the fault, such as "21 → 48 → 21 ms".
 std::string latency_course(const ImpactStats& figures, std::optional<std::int64_t> LatencyPercentiles::*of) {
   std::string text;
   for (const LatencyPercentiles& latency : figures.latency) {
@@ -61,7 +61,7 @@ Table move_table(const ReportData& report) {
               {false, false, true, false, false, true, false},
               {}};
   for (const std::vector<std::size_t>& cohort : report.cohorts) {
-    // The times of the moves, by old region, new region and need.
+    // Move times, keyed by old region, new region and whether the move was needed.
     std::map<std::tuple<std::uint16_t, std::uint16_t, bool>, std::multiset<std::int64_t>> moves;
     for (const ClientMove& move : report.moves) {
       if (move.client >= cohort.front() && move.client <= cohort.back())

@@ -5,7 +5,7 @@
 
 #include "control-plane/cli/drill/report.h"
 
-// The tables of a report, which people see in a terminal and in a browser. Pure.
+// The tables of a drill report, shared by the terminal and HTML output.
 namespace meridian::drill {
 
 enum class TextStyle : std::uint8_t { kPlain, kStrong, kFaint, kGood, kBad };
@@ -17,16 +17,16 @@ struct Cell {
 
 struct Table {
   std::string heading;
-  std::vector<std::string> columns;     // their heads in small letters; empty: the table needs none
-  std::vector<bool> right_aligned;      // of each column: it holds figures
-  std::vector<std::vector<Cell>> rows;  // empty: there is nothing to show
+  std::vector<std::string> columns;     // column headers in lower case; empty if the table has none
+  std::vector<bool> right_aligned;      // per column, true if it is right-aligned (numeric)
+  std::vector<std::vector<Cell>> rows;  // the table is omitted if this is empty
 };
 
-Table impact_table(const ReportData& report);  // a row for each of Report::rows
-Table move_table(const ReportData& report);    // clients that moved to another region
-Table error_table(const ReportData& report);   // why requests failed, by place and kind of client
-Table event_table(const ReportData& report);   // the timeline
-Table region_table(const ReportData& report);  // each region's load, as its edges report
+Table impact_table(const ReportData& report);  // one row per entry of Report::rows
+Table move_table(const ReportData& report);    // lists the clients that moved to another region
+Table error_table(const ReportData& report);   // lists failure reasons by place and client kind
+Table event_table(const ReportData& report);   // lists the timeline events
+Table region_table(const ReportData& report);  // lists each region's load, as reported by its edges
 Table budget_table(const ReportData& report);
 
 }  // namespace meridian::drill

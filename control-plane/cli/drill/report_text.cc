@@ -7,7 +7,7 @@
 namespace meridian::drill {
 namespace {
 
-// How a terminal shows a text: the numbers of ECMA-48, "" for a plain one.
+// Returns the ECMA-48 SGR code for a text style, or "" for plain text.
 std::string_view code_of(TextStyle look) {
   switch (look) {
     case TextStyle::kStrong:
@@ -55,7 +55,7 @@ class Printer {
     heading(table.heading);
     cells(rows, table.right_aligned);
   }
-  // Columns as wide as their widest cell. Those of `to_right` hold figures.
+  // Prints rows with each column as wide as its widest cell. `to_right` marks the right-aligned columns.
   void cells(const std::vector<std::vector<Cell>>& rows, const std::vector<bool>& to_right) {
     std::vector<std::size_t> widths(to_right.size());
     for (const auto& row : rows) {

@@ -21,7 +21,7 @@ Result<void> check_size(const DrillSchedule& pace, std::size_t clients) {
                   std::to_string(kMaxRequests) + ": lower --rate or --for");
 }
 
-// A region whose network the fault leaves alone, if there is one.
+// Returns a region whose network the fault does not affect, if there is one.
 const Region& quiet_region(const DrillTopology& world, std::size_t faulty) {
   return world.regions[faulty == 0 && world.regions.size() > 1 ? 1 : 0];
 }
@@ -76,7 +76,8 @@ Result<DrillObservations> run_scenario(const DrillScenario& scenario, const Dril
     guard.emplace(**loop, plan.region, *fleet, *fault_switch.drain(),
                   DrainSafetyMonitor::Handlers{take, stop});
   }
-  // The log has votes only with a verdict, and the diagnosis needs them most when there is none.
+  // Fetch the votes during the fault: the log records them only with a verdict, and the diagnosis needs them
+  // most when there is none.
   Timer read_votes(**loop, [&] {
     fleet->run_async(
         [region = plan.region](const ApiRequestFn& ask) { return fetch_region_verdict(ask, region); },

@@ -16,17 +16,18 @@
 
 namespace meridian::drill {
 
-// Where a drill takes place, and what happens there.
+// The environment of a drill (a lab or a real fleet), with its fault and traffic.
 struct DrillScenario {
-  std::string lab;  // state folder of the lab; "": a real fleet
+  std::string lab;  // state folder of the lab; "" for a real fleet
   DrillTopology world;
   std::size_t region = 0;
   Fault fault = Fault::kKill;
-  http::ServerEndpoint server;                    // see Load
-  std::vector<std::vector<std::string>> targets;  // by place
-  std::optional<config::DrillBudget> budget;      // ends the drill of a real fleet early
-  std::optional<LabDeployment> setup = {};        // of a lab
-  bool needs_clients = false;                     // see Drill::Parts
+  http::ServerEndpoint server;                    // the site to request; see Load
+  std::vector<std::vector<std::string>> targets;  // request paths, per place
+  // Impact limits; exceeding them stops a real fleet's drill early.
+  std::optional<config::DrillBudget> budget;
+  std::optional<LabDeployment> setup = {};  // set only for a lab
+  bool needs_clients = false;               // require the region to serve a client; see Drill::Parts
 
   bool is_lab() const { return !lab.empty(); }
 };
@@ -34,10 +35,10 @@ struct DrillScenario {
 struct DrillObservations {
   DrillRecord record;
   ReportInputs report_inputs;
-  std::optional<wire::Verdict> verdict;  // see Evidence
+  std::optional<wire::Verdict> verdict;  // the region's health near the end of the fault; see Evidence
 };
 
-// The drill itself. The fault ends at the latest when this returns.
+// Runs the drill and returns its measurements. The fault has ended by the time this returns.
 [[nodiscard]] Result<DrillObservations> run_scenario(const DrillScenario& scenario, const DrillOptions& plan,
                                                      const ApiClientFactory& open_fleet);
 

@@ -56,7 +56,7 @@ Result<ScenarioTraffic> make_scenario_traffic(const DrillScenario& scenario, con
   for (http::ServerEndpoint& server : load.servers) {
     if (scenario.world.port != 0) server.port = scenario.world.port;
   }
-  // A hung edge keeps its BGP session, so its route is at stake as much as its address in DNS.
+  // Also test the anycast addresses: a hung edge keeps its BGP session, so its route stays announced.
   if (scenario.setup && scenario.fault == Fault::kEdgeHang)
     load.anycast = scenario.setup->regions[scenario.region].anycast;
   load.warm_us = plan.schedule().before_ms * 1000 / 3;

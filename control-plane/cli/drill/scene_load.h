@@ -9,13 +9,13 @@
 namespace meridian::drill {
 
 struct ScenarioTraffic {
-  TrafficSettings load;  // without `began_ns`
+  TrafficSettings load;  // `began_ns` is not set yet
   std::vector<Client> clients;
-  std::vector<std::string> notes;  // for the report
+  std::vector<std::string> notes;  // notes for the report
 };
 
-// Returns the clients of a scene, what they request, and how they connect. The scene outlives the result.
-// Fails if the access log or the lab's CA cannot be read.
+// Returns a scenario's clients, request targets and connection settings. The scenario must outlive the
+// result. Fails if the access log or the lab's CA cannot be read.
 [[nodiscard]] Result<ScenarioTraffic> make_scenario_traffic(const DrillScenario& scenario,
                                                             const DrillOptions& plan);
 

@@ -101,7 +101,7 @@ LabDeployment::Region region_setup(const wire::Json& world, const wire::Json& js
   const bool has_surviving_name_server = std::any_of(servers.begin(), servers.end(), [&](const auto& each) {
     return json_field_text(&each, "region") != region.name;
   });
-  // The drill composes these three faults itself; see FaultSwitch.
+  // The drill implements drain, flap and dns-restart itself, so the lab does not list them; see FaultSwitch.
   for (const Fault fault : kFaults) {
     const bool is_possible = fault == Fault::kDrain        ? !json_field_text(&world, "login").empty()
                              : fault == Fault::kFlap       ? is_listed(Fault::kPartition)
@@ -166,17 +166,17 @@ Result<LabDeployment> read_lab_deployment(const std::string& folder) {
 }
 
 std::int64_t recovery_limit_ms(const LabDeployment& setup, Fault fault, std::int64_t timeout_ms) {
-  // Edges and observers judge a site or an origin by real requests, which takes longer than a probe.
+  // Site and origin failures are detected from real requests, which takes longer than a probe.
   constexpr std::int64_t kSiteDetectionMs = 10'000;
-  // For a verdict to reach every name server and edge.
+  // Time for a health verdict to reach every name server and edge.
   constexpr std::int64_t kPropagationMs = 2000;
   const std::int64_t limit_ms = setup.detection_ms + kPropagationMs + setup.ttl_ms + timeout_ms;
-  // An ill region loses its clients step by step.
+  // An "ill" (degraded) region loses its clients gradually, one step per TTL.
   const std::int64_t steps_ms = setup.ttl_ms * (planning::SteeringMap::kParts / planning::kMaxPartsPerStep);
   switch (fault) {
     case Fault::kBrownout:
       return limit_ms + steps_ms;
-    case Fault::kFlap:  // the first cut may end before it is detected, and the verdict may be "ill"
+    case Fault::kFlap:  // the first outage may end before it is detected, and the verdict may be only "ill"
       return limit_ms + 2 * FaultInjector::kFlapMs + steps_ms;
     case Fault::kOriginCut:
     case Fault::kErrors:

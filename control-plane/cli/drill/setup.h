@@ -11,32 +11,32 @@
 
 namespace meridian::drill {
 
-// The facts about a lab's fleet that decide whether it survives a fault: what runs where, and the settings of
-// the drilled site.
+// The properties of a lab's fleet that decide whether it survives a fault: what runs where, and the settings
+// of the drilled site.
 struct LabDeployment {
   struct Region {
     std::string name;
-    std::vector<Fault> faults = {};  // that can be injected here; empty: the lab does not list them
-    bool may_serve = true;           // by the site's `serve_from`
+    std::vector<Fault> faults = {};  // faults that can be injected here; empty if the lab does not list them
+    bool may_serve = true;           // true if the site's `serve_from` allows this region
     bool has_control = false;
     bool has_name_server = false;
-    std::vector<SocketAddress> anycast = {};  // that its first edge announces by BGP
-    // In requests/s by the steering plan: the region's load, and the load above the capacity of the other
-    // regions while this one is dead.
+    std::vector<SocketAddress> anycast = {};  // addresses that the region's first edge announces by BGP
+    // Planned requests/s: the region's own load, and the load that would exceed the other regions' capacity
+    // if it were dead.
     double load = 0;
     double excess = 0;
   };
   struct Origin {
     std::string region;
     bool is_backup = false;
-    bool is_user_app = false;  // the user's app, which lacks the generated objects of meridian-origin
+    bool is_user_app = false;  // true for the user's own app, which lacks meridian-origin's generated objects
   };
 
   std::vector<Region> regions;
   std::vector<Origin> origins;
-  bool has_outside_name_server = false;  // in a location without edges
+  bool has_outside_name_server = false;  // true if a name server runs in a location without edges
   std::string site;
-  std::string shield;  // "": none
+  std::string shield;  // name of the shield region; "" if there is none
   std::size_t sites = 1;
   std::int64_t ttl_ms = 30'000;
   // The longest time from a partition to its verdict; see docs/concepts/health.md.
@@ -44,20 +44,20 @@ struct LabDeployment {
   bool has_health = true;
   bool has_origin_checks = false;
   bool has_capacities = false;     // some region has a `capacity`
-  std::vector<std::string> notes;  // where the lab differs from the user's configuration
+  std::vector<std::string> notes;  // notes on where the lab differs from the user's configuration
 
   // Returns nullptr if there is no such region.
   const Region* region_named(std::string_view name) const;
-  double total_load() const;  // of all regions
+  double total_load() const;  // total planned requests/s of all regions
 };
 
-// Combines a lab's world.json with its fleet configuration. `fleet` may be nullptr. Pure.
+// Combines a lab's world.json with its fleet configuration. `fleet` may be nullptr.
 LabDeployment make_lab_deployment(const wire::Json& world, const config::FleetConfig* fleet);
-// Reads both from the lab's state folder.
+// Reads world.json and the fleet configuration from the lab's state folder.
 [[nodiscard]] Result<LabDeployment> read_lab_deployment(const std::string& folder);
 
-// The time from a fault after which no client that honours the TTL should see errors. `timeout_ms` is that of
-// the clients' requests.
+// Returns how long after a fault clients that honour the TTL may still see errors. `timeout_ms` is the
+// clients' request timeout.
 std::int64_t recovery_limit_ms(const LabDeployment& setup, Fault fault, std::int64_t timeout_ms);
 
 }  // namespace meridian::drill

@@ -6,13 +6,13 @@
 
 namespace meridian::drill {
 
-// A request that clients send.
+// An HTTP request that the drill's simulated clients send.
 struct RequestTarget {
   std::string path;
   std::size_t site = 0;  // index in Load::servers
   std::string method = "GET";
-  std::string fields = {};                  // a block of header fields
-  std::vector<int> expected_statuses = {};  // 4xx statuses that are no failure
+  std::string fields = {};                  // extra request header lines, each ending in CRLF
+  std::vector<int> expected_statuses = {};  // 4xx statuses that do not count as failures
 
   bool operator==(const RequestTarget&) const = default;
 };

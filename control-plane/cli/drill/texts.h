@@ -4,28 +4,30 @@
 #include <optional>
 #include <string>
 
-// Figures as a report shows them: rounded to their precision.
+// Formats numbers for drill reports, rounded to their meaningful precision.
 namespace meridian::drill {
 
-// Two significant digits: "0.05", "1.2", "12", "1,200".
+// Formats a number with two significant digits: "0.05", "1.2", "12", "1,200".
 std::string format_rounded(double number);
-// "6,000".
+// Formats an integer with thousands separators: "6,000".
 std::string format_count(std::uint64_t number);
-// "1.2 %". None of 6,000 is "< 0.05 %", as up to three in so many can stay unseen (with 95 % certainty).
+// Formats part / whole as a percentage: "1.2 %". Zero out of 6,000 gives "< 0.05 %", the upper bound at 95 %
+// confidence (rule of three).
 std::string format_share(std::uint64_t part, std::uint64_t whole);
-// "1.2 %" for 0.012. A share below 1 is never "100 %".
+// Formats a fraction as a percentage: "1.2 %" for 0.012. A fraction below 1 is never rounded to "100 %".
 std::string format_percent(double share);
-// "480 ms", "4.3 s", "2 min 5 s".
+// Formats a duration: "480 ms", "4.3 s", "2 min 5 s".
 std::string format_duration_us(std::int64_t us);
-// "4.3 s", "-0.2 s": a moment on a time line.
+// Formats a timeline offset in seconds with one decimal: "4.3 s", "-0.2 s".
 std::string format_time_offset(std::int64_t us);
-// A time that was measured in steps of `resolution_us`: "< 100 ms" in place of 0.
+// Formats a duration that was measured in steps of `resolution_us`. Less than one step gives "< 100 ms", for
+// example, instead of 0.
 std::string format_measured_time(std::int64_t us, std::int64_t resolution_us);
-// "21 ms"; "-" when it is not known.
+// Formats a latency, such as "21 ms". Returns "-" if it is unknown.
 std::string format_latency(const std::optional<std::int64_t>& us);
-// "1.5x"; "-" when it is not known.
+// Formats a ratio, such as "1.5x". Returns "-" if it is unknown.
 std::string format_factor(const std::optional<double>& factor);
-// "3 clients", "1 client".
+// Formats a count with its noun: "3 clients", "1 client".
 std::string pluralize(std::uint64_t number, const std::string& one);
 
 }  // namespace meridian::drill

@@ -52,7 +52,8 @@ void TrafficMix::add(const LoggedRequest& request, const std::vector<std::size_t
     errors.push_back(request.status);
 }
 
-// Hosts of no site of the lab count only if the log has no others.
+// Returns the most requested hosts. Hosts that match no lab site are included only if the log has no other
+// hosts.
 std::vector<TrafficMix::Host> TrafficMix::popular_hosts() const {
   std::map<Host, double> requests;
   for (const auto& [key, object] : objects_) {
@@ -79,13 +80,13 @@ RequestTarget TrafficMix::make_target(const Key& key, const Object& object, std:
   if (object.bytes > kMaxBodyBytes)
     target.fields = "Range: bytes=0-" + std::to_string(kMaxBodyBytes - 1) + "\r\n";
   target.expected_statuses = object.client_errors;
-  // The log has no credentials, so protected pages reject the replay.
+  // The access log has no credentials, so protected pages reject replayed requests.
   target.expected_statuses.insert(target.expected_statuses.end(), {401, 403});
   return target;
 }
 
-// Steps through the cumulative distribution by the golden ratio. Every stretch of the result then has nearly
-// the whole distribution, so it does not matter which one the fault hits.
+// Samples the cumulative distribution in golden-ratio steps. Every subrange of the result then approximates
+// the whole distribution, so the timing of the fault does not bias the outcome.
 std::vector<RequestTarget> TrafficMix::sample_targets(const std::vector<Choice>& choices,
                                                       const std::vector<double>& weights) {
   std::vector<double> cumulative(weights.size());
@@ -109,7 +110,7 @@ Result<TrafficReplay> TrafficMix::build_replay() const {
   for (const auto& [site, host] : hosts)
     replay.sites.push_back(site == kUnknownSite ? world_.sites.front() : Site{host, world_.sites[site].name});
   std::vector<Choice> choices;
-  std::vector<double> totals;  // of each choice
+  std::vector<double> totals;  // total requests for each entry of `choices`
   for (const auto& [key, object] : objects_) {
     const auto host = std::find(hosts.begin(), hosts.end(), Host(std::get<0>(key), std::get<1>(key)));
     if (host == hosts.end() || !object.has_worked) continue;

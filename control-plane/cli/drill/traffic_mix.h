@@ -12,37 +12,38 @@
 
 namespace meridian::drill {
 
-// What the clients of a drill request in place of the default objects.
+// Requests derived from an access log, which the drill's clients send instead of the default requests.
 struct TrafficReplay {
-  std::vector<Site> sites;                          // for Target::site
-  std::vector<std::vector<RequestTarget>> targets;  // by place
-  std::vector<std::uint64_t> shares;                // by place; see Place::share
-  std::vector<std::string> notes;                   // for the report
+  std::vector<Site> sites;                          // indexed by Target::site
+  std::vector<std::vector<RequestTarget>> targets;  // requests to send, per client location
+  std::vector<std::uint64_t> shares;                // traffic weight per client location; see Place::share
+  std::vector<std::string> notes;                   // remarks to print in the drill report
 };
 
-// Counts the requests of an access log by object and place, and derives a replay with the same popularity.
-// Pure. The world outlives it.
+// Counts the requests of an access log by object and client location, and derives a replay with the same
+// popularity distribution. Does no I/O. The World must outlive this object.
 class TrafficMix {
  public:
-  static constexpr std::size_t kMaxHosts = 16;         // the most popular ones are replayed
-  static constexpr std::size_t kMaxObjects = 200'000;  // further ones are not counted
+  static constexpr std::size_t kMaxHosts = 16;         // only the most requested hosts are replayed
+  static constexpr std::size_t kMaxObjects = 200'000;  // objects beyond this limit are ignored
   static constexpr std::size_t kTargetsPerPlace = 4096;
   static constexpr std::uint64_t kMaxBodyBytes = std::uint64_t{256} * 1024;
 
   explicit TrafficMix(const DrillTopology& world);
 
-  // Divides the request between `places` by their shares. Empty: between all places.
+  // Counts a request, divided among the client locations `places` by their traffic weights. An empty `places`
+  // means all locations.
   void add(const LoggedRequest& request, const std::vector<std::size_t>& places);
   // Fails if no request can be replayed.
   [[nodiscard]] Result<TrafficReplay> build_replay() const;
 
  private:
   struct Object {
-    std::vector<double> requests;  // by place
+    std::vector<double> requests;  // weighted request count per client location
     std::vector<int> client_errors;
     std::uint64_t bytes = 0;
     bool is_cacheable = false;
-    bool has_worked = false;  // some status was below 500
+    bool has_worked = false;  // at least one response had a status below 500
   };
   // Site (index in World::sites, or SIZE_MAX), host, path and method.
   using Key = std::tuple<std::size_t, std::string, std::string, std::string>;
@@ -59,7 +60,7 @@ class TrafficMix {
                                                    const std::vector<double>& weights);
 
   const DrillTopology& world_;
-  const bool has_app_;  // an origin knows the paths of the log
+  const bool has_app_;  // true if an origin runs the user's application and so serves the logged paths
   std::map<Key, Object> objects_;
   std::uint64_t requests_ = 0;
 };

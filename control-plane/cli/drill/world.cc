@@ -14,11 +14,12 @@ constexpr std::size_t kMaxRegions = 256;
 constexpr std::size_t kMaxPlaces = 1000;
 constexpr std::size_t kMaxMembers = 4096;
 constexpr std::uint16_t kDnsPort = 53;
-constexpr std::uint64_t kLateResolverS = 300;  // for labs that do not state it
+// Default minimum TTL of a "late" resolver, if world.json sets none.
+constexpr std::uint64_t kLateResolverS = 300;
 
 using wire::JsonObjectReader;
 
-// A name, which reports print: nothing in it drives a terminal.
+// Reads the "name" member. Rejects control characters, because reports print the name to a terminal.
 std::string name_in(JsonObjectReader& fields) {
   std::string name = fields.text("name", 1, kMaxBytes);
   const auto is_control = [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; };
@@ -49,7 +50,7 @@ std::optional<geo::Coordinates> location_in(JsonObjectReader& fields) {
   return std::nullopt;
 }
 
-// Calls `read` with the fields of each object in a list. Returns the first mistake.
+// Calls `read` with the fields of each object in a JSON array. Returns the first error.
 template <class Read>
 Result<void> each(const wire::Json* list, const std::string& path, Read read) {
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
@@ -96,7 +97,8 @@ Result<void> read_place(JsonObjectReader& fields, DrillTopology& world) {
   });
 }
 
-// Reads how clients connect. The members are optional, and those of the first site override those at the top.
+// Reads the scheme, port and CA file. All are optional, and the first site's values override the top-level
+// ones.
 void read_scheme(JsonObjectReader& fields, DrillTopology& world) {
   const std::string scheme = fields.text_or("scheme", world.is_https ? "https" : "http", 16);
   if (scheme != "http" && scheme != "https" && fields.ok())

@@ -11,23 +11,23 @@
 #include "lib/geo/areas.h"
 #include "lib/net/address.h"
 
-// The environment of a drill: regions that serve, and the places where users are. A lab describes itself in
-// this way in its world.json.
+// The topology that a failover drill runs against: the serving regions and the client locations. A lab
+// describes its topology in world.json.
 namespace meridian::drill {
 
 struct Edge {
   std::string name;
-  SocketAddress address;          // where clients reach it; without a port: at that of the site
-  std::string admin;              // "" or "198.18.1.10:9180"
-  SocketAddress address_v6 = {};  // not valid(): the edge has none
+  SocketAddress address;          // client-facing address; if it has no port, the site's port is used
+  std::string admin;              // admin API address, such as "198.18.1.10:9180"; may be empty
+  SocketAddress address_v6 = {};  // invalid if the edge has no IPv6 address
 };
 
 struct Region {
   std::string name;
-  std::string network;  // file of its network namespace; "": this program's own network
+  std::string network;  // path of the network namespace file; empty means this process's namespace
   std::vector<Edge> edges;
-  // For a real fleet, in requests/s: the region's capacity (0: no limit is known), and its expected load
-  // while the other region drains.
+  // Production fleets only, in requests/s: the region's capacity (0 means unknown), and its expected load
+  // while the drilled region is drained.
   double capacity = 0;
   double expected = 0;
 };
@@ -35,51 +35,52 @@ struct Region {
 struct Origin {
   std::string name;
   std::string region;
-  std::string admin;    // "198.18.1.4:8001"
-  bool is_app = false;  // the user's own, and no meridian-origin
+  std::string admin;    // admin API address, such as "198.18.1.4:8001"
+  bool is_app = false;  // true for the user's own application, false for meridian-origin
 };
 
-// One of the DNS servers that the users of a place may have.
+// A DNS resolver used by the clients at one location.
 struct ClientResolver {
-  std::string kind;             // "subnet", "plain", "late"
-  std::string address;          // "198.18.20.2:53"; "": what resolv.conf says
-  std::int64_t min_ttl_ms = 0;  // the resolver keeps answers at least this long
+  std::string kind;             // resolver type: "subnet", "plain" or "late"
+  std::string address;          // such as "198.18.20.2:53"; empty means the resolver in resolv.conf
+  std::int64_t min_ttl_ms = 0;  // the resolver caches answers for at least this long
 };
 
 struct ClientLocation {
   std::string name;
-  std::string network;  // as for regions
+  std::string network;  // path of the network namespace file; empty means this process's namespace
   std::vector<ClientResolver> resolvers;
-  std::uint64_t share = 1;  // of all users, in proportion to the shares of the other places
+  std::uint64_t share = 1;  // this location's share of all users, as a relative weight
   bool has_ipv6 = false;
-  std::string country = {};  // "DE"; "": unknown
+  std::string country = {};  // country code, such as "DE"; empty if unknown
   std::optional<geo::Coordinates> location = {};
 };
 
-// A name that clients ask for, and the site that they mean.
+// A host name that clients request, and the site that it belongs to.
 struct Site {
   std::string host;
-  std::string name;       // that DNS knows; often an alias in the zone of the fleet
-  std::string site = {};  // the name in the configuration, if known
+  std::string name;       // DNS name to resolve; often an alias in the fleet's zone
+  std::string site = {};  // site name in the configuration, if known
 };
 
 struct DrillTopology {
-  std::string login;  // file with a login for the control plane; "": there is none
+  std::string login;  // file with control plane credentials; empty if there is none
   std::vector<Site> sites;
   std::vector<Region> regions;
   std::vector<Origin> origins;
   std::vector<ClientLocation> places;
-  // The addresses of the authoritative name servers. Empty: clients ask the resolvers of their place.
+  // Addresses of the authoritative name servers. If empty, clients query the resolvers of their location.
   std::vector<SocketAddress> name_servers;
   std::vector<std::string> geo_files;  // the GeoIP databases of the name servers
   bool is_https = false;
-  std::uint16_t port = 0;  // of all sites; 0: that of each edge's address
-  std::string ca_file;     // for HTTPS; "": the system's CAs
+  std::uint16_t port = 0;  // port for all sites; 0 means the port of each edge's address
+  std::string ca_file;     // CA bundle for HTTPS; empty means the system's CAs
 
   std::optional<std::size_t> find_region(std::string_view name) const;
-  // The region of the edge with this name.
+  // Returns the index of the region that contains the named edge, or nullopt.
   std::optional<std::size_t> region_of_edge(std::string_view name) const;
-  // The edge at this IP address. Nothing also if several regions have it.
+  // The region and port of an edge. door_at() looks them up by IP address, and returns nullopt if no region
+  // or several regions have that address.
   struct EdgeEndpoint {
     std::size_t region;
     std::uint16_t port;
@@ -87,10 +88,10 @@ struct DrillTopology {
   std::optional<EdgeEndpoint> find_edge_by_ip(std::string_view ip) const;
 };
 
-// An IP address, perhaps with a port; without one it means that of DNS.
+// Parses an IP address with an optional port, which defaults to 53.
 [[nodiscard]] Result<SocketAddress> parse_name_server(const std::string& text);
 
-// Reads a world.json. Members that this version does not know are ignored.
+// Parses a world.json file. Unknown JSON members are ignored.
 [[nodiscard]] Result<DrillTopology> parse_topology(std::string_view text, const std::string& file);
 
 }  // namespace meridian::drill

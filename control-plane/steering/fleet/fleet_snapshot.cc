@@ -7,7 +7,7 @@
 namespace meridian::control::steering {
 namespace {
 
-// Beside them there is always the class of sites without a fence.
+// Besides the constrained classes, there is always the class of sites without a region constraint.
 static_assert(config::kMaxRegionConstraints <= meridian::steering::kMaxClasses);
 
 std::vector<geo::AreaId> areas_named(const std::vector<std::string>& names) {
@@ -35,7 +35,8 @@ Region region_of(const config::FleetRegionConfig& from) {
   return region;
 }
 
-// Requests/s of all clients. Without any figure only the proportions mean something.
+// Returns the total requests/s of all clients. If neither load nor capacities are configured, only
+// proportions are meaningful.
 double load_of(const config::FleetConfig& fleet) {
   constexpr double kUsualUse = 0.6;
   constexpr double kOfNoCapacity = 100;

@@ -3,10 +3,11 @@
 #include "config/fleet_config.h"
 #include "control-plane/steering/snapshot.h"
 
-// The regions and sites of a fleet's document, as input for steering.
+// Converts the regions and sites of a fleet configuration into steering inputs.
 namespace meridian::control::steering {
 
-// With all regions up, and the demand of each area in proportion to its people. The caller sets `now_ms`.
+// Builds a snapshot with all regions up, and each area's demand proportional to its population. The caller
+// sets `now_ms`.
 SteeringSnapshot make_steering_snapshot(const config::FleetConfig& fleet);
 
 RegionConstraint site_region_constraint(const config::SiteConfig& site);

@@ -20,20 +20,20 @@ bool is_preflight(const RequestState& request_state) {
          !request_state.exchange->has_request_body();
 }
 
-// Whether a client to which the rule does not apply may get what others have to prove their access for.
+// Returns true if the rule exempts some clients, which then get content for which others must authenticate.
 bool exempts_some_clients(const config::RuleConfig& rule) {
   return !rule.when.networks.empty() || !rule.unless.networks.empty() ||
          config::needs_client_location(rule.when) || config::needs_client_location(rule.unless) ||
          !rule.unless.headers.empty() || !rule.unless.cookies.empty();
 }
 
-// A header or cookie that needs a password, as for a preview, asks the app for something else than the URL's
-// content.
+// Returns true if the rule protects a header or cookie, as for a preview. Such a request selects different
+// content than its URL alone.
 bool protects_variant(const config::RuleConfig* rule) {
   return rule != nullptr && (!rule->when.headers.empty() || !rule->when.cookies.empty());
 }
 
-// The token stays, although a wider requirement has consumed it.
+// Keeps the token in the request, even if a broader requirement has marked it for removal.
 void leave_token(const config::RequireJwtConfig& jwt, const http::FieldList& fields,
                  AdmittedRequest& admission) {
   if (!http::bearer_token(fields.value(http::FieldId::kAuthorization)).empty())
@@ -42,7 +42,7 @@ void leave_token(const config::RequireJwtConfig& jwt, const http::FieldList& fie
   std::erase(admission.cookies, jwt.cookie);
 }
 
-// One machine has many addresses of an IPv6 network.
+// Hashes an IPv6 client by its /64, because one machine has many addresses in that network.
 std::uint64_t client_network_hash(const SocketAddress& client) {
   const SocketAddress address = embedded_v4(client);
   return address.valid()
@@ -50,7 +50,8 @@ std::uint64_t client_network_hash(const SocketAddress& client) {
              : 0;
 }
 
-// RFC 6750 section 3. Empty: the refusal is not about a token.
+// Returns the WWW-Authenticate challenge of RFC 6750 section 3, or an empty view if the denial is not about a
+// token.
 std::string_view bearer_challenge(AccessRefusal refusal) {
   if (refusal == AccessRefusal::kTokenMissing) return "Bearer";
   if (refusal == AccessRefusal::kTokenClaim) return "Bearer error=\"insufficient_scope\"";
@@ -62,7 +63,7 @@ std::string_view bearer_challenge(AccessRefusal refusal) {
 Step AccessCheck::begin() {
   const SiteAccessPolicy& access = *request_state_.site->access;
   const bool is_clear = access.find(request_state_.head().path, readings_, entries_);
-  // The edge that the client has asked has checked the credentials, and kept them.
+  // For a peer request, the client's edge has already checked and removed the credentials.
   if (const wire::PeerRequestHeader* const edge = caller_.peer_edge()) {
     if ((is_clear && entries_.empty()) || edge->access == access.digest()) return Step::kAdmit;
     record_denial(AccessRefusal::kOtherEdge);
@@ -164,7 +165,8 @@ Step AccessCheck::on_password_checked(bool is_right) {
 
 Step AccessCheck::grant_access() {
   AdmittedRequest& admission = credentials_.admitted_request();
-  // The client could else have the edge drop what the edge itself says of it.
+  // Reject a Connection header that lists an identity header, which would make the edge strip the header that
+  // it adds itself.
   for (const http::Field& field : request_state_.head().fields) {
     const auto is_listed = [&](const auto& header) { return http::list_contains(field.value, header.first); };
     if (field.id == http::FieldId::kConnection &&
@@ -224,7 +226,7 @@ Step AccessCheck::deny_access(AccessRefusal refusal) {
   }
   const AccessRefusalText& text = describe(refusal);
   const bool is_ours = text.status == 503;
-  // Error pages end the sentence themselves.
+  // Drop the final period, because error pages add their own.
   return rejection_.reject(text.status,
                            {ErrorCode::kRefused, is_ours ? ErrorSource::kEdge : ErrorSource::kClient, is_ours,
                             std::string(text.explanation.substr(0, text.explanation.size() - 1))});

@@ -17,9 +17,9 @@
 
 namespace meridian::edge {
 
-// Decides whether a request meets the requirements of the site and its rules, and takes the credentials out
-// of it (docs/access.md). Addresses come first, then signatures and tokens, and passwords last: a client that
-// is refused anyway is not asked for one, and costs no hashing.
+// Checks whether a request meets the access requirements of the site and its rules, and strips the
+// credentials from it (docs/access.md). Checks addresses first, then signatures and tokens, and passwords
+// last, so that a client that is rejected anyway gets no password prompt and costs no hashing.
 class AccessCheck {
  public:
   AccessCheck(LoopContext& context, RequestState& request_state, Rejection& refusal, RequestSender& caller,
@@ -34,7 +34,7 @@ class AccessCheck {
         runner_(runner),
         credentials_(memory, context.counters()) {}
 
-  // For a site with requirements.
+  // Starts the check. Requires a site with access requirements.
   Step begin();
   void reset() { ticket_.reset(); }
 
@@ -61,10 +61,10 @@ class AccessCheck {
   StepRunner& runner_;
   CredentialChecker credentials_;
   PathInterpretations readings_;
-  std::vector<std::uint32_t> entries_;    // of the site's requirements: those that apply
-  std::size_t next_login_ = 0;            // among these
-  std::shared_ptr<AccessCheck*> ticket_;  // while a password is hashed
-  std::string target_;                    // viewed by the request's head, as the next one
+  std::vector<std::uint32_t> entries_;    // indexes of the site's requirements that apply to the request
+  std::size_t next_login_ = 0;            // index in `entries_` of the next password requirement to check
+  std::shared_ptr<AccessCheck*> ticket_;  // liveness token for the callback while a password is being hashed
+  std::string target_;  // `target_` and `cookies_` are backing storage for the edited request head
   std::string cookies_;
 };
 

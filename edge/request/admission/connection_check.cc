@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::string_view kClientCert = "Client-Cert", kClientCertSubject = "Client-Cert-Subject";
 
-// Only what an authority asks for (RFC 8555 section 8.3), so that no ".." leads elsewhere.
+// Accepts only the exact path syntax that a CA requests (RFC 8555 section 8.3), so that ".." cannot lead
+// elsewhere.
 bool is_acme_challenge(std::string_view target) {
   constexpr std::string_view kFolder = "/.well-known/acme-challenge/";
   constexpr std::string_view kBase64Url = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -22,13 +23,13 @@ bool is_acme_challenge(std::string_view target) {
          target.find_first_not_of(kBase64Url, kFolder.size()) == std::string_view::npos;
 }
 
-// Whether some proxy says that its client came by https, in any of the usual ways.
+// Returns true if X-Forwarded-Proto or Forwarded claims that the client used HTTPS.
 bool claims_https(const http::FieldList& fields) {
   return fields.value(http::FieldId::kXForwardedProto).starts_with("https") ||
          fields.value(http::FieldId::kForwarded).find("proto=https") != std::string_view::npos;
 }
 
-// No patterns: any name.
+// Returns true if a name in the certificate matches one of the patterns, or if there are no patterns.
 bool matches_any_name(const PresentedCertificate& shown, std::span<const std::string> patterns) {
   return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
            return std::any_of(shown.names().begin(), shown.names().end(),
@@ -39,7 +40,7 @@ bool matches_any_name(const PresentedCertificate& shown, std::span<const std::st
 }  // namespace
 
 std::optional<Step> ConnectionCheck::run() {
-  // The edge that asks has checked its client.
+  // Skip peer requests: the requesting edge has checked its client.
   if (caller_.peer_edge() != nullptr) return std::nullopt;
   const Site& site = *request_state_.site;
   if (site.config.https.only && caller_.scheme() != "https" && !is_acme_challenge(request_state_.head().path))
@@ -65,8 +66,8 @@ Step ConnectionCheck::redirect_to_https() {
   return response_.send_redirect(308, location);
 }
 
-// With its colon; "" for 443. The edge's own port is only known to be the client's where the client names
-// ports, and no proxy stands between.
+// Returns ":port" for the HTTPS redirect, or "" for 443. The edge's listening port is used only if the client
+// named a port and no proxy is in between.
 std::string ConnectionCheck::https_port(bool names_port) const {
   constexpr unsigned kUsual = 443;
   unsigned port = request_state_.site->config.https.port;
@@ -87,7 +88,7 @@ std::optional<Step> ConnectionCheck::check_certificate() {
   const std::optional<BadMessage> refusal =
       verify_client_certificate(tls, is_optional, further ? further->names : std::span<const std::string>());
   if (refusal == BadMessage::kClientCertificateElsewhere) {
-    // A client of HTTP/1.1 would ask here again.
+    // Close the connection, because an HTTP/1.1 client would otherwise retry on it.
     request_state_.exchange->close_after_response();
     return refuse(*refusal, "this host needs a TLS connection of its own, for the client's certificate");
   }
@@ -97,7 +98,7 @@ std::optional<Step> ConnectionCheck::check_certificate() {
                                 : "the site does not accept this client certificate");
   }
   if (!further) return rules_.refuse_ambiguous_path();
-  // Not even a trusted proxy speaks for the clients of such a site.
+  // Strip client certificate headers: on such a site, not even a trusted proxy may set them.
   for (const std::string_view name :
        {kClientCert, kClientCertSubject, std::string_view("Client-Cert-Chain")}) {
     if (request_state_.head().fields.find(name) != nullptr) request_state_.remove_field(name);
@@ -112,7 +113,7 @@ std::optional<Step> ConnectionCheck::check_certificate() {
   return std::nullopt;
 }
 
-// Nothing: the client has shown a certificate that the site accepts.
+// Returns nullopt if the client presented a certificate that the site accepts.
 std::optional<http::BadMessage> ConnectionCheck::verify_client_certificate(
     const TlsInfo* tls, bool is_optional, std::span<const std::string> further_names) const {
   using http::BadMessage;
@@ -125,8 +126,8 @@ std::optional<http::BadMessage> ConnectionCheck::verify_client_certificate(
   if (verdict == Verdict::kNotAsked) {
     std::string host;
     http::extract_host(caller_.authority(), host);
-    // The connection is for this host, and a reload has changed the site. A client that names no host would
-    // not be asked on a new connection either.
+    // If the connection's SNI is this host, a reload has changed the site. A client that sends no SNI would
+    // not be asked for a certificate on a new connection either.
     const bool is_own = host == tls->server_name;
     const bool needs_new = tls->client_certificate == nullptr && !is_optional;
     if (!tls->server_name.empty() && (!is_own || needs_new)) return BadMessage::kClientCertificateElsewhere;

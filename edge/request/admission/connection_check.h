@@ -15,8 +15,8 @@
 
 namespace meridian::edge {
 
-// Checks a site's requirements for the connection that a client's request came by: `https.only` and
-// `client_certificate`. Made for one request.
+// Checks a site's requirements on the client's connection: `https.only` and `client_certificate`. Created per
+// request.
 class ConnectionCheck {
  public:
   ConnectionCheck(LoopContext& context, RequestState& request_state, RequestOutcome& outcome,
@@ -29,7 +29,7 @@ class ConnectionCheck {
         rules_(rules),
         response_(response) {}
 
-  // The step that answers the request; nothing: the request may go on.
+  // Returns the step that responds to the request, or nullopt if the request may proceed.
   std::optional<Step> run();
 
  private:

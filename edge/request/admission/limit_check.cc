@@ -55,7 +55,7 @@ void LimitCheck::refund_fetch() {
   build_header_lines();
 }
 
-// A refused request uses up no limit, not even one that it has passed before.
+// A rejected request consumes no quota, not even of limits that it has already passed.
 void LimitCheck::refund_all() {
   for (AppliedLimit& applied : applied_) refund_limit(applied);
   build_header_lines();
@@ -109,7 +109,7 @@ void LimitCheck::collect_limits(Stage stage) {
     if (limit.stage() != stage) continue;
     if (!client.valid()) client = caller_.client();
     if (limit.exempts(client)) continue;
-    // The fields as they came: access control may have taken some out since.
+    // Use the original headers, because access control may have removed some since.
     const limits::RateLimit::RequestAttributes subject{
         client, request_state_.exchange->request().fields,
         limit.needs_path() ? rate_limit_path(limit) : std::string_view(), request_state_.claims.get()};

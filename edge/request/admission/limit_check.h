@@ -16,8 +16,8 @@
 
 namespace meridian::edge {
 
-// Decides whether a request is within the rate limits of its site, and whether an overloaded edge takes it. A
-// function that returns false has prepared Step::kRefuse. Limits count at the client's edge alone.
+// Checks a request against its site's rate limits and against overload shedding. A method that returns false
+// has prepared the error for Step::kRefuse. Rate limits are counted only on the client's edge.
 class LimitCheck {
  public:
   LimitCheck(LoopContext& context, const RequestState& request_state, RequestOutcome& outcome,
@@ -28,24 +28,24 @@ class LimitCheck {
         rejection_(refusal),
         caller_(caller) {}
 
-  // Before any work is spent on the request.
+  // Checks the limits that apply before any work is spent on the request.
   bool admit_request() {
     return (request_state_.rate_limits().empty() && context_.pressure().hits == 0) || check_request_limits();
   }
-  // Once its claims are known.
+  // Checks the limits that are keyed by token claims, once those are verified.
   bool admit_verified() { return request_state_.rate_limits().empty() || check_claim_limits(); }
 
-  // Whether admit_fetch() has anything to decide.
+  // Returns true if admit_fetch() has anything to check.
   bool has_fetch_limits() const {
     return !has_fetched_ && (!request_state_.rate_limits().empty() || context_.pressure().misses > 0);
   }
-  // Before the origin is asked for this request. `has_stale`: in place of a refusal the outcome gets the
-  // reason, and the caller delivers what is stored.
+  // Checks the limits that apply before an origin fetch. If `has_stale` is true, a failed check only records
+  // the reason in the outcome, and the caller serves the stale response.
   bool admit_fetch(bool has_stale);
-  // The origin has not been asked for this request after all, so it does not count as a miss.
+  // Refunds the limits on misses, because the request caused no origin fetch after all.
   void refund_fetch();
 
-  // Returns the field lines that tell the client where it stands with its rate limits.
+  // Returns the RateLimit header lines for the response.
   const std::string& header_lines() const { return header_lines_; }
 
   void reset() {
@@ -80,7 +80,7 @@ class LimitCheck {
   RequestOutcome& outcome_;
   Rejection& rejection_;
   const RequestSender& caller_;
-  std::vector<AppliedLimit> applied_;  // the limits that have judged this request
+  std::vector<AppliedLimit> applied_;  // the limits that have been checked for this request
   bool has_fetched_ = false;
   std::string header_lines_;
   http::TargetKey own_key_;

@@ -5,7 +5,8 @@
 namespace meridian::edge {
 namespace {
 
-// Of an area that several regions share, the resolver's network has decided who gets whom, not the client's.
+// Returns true if the region serves any share of the area. Within a shared area, DNS assigns regions by the
+// resolver's network, not the client's.
 bool serves(const steering::SteeringMap& map, steering::SteeringMap::ClassId of, geo::AreaId area,
             std::string_view region) {
   const auto shares = map.shares(of, area);
@@ -14,7 +15,7 @@ bool serves(const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
   });
 }
 
-// Of some clients only the country is known, and they may live anywhere in it.
+// If only the client's country is known, any area in that country counts.
 bool serves_near(const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
                  const SteeredClient& client, std::string_view region) {
   if (client.place.at) return serves(map, of, client.area, region);
@@ -33,7 +34,7 @@ std::string_view redirect_target_region(const SteeredRegions& now, const config:
   if (edge.region.empty()) return {};
   steering::RegionConstraint fence;
   if (site.serve_from) fence = {site.serve_from->regions, site.serve_from->countries};
-  // The map may be of another version of the document than the edge has.
+  // The steering map may come from another version of the fleet configuration than this edge has.
   const auto may_serve = [&](std::string_view region) {
     const auto known = edge.fleet_regions.find(region);
     return known != edge.fleet_regions.end() && fence.allows(region, known->second) &&

@@ -9,16 +9,17 @@
 
 namespace meridian::edge {
 
-// A client as steering sees it.
+// The client attributes that steering uses.
 struct SteeredClient {
   const SocketAddress& address;
   const geo::Place& place;
-  geo::AreaId area = 0;  // of the place
+  geo::AreaId area = 0;  // the geographic area that contains `place`
 };
 
-// The region that steering gives a client of this site, if it is not the region of this edge. "": this edge
-// answers, because its region serves some of the client's neighbours, because the other one takes no clients,
-// or because the client's location is unknown. Pure; the text belongs to `now` or to the place.
+// Returns the region that steering assigns to a client of this site, if that is not this edge's region.
+// Returns "" if this edge should serve the client: its region serves part of the client's area, the other
+// region accepts no clients, or the client's location is unknown. Pure; the result points into `now` or the
+// client's place.
 std::string_view redirect_target_region(const SteeredRegions& now, const config::EdgeConfig& edge,
                                         const config::SiteConfig& site, const SteeredClient& client);
 

@@ -10,7 +10,8 @@
 namespace meridian::edge {
 namespace {
 
-// Browsers let scripts, fonts and the like have the answer of another host only if that says so (CORS).
+// Returns true if CORS does not apply. Browsers give scripts, fonts and the like another host's response only
+// if it has CORS headers.
 bool is_exempt_from_cors(const http::FieldList& fields) {
   const http::Field* const mode = fields.find("Sec-Fetch-Mode");
   return !fields.has(http::FieldId::kOrigin) &&
@@ -29,7 +30,7 @@ bool RegionRedirect::resolve_regional_host() {
   return request_state_.site_index < SiteTable::kRegionHost;
 }
 
-// Whatever else comes is no client that would follow, or one that would not get the same there.
+// Other requests come from clients that would not follow a redirect, or would get a different response there.
 bool RegionRedirect::is_redirectable() const {
   constexpr http::FieldSet kOfOthers = {http::FieldId::kCdnLoop, http::FieldId::kMeridianHop,
                                         http::FieldId::kUpgrade};
@@ -43,7 +44,7 @@ bool RegionRedirect::is_redirectable() const {
 }
 
 bool RegionRedirect::should_redirect() {
-  // An edge that is cut off would not hear that a region has died.
+  // Do not redirect without a control plane connection: this edge would not learn that a region has died.
   const SteeredRegions* const regions = context_.regions();
   if (regions == nullptr || context_.control() == nullptr || !context_.control()->is_caught_up() ||
       !is_redirectable())

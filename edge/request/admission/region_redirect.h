@@ -6,18 +6,19 @@
 
 namespace meridian::edge {
 
-// Sends clients that DNS has brought to another region than theirs to an edge of their own, by a redirect to
-// the name that the site has there (config/region_hosts.h). A request for such a name is always answered, so
-// that no client is redirected twice, even if edges disagree on its region.
+// Redirects clients that DNS has sent to the wrong region to the site's host name in their own region
+// (config/region_hosts.h). A request for a regional host name is always served, so that no client is
+// redirected twice, even if edges disagree on its region.
 class RegionRedirect final {
  public:
   RegionRedirect(LoopContext& context, RequestState& request_state, RequestSender& caller)
       : context_(context), request_state_(request_state), caller_(caller) {}
 
-  // For a request whose host is no site's own. If it is the name of a site in a region, the request continues
-  // as one for the site's host, and later steps see no difference. False: no site has the host.
+  // Handles a request whose host matches no site directly. If it is a site's regional host name, rewrites the
+  // request to the site's host, so that later steps see no difference. Returns false if no site has the host.
   bool resolve_regional_host();
-  // Whether the client is to go to another region, and can; then the state has the address.
+  // Returns true if the client should and can be redirected to another region, and then stores the URL in
+  // `region_url`.
   bool should_redirect();
 
  private:

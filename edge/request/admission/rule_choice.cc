@@ -9,13 +9,13 @@ namespace meridian::edge {
 
 Step RuleSelector::apply() {
   std::string_view target = request_state_.head().path;
-  // The query may hold a long signature, which will be no part of the key.
+  // Ignore the query: it may hold a long signature that will not be part of the cache key.
   if (request_state_.site->access) target = target.substr(0, target.find('?'));
-  std::string_view path = target;  // "*" of an OPTIONS
+  std::string_view path = target;  // remains "*" for an OPTIONS request with that target
   const bool has_path = target.starts_with('/');
   const bool makes_key = has_path && target.size() == request_state_.head().path.size();
   if (has_path) {
-    // Rules see the path as the key has it: other spellings of it must not pass them by.
+    // Match rules against the normalised path of the cache key, so that other spellings cannot bypass them.
     const http::UriError error =
         http::make_cache_key(caller_.scheme(), caller_.authority(), target,
                              request_state_.site_state().uri_policy, request_state_.key);
@@ -43,29 +43,29 @@ Step RuleSelector::apply() {
     if (!made) return rejection_.reject(503, made.error());
     outcome = *made;
   }
-  // A rule may let less of the query into the key.
+  // Rebuild the key later if a rule changes which query parameters it includes.
   request_state_.is_key_made = makes_key && !match_.changes_query;
   request_state_.site_index = outcome;
   request_state_.site = request_state_.site_state().site.get();
   return Step::kAccess;
 }
 
-// Many apps take "/LOGIN" or "/login/" for "/login". Such a path gets the limits of that rule, and none of
-// its other keys.
+// Many origins treat "/LOGIN" or "/login/" as "/login". Such a path gets the rate limits of the rule for
+// "/login", but none of its other settings.
 std::optional<Step> RuleSelector::find_limits(std::string_view key_path) {
   const RuleSet& rules = *request_state_.site->rules;
   const std::string_view target = request_state_.head().path;
   const std::string_view path = target.substr(0, target.find('?'));
   const bool is_clear = readings_.interpret(path);
   if (!is_clear && !(dot_segments_are_unambiguous(path) && readings_.interpret(key_path))) {
-    // Purges never count.
+    // PURGE requests are never rate limited.
     if (request_state_.head().method == http::Method::kPurge) return std::nullopt;
     request_state_.clear_key();
     return refuse_ambiguous_path();
   }
   bool differs = rules.find_rate_limits(readings_.all(), *this, match_, limiting_, found_);
   if (!is_clear) {
-    // An app that does not resolve dot segments takes "/login/../x" for "/login" with path info.
+    // An origin that does not resolve dot segments treats "/login/../x" as "/login" with path info.
     readings_.interpret(path);
     differs = rules.add_rate_limits(readings_.all(), *this, limiting_, found_) || differs;
   }

@@ -14,20 +14,21 @@
 
 namespace meridian::edge {
 
-// Finds the rules of the site that apply to a request, and gives the request the site with these rules
-// applied.
+// Finds the site's rules that match a request, and switches the request to the site configuration with those
+// rules applied.
 class RuleSelector final : private RuleMatchInput {
  public:
   RuleSelector(LoopContext& context, RequestState& request_state, Rejection& refusal, RequestSender& caller)
       : context_(context), request_state_(request_state), rejection_(refusal), caller_(caller) {}
 
   Step apply();
-  // Whether the rule's `when` and `unless` let it apply to the request.
+  // Returns true if the rule's `when` and `unless` conditions hold for the request.
   bool conditions_hold(const config::RuleConfig& rule) const { return rule_conditions_match(rule, *this); }
-  // The demands that rules for other spellings of the path make on the client's certificate. Returns nullopt
-  // if the demands depend on the path, and apps may read this path as any other.
+  // Returns the client certificate requirements of the rules that match other spellings of the path. Returns
+  // nullopt if the requirements depend on the path and the path is ambiguous.
   std::optional<RuleSet::ClientCertRequirement> certificate_requirement();
-  // Refuses a path on which a guard depends and that apps read in different ways.
+  // Rejects a path that origins interpret in different ways, when an access rule or limit depends on the
+  // path.
   Step refuse_ambiguous_path();
   void reset() {
     if (host_.empty() && !client_.valid()) return;
@@ -43,7 +44,8 @@ class RuleSelector final : private RuleMatchInput {
   const SocketAddress& client() const override;
   const geo::Place& client_location() const override { return context_.client_locations().find(client()); }
 
-  // Returns the step that refuses the request, or nullopt if it may go on.
+  // Selects the rate limits for the path. Returns the step that rejects the request, or nullopt if it may
+  // proceed.
   std::optional<Step> find_limits(std::string_view key_path);
   Step reject_invalid_target(std::string_view why);
 
@@ -55,7 +57,7 @@ class RuleSelector final : private RuleMatchInput {
   PathInterpretations readings_;
   RuleSet::Match limiting_;
   std::vector<std::uint32_t> found_;
-  mutable std::string host_;  // these two are found out when a rule asks for them
+  mutable std::string host_;  // `host_` and `client_` are computed lazily, when a rule needs them
   mutable SocketAddress client_;
 };
 

@@ -8,7 +8,7 @@
 namespace meridian::edge {
 namespace {
 
-// A request asks the cold tiers once for each of these keys.
+// Kinds of cache key. A request queries the cold tiers once for each kind.
 constexpr unsigned kPrimary = 1;
 constexpr unsigned kVariant = 2;
 constexpr unsigned kPart = 4;
@@ -27,16 +27,18 @@ std::string_view value_in(std::string_view lines, std::string_view name) {
 
 }  // namespace
 
-// An unsafe request removes what it finds under its own spelling and the normal one (RFC 9111 section 4.4).
-// Other spellings are checked by their age. Removals from before the edge's start are unknown.
+// An unsafe request removes the responses under its own URL spelling and the normalised one (RFC 9111 section
+// 4.4). Responses under other spellings are checked by their age. Removals before the edge's start are
+// unknown.
 bool CacheLookup::is_invalidated(const Object& object) const {
   if (request_state_.key.spelled.empty()) return false;
   if (object.meta().response_time_s < context_.start_time_s()) return true;
   return context_.fills().generation(request_state_.hash) != 0 && context_.store().was_invalidated(object);
 }
 
-// Returns true if the response suits a cross-origin request. One that was stored for a same-origin request
-// may lack Access-Control-Allow-Origin, so the origin is asked once for each kind of URL whether it sends it.
+// Returns true if the cached response suits a cross-origin request. A response cached for a same-origin
+// request may lack Access-Control-Allow-Origin, so one fetch per group of URLs learns whether the origin
+// sends that header.
 bool CacheLookup::is_valid_for_cors(const Object& object) const {
   if (variant_.find("\norigin") != std::string::npos) return true;
   const std::string_view permission = value_in(stored_header_lines(object.head()), kAllowOriginHeader);
@@ -128,7 +130,7 @@ bool CacheLookup::start_cold_lookup(Step next) {
   ColdTierLookup& own = context_.acquire_cold_lookup();
   std::shared_ptr<Fill> shared =
       context_.cold_lookups().join_or_begin(cold_hash_, generation, context_.fill_dispatcher(), &own);
-  resume_step_ = Step::kWait;  // for an answer inside the call
+  resume_step_ = Step::kWait;  // makes resume() a no-op if the lookup completes synchronously
   if (shared) {
     context_.release_cold_lookup(own);
     // The request subscribes as a leader, because the gauge of followers counts only origin fetches.

@@ -20,29 +20,30 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
   CacheLookup(LoopContext& context, const RequestState& request_state, StepRunner& runner)
       : context_(context), request_state_(request_state), runner_(runner), shared_lookup_(context, *this) {}
 
-  // Looks in RAM and among the objects that cold tiers have returned.
+  // Searches RAM and the objects that the cold tiers have returned for this request.
   CacheLookupResult find();
-  // Finds a stored 206 that no hard purge matches.
+  // Finds a cached 206 response that no hard purge matches.
   CacheLookupResult find_partial_response() const;
   // Returns the tier that holds the body of a found object.
   stats::Tier tier_of(const Object& object) const;
-  // The key of the variant or spelling that the last find() has selected; empty for the primary key.
+  // Returns the key of the Vary variant or URL spelling that the last find() selected; empty for the primary
+  // key.
   const std::string& variant() const { return variant_; }
   std::string_view key() const {
     return variant_.empty() ? std::string_view(request_state_.key.text) : variant_;
   }
 
-  // Returns true if a cold tier that was not asked yet may have the response.
+  // Returns true if a cold tier that has not been queried yet may have the response.
   bool wants_cold_lookup(const CacheLookupResult& miss);
   // Returns true if the request must wait; it is then resumed at `next`. Call find() again afterwards.
   bool start_cold_lookup(Step next);
   bool is_waiting() const { return own_lookup_ != nullptr || shared_lookup_.is_subscribed(); }
-  // Allows every cold tier to be asked once more.
+  // Allows every cold tier to be queried once more.
   void allow_cold_lookups() { tried_ = 0; }
   // Releases the objects that cold tiers have returned.
   void release_objects() { cold_objects_.clear(); }
 
-  // A request restarts its lookup a limited number of times, and then fetches for itself alone.
+  // A request restarts its lookup a limited number of times; after that it fetches without collapsing.
   bool may_restart() const { return restarts_ < kMaxRestarts; }
   void count_restart() { ++restarts_; }
   void forbid_restarts() { restarts_ = kMaxRestarts; }
@@ -66,14 +67,16 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
   const RequestState& request_state_;
   StepRunner& runner_;
   std::string variant_;
-  std::vector<Ref<const Object>> cold_objects_;  // RAM need not have them
+  // Objects returned by the cold tiers, which RAM may not have admitted.
+  std::vector<Ref<const Object>> cold_objects_;
   unsigned restarts_ = 0;
-  unsigned tried_ = 0;  // one bit for each kind of key
+  unsigned tried_ = 0;  // bit set of the key kinds already looked up in the cold tiers
   std::string cold_key_;
   std::uint64_t cold_hash_ = 0;
   Step resume_step_ = Step::kWait;
-  ColdTierLookup* own_lookup_ = nullptr;  // started by this request; owned by the loop's pool
-  FillSubscription shared_lookup_;        // started by another request
+  // The cold-tier lookup that this request started; owned by the event loop's pool.
+  ColdTierLookup* own_lookup_ = nullptr;
+  FillSubscription shared_lookup_;  // subscription to a cold-tier lookup that another request started
 };
 
 }  // namespace meridian::edge

@@ -29,7 +29,8 @@ ResponseSender::Head head_of_fill(const FillHead& fill, bool is_leader) {
   ResponseSender::Head head;
   head.status = fill.status;
   head.phrase = fill.phrase;
-  // Followers do not get the fields that are meant for the leader alone (private="x", Set-Cookie).
+  // Followers do not get the headers meant only for the request that started the fetch (private="x",
+  // Set-Cookie).
   head.block = is_leader || fill.stored_block.empty() ? fill.block : fill.stored_block;
   head.response_time_s = fill.meta.response_time_s;
   head.age_s = fill.meta.initial_age_s;
@@ -65,7 +66,7 @@ CacheTransaction::CacheTransaction(LoopContext& context, const RequestState& req
       delivery_(context, request_state, response, fill_, slices_, remainder_, outcome, runner),
       encoding_(context, request_state, caller, response, delivery_, fill_, outcome, runner) {}
 
-// --- the lookup
+// --- Cache lookup
 
 Step CacheTransaction::look_up() {
   CacheLookupResult found = lookup_.find();
@@ -107,7 +108,7 @@ Step CacheTransaction::on_miss() {
                                  "no response is stored, and the request said only-if-cached"});
 }
 
-// A stored 206 answers only a single range that lies within it, and only without validation.
+// A cached 206 serves only a single range that lies within it, and only if it needs no revalidation.
 Step CacheTransaction::look_up_partial() {
   CacheLookupResult part = lookup_.find_partial_response();
   if (!part.object || !request_state_.may_use_cached(part.object->meta())) return on_miss();
@@ -142,7 +143,7 @@ Step CacheTransaction::check_freshness() {
                                  "the stored response is stale, and the request said only-if-cached"});
 }
 
-// --- changes of the stored response
+// --- Steps that replace the cached response
 
 Step CacheTransaction::use_revalidated_response() {
   stored_.object = forwarding_.take_revalidated();
@@ -169,14 +170,15 @@ Step CacheTransaction::discard_and_refetch() {
   return Step::kFetch;
 }
 
-// The transaction must not keep objects alive that a stalled client's source has released.
+// Releases all references, so that the transaction does not pin objects that the body source of a stalled
+// client has released.
 void CacheTransaction::release_cached_response() {
   stored_.object.reset();
   stored_.is_partial = false;
   lookup_.release_objects();
 }
 
-// --- the response
+// --- Sending the response
 
 void CacheTransaction::record_hit() {
   outcome_.record_hit(stored_.tier, stored_.reuse.action == http::ReuseDecision::Action::kFresh,
@@ -210,7 +212,8 @@ Step CacheTransaction::stream_from_fill() {
                                          fetched.is_cacheable);
   const ResponseSender::Head head = head_of_fill(fetched, fill_.is_leader());
   if (request_state_.site->compresses) return encoding_.set_fill_source(head);
-  // The leader learns of the head before the first byte of the body, which will wake it.
+  // The leader is notified of the head before any body byte exists, so it can wait: the first byte will wake
+  // it.
   const bool has_no_bytes =
       fill_.is_leader() && fill.view().body == BodyState::kStreaming && fill.body().size() == 0;
   fill_step_ = Step::kBody;
@@ -221,7 +224,8 @@ Step CacheTransaction::stream_from_fill() {
 Step CacheTransaction::encode() {
   fill_step_ = Step::kEncode;
   const Step next = encoding_.run();
-  // Another edge would mistake the wait for an encoded variant for silence, and ask elsewhere.
+  // Send heartbeats while waiting for an encoded variant; otherwise a requesting edge would time out and try
+  // elsewhere.
   if (next == Step::kWait && !fill_.is_subscribed()) peer_service_.start_heartbeats();
   return next;
 }

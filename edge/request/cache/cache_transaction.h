@@ -15,8 +15,8 @@
 
 namespace meridian::edge {
 
-// The steps of a request from the lookup to the end of the response. This class alone changes the stored
-// response that the request considers; its parts see that response and the request's facts as const.
+// Runs the steps of a request from the cache lookup to the end of the response. Only this class changes the
+// request's candidate cached response; its components have const access to that response and to RequestFacts.
 class CacheTransaction final : private FillReader {
  public:
   CacheTransaction(LoopContext& context, const RequestState& request_state, RequestSender& caller,
@@ -71,10 +71,11 @@ class CacheTransaction final : private FillReader {
   StepRunner& runner_;
 
   StoredResponse stored_;
-  bool was_purged_ = false;  // a lookup has removed a response that a hard purge matches
-  // The request reads one fill at a time: first of the response, later perhaps of a slice or of the rest.
+  bool was_purged_ = false;  // true if a lookup has removed a hard-purged response
+  // The request reads one fill at a time: first the response's, later possibly that of a slice or of the
+  // body's remainder.
   FillSubscription fill_;
-  Step fill_step_ = Step::kWait;  // progress of that fill resumes the request here
+  Step fill_step_ = Step::kWait;  // the step at which progress of `fill_` resumes the request
 
   CacheLookup lookup_;
   RequestCollapser finder_;

@@ -14,8 +14,8 @@
 namespace meridian::edge {
 namespace {
 
-// A delta tells of the old copy too, so the client must have access to that. A signature for one URL says
-// nothing of another.
+// A delta leaks information about its dictionary, so the client must have access to that too. A signature for
+// one URL does not authorize another.
 bool has_access_to(std::string_view target, const RequestState& request_state) {
   const SiteAccessPolicy* const access = request_state.site->access.get();
   if (access == nullptr) return true;
@@ -51,7 +51,7 @@ bool DictionaryLookup::search(std::string_view target, std::function<void()> don
   const std::uint32_t generation = context_.fills().generation(primary_hash);
   ColdTierLookup& recall = context_.acquire_cold_lookup();
   if (context_.cold_lookups().join_or_begin(hash, generation, context_.fill_dispatcher(), &recall)) {
-    // Another request reads it now. This one does without.
+    // Another request is already reading the object from a cold tier. Proceed without a dictionary.
     context_.release_cold_lookup(recall);
     return true;
   }
@@ -60,7 +60,8 @@ bool DictionaryLookup::search(std::string_view target, std::function<void()> don
   return false;
 }
 
-// As for a request that accepts no compression and offers no dictionary: hot copies vary by both.
+// Looks up as a request without Accept-Encoding and Available-Dictionary, because hot copies vary by both
+// headers.
 void DictionaryLookup::search_ram() {
   http::FieldList fields = request_state_.head().fields;
   fields.remove(http::FieldId::kAcceptEncoding);
@@ -76,7 +77,7 @@ void DictionaryLookup::accept_if_usable(Ref<const Object> object) {
       original_body_size(*object) > request_state_.edge_config().compression.max_body_bytes)
     return;
   if (context_.store().check_purges(*object).status == PurgeStatus::kHardPurged) return;
-  // A body that lies on SSD in chunks comes to RAM for the clients that follow.
+  // A body stored in chunks on SSD cannot be used now; promote it to RAM for later clients.
   if (object->detached_body() != nullptr) return context_.store().record_detached_hit(object);
   found_ = std::move(object);
 }
@@ -87,7 +88,7 @@ void DictionaryLookup::on_cold_lookup_done(Ref<const Object> object) {
   if (found_ || !fetch_from_owner()) schedule_done();
 }
 
-// Returns whether an answer will come.
+// Returns true if a fetch from the key's owner has started.
 bool DictionaryLookup::fetch_from_owner() {
   const RegionRing* const region =
       request_state_.view->peers ? request_state_.view->peers->table().own_ring() : nullptr;
@@ -104,7 +105,8 @@ bool DictionaryLookup::fetch_from_owner() {
   return fetch_->start(wanted, owner, PeerPrefetch::Keys::kAny) == PeerPrefetch::Outcome::kStarted;
 }
 
-// Not inside the call of whoever has answered.
+// Defers `done` to the end of the event loop iteration, so that it does not run inside the responder's
+// callback.
 void DictionaryLookup::schedule_done() {
   context_.loop().at_end_of_iteration([this, here = std::weak_ptr<bool>(alive_)] {
     if (!here.expired()) std::exchange(done_, nullptr)();

@@ -13,9 +13,9 @@
 
 namespace meridian::edge {
 
-// Finds the stored response that a client offers as the dictionary of a delta: in RAM, in a cold tier, or at
-// the edge of this region that owns it. Never asks the origin. The response may be stale, but not purged.
-// The caller compares its digest. Destroying this ends the search.
+// Finds the cached response that a client offers as the compression dictionary for a delta: in RAM, in a cold
+// tier, or on the edge of this region that owns it. Never contacts the origin. The response may be stale, but
+// not hard-purged. The caller must compare its digest. Destroying this object cancels the search.
 class DictionaryLookup final : private ColdLookupRequester {
  public:
   DictionaryLookup(LoopContext& context, const RequestState& request_state)
@@ -24,10 +24,10 @@ class DictionaryLookup final : private ColdLookupRequester {
   DictionaryLookup(const DictionaryLookup&) = delete;
   DictionaryLookup& operator=(const DictionaryLookup&) = delete;
 
-  // Once. `target`: path and query. Returns true if the search is over; else `done` follows, later, and may
-  // destroy this.
+  // Starts the search for `target` (path and query); call at most once. Returns true if the search has
+  // already finished. Otherwise `done` is called later and may destroy this object.
   bool search(std::string_view target, std::function<void()> done);
-  // The old copy, with its whole body in memory. Empty: there is none.
+  // Returns the dictionary response, with its whole body in memory, or an empty Ref if none was found.
   const Ref<const Object>& found() const { return found_; }
 
  private:
@@ -44,7 +44,8 @@ class DictionaryLookup final : private ColdLookupRequester {
   std::function<void()> done_;
   http::TargetKey key_;
   std::string variant_;
-  ColdTierLookup* cold_lookup_ = nullptr;  // of its loop's pool; set while it runs
+  // non-null while a cold-tier lookup runs; owned by the event loop's pool.
+  ColdTierLookup* cold_lookup_ = nullptr;
   std::unique_ptr<PeerPrefetch> fetch_;
   Ref<const Object> found_;
 };

@@ -10,16 +10,16 @@
 
 namespace meridian::edge {
 
-// The single range that a request wants, as a stored part (206) holds it.
+// The single range that a request wants, located within a cached partial response (206).
 struct CachedRangeMatch {
-  http::FieldList fields;  // of the part; views of the object
+  http::FieldList fields;  // headers of the partial response; they point into the cached object
   std::uint64_t length = 0;
   http::ByteRange held;
   http::ByteRange wanted;
-  bool is_not_modified = false;  // the client has it already: 304
+  bool is_not_modified = false;  // true if the client already has this version and gets a 304
 };
 
-// Empty: the part does not hold all that is wanted, or the request's conditions ask for something else.
+// Returns nullopt if the cached part does not cover the requested range, or If-Range does not match.
 std::optional<CachedRangeMatch> match_cached_range(const RequestState& facts, const Object& part,
                                                    std::int64_t now_s);
 

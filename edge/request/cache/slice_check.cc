@@ -70,7 +70,7 @@ Step FirstSliceCheck::await_first_slice() {
     Error error = fill_.fill().error();
     fill_.leave();
     if (error.code == ErrorCode::kCancelled && lookup_.may_restart()) return Step::kRestart;
-    // A fetch of the client's own request gets the origin's explanation.
+    // Refetch with the client's own request, so that the client gets the origin's actual response.
     if (error.code == ErrorCode::kCancelled || error.code == ErrorCode::kNotFound) return Step::kDiscard;
     const int status = http_status_for_error(error);
     return rejection_.reject(status, std::move(error));

@@ -13,8 +13,8 @@
 
 namespace meridian::edge {
 
-// Before the head of a partly stored response is sent, makes sure that the first wanted slice is stored or
-// that the origin still has the representation which the head describes.
+// Before the head of a partly cached response is sent, ensures that the first requested slice is cached or
+// that the origin still has the representation that the head describes.
 class FirstSliceCheck {
  public:
   FirstSliceCheck(LoopContext& context, const RequestState& request_state, const RequestSender& caller,
@@ -31,9 +31,9 @@ class FirstSliceCheck {
         outcome_(outcome),
         rejection_(refusal) {}
 
-  // Step::kSlices
+  // Implements Step::kSlices.
   Step start(const Ref<const Object>& object);
-  // Step::kAwaitSlice
+  // Implements Step::kAwaitSlice.
   Step await_first_slice();
   void reset() { has_counted_ = false; }
 
@@ -49,7 +49,7 @@ class FirstSliceCheck {
   CacheOutcome& outcome_;
   Rejection& rejection_;
   bool has_counted_ = false;
-  std::string detail_;  // viewed by the outcome
+  std::string detail_;  // backing storage for the Cache-Status detail in the outcome
 };
 
 }  // namespace meridian::edge

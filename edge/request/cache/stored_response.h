@@ -8,13 +8,13 @@
 
 namespace meridian::edge {
 
-// A response that a lookup has found: the candidate for delivery or validation.
+// A cached response that a lookup has found: the candidate for delivery or revalidation.
 struct StoredResponse {
-  Ref<const Object> object;           // empty on a miss
-  PurgeCheckResult purge_check = {};  // the effect of purges
-  http::ReuseDecision reuse = {};     // set by the freshness check
+  Ref<const Object> object;           // empty on a cache miss
+  PurgeCheckResult purge_check = {};  // result of checking the object against purges
+  http::ReuseDecision reuse = {};     // result of the freshness check
   stats::Tier tier = stats::Tier::kRam;
-  bool is_partial = false;  // slices of the body may be missing
+  bool is_partial = false;  // true if slices of the body may be missing
 
   explicit operator bool() const { return static_cast<bool>(object); }
   bool allows_stale_if_error() const { return object && reuse.stale_if_error; }

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kMaxIdBytes = 128;
 
-// What can stand in a request's id.
+// Returns true if `text` is acceptable as a request ID.
 bool is_request_id(std::string_view text) { return text.size() <= kMaxIdBytes && http::is_token(text); }
 
 }  // namespace
@@ -63,7 +63,7 @@ bool RequestSender::is_trusted() const {
   return peer_edge_ || trusted_networks().contains_address(request_state_.exchange->peer());
 }
 
-// A listener on one address goes before one on all: so does the kernel.
+// Prefers a listener on the specific address to a wildcard listener, as the kernel does.
 const config::ListenConfig* RequestSender::listener() const {
   const SocketAddress& local = request_state_.exchange->local();
   const config::ListenConfig* wildcard = nullptr;
@@ -80,7 +80,7 @@ TrustedNetworks RequestSender::trusted_networks() const {
   if (request_state_.site != nullptr && !request_state_.site->config.forwarding.trusted_proxies.empty())
     trusted.lists[0] = &request_state_.site->config.forwarding.trusted_proxies;
   const std::vector<config::ListenConfig>& listeners = request_state_.edge_config().listen;
-  // Most edges trust no proxy, and no address has to be compared.
+  // Fast path: most edges trust no proxy, so no address has to be compared.
   if (trusted.lists[0] == nullptr &&
       std::all_of(listeners.begin(), listeners.end(),
                   [](const config::ListenConfig& listen) { return listen.trusted_proxies.empty(); }))
@@ -113,7 +113,7 @@ void RequestSender::add_proxy_info(ClientRequest& request) const {
   request.proxied_client = client.address.valid() ? client.address.ip() : "unknown";
 }
 
-// By the connection, or by the word of a proxy that is trusted.
+// Uses X-Forwarded-Proto from a trusted proxy, and otherwise the connection's TLS state.
 std::string_view RequestSender::scheme() const {
   if (peer_edge_ && !peer_edge_->scheme.empty()) return peer_edge_->scheme;
   const http::FieldList& fields = request_state_.head().fields;
@@ -125,7 +125,7 @@ std::string_view RequestSender::scheme() const {
   return request_state_.exchange->tls() != nullptr ? "https" : "http";
 }
 
-// An HTTP/1.0 request may come without Host: then it is for the address that it came to.
+// An HTTP/1.0 request may lack Host; the local address of its connection is then used.
 std::string_view RequestSender::authority() {
   if (!request_state_.head().authority.empty()) return request_state_.head().authority;
   if (default_authority_.empty()) default_authority_ = request_state_.exchange->local().to_string();
@@ -164,7 +164,7 @@ Trace& RequestSender::begin_trace(bool is_drawn) {
 
 http::ReusePolicy RequestSender::reuse_policy() const {
   const config::CachePolicyConfig& cache = request_state_.cache_config();
-  // Of another edge's request nothing is the client's that this site would not listen to.
+  // Always honour a peer edge's directives: it has removed any client directives that this site ignores.
   return {cache.honour_client || peer_edge_, cache.stale_if_error_s, cache.stale_while_revalidate_s};
 }
 

@@ -22,44 +22,47 @@ class RequestSender {
   RequestSender(LoopContext& context, const RequestState& request_state)
       : context_(context), request_state_(request_state) {}
 
-  // The other edge that asks; nullptr: a client does.
+  // Returns the requesting edge's Meridian-Hop data, or nullptr if the request comes from a client.
   const wire::PeerRequestHeader* peer_edge() const { return peer_edge_ ? &*peer_edge_ : nullptr; }
-  // Whether that edge asks because it cannot reach the origin.
+  // Returns true if another edge sent the request because it cannot reach the origin.
   bool is_relayed() const { return peer_edge_ && peer_edge_->relay != wire::PeerRelayMode::kNone; }
   void set_peer_edge(wire::PeerRequestHeader edge);
 
-  // The client's address: its connection's, or the one that trusted proxies in front of this CDN report. Not
-  // valid if the address is unknown; no network contains such an address.
+  // Returns the client's address: that of its connection, or the one that trusted proxies in front of this
+  // CDN report. The result is invalid if the address is unknown, and then matches no network.
   SocketAddress client() const;
-  // For logs only: falls back to the proxy's address if the client's is unknown.
+  // Returns the client's address as text, for logs only. Falls back to the proxy's address if the client's is
+  // unknown.
   std::string client_address() const;
-  // The location of that client.
+  // Returns the client's geographic location.
   const geo::Place& client_location() const { return context_.client_locations().find(client()); }
-  // The address that connected to this CDN (to this edge, or to the edge that asks). This may be the client's
-  // proxy.
+  // Returns the address that connected to this CDN: to this edge, or to the requesting edge. It may be the
+  // client's proxy.
   std::string direct_client() const;
-  // Whether that address is a trusted proxy, which may name its client.
+  // Returns true if the sender is another edge or a trusted proxy, which may report its client's address.
   bool is_trusted() const;
-  // "http" or "https": how the client came.
+  // Returns the scheme that the client used: "http" or "https".
   std::string_view scheme() const;
   std::string_view authority();
-  // The request's id; empty: it has none yet.
+  // Returns the request ID, or an empty string if none has been assigned yet.
   const std::string& request_id() const { return request_id_; }
-  // Makes the id when it is first asked for, or takes it from a trusted client.
+  // Returns the request ID. On the first call, generates it or adopts the ID from a trusted sender.
   const std::string& ensure_request_id();
 
-  // The request's part of a trace; nullptr: it has none yet.
+  // Returns the request's trace, or nullptr if none has been started.
   const Trace* trace() const { return trace_.get(); }
   Trace* trace() { return trace_.get(); }
-  // Begins the trace if there is a tracer. For `is_drawn`, see the tracer.
+  // Starts the request's trace; requires a tracer. `is_drawn` is true if random sampling selected the
+  // request.
   Trace& begin_trace(bool is_drawn);
-  // Whether the request names its trace and comes from a trusted sender: another edge that traces, or a
-  // trusted proxy. Untrusted clients cannot decide what is traced.
+  // Returns true if the request has a traceparent header from a trusted sender: another edge that traces, or
+  // a trusted proxy. Untrusted clients cannot decide what is traced.
   bool has_trusted_traceparent() const;
 
-  // How far the request's own directives on stored responses count.
+  // Returns the policy for serving cached responses, including whether the request's cache directives are
+  // honoured.
   http::ReusePolicy reuse_policy() const;
-  // The description of the request that its fetch gets.
+  // Builds the description of the client's request that is passed to a fetch.
   ClientRequest make_client_request();
   void reset();
 
@@ -73,7 +76,7 @@ class RequestSender {
   const RequestState& request_state_;
   std::optional<wire::PeerRequestHeader> peer_edge_;
   std::string request_id_;
-  std::string default_authority_;  // of a request without Host
+  std::string default_authority_;  // the local address, used as the authority of a request without Host
   std::shared_ptr<Trace> trace_;
 };
 

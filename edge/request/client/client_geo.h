@@ -6,9 +6,9 @@
 
 namespace meridian::edge {
 
-// The value of Client-Geo, a structured field (RFC 8941), by which an origin learns where the client is; "":
-// nothing is known. `is_for_others`: the response may go to other clients. Then the value has only what many
-// of them share, so that `Vary: Client-Geo` makes a variant for each country and not for each town.
+// Returns the value of Client-Geo, a structured field (RFC 8941) that gives the origin the client's location,
+// or "" if nothing is known. `is_for_others` is true if the response may be shared. The value is then coarse,
+// so that `Vary: Client-Geo` creates one variant per country and not per town.
 std::string client_geo_header_value(const geo::Place& place, bool is_for_others);
 
 }  // namespace meridian::edge

@@ -53,7 +53,8 @@ SocketAddress parse_forwarded_element(std::string_view element) {
   return count == 1 ? parse_hop(node) : SocketAddress();
 }
 
-// Only a trusted hop may name the hop before it.
+// Walks the hop list backwards and returns the first untrusted address, because only a trusted proxy may
+// vouch for the hop before it.
 SocketAddress first_untrusted_hop(std::string_view hops, SocketAddress (*parse)(std::string_view),
                                   const TrustedNetworks& trusted) {
   SocketAddress client;

@@ -12,8 +12,9 @@ namespace meridian::edge {
 
 // The trusted proxies for one request: those of its listener and those of its site.
 struct TrustedNetworks {
-  std::array<const std::vector<Cidr>*, 2> lists = {};  // nullptr: none
-  std::string_view address_header = {};                // `client_address_header`; empty for X-Forwarded-For
+  // The site's and the listener's trusted networks; nullptr if not set.
+  std::array<const std::vector<Cidr>*, 2> lists = {};
+  std::string_view address_header = {};  // `client_address_header`; empty for X-Forwarded-For
 
   bool contains_address(const SocketAddress& address) const {
     return (lists[0] != nullptr || lists[1] != nullptr) && is_listed(address);
@@ -24,7 +25,7 @@ struct TrustedNetworks {
 };
 
 struct ProxiedClient {
-  SocketAddress address = {};  // not valid if the address is unknown
+  SocketAddress address = {};  // invalid if the address is unknown
   // The header from which the address was read, or because of which it is unknown. Empty if the proxy sent
   // the request on its own behalf.
   std::string_view header = {};

@@ -15,7 +15,7 @@ namespace {
 
 constexpr int kEarlyHintsStatus = 103;
 
-// One machine has many addresses of an IPv6 network.
+// Hashes an IPv6 client by its /64, because one machine has many addresses in that network.
 std::uint64_t visitor_hash(const SocketAddress& client) {
   if (!client.valid()) return 0;
   return hash_bytes(Cidr::containing(client, client.family() == AF_INET ? 32 : 64).base_address().ip());
@@ -28,22 +28,24 @@ bool EarlyHintsSender::is_navigation() const {
   return mode != nullptr && mode->value == "navigate";
 }
 
-// Browsers act on hints for nothing else, and only browsers are sure to wait for the final response.
+// Browsers act on hints only for HTTP/2 navigations, and only browsers are certain to wait for the final
+// response.
 bool EarlyHintsSender::is_eligible_client(config::EarlyHintsAudience clients) const {
   if (clients != config::EarlyHintsAudience::kBrowsers) return clients == config::EarlyHintsAudience::kAll;
   return request_state_.head().version == http::Version::kHttp2 && is_navigation();
 }
 
-// Of another edge's request, that edge makes the hints.
+// Excludes peer requests, because the requesting edge sends its own hints.
 bool EarlyHintsSender::is_page_request() const {
   return request_state_.head().method == http::Method::kGet && caller_.peer_edge() == nullptr &&
          !request_state_.exchange->has_request_body() && request_state_.bypass != http::MissReason::kUpgrade;
 }
 
-// The target counts as the client wrote it: a parameter that the key leaves out may select personal links.
+// Uses the target exactly as the client sent it: a query parameter that the cache key omits may select
+// personal links.
 bool EarlyHintsSender::set_page_id(EarlyHintsLearner::PageVisit& to) {
   const std::string_view target = request_state_.head().path;
-  // A request that bypasses the cache has no key.
+  // Build the key here, because a request that bypasses the cache has none.
   http::TargetKey key;
   if (!target.starts_with('/') ||
       http::make_cache_key(caller_.scheme(), caller_.authority(), target,
@@ -64,7 +66,8 @@ std::optional<EarlyHintsLearner::PageVisit> EarlyHintsSender::make_page_visit() 
   EarlyHintsLearner::PageVisit visit;
   if (!set_page_id(visit)) return std::nullopt;
   visit.visitor = visitor_hash(caller_.client());
-  // A request that bypasses the cache takes all its cookies to the origin, also those that the cache ignores.
+  // A request that bypasses the cache sends all its cookies to the origin, including those that the cache
+  // ignores.
   const http::FieldList& fields = request_state_.head().fields;
   const bool is_known = request_state_.bypasses_cache() ? http::may_be_personal(fields, {})
                                                         : request_state_.may_be_user_specific();
@@ -77,7 +80,8 @@ std::optional<EarlyHintsLearner::PageVisit> EarlyHintsSender::make_page_visit() 
   return visit;
 }
 
-// The site's own Link takes the place of the origin's, here as in the response.
+// A Link header in the site's `response_headers` replaces the origin's links, as it does in the final
+// response.
 void EarlyHintsSender::append_learned_links(std::string& block) {
   for (const config::HeaderValue& edit : request_state_.site->config.response_headers) {
     if (!http::equals_ignoring_case(edit.name, "Link")) continue;
@@ -109,14 +113,15 @@ void EarlyHintsSender::forward_interim_response(const http::ResponseHead& interi
   std::string block;
   {
     http::FieldWriter to(block, http::serialized_size(interim.fields));
-    // An interim response has no length (RFC 9110 section 8.6); clients of HTTP/2 reset the stream for one.
+    // An interim response must not have Content-Length (RFC 9110 section 8.6); HTTP/2 clients reset the
+    // stream if it does.
     const auto is_hidden = [this](const http::Field& field) {
       return field.id == http::FieldId::kContentLength ||
              request_state_.site_state().hidden_fields.has(field);
     };
     http::write_end_to_end_fields(interim.fields, is_hidden, to);
   }
-  // The edge that the client has asked decides.
+  // Only the client's edge decides whether a 103 is forwarded; peer requests always get it.
   if (interim.status == kEarlyHintsStatus && caller_.peer_edge() == nullptr) {
     const config::SiteConfig& site = request_state_.site->config;
     if (!is_eligible_client(site.early_hints.pass)) return;

@@ -12,8 +12,8 @@
 
 namespace meridian::edge {
 
-// The interim responses that a request gets while it waits for the origin: the origin's own, and a 103 Early
-// Hints (RFC 8297) that the edge makes from the links of earlier responses.
+// Sends the interim responses that a request gets while it waits for the origin: the origin's own, and a 103
+// Early Hints (RFC 8297) that the edge builds from the links of earlier responses.
 class EarlyHintsSender {
  public:
   EarlyHintsSender(LoopContext& context, const RequestState& request_state, RequestSender& caller,
@@ -23,7 +23,8 @@ class EarlyHintsSender {
   // Sends the edge's own 103, if there are hints for this request. Call it after access is granted.
   void send_learned_hints();
   void forward_interim_response(const http::ResponseHead& interim);
-  // Returns nullopt if no hints can be learned from the response to this request.
+  // Returns the page and visitor for learning Early Hints, or nullopt if none can be learned from this
+  // request's response.
   std::optional<EarlyHintsLearner::PageVisit> make_page_visit();
   void reset() { has_checked_hints_ = false; }
 
@@ -38,7 +39,8 @@ class EarlyHintsSender {
   const RequestState& request_state_;
   RequestSender& caller_;
   const RequestOutcome& outcome_;
-  bool has_checked_hints_ = false;  // a request may ask the origin more than once
+  // True once hints were looked up; a request may go to the origin more than once.
+  bool has_checked_hints_ = false;
 };
 
 }  // namespace meridian::edge

@@ -28,8 +28,8 @@ std::string RequestCollapser::make_collapse_key() const {
   return key;
 }
 
-// A request with credentials or cookies waits only for kinds of URL that were shareable before. A script that
-// asks for data or events is often a poll, which is answered when something happens.
+// A request with credentials or cookies waits only for groups of URLs that were shareable before. Requests
+// for JSON or event streams are often long polls, so they do not wait either.
 bool RequestCollapser::expects_shareable_response() const {
   if (stored_) return true;
   const CacheabilityPredictor::ClientType requester = request_state_.requester_kind();
@@ -88,13 +88,13 @@ std::shared_ptr<Fill> RequestCollapser::join_or_create_remainder_fill(std::strin
       });
 }
 
-// The fill records the last applied purge before the origin is asked.
+// The fill records the last applied purge before the origin is contacted.
 std::shared_ptr<Fill> RequestCollapser::create_fill(std::string key) {
   return std::make_shared<Fill>(std::move(key), context_.fill_dispatcher(), context_.purges().applied_seq());
 }
 
 // Returns true if a purge after the fill's start matches its response, or may match because the tags are not
-// known yet. Such a fill answers only the requests that came before the purge.
+// known yet. Such a fill serves only the requests that predate the purge.
 bool RequestCollapser::was_purged_meanwhile(const Fill& fill) const {
   const PurgeIndex& purges = context_.purges();
   const std::uint64_t began = fill.start_purge_seq();
@@ -127,7 +127,7 @@ std::shared_ptr<Fill> RequestCollapser::find_full_body_fill() {
 }
 
 // A single range of a body of known length is worth waiting for if it starts at most `range_ahead` after the
-// received bytes. A response other than 200 answers any range.
+// received bytes. A response other than 200 serves any range.
 bool RequestCollapser::serves_range(const Fill& fill) const {
   const FillHead& fill_head = fill.head();
   if (fill_head.status != 200) return true;
@@ -159,8 +159,8 @@ FetchPlan RequestCollapser::make_fetch_plan() const {
   return plan;
 }
 
-// The validation of a sliced body asks for no more of a new version than the client does. A conditional
-// request needs the whole new version to evaluate its conditions.
+// Revalidating a sliced body requests only the client's range of a new version. A conditional request needs
+// the whole new version to evaluate its conditions.
 bool RequestCollapser::revalidates_with_range() const {
   return stored_ && stored_.is_partial && request_state_.wants_range() &&
          !request_state_.head().fields.present_ids().intersects(http::kConditionalFields);

@@ -21,26 +21,26 @@ class RequestCollapser {
                    const CacheLookup& lookup, const StoredResponse& stored)
       : context_(context), request_state_(request_state), caller_(caller), lookup_(lookup), stored_(stored) {}
 
-  // Returns true if the request asks for a range of a response of which nothing is stored.
+  // Returns true for a range request that has no cached response.
   bool is_uncached_range_request() const { return !stored_ && request_state_.wants_range(); }
-  // Returns the key under which requests find the fill that answers this one.
+  // Returns the collapse key: the key under which requests find the fill that serves this request.
   std::string make_collapse_key() const;
   // Returns true if the response is probably shareable. Then this request may wait for the head of another
   // request's fetch, and others may wait for its own.
   bool expects_shareable_response() const;
-  // Returns true if the app is known to give each visitor a personal response. Then no other edge has it, and
-  // only the app can confirm the browser's copy.
+  // Returns true if the origin is known to send each visitor a personal response. Then no other edge has it
+  // cached, and only the origin can revalidate the browser's copy.
   bool expects_private_response() const;
   // Returns the running fill with this key, or a new one. For a new one `joined` is false, and the caller
   // must start its fetch.
   std::shared_ptr<Fill> join_or_create_fill(const std::string& key, bool expects_shared, bool& joined);
-  // The same for the rest of a response, which dropped readers share. `name` identifies the body and the
-  // fetch's first byte. This reader begins at byte `from` of the fill.
+  // Like join_or_make(), for the remainder of a response, which dropped slow readers share. `name` identifies
+  // the body and the fetch's first byte. This reader starts at byte `from` of the fill.
   std::shared_ptr<Fill> join_or_create_remainder_fill(std::string_view name, std::uint64_t from,
                                                       bool& joined);
   // Returns a new fill that no other request can find.
   std::shared_ptr<Fill> create_unshared_fill() { return create_fill(std::string()); }
-  // Returns the running fill that answers this request, or nullptr.
+  // Returns the running fill that can serve this request, or nullptr.
   std::shared_ptr<Fill> find_shared_fill();
   // Returns a running fill of the whole response that will soon reach this request's range, or nullptr.
   std::shared_ptr<Fill> find_full_body_fill();
@@ -51,19 +51,19 @@ class RequestCollapser {
   // Returns true if waiting for this request's range is better than fetching it.
   bool serves_range(const Fill& fill) const;
 
-  // Returns the part of a fetch's plan that follows from this request's key.
+  // Returns a fetch plan with the fields that follow from this request's cache key.
   FetchPlan make_fetch_plan() const;
-  // Returns true if a validation includes the client's Range.
+  // Returns true if a revalidation should include the client's Range header.
   bool revalidates_with_range() const;
   // Creates the fetch that produces `fill`. It does nothing before OriginFetch::start().
   OriginFetch& make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill);
-  // Validates the stored response without having the client wait (stale-while-revalidate, RFC 5861 section
-  // 3), unless a fetch for it is running.
+  // Revalidates the cached response in the background (stale-while-revalidate, RFC 5861 section 3), unless a
+  // fetch for it is already running.
   void refresh_in_background();
 
-  // The response is known to be private, so this request's fetches go directly to the origin.
+  // Makes this request's fetches go directly to the origin. Called when the response is known to be private.
   void skip_peers() { skips_peers_ = true; }
-  // Returns the description of the request that its fetches get.
+  // Returns the description of the client's request that is passed to its fetches.
   ClientRequest client_request();
   void reset() { skips_peers_ = false; }
 

@@ -14,14 +14,15 @@
 namespace meridian::edge {
 namespace {
 
-// Returns true if the fill has a head that no shared cache may store.
+// Returns true if the fill has a response that no shared cache may store.
 bool has_private_head(const Fill& fill) {
   return fill.view().result == Fill::Result::kPrivate && !fill.object() && fill.head().status != 0 &&
          !fill.head().is_cacheable;
 }
 
-// An HTTP/2 WebSocket needs no new client connection, so no listener keeps it out of the reserved
-// descriptors. Half of the reserve stays for other requests.
+// Returns true if the origin's socket lies in the last half of the reserved file descriptors, which must stay
+// free for other requests. An HTTP/2 WebSocket needs no new client connection, so no listener enforces the
+// reserve for it.
 bool is_deep_in_reserve(const Stream& origin, double reserve_share) {
   return origin.fd() >= (descriptor_limit() - kDescriptorsForOperators) * (1 - reserve_share / 2);
 }
@@ -40,8 +41,8 @@ bool selects_variant(const RequestState& request_state, const FillHead& head) {
   return variant == head.variant;
 }
 
-// Returns true if the stored response may answer while the origin is only slow. A response that must be
-// validated each time, by the client's wish or by its lifetime, is worth the wait.
+// Returns true if the stale response may be served while the origin is merely slow. A response that must be
+// revalidated on every use, because of the request's directives or a zero lifetime, is not served that way.
 bool may_use_stale_when_slow(const RequestState& request_state, const StoredResponse& stored) {
   if (!stored.allows_stale_if_error() || stored.is_partial || request_state.cache_config().stale_wait_ms == 0)
     return false;
@@ -73,7 +74,7 @@ void RequestForwarder::expect_private() {
   finder_.skip_peers();
 }
 
-// --- starting
+// --- Starting the fetch
 
 Step RequestForwarder::start() {
   if (request_state_.site->has_base_path && http::escapes_root(request_state_.head().path)) {
@@ -91,13 +92,13 @@ Step RequestForwarder::start() {
 // Returns true if the request may wait for another request's fetch, and others for its own.
 bool RequestForwarder::may_collapse() const {
   if (!request_state_.cache_config().collapse || is_hit_for_miss_ || !lookup_.may_restart()) return false;
-  // The answer to a request with credentials can rarely be shared.
+  // The response to a request with credentials can rarely be shared.
   const http::RequestHead& head = request_state_.head();
   if (head.method == http::Method::kHead || head.fields.has(http::FieldId::kAuthorization)) return false;
   if (request_state_.has_no_store()) return false;
   if (!stored_) return true;
-  // A validation that the client demands, or that each request needs (RFC 9111 section 5.2.2.4), cannot come
-  // from a fetch that began earlier.
+  // A revalidation that the client demands, or that every request needs (RFC 9111 section 5.2.2.4), cannot
+  // use a fetch that began earlier.
   const ObjectMeta& meta = stored_.object->meta();
   return stored_.reuse.reason != http::MissReason::kRequest && (meta.flags & http::kStoredNoCache) == 0 &&
          meta.lifetime_s != 0;
@@ -136,7 +137,7 @@ Step RequestForwarder::start_unshared_fetch(bool may_store) {
   return start_fetch_as_leader(finder_.create_unshared_fill(), false, may_store);
 }
 
-// Returns nullopt if the fetch is admitted. Another edge gets no stale copy, because it can ask elsewhere.
+// Returns nullopt if the fetch is admitted. A peer edge gets no stale copy, because it can try another edge.
 std::optional<Step> RequestForwarder::check_limits() {
   const bool has_stale =
       stored_.allows_stale_if_error() && !stored_.is_partial && caller_.peer_edge() == nullptr;
@@ -184,7 +185,7 @@ Step RequestForwarder::start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is
   return Step::kAwaitHead;
 }
 
-// --- the result
+// --- Handling the result
 
 Step RequestForwarder::await_head() {
   const Fill::Status view = fill_.view();
@@ -200,7 +201,7 @@ Step RequestForwarder::await_head() {
     Error error = fill.error();
     const bool is_cancelled = error.code == ErrorCode::kCancelled;
     if (!is_cancelled && stored_.allows_stale_if_error()) return serve_stale("origin-unreachable");
-    // The validation was inconclusive; see OriginFetch::take_not_modified().
+    // The revalidation was inconclusive; see OriginFetch::take_not_modified().
     if (is_cancelled && error.retryable && lookup_.may_restart()) return Step::kRestart;
     const int status = http_status_for_error(error);
     return rejection_.reject(status, std::move(error));
@@ -233,8 +234,8 @@ Step RequestForwarder::serve_stale(std::string_view reason, int origin_status) {
   return stored_.delivery_step();
 }
 
-// No head has arrived in time. The stale response answers while the fetch continues, or a follower fetches
-// for itself.
+// No response head has arrived in time. Either the stale response is served while the fetch continues, or a
+// follower starts its own fetch.
 Step RequestForwarder::on_timeout() {
   const config::CachePolicyConfig& cache = request_state_.cache_config();
   if (!may_use_stale_when_slow(request_state_, stored_) ||
@@ -291,7 +292,7 @@ std::optional<Step> RequestForwarder::accept_head() {
   return std::nullopt;
 }
 
-// --- the request body and upgrades
+// --- Request body and protocol upgrades
 
 void RequestForwarder::send_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) {
   if (fetch_ == nullptr) {
@@ -353,7 +354,7 @@ void RequestForwarder::on_upgraded(const http::ResponseHead& response, std::uniq
   runner_.resume(Step::kTunnel);
 }
 
-// --- the end
+// --- Completion
 
 void RequestForwarder::mark_fill_served() {
   fill_.fill().set_served();

@@ -22,14 +22,13 @@
 
 namespace meridian::edge {
 
-// Gets the head of a response from the origin, by a fetch of its own or a shared one, and forwards the
-// request body.
+// Obtains a response head from the origin, by its own fetch or a shared one, and forwards the request body.
 class RequestForwarder final : private FetchRequester {
  public:
   struct Dependencies {
     LoopContext& context;
     const RequestState& request_state;
-    const StoredResponse& stored;  // the response to validate, if any
+    const StoredResponse& stored;  // the cached response to revalidate, if any
     const CacheLookup& lookup;
     RequestSender& caller;
     LimitCheck& limits;
@@ -42,23 +41,25 @@ class RequestForwarder final : private FetchRequester {
   };
   explicit RequestForwarder(const Dependencies& deps);
 
-  // The lookup has found a hit-for-miss marker, so the request neither waits for others nor asks peers.
+  // Disables request collapsing and peer requests for this request. Called when the lookup finds a
+  // hit-for-miss marker.
   void expect_private();
-  // Step::kFetch
+  // Implements Step::kFetch.
   Step start();
-  // Step::kAwaitHead
+  // Implements Step::kAwaitHead.
   Step await_head();
-  // For Step::kStream. Returns nullopt if the fill's response is the answer, or else the next step.
+  // Part of Step::kStream. Returns nullopt if the fill's response can be sent to the client, and otherwise
+  // the next step.
   std::optional<Step> accept_head();
-  // For Step::kRevalidated. Returns the confirmed object and leaves the fill.
+  // Part of Step::kRevalidated. Returns the revalidated object and leaves the fill.
   Ref<const Object> take_revalidated();
 
   void send_request_body(std::string_view bytes, bool last, const http::FieldList& trailers);
   // The origin's side of a tunnel, after a 101.
   struct Upgrade {
     std::unique_ptr<Stream> origin;
-    SharedBytes early;  // bytes that followed the origin's head
-    std::string block;  // field lines of the response
+    SharedBytes early;  // bytes received after the origin's response head
+    std::string block;  // serialized headers of the 101 response
   };
   Upgrade take_upgrade() { return std::move(upgrade_); }
 
@@ -67,7 +68,7 @@ class RequestForwarder final : private FetchRequester {
     if (fill_.is_subscribed()) mark_fill_served();
   }
   void leave_fill();
-  // Call this when the exchange is over. The fetch continues if other requests need it.
+  // Call this when the client's exchange has ended. The fetch continues if other requests need it.
   void on_closed();
   void reset();
 
@@ -106,10 +107,12 @@ class RequestForwarder final : private FetchRequester {
   StepRunner& runner_;
   EarlyHintsSender hints_;
   Timer head_timer_;
-  OriginFetch* fetch_ = nullptr;  // owned by its loop; set while the request body may flow to it
+  // Owned by its event loop; non-null while the request body may be sent to it.
+  OriginFetch* fetch_ = nullptr;
   std::uint64_t request_body_bytes_ = 0;
-  bool is_hit_for_miss_ = false;    // the request does not wait for the fetches of others
-  bool fetches_own_range_ = false;  // although the whole body is being fetched
+  bool is_hit_for_miss_ = false;  // if true, the request does not wait for other requests' fetches
+  // True if the request fetches its range separately although the whole body is being fetched.
+  bool fetches_own_range_ = false;
   Upgrade upgrade_;
 };
 

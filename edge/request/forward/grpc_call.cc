@@ -5,15 +5,16 @@
 namespace meridian::edge {
 namespace {
 
-// Some clients say "no deadline" by a very long one. The edge does not watch those, and passes them on.
+// Some clients express "no deadline" as a very long one. The edge forwards such deadlines but does not
+// enforce them.
 constexpr std::int64_t kLongestDeadlineMs = std::int64_t{365} * 86'400'000;
 
 }  // namespace
 
 std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& facts) {
   if (!facts.site->config.grpc || !http::is_grpc_call(facts.head())) return std::nullopt;
-  // Longer than the stream to the origin may be silent, which sees both directions and so ends the call
-  // first.
+  // Allow a longer pause than the idle timeout of the origin stream, which sees both directions and so should
+  // end the call first.
   const std::int64_t idle_ms = facts.site->config.upstream.grpc_idle_timeout_ms;
   facts.exchange->set_body_timeout(idle_ms == 0 ? kLongestDeadlineMs : 2 * idle_ms);
   upstream::GrpcCall call;
@@ -44,7 +45,7 @@ std::string fail_grpc_call(int status, const Error& error, RequestOutcome& outco
   if (is_timeout && error.source == ErrorSource::kEdge)
     counters.add(stats::kLimits, stats::Limit::kGrpcIdleTimeout);
   const bool is_late = is_timeout && error.source == ErrorSource::kClient;
-  // Clients repeat a call that is UNAVAILABLE, which is not what a rate limit wants.
+  // Map 429 to RESOURCE_EXHAUSTED, because clients retry UNAVAILABLE, which would defeat the rate limit.
   const http::GrpcCode code = is_late         ? http::GrpcCode::kDeadlineExceeded
                               : status == 429 ? http::GrpcCode::kResourceExhausted
                                               : http::grpc_code_for_status(status);

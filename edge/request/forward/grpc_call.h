@@ -11,8 +11,8 @@
 #include "lib/http/grpc.h"
 #include "lib/stats/metrics.h"
 
-// A request that is a call of gRPC (http::is_grpc_call): how it goes to the origin, and how it ends. The
-// first end that is noted counts, for the access log and the metrics.
+// Support for gRPC calls (http::is_grpc_call): their upstream settings and their final status. Only the first
+// status that is recorded goes into the access log and the metrics.
 namespace meridian::edge {
 
 // Allows long pauses in the client's request body, and returns the call's settings for the fetch. Returns
@@ -21,10 +21,10 @@ namespace meridian::edge {
 std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& facts);
 
 void record_grpc_status(http::GrpcCode code, RequestOutcome& outcome, stats::ThreadCounters& counters);
-// By the status that the origin has sent, in the trailers or in the head.
+// Records the gRPC status that the origin sent in the trailers or the response head.
 void record_grpc_status(const FillHead& response, RequestOutcome& outcome, stats::ThreadCounters& counters);
-// The edge ends the call for a failure that HTTP would tell by `status`. Returns the field lines that tell
-// the client.
+// Ends a gRPC call because of a failure whose HTTP status would be `status`. Returns the gRPC status header
+// lines for the client.
 std::string fail_grpc_call(int status, const Error& error, RequestOutcome& outcome,
                            stats::ThreadCounters& counters);
 

@@ -18,7 +18,8 @@ std::optional<Ref<const Object>> RemainderFetcher::find_stored() {
   return std::nullopt;
 }
 
-// A request with credentials fetches alone. So does one of another edge, which could otherwise deadlock.
+// A request with credentials does not share its fetch. Neither does a peer request, which could otherwise
+// deadlock.
 bool RemainderFetcher::may_share_fetch() const {
   return request_state_.cache_config().collapse && !request_state_.has_no_store() &&
          caller_.peer_edge() == nullptr && !request_state_.head().fields.has(http::FieldId::kAuthorization);

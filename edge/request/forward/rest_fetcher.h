@@ -11,7 +11,7 @@
 
 namespace meridian::edge {
 
-// Repeats a request's lookup and fetch to get the rest of a body that has lost its source.
+// Repeats a request's lookup and fetch to get the remainder of a body whose source is no longer available.
 class RemainderFetcher final : public RemainderSupplier {
  public:
   RemainderFetcher(const RequestState& request_state, const RequestSender& caller, CacheLookup& lookup,

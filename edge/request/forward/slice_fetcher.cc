@@ -13,7 +13,7 @@ namespace meridian::edge {
 bool SliceFetcher::can_fetch(const Object& object) const {
   if (request_state_.cache_config().slice_bytes == 0 || object.meta().status != 200) return false;
   if ((object.meta().flags & http::kStoredHasValidator) == 0) return false;
-  // An object from before the SSD tier was open is fetched anew, so that it goes to the disk.
+  // An object cached before the SSD tier was opened is fetched again, so that it is written to disk.
   if (context_.store().belongs_on_ssd(object)) return false;
   return !strong_validator(StoredFields(object, context_.name()).get(), context_.now_s()).empty();
 }
@@ -45,7 +45,8 @@ bool SliceFetcher::may_share(const Object& object, const ByteSpan& slice) const 
 
 void SliceFetcher::subscribe(const Ref<const Object>& object, const ByteSpan& wanted) {
   subscribed_ = slice_grid(*object).slice_containing(wanted.begin);
-  // If nothing is stored, each request for one byte would otherwise cost the origin a whole slice.
+  // If the slice is not stored, fetch only the wanted bytes; otherwise each one-byte request would cost the
+  // origin a whole slice.
   if (!will_store(*object)) subscribed_ = {wanted.begin, std::min(subscribed_.end, wanted.end)};
   bool joined = false;
   const std::shared_ptr<Fill> fill = find_or_start(object, subscribed_, joined);

@@ -42,7 +42,7 @@ class SliceFetcher final : public SliceSupplier {
   RequestCollapser& finder_;
   FillSubscription& fill_;
   ByteSpan subscribed_;
-  std::uint64_t unshared_offset_ = UINT64_MAX;  // of the slice that is fetched for this request alone
+  std::uint64_t unshared_offset_ = UINT64_MAX;  // offset of the slice that is fetched for this request only
 };
 
 }  // namespace meridian::edge

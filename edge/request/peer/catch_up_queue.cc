@@ -16,8 +16,8 @@ PurgeWaitQueue::~PurgeWaitQueue() {
   *self_ = nullptr;
 }
 
-// Whoever applies looks at has_any_ after it has said so, and this is the other way round: one of the two
-// sees the other.
+// The purge writer stores the applied number and then reads `has_any_`; this function does the reverse. So at
+// least one side sees the other's store.
 void PurgeWaitQueue::wait(Request& request, std::uint64_t seq, std::int64_t max_ms) {
   waiting_.push_back({&request, seq, loop_.now_ms() + max_ms});
   has_waiters_.store(true, std::memory_order_seq_cst);
@@ -43,7 +43,7 @@ void PurgeWaitQueue::on_applied() {
 
 void PurgeWaitQueue::resume_due_requests() {
   const std::int64_t now_ms = loop_.now_ms();
-  // Before looking who is due, for the same reason as in wait().
+  // Set the flag before checking which requests are due, for the same reason as in wait().
   has_waiters_.store(true, std::memory_order_seq_cst);
   const auto first_due = std::stable_partition(waiting_.begin(), waiting_.end(), [&](const Waiter& each) {
     return each.seq > purges_.applied_seq() && each.until_ms > now_ms;
@@ -55,7 +55,7 @@ void PurgeWaitQueue::resume_due_requests() {
   } else {
     has_waiters_.store(false, std::memory_order_seq_cst);
   }
-  // Being told, a request may bring others to wait, or to leave.
+  // Resuming a request may add other requests to the queue or remove them.
   while (!due_.empty()) {
     Request& request = *due_.front().request;
     due_.pop_front();

@@ -12,8 +12,8 @@ namespace meridian::edge {
 
 class Request;
 
-// Requests of other edges that wait, for a short time, until this edge has applied a purge that the other
-// edge knows. Belongs to one worker; used on its loop, except for on_applied().
+// Holds peer requests that wait briefly until this edge has applied a purge that the requesting edge already
+// has. Belongs to one worker; used on its event loop, except for on_applied().
 class PurgeWaitQueue final : public PurgeIndex::Watcher {
  public:
   PurgeWaitQueue(EventLoop& loop, PurgeIndex& purges);
@@ -21,9 +21,10 @@ class PurgeWaitQueue final : public PurgeIndex::Watcher {
   PurgeWaitQueue(const PurgeWaitQueue&) = delete;
   PurgeWaitQueue& operator=(const PurgeWaitQueue&) = delete;
 
-  // The request is told by on_caught_up() when `seq` is applied, or when so much time has passed; not inside.
+  // Calls the request's on_caught_up() when purge `seq` has been applied or `most_ms` has passed, but never
+  // from inside this call.
   void wait(Request& request, std::uint64_t seq, std::int64_t max_ms);
-  // Takes out a request that is over.
+  // Removes a request that has ended.
   void remove_request(const Request& request);
 
  private:
@@ -37,8 +38,8 @@ class PurgeWaitQueue final : public PurgeIndex::Watcher {
 
   EventLoop& loop_;
   PurgeIndex& purges_;
-  std::deque<Waiter> waiting_;  // oldest first; all wait for the same time
-  std::deque<Waiter> due_;      // they are being told
+  std::deque<Waiter> waiting_;  // oldest first; all entries have the same timeout
+  std::deque<Waiter> due_;      // requests that are about to be resumed
   std::atomic<bool> has_waiters_{false};
   Timer timer_;
   // Expires with this object, so that posted work then does nothing.

@@ -9,13 +9,13 @@
 namespace meridian::edge {
 namespace {
 
-// So often is an edge told that its request is being worked on, in the time for which this edge may be
-// silent.
+// Number of heartbeats sent within the requesting edge's first-byte timeout.
 constexpr std::int64_t kHeartbeatsPerTimeout = 2;
 
 }  // namespace
 
-// Whoever has purged something may see that what he is served is younger. He is a client like any other.
+// A client that issued a purge may see whether its response is newer than the purge. It gets no other
+// privileges.
 bool PeerRequestService::has_valid_purge_verifier() const {
   const auto verifier =
       wire::parse_purge_verifier(request_state_.head().fields.value(http::FieldId::kMeridianHop));
@@ -30,7 +30,7 @@ bool PeerRequestService::admit() {
   if (!peers.is_authenticated_peer(*request_state_.exchange, context_.loop().wall_ms())) {
     counters.add(stats::kHopsRefused, stats::HopRefusal::kStranger);
     if (!PeerTable::has_verified_certificate(*request_state_.exchange)) return true;
-    // It was an edge, or will be one once this edge has heard of it.
+    // The certificate belongs to a former edge, or to a new one that this edge does not know yet.
     request_state_.exchange->close_after_response();
     rejection_.reject(403, {ErrorCode::kRefused, ErrorSource::kClient, false,
                             "this certificate does not belong to an edge"});
@@ -71,8 +71,8 @@ bool PeerRequestService::may_reach_origin() const {
                                         context_.loop().now_ms());
 }
 
-// This edge has to ask further on, or waits for a request that does: without a sign of life the edge that
-// waits would take it for dead.
+// Sends a 102 while this edge waits for its upstream; otherwise the requesting edge would consider this edge
+// dead.
 void PeerRequestService::send_heartbeat() {
   if (outcome_.has_response() || (heartbeat_timer_ && heartbeat_timer_->armed())) return;
   request_state_.exchange->send_informational(wire::kPeerProgressStatus, {});
@@ -88,10 +88,11 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
   const std::int64_t now_s = context_.now_s();
   wire::PeerResponseHeader fill;
   fill.fill_seq = meta.fill_seq;
-  // Who has purged knows the purge by its number in the log; edges count from when that log began.
+  // A purging client knows its purge by the number within the log, while edges add the log's era, so subtract
+  // the era.
   if (shows_fill_seq_ && context_.control() != nullptr)
     fill.fill_seq -= std::min(fill.fill_seq, context_.control()->status().era);
-  // What a soft purge has made stale has no lifetime left, and so it is never handed on as fresh.
+  // A soft-purged response has no lifetime left, so it is never passed on as fresh.
   const http::StoredFreshness times = stored_times(meta, judged, now_s);
   fill.age_s = static_cast<std::uint32_t>(std::min(times.age_at(now_s), kMax));
   fill.lifetime_s = times.lifetime_s;
@@ -108,7 +109,8 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
   http::append_field(header_lines_, wire::PeerResponseHeader::kField, wire::serialize(fill));
 }
 
-// What failed behind this edge has failed for the edge that asks too; what failed here may work elsewhere.
+// An upstream failure is final for the requesting edge too; a failure on this edge is a refusal, so that
+// another edge is tried.
 void PeerRequestService::append_refusal_header(std::string& block) {
   if (caller_.peer_edge() == nullptr) return;
   const bool is_ours = rejection_.error().source == ErrorSource::kEdge && may_be_retried_;
@@ -133,7 +135,7 @@ void PeerRequestService::append_refusal_header(std::string& block) {
   http::append_field(block, wire::PeerResponseHeader::kField, value);
 }
 
-// Call this before the facts and the caller are reset: it reads both.
+// Call this before resetting RequestFacts and Caller: it reads both.
 void PeerRequestService::reset() {
   may_be_retried_ = true;
   if (caller_.peer_edge() != nullptr) {

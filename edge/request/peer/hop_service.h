@@ -16,7 +16,7 @@
 
 namespace meridian::edge {
 
-// Serves requests of other edges: admits them, and adds the facts about a response that only edges get
+// Serves requests from other edges: admits them, and adds the response metadata that only edges get
 // (docs/peers.md).
 class PeerRequestService {
  public:
@@ -28,7 +28,8 @@ class PeerRequestService {
         rejection_(refusal),
         caller_(caller) {}
 
-  // Whether the client claims to be an edge: by its Meridian-Hop field, or by the listener that it came to.
+  // Returns true if the client claims to be an edge: by a Meridian-Hop header, or by connecting to the
+  // listener for edges.
   bool claims_to_be_peer() const {
     return request_state_.head().fields.has(http::FieldId::kMeridianHop) ||
            (request_state_.view->peers && PeerTable::has_verified_certificate(*request_state_.exchange));
@@ -36,33 +37,33 @@ class PeerRequestService {
   // Accepts the Meridian-Hop field from an edge, and ignores it from any other sender. Returns false if the
   // request is refused.
   bool admit();
-  // Leaves the request to another edge.
+  // Refuses the request with 503, so that the requesting edge tries another edge.
   Step refuse(wire::PeerRefusalReason refusal);
-  // Returns false if this edge is asked as a relay, and knows that it cannot reach the origin either.
+  // Returns false if this edge is used as a relay and knows that it cannot reach the origin either.
   bool admit_fetch() const { return !caller_.is_relayed() || may_reach_origin(); }
-  // False: the edge that the fill asks might be waiting for the edge that asks this one; see CollapseHints.
+  // Returns false if waiting could deadlock: the fill's upstream edge might be waiting for the requesting
+  // edge. See CollapseHints.
   bool may_wait_for(const Fill& fill) const {
     return caller_.peer_edge() == nullptr ||
            static_cast<std::uint8_t>(caller_.peer_edge()->role) < fill.hints().upstream_role();
   }
 
-  // Tells another edge, if one asks, that its request is being worked on: from now on again and again, until
-  // the response begins.
+  // For a peer request, starts sending periodic 102 heartbeats until the response begins.
   void start_heartbeats() {
     if (caller_.peer_edge() != nullptr) send_heartbeat();
   }
-  // Whether the response carries this edge's metadata about it: for another edge, and for a client that
+  // Returns true if the response carries this edge's cache metadata: for another edge, or for a client that
   // verifies a purge.
   bool needs_metadata_headers() const { return caller_.peer_edge() != nullptr || shows_fill_seq_; }
   void build_metadata_headers(const ObjectMeta& meta, const PurgeCheckResult& judged,
                               const EdgeOnlyFieldsView& own, bool may_keep);
-  // The field lines with that metadata.
+  // Returns the header lines with the cache metadata that describe() has built.
   const std::string& header_lines() const { return header_lines_; }
-  // For an answer of the edge's own, in place of describe().
+  // Appends Meridian-Fill to an error response that this edge generates. Used instead of describe().
   void append_refusal_header(std::string& block);
   void reset();
-  // The origin may have received a request that is not idempotent, so its failure is not reported as a
-  // refusal.
+  // Prevents a failure from being reported as a retryable refusal, because the origin may have received a
+  // non-idempotent request.
   void forbid_retry() { may_be_retried_ = false; }
 
  private:
@@ -76,10 +77,10 @@ class PeerRequestService {
   Rejection& rejection_;
   RequestSender& caller_;
   std::optional<wire::PeerRefusalReason> peer_refusal_;
-  bool shows_fill_seq_ = false;  // to a client who has purged something; see wire::serialize_verifier()
+  bool shows_fill_seq_ = false;  // true for a client that verifies its purge; see wire::serialize_verifier()
   bool may_be_retried_ = true;
   std::string header_lines_;
-  std::unique_ptr<Timer> heartbeat_timer_;  // made for the first request of an edge
+  std::unique_ptr<Timer> heartbeat_timer_;  // sends heartbeats; created on the first peer request
 };
 
 }  // namespace meridian::edge

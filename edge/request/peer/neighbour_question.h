@@ -8,18 +8,18 @@
 
 namespace meridian::edge {
 
-// Answers another edge that has lost its link to the control plane, and asks for the events of the log after
-// its position; or one of another region that asks what clients request most here.
+// Serves internal queries from other edges: for the log events after a position, from an edge that has lost
+// its control plane connection; and for the most requested responses, from an edge that prefetches.
 class PeerQueryHandler {
  public:
   PeerQueryHandler(LoopContext& context, const RequestState& request_state, ResponseSender& response,
                    StepRunner& runner)
       : context_(context), request_state_(request_state), response_(response), runner_(runner) {}
 
-  // Whether the request is such a question, where an edge makes it.
+  // Returns true if the path is that of an internal query. Meaningful only for a request from an edge.
   bool is_internal_path() const { return request_state_.head().path.starts_with("/.meridian/"); }
   Step handle_query();
-  // Stops waiting for a pending answer.
+  // Cancels the wait for a pending result.
   void reset() { ticket_.reset(); }
 
  private:
@@ -28,7 +28,8 @@ class PeerQueryHandler {
   const RequestState& request_state_;
   ResponseSender& response_;
   StepRunner& runner_;
-  std::shared_ptr<PeerQueryHandler*> ticket_;  // held while another thread owes an answer
+  // Liveness token for the callback while another thread prepares the result.
+  std::shared_ptr<PeerQueryHandler*> ticket_;
 };
 
 }  // namespace meridian::edge

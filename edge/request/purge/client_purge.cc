@@ -16,7 +16,7 @@
 namespace meridian::edge {
 namespace {
 
-// The control plane knows an edge's keys as that edge's: here they become each client's own, and each site's.
+// The control plane scopes idempotency keys per edge, so scope them per client and site here.
 std::string scoped_idempotency_key(const std::string& key, const std::string& client,
                                    const std::string& site) {
   if (key.empty())
@@ -24,8 +24,8 @@ std::string scoped_idempotency_key(const std::string& key, const std::string& cl
   return "client-" + sha256_hex(site + "\n" + client + "\n" + key);
 }
 
-// Of a token's SHA-256, which is in the site's configuration, as many digits as tell the audit's reader which
-// it is.
+// Number of hex digits of a token's SHA-256 in the audit log: enough to identify the token in the site's
+// configuration.
 constexpr std::size_t kDigestShown = 8;
 
 struct PurgeOutcome {
@@ -52,8 +52,8 @@ PurgeOutcome outcome_of(PurgeForwarder::PurgeResult::Kind kind) {
 
 }  // namespace
 
-// Both what the site asks for, where it asks for it: an address, and a token. Compared as digests, so that
-// how long it takes tells nothing.
+// Checks the client's address and token, each only if the site requires it. Tokens are compared as digests,
+// so that timing reveals nothing.
 bool PurgeRequestHandler::is_allowed(const std::string& token_digest) const {
   const config::PurgeAccessConfig& access = *request_state_.site->config.purge;
   if (!access.networks.empty()) {
@@ -109,7 +109,7 @@ Step PurgeRequestHandler::begin() {
       {PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, "this edge is being upgraded: try again"});
 }
 
-// To the control plane, which answers once the purge is in its log and applied here.
+// The control plane responds once the purge is in its log and has been applied on this edge.
 Step PurgeRequestHandler::forward_to_control_plane(wire::Purge purge, const std::string& key,
                                                    const std::string& token) {
   const std::string client = caller_.client_address();
@@ -129,7 +129,7 @@ Step PurgeRequestHandler::forward_to_control_plane(wire::Purge purge, const std:
 Step PurgeRequestHandler::send_result(const PurgeForwarder::PurgeResult& answer) {
   ticket_.reset();
   PurgeOutcome outcome = outcome_of(answer.kind);
-  // The client's own key stands for another purge.
+  // 422 means that the client's Idempotency-Key was already used for a different purge.
   if (answer.status == 422) outcome.status = 422;
   context_.counters().add(stats::kClientPurges, outcome.result);
   std::string body;

@@ -15,7 +15,8 @@
 
 namespace meridian::edge {
 
-// Answers a client's PURGE, which applies to the fleet, or without a control plane to this edge alone.
+// Handles a client's PURGE request, which applies to the whole fleet or, without a control plane, to this
+// edge only.
 class PurgeRequestHandler {
  public:
   PurgeRequestHandler(LoopContext& context, const RequestState& request_state, Rejection& refusal,
@@ -28,7 +29,7 @@ class PurgeRequestHandler {
         runner_(runner) {}
 
   Step begin();
-  // Stops waiting for a pending answer.
+  // Cancels the wait for a pending result.
   void reset() { ticket_.reset(); }
 
  private:
@@ -44,7 +45,8 @@ class PurgeRequestHandler {
   RequestSender& caller_;
   ResponseSender& response_;
   StepRunner& runner_;
-  std::shared_ptr<PurgeRequestHandler*> ticket_;  // held while the control thread owes an answer
+  // Liveness token for the callback while the control thread forwards the purge.
+  std::shared_ptr<PurgeRequestHandler*> ticket_;
 };
 
 }  // namespace meridian::edge

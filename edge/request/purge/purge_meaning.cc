@@ -14,26 +14,27 @@ namespace {
 
 using wire::PurgeScope;
 
-// Fields that list whole tags.
+// Headers that list literal tags.
 constexpr std::string_view kTagLists[] = {"Surrogate-Key", "xkey", "xkey-purge", "xkey-softpurge"};
-// Fields whose value is compared with the tags of everything stored.
+// Headers whose value is a regular expression over tags.
 constexpr std::string_view kTagExpressions[] = {
     "Cache-Tags",           "Purge-Cache-Tags",       "X-Cache-Tags",
     "X-Cache-Tags-Pattern", "X-Magento-Tags-Pattern", "ApiPlatform-Ban-Regex"};
-// Fields that say "everything" by this value.
+// Headers, with their values, that request a purge of the whole site.
 constexpr std::pair<std::string_view, std::string_view> kWholeSite[] = {{"Varnish-Ban-All", "1"},
                                                                         {"Clear-Cache", "true"}};
-// Fields whose value is compared with paths or hosts. The last of each are too common a name to mean this in
-// other requests than BAN.
+// Headers whose value is a regular expression over paths, hosts or content types. The last name in each list
+// is so generic that it counts only in BAN requests.
 constexpr std::string_view kPathExpressions[] = {"X-Ban-Url", "X-Ban-Regex", "X-Purge-Url", "X-Purge-Regex",
                                                  "X-Url"};
 constexpr std::string_view kHostExpressions[] = {"X-Ban-Host", "X-Purge-Host", "X-Host"};
 constexpr std::string_view kTypeExpressions[] = {"X-Ban-Content-Type", "X-Purge-Content-Type",
                                                  "X-Content-Type"};
-// What else may stand beside them.
+// Headers that may accompany a purge and are ignored.
 constexpr std::string_view kIgnoredHeaders[] = {"X-Ban-Method", "X-Ban-Token", "X-Ban-Key",
                                                 "Varnish-Ban-TYPO3-Sitename"};
-// Fields that select by something that an edge does not keep: of any name that begins so, or has it.
+// Header name prefixes and names that select by properties which the edge does not store. Such requests are
+// rejected.
 constexpr std::string_view kUnknownFamilies[] = {"X-Ban-", "Varnish-Ban-", "X-Varnish-Ban-"};
 constexpr std::string_view kUnknownSelectors[] = {"X-Pool", "X-Location-Id", "X-Purge-Tags"};
 
@@ -102,7 +103,7 @@ class PurgeRequestParser {
     return (types && types->all) || set_error("a purge cannot select by content type; send .* as the type");
   }
 
-  // The value of the first field that is there.
+  // Returns the value of the first of these headers that is present.
   template <std::size_t N>
   std::optional<std::string> expression_of(const std::string_view (&names)[N]) {
     for (const std::string_view& name : names) {
@@ -122,7 +123,7 @@ class PurgeRequestParser {
     return true;
   }
 
-  // Of a tag list between spaces and commas.
+  // Adds the tags of a list separated by spaces or commas.
   bool add_tag_list(std::string_view list) {
     while (!list.empty()) {
       const std::size_t end = std::min(list.find_first_of(" \t,"), list.size());
@@ -142,7 +143,7 @@ class PurgeRequestParser {
       if (!names_tags_ && name != kTagLists[0] && fields_.find(name) != nullptr)
         return set_error(name, " names no tag", kSendTags);
     }
-    // The name is common: only the form that is known for it counts.
+    // "key" is a generic header name, so accept it only in its known usage, with the path "/".
     if (request_.head.path == "/" && !add_tag_list(fields_.combined_value("key", scratch))) return false;
     for (const std::string_view name : kTagExpressions) {
       if (fields_.find(name) != nullptr && !add_tag_expression(name)) return false;
@@ -193,12 +194,13 @@ class PurgeRequestParser {
     return method.empty();
   }
 
-  // The paths that the request selects; none: it means its URL.
+  // Returns the paths that the request selects. An empty list means the request's own URL.
   std::optional<std::vector<SelectedPath>> selected_paths() {
     std::string_view path = request_.head.path;
     if (const std::optional<std::string> expression = expression_of(kPathExpressions))
       return parse_path_expression(*expression);
-    // A URL has no backslash: this is an expression of which nothing else says so.
+    // A URL cannot contain a backslash, so such a path is a regular expression even if no header marks it as
+    // one.
     const bool is_expression = method_is("regex") || method_is("ban-regex") || path.find('\\') != path.npos;
     if (is_ban_ || is_expression) return parse_path_expression(path);
     if (!method_is("") || !path.ends_with('*')) return std::vector<SelectedPath>();
@@ -219,7 +221,7 @@ class PurgeRequestParser {
     const std::optional<SelectedNames> names = parse_host_expression(hosts.value_or(".*"));
     if (!names)
       return set_error("the expression for hosts selects something other than whole names; send host names");
-    // A BAN without a host is often sent to the edge's own name.
+    // A BAN without a host header purges all hosts, because it is often sent to the edge's own name.
     whole_site_ = (hosts || is_ban_) && names->all && is_everything(*paths);
     if (whole_site_) return true;
     if (!hosts) return add_paths(request_.authority, *paths);
@@ -237,7 +239,8 @@ class PurgeRequestParser {
     return add_hosts(names, paths);
   }
 
-  // Clients may name the port of this edge, and the sender need not.
+  // Also adds each host with this request's port, because clients may include the port while the purge omits
+  // it.
   bool add_hosts(const std::vector<std::string>& names, const std::vector<SelectedPath>& paths) {
     const std::size_t colon = request_.authority.rfind(':');
     const bool has_port =
@@ -260,7 +263,8 @@ class PurgeRequestParser {
     });
   }
 
-  // By whichever scheme it was fetched, and whatever other edges call the site while a roll-out renames it.
+  // Adds targets for both schemes. They name no site, so that they also match on edges where a rollout has
+  // renamed the site.
   bool add(PurgeScope scope, std::string_view authority, std::string_view path) {
     for (const std::string_view scheme : {"http", "https"}) {
       http::TargetKey key;

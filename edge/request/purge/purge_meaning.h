@@ -10,7 +10,7 @@
 
 namespace meridian::edge {
 
-// A request to purge, at the site that its Host belongs to.
+// An HTTP purge request, with the site that its Host belongs to.
 struct PurgeRequest {
   const http::RequestHead& head;
   std::string_view authority;

@@ -21,17 +21,17 @@ class ResponseDelivery final : private BodyListener {
                    FillSubscription& fill, SliceSupplier& slices, RemainderSupplier& rest,
                    RequestOutcome& outcome, StepRunner& runner);
 
-  // These send the head, and return kBody, or kFinish if no body follows.
+  // These functions send the response head and return kBody, or kFinish if no body follows.
   Step send_object(const ResponseSender::Head& head, Ref<const Object>&& object, ResumingSource::Kind kind);
   Step send_cached_range(const ResponseSender::Head& head, const CachedRangeMatch& match,
                          Ref<const Object> part);
-  // The body comes from the subscribed fill.
+  // Like send_object(), but the body comes from the subscribed fill.
   Step send_fill(const ResponseSender::Head& head);
   Step send_encoded_fill(const ResponseSender::Head& head, std::shared_ptr<StreamingVariant> variant);
 
-  // Step::kBody
+  // Implements Step::kBody.
   Step write_body();
-  // Step::kFinish, also for responses that the edge has made itself.
+  // Implements Step::kFinish, also for responses that the edge generates itself.
   void finish();
   bool is_finished() const { return is_finished_; }
 
@@ -50,7 +50,7 @@ class ResponseDelivery final : private BodyListener {
   RequestOutcome& outcome_;
   StepRunner& runner_;
   ResumingSource source_;
-  std::unique_ptr<EncodingSource> encoder_;  // wraps source_
+  std::unique_ptr<EncodingSource> encoder_;  // compresses `source_` while it streams; may be nullptr
   BodyWriter writer_;
   std::string trailers_;
   bool is_finished_ = false;

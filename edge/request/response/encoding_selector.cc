@@ -15,7 +15,7 @@ namespace {
 
 using coding::Coding;
 
-// A response that lives shorter, and cannot be revalidated, is not worth the best level.
+// A response with a shorter TTL that cannot be revalidated is not worth the maximum compression level.
 constexpr std::uint32_t kMinTtlForBestEffortS = 60;
 
 // Returns nullopt if the request has no If-Range, or one with a date.
@@ -27,7 +27,8 @@ bool is_compressed_variant_etag(std::string_view etag) {
   return coding::parse_variant_etag(etag).value_or(coding::VariantEtag()).coding != Coding::kPlain;
 }
 
-// Some clients resume a download by If-Match. The origin gets its own tag, and has plain ranges only.
+// Returns true if the client resumes a compressed download with If-Match. The origin would receive its own
+// ETag and return a range of the uncompressed body.
 bool resumes_variant_by_if_match(const RequestState& request_state) {
   const http::FieldList& fields = request_state.head().fields;
   if (!request_state.wants_range() || !fields.has(http::FieldId::kIfMatch)) return false;
@@ -56,7 +57,8 @@ std::string_view allowed_origin(const RequestState& request_state, const http::F
   return field == nullptr ? std::string_view() : field->value;
 }
 
-// The cache keeps a response for each visitor, although the origin's Vary does not say so.
+// Returns true if the cache key includes Cookie or Authorization, so that responses are per user although the
+// origin's Vary does not show it.
 bool is_keyed_by_credentials(const config::CachePolicyConfig& cache) {
   return std::any_of(cache.key_headers.begin(), cache.key_headers.end(), [](const std::string& name) {
     const http::FieldId id = http::field_id(name);
@@ -64,8 +66,8 @@ bool is_keyed_by_credentials(const config::CachePolicyConfig& cache) {
   });
 }
 
-// The readers of a fill that is being stored share one form, if its length is known and there is room for it.
-// Returns nullptr if all encoders are in use.
+// The readers of a fill that is being stored share one streaming variant, if its length is known and fits the
+// memory budget. Returns nullptr if all encoders are in use.
 std::shared_ptr<StreamingVariant> get_streaming_variant(LoopContext& context,
                                                         const config::EdgeConfig& config, const Fill& fill,
                                                         Coding coding) {
@@ -141,7 +143,7 @@ Step EncodingSelector::clear_unless_waiting(Step next) {
   return next;
 }
 
-// --- the choice
+// --- Choosing the content coding
 
 Step EncodingSelector::begin() {
   phase_ = Phase::kSelected;
@@ -149,7 +151,8 @@ Step EncodingSelector::begin() {
   variant_id_ = {};
   accepted_ = {};
   head_.parse(source_.block);
-  // Other regions, and new owners of the key, get the plain form: they store it and make their own forms.
+  // Other regions and new owners of the key get the uncompressed body: they store it and create their own
+  // variants.
   const bool takes_part =
       request_state_.site->compresses &&
       (caller_.peer_edge() == nullptr || caller_.peer_edge()->role == wire::PeerRequestRole::kPeer);
@@ -176,10 +179,11 @@ void EncodingSelector::inspect_head() {
   const int status = source_.status;
   accepted_ = coding::AcceptedCodings(request);
   const bool is_large = status == 206 || source_.length.value_or(UINT64_MAX) >= coding::kMinCompressibleBytes;
-  // A 304 has no type. Without a Vary of its own it leaves the client's as it is.
+  // A 304 has no Content-Type. If it has no Vary either, add none, so that the client's cached Vary stays
+  // unchanged.
   changes_.varies = status == 304 ? fields.has(http::FieldId::kVary)
                                   : status != 204 && status != 205 && is_large && head_.is_compressible();
-  // A date does not identify the coding of the bytes that the client already has.
+  // An If-Range date does not identify the content coding of the bytes that the client already has.
   source_.ignores_range = request.has(http::FieldId::kIfRange) && !tag_of_range(request) &&
                           accepted_.accepts_compression() &&
                           source_.length.value_or(0) <= limits().max_body_bytes &&
@@ -195,7 +199,8 @@ void EncodingSelector::inspect_head() {
   changes_.target = request_state_.key.origin_target();
 }
 
-// The client gets its own tag back, whichever form that names: its copy is as good as any other.
+// A 304 echoes the client's own ETag, whichever encoded variant it names, because that copy is as good as any
+// other.
 bool EncodingSelector::matches_if_none_match() {
   const http::FieldList& request = request_state_.head().fields;
   if (!request.has(http::FieldId::kIfNoneMatch) || (source_.status != 200 && source_.status != 304) ||
@@ -207,7 +212,7 @@ bool EncodingSelector::matches_if_none_match() {
       coding::find_matching_variant_etag(request.combined_value(http::FieldId::kIfNoneMatch, text_), etag,
                                          accepted_, accepted_.best_for_storage());
   if (tag.empty()) return false;
-  // Between plain forms the response's own tag stays, weak or strong.
+  // If neither ETag names a compressed variant, keep the response's ETag, weak or strong.
   if (is_compressed_variant_etag(tag) || is_compressed_variant_etag(etag)) {
     changes_.known_tag = tag;
     changes_.varies = true;
@@ -222,7 +227,8 @@ Coding EncodingSelector::choose_coding() {
   const bool is_personal = (!object_ && !fill_->head().is_cacheable) || head_.varies_by_credentials() ||
                            head_.fields().has(http::FieldId::kSetCookie) ||
                            is_keyed_by_credentials(request_state_.cache_config());
-  // The edge that asks would give its compressed copy to every page. It compresses this one itself.
+  // Send a personal response to a peer uncompressed: the peer would serve a compressed copy even to
+  // cross-site requests. It compresses the response itself.
   if (is_personal && caller_.peer_edge() != nullptr) return Coding::kPlain;
   if (is_personal && coding::is_cross_site_subrequest(request, caller_.authority())) {
     record_skip_reason(stats::Uncompressed::kCrossSite);
@@ -238,9 +244,9 @@ Coding EncodingSelector::choose_coding() {
   return takes_delta ? Coding::kDelta : accepted_.best_for_storage();
 }
 
-// --- from a fill
+// --- Responses from a fill
 
-// All requests that share a fill share its forms too, once it is whole.
+// All requests that share a fill also share its encoded variants once the body is complete.
 Step EncodingSelector::await_body() {
   const BodyState body = fill_->view().body;
   if (body == BodyState::kStreaming && fill_->body().is_retaining() &&
@@ -278,7 +284,7 @@ Step EncodingSelector::stream_compressed() {
   return next;
 }
 
-// --- from an object
+// --- Responses from the cache
 
 Step EncodingSelector::select_stored_variant() {
   const Object& object = *object_;
@@ -351,7 +357,7 @@ Step EncodingSelector::on_variant_created(Ref<const Object> variant) {
   if (variant) return send_variant(std::move(variant));
   if (variant_id_.coding == Coding::kDelta) return fall_back_from_delta();
   if (variant_id_.coding != Coding::kPlain) return send_available_variant();
-  // The stored body cannot be decompressed: it counts as a miss.
+  // The cached body cannot be decompressed, so treat it as a miss.
   context_.store().remove_if_current(*object_);
   outcome_.cache.record_miss(http::MissReason::kUriMiss);
   return Step::kDiscard;
@@ -363,7 +369,7 @@ Step EncodingSelector::fall_back_from_delta() {
   return find_or_request_variant();
 }
 
-// The preferred coding is not available now.
+// The preferred coding is not available now, so send any cached variant that the client accepts.
 Step EncodingSelector::send_available_variant() {
   if (!is_stored_compressed(object_->meta())) return send_uncompressed();
   for (const Coding coding : {Coding::kBrotli, Coding::kZstd, Coding::kGzip}) {
@@ -385,7 +391,7 @@ Step EncodingSelector::send_variant(Ref<const Object> variant) {
   source_.block = head_.serialize(changes_);
   source_.length = variant->body_size();
   const bool is_coded = note->coding != Coding::kPlain;
-  // Content-Encoding would describe a multipart body as a whole.
+  // Ignore multiple ranges, because Content-Encoding would apply to the multipart body as a whole.
   if (is_coded &&
       request_state_.head().fields.value(http::FieldId::kRange).find(',') != std::string_view::npos)
     source_.ignores_range = true;
@@ -416,7 +422,7 @@ void EncodingSelector::count_hit(const BodyEncodingInfo& note) {
     return;
   EncodingJob job{object_, variant_id_, coding::CompressionEffort::kBest};
   if (variant_id_.coding == Coding::kDelta) job.dictionary_source = dictionary_->found();
-  // An order that finds no room is given again after as many hits.
+  // If the queue is full, the job is submitted again after another `hot_after` hits.
   if (VariantEncoder* const maker = context_.variant_encoder())
     static_cast<void>(maker->submit(std::move(job), request_state_.edge_config(), context_.loop(), {}));
 }
@@ -431,7 +437,7 @@ void EncodingSelector::record_skip_reason(stats::Limit limit) {
   outcome_.compression_limit = limit;
 }
 
-// --- waiting
+// --- Timeouts and cleanup
 
 Step EncodingSelector::on_wait_timeout() {
   const Phase phase = phase_;
@@ -440,7 +446,7 @@ Step EncodingSelector::on_wait_timeout() {
     record_skip_reason(stats::Limit::kCompressionWait);
     return phase == Phase::kDictionary ? fall_back_from_delta() : send_available_variant();
   }
-  // An origin that streams a page is normal, and does not count as a reached limit.
+  // An origin that streams a page is normal, so that timeout is not counted as a reached limit.
   if (source_.length || !subscription_.is_leader())
     context_.counters().add(stats::kLimits, stats::Limit::kCompressionWait);
   return stream_compressed();

@@ -17,8 +17,8 @@
 
 namespace meridian::edge {
 
-// Call this before the lookup. A request that needs the plain body loses its Accept-Encoding, so that hot
-// copies and other edges give it that body too.
+// Call this before the cache lookup. Removes Accept-Encoding from a request that needs the uncompressed body,
+// so that hot copies and other edges return that body too.
 void prepare_for_compression(RequestState& request_state);
 
 // Selects the content coding of a response, waits for that encoded variant (a "form" in edge/forms), and
@@ -30,11 +30,11 @@ class EncodingSelector {
                    ResponseSender& response, ResponseDelivery& delivery, FillSubscription& fill,
                    RequestOutcome& outcome, StepRunner& runner);
 
-  // These set the response to encode, and return Step::kEncode.
+  // These functions set the response to encode and return Step::kEncode.
   Step set_cached_source(const ResponseSender::Head& head, Ref<const Object> object,
                          ResumingSource::Kind kind);
   Step set_fill_source(const ResponseSender::Head& head);
-  // Step::kEncode
+  // Implements Step::kEncode.
   Step run();
   void reset() {
     if (phase_ != Phase::kIdle) clear();
@@ -44,9 +44,9 @@ class EncodingSelector {
   enum class Phase : std::uint8_t {
     kIdle,
     kStart,
-    kBody,        // waits for the end of a fill that is being stored
-    kDictionary,  // waits for the lookup of a delta's dictionary
-    kVariant,     // waits for the form maker
+    kBody,        // waiting for a fill that is being stored to complete
+    kDictionary,  // waiting for the lookup of a delta's dictionary
+    kVariant,     // waiting for the encoder threads to create the variant
     kSelected,
   };
   const config::CompressionConfig& limits() const { return request_state_.edge_config().compression; }
@@ -83,17 +83,18 @@ class EncodingSelector {
   StepRunner& runner_;
   Phase phase_ = Phase::kIdle;
   ResponseSender::Head source_;
-  Ref<const Object> object_;  // has the body; empty while the fill has it
+  Ref<const Object> object_;  // the cached object with the body; empty while the body comes from the fill
   ResumingSource::Kind kind_ = ResumingSource::Kind::kComplete;
-  std::shared_ptr<Fill> fill_;  // source_ views its head
+  std::shared_ptr<Fill> fill_;  // keeps alive the response head that `source_` points into
   VariantHeaders head_;
   VariantHeaders::Changes changes_;
   coding::AcceptedCodings accepted_;
-  EncodedVariantId variant_id_;  // of the form that is wanted
+  EncodedVariantId variant_id_;  // the wanted encoded variant
   std::unique_ptr<DictionaryLookup> dictionary_;
-  std::shared_ptr<bool> job_token_;  // lives while the request waits for the form maker
+  // Liveness token for the callback while the request waits for the encoder threads.
+  std::shared_ptr<bool> job_token_;
   Timer timer_;
-  std::string text_;  // scratch
+  std::string text_;  // scratch buffer
 };
 
 }  // namespace meridian::edge

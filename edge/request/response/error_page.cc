@@ -18,7 +18,7 @@ h1{font-size:1.4rem;margin-bottom:.2rem}p{margin:.4rem 0}small{color:#667}b{font
 
 constexpr std::string_view kText = "{status} {reason}\n{message} (side: {side}, request id: {request_id})\n";
 
-// Text from a request or an origin may stand in a message: nothing of it may become markup.
+// Escapes HTML, because a message may contain text from a request or an origin.
 std::string escaped(std::string_view text) {
   std::string out;
   for (const char c : text) {
@@ -70,7 +70,6 @@ std::string filled(std::string_view page, const Values& values) {
   return out;
 }
 
-// Sentences begin with a capital.
 std::string capitalized(std::string text) {
   if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - ('a' - 'A'));
   return text;
@@ -156,8 +155,8 @@ stats::Side fault_side(ErrorSource source) {
   return stats::Side::kEdge;
 }
 
-// RFC 9110 section 15.6: 502 for an origin that fails, 504 for one that is slow, 503 when we will not ask it
-// now.
+// RFC 9110 section 15.6: 502 if the origin fails, 504 if it is too slow, 503 if the edge declines to contact
+// it now.
 int http_status_for_error(const Error& error) {
   switch (error.code) {
     case ErrorCode::kTimeout:

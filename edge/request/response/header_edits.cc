@@ -9,7 +9,8 @@ namespace meridian::edge {
 
 namespace {
 
-// A browser that may keep a file for a year must not keep the error that came in its place.
+// Edits that grant a cache lifetime do not apply to errors: a browser that may cache a file for a year must
+// not cache an error in its place.
 bool applies(const config::HeaderValue& edit, int status) {
   if (status < 400) return true;
   const http::FieldId id = http::field_id(edit.name);
@@ -20,7 +21,7 @@ bool applies(const config::HeaderValue& edit, int status) {
   return control.max_age_s.value_or(0) == 0 && control.s_maxage_s.value_or(0) == 0;
 }
 
-// Fields that tell shared caches a lifetime of their own, such as CDN-Cache-Control (RFC 9213).
+// Returns true for headers that give shared caches their own lifetime, such as CDN-Cache-Control (RFC 9213).
 bool is_for_shared_caches(std::string_view name) {
   constexpr std::string_view kEnd = "-Cache-Control";
   return name.size() > kEnd.size() &&
@@ -43,7 +44,7 @@ void append_browser_directives(std::string_view value, std::string& to) {
 
 void append_unedited_headers(std::string_view block, const config::HeaderValues::Value& edits, int status,
                              std::string& to) {
-  std::size_t kept = 0;  // the first line that is neither copied nor left out
+  std::size_t kept = 0;  // offset of the first line not yet copied or skipped
   for (std::size_t line = 0; line < block.size();) {
     const std::string_view name = block.substr(line, block.find(':', line) - line);
     const std::size_t next = std::min(block.find('\n', line), block.size() - 1) + 1;
@@ -70,7 +71,7 @@ void make_headers_private(std::string_view block, std::string& to) {
   constexpr std::string_view kPrivate = "Cache-Control: private";
   to.clear();
   bool is_marked = false;
-  std::size_t kept = 0;  // the first line that is neither copied nor left out
+  std::size_t kept = 0;  // offset of the first line not yet copied or skipped
   for (std::size_t line = 0, next = 0; line < block.size(); line = next) {
     next = std::min(block.find('\n', line), block.size() - 1) + 1;
     const std::string_view name = block.substr(line, block.find(':', line) - line);

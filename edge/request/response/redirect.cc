@@ -22,7 +22,7 @@ std::string redirect_location(const Site& site, const http::TargetKey& request) 
     location += rest.substr(0, open);
     rest.remove_prefix(open);
     if (rest.empty()) break;
-    // The configuration was checked: each brace is closed, and each name is known.
+    // The configuration has been validated: each brace is closed, and each placeholder is known.
     const std::string_view name = rest.substr(1, rest.find('}') - 1);
     rest.remove_prefix(name.size() + 2);
     if (name == "scheme") {
@@ -37,7 +37,7 @@ std::string redirect_location(const Site& site, const http::TargetKey& request) 
       location += stars[star];
     }
   }
-  // "//" at the beginning would name another host, chosen by who made the link.
+  // Prevent an open redirect: a leading "//" would name another host, chosen by the author of the link.
   if (location.starts_with("//"))
     location.erase(0, std::min(location.find_first_not_of('/'), location.size()) - 1);
   return location;

@@ -7,7 +7,7 @@
 
 namespace meridian::edge {
 
-// The value of Location by the site's `redirect`. `request`: its whole target.
+// Returns the Location value for the site's `redirect`. `request` is the request's full target.
 std::string redirect_location(const Site& site, const http::TargetKey& request);
 
 }  // namespace meridian::edge

@@ -22,18 +22,18 @@
 namespace meridian::edge {
 namespace {
 
-// Request fields that can make the response a 304, 206 or 416.
+// Request headers that can turn the response into a 304, 206 or 416.
 constexpr http::FieldSet kSelective = {http::FieldId::kIfNoneMatch, http::FieldId::kIfModifiedSince,
                                        http::FieldId::kRange};
 
-// Returns true for a stored field that does not apply to this kind of range response.
+// Returns true for a cached header that does not apply to this kind of range response.
 bool is_replaced(http::FieldId id, http::RangeSelection::Kind kind) {
   if (id == http::FieldId::kContentRange) return true;
   if (id == http::FieldId::kContentType) return kind != http::RangeSelection::Kind::kSingle;
   return id == http::FieldId::kContentEncoding && kind == http::RangeSelection::Kind::kUnsatisfiable;
 }
 
-// Caches behind the edge must tell forms apart, whatever Vary the site sets.
+// Downstream caches must distinguish encoded variants, even if the site overrides Vary.
 void keep_encoding_vary(std::string_view block, const config::HeaderValues::Value& edits, std::string& to) {
   const auto edit = std::find_if(edits.begin(), edits.end(), [](const config::HeaderValue& each) {
     return http::equals_ignoring_case(each.name, "Vary");
@@ -48,7 +48,7 @@ void keep_encoding_vary(std::string_view block, const config::HeaderValues::Valu
   }
 }
 
-// The value is written in its place in the line, so that it is copied only once.
+// Writes the value directly into the line buffer, so that it is copied only once.
 void append_status_field(const http::CacheStatus& status, std::string_view cache_name, std::string& to) {
   constexpr std::string_view kName = "Cache-Status: ";
   constexpr std::string_view kEnd = "\r\n";
@@ -207,7 +207,7 @@ void ResponseSender::send(int status, std::string_view block, std::optional<std:
   request_state_.exchange->send_head(start);
 }
 
-// Other edges get responses as they are stored.
+// Header edits apply only to clients; other edges get responses as they are stored.
 bool ResponseSender::edits_headers() const {
   return request_state_.site != nullptr && request_state_.site->edits_responses &&
          caller_.peer_edge() == nullptr;
@@ -252,7 +252,8 @@ Step ResponseSender::send_error() {
   return Step::kFinish;
 }
 
-// One head with the status 200 and no body. The log and the metrics keep the status that it stands for.
+// A gRPC error is a 200 response head without a body. The log and the metrics record the equivalent HTTP
+// error status.
 Step ResponseSender::send_grpc_error() {
   const std::string status =
       fail_grpc_call(rejection_.status(), rejection_.error(), outcome_, context_.counters());
@@ -301,7 +302,7 @@ Step ResponseSender::send_region_redirect() {
   start_head(307);
   http::append_field(lines_, "Date", context_.http_date());
   http::append_field(lines_, "Location", request_state_.region_url);
-  // The redirect depends on the client and on the current map.
+  // The redirect must not be cached: it depends on the client and on the current steering map.
   http::append_field(lines_, "Cache-Control", "no-store");
   if (request_state_.cache_config().cache_status != config::CacheStatusMode::kOff) {
     http::CacheStatus status;
@@ -348,7 +349,8 @@ std::string ResponseSender::edit_upgrade_headers(std::string block) const {
   return edited;
 }
 
-// Starts any head.
+// Records the status and the time to first byte, and resets the added headers. Called for every response
+// head.
 void ResponseSender::start_head(int status) {
   CHECK(!outcome_.has_response());
   outcome_.status = status;

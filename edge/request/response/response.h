@@ -20,9 +20,9 @@
 
 namespace meridian::edge {
 
-// Sends the head of a response: for the whole body, a range, a 304, or an answer of the edge's own. Every
-// function that sends a head returns the next step: kBody, or kFinish if no body follows. A redirect that
-// is impossible returns kRefuse.
+// Sends the head of a response: for the whole body, a range, a 304, or a response that the edge generates.
+// Every function that sends a head returns the next step: kBody, or kFinish if no body follows. An impossible
+// redirect returns kRefuse.
 class ResponseSender {
  public:
   ResponseSender(LoopContext& context, const RequestState& request_state, RequestSender& caller,
@@ -40,20 +40,21 @@ class ResponseSender {
   struct Head {
     int status = 200;
     std::string_view phrase;           // the reason phrase; empty for the standard one
-    std::string_view block;            // field lines
-    std::int64_t response_time_s = 0;  // when the response arrived, by the wall clock
+    std::string_view block;            // serialized response headers
+    std::int64_t response_time_s = 0;  // wall-clock time at which the response arrived
     std::int64_t age_s = 0;
     std::optional<std::uint64_t> length;
     bool no_body = false;
     bool is_sequential = false;  // the body can be read only in order, so several ranges are not served
     bool ignores_range = false;
   };
-  // The result is valid until the next call, and while the object lives.
+  // Builds the response head of a cached object. The result is valid until the next call, and only while the
+  // object lives.
   Head head_from_object(const Object& object, const PurgeCheckResult& judged);
-  // These select the requested ranges in `plan`.
+  // These functions send the response head and select the requested byte ranges in `plan`.
   Step send_response_head(const Head& head, BodyRangeCursor& plan);
   Step send_cached_range_head(const CachedRangeMatch& part, std::int64_t age_s, BodyRangeCursor& plan);
-  // Sends a 304 for a response with these field lines.
+  // Sends a 304 for a response with the header lines in `block`.
   Step send_not_modified(std::string_view block, std::int64_t age_s);
 
   Step send_error();
@@ -65,7 +66,7 @@ class ResponseSender {
   // Answers an OPTIONS that must go no further than this edge (RFC 9110 section 7.6.2).
   Step send_options();
   Step send_text(int status, std::string_view type, std::string_view body);
-  // The field lines of a 101, with the site's `response_headers` and HSTS.
+  // Returns the header lines of a 101 with the site's `response_headers` and HSTS applied.
   std::string edit_upgrade_headers(std::string block) const;
 
  private:
@@ -90,13 +91,13 @@ class ResponseSender {
   PeerRequestService& peer_service_;
   RequestOutcome& outcome_;
   Rejection& rejection_;
-  std::string lines_;      // that the edge adds, or sends of its own
-  std::string head_text_;  // of the object, made whole
-  std::string edited_;     // the head as the site's `response_headers` make it
-  std::string private_;    // the head for a client that had to prove its access
+  std::string lines_;      // header lines that the edge adds, or all headers of a generated response
+  std::string head_text_;  // buffer for the cached object's expanded headers
+  std::string edited_;     // the headers after applying the site's `response_headers`
+  std::string private_;    // the headers after marking an access-controlled response as private
 };
 
-// Returns the bytes of a stored body with these fields that Response::begin() will select.
+// Returns the byte ranges of a cached body with these headers that Response::begin() will select.
 std::vector<ByteSpan> requested_spans(const RequestState& request_state, const Object& object,
                                       const http::FieldList& fields, std::int64_t now_s);
 

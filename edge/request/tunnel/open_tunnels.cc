@@ -12,7 +12,7 @@ OpenTunnels::OpenTunnels(EventLoop& loop, stats::ThreadCounters& counters,
 void OpenTunnels::add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> client, SharedBytes from_client,
                       std::unique_ptr<Stream> origin, SharedBytes to_client) {
   counters_.change(stats::kTunnels, +1);
-  // A stream of HTTP/2 has no socket: its connection is counted already.
+  // An HTTP/2 stream has no socket of its own, and its connection is already counted.
   const std::uint64_t sockets = client->fd() >= 0 ? 1 : 0;
   connections_.fetch_add(sockets, std::memory_order_relaxed);
   Tunnel::Options options;

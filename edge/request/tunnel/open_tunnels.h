@@ -11,21 +11,24 @@
 
 namespace meridian::edge {
 
-// The tunnels of one loop, which count as connections unless they are streams. Belongs to that loop.
+// The open tunnels of one event loop. Each counts as a connection unless it is an HTTP/2 stream. Used on that
+// loop only.
 class OpenTunnels {
  public:
-  // `connections`: open now, in all workers, tunnels included. `ended` is called when a tunnel has ended.
+  // `connections` counts the open connections of all workers, including tunnels. `ended` is called when a
+  // tunnel has ended.
   OpenTunnels(EventLoop& loop, stats::ThreadCounters& counters, std::atomic<std::uint64_t>& connections,
               std::function<void()> ended);
   OpenTunnels(const OpenTunnels&) = delete;
   OpenTunnels& operator=(const OpenTunnels&) = delete;
 
-  // `from_client` and `to_client`: bytes that are on their way already.
+  // Starts a tunnel. `from_client` and `to_client` are bytes that have already been received and must be
+  // forwarded first.
   void add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> client, SharedBytes from_client,
            std::unique_ptr<Stream> origin, SharedBytes to_client);
   bool empty() const { return tunnels_.empty(); }
   void abort_all();
-  // Ends all at once; with the loop stopped.
+  // Destroys all tunnels. Call only when the event loop has stopped.
   void clear() { tunnels_.clear(); }
 
  private:

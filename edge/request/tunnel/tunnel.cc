@@ -6,11 +6,11 @@
 namespace meridian::edge {
 namespace {
 
-// Bounded, so that one busy tunnel cannot keep the loop for itself.
+// Limits the reads per event loop iteration, so that one busy tunnel cannot starve other connections.
 constexpr int kTunnelReadsPerIteration = 32;
-// No event reports that the peer has acknowledged the last bytes.
+// Poll interval while draining, because no event reports that the peer has acknowledged the last bytes.
 constexpr std::int64_t kTunnelDrainPollMs = 50;
-// How long the remaining side of a failed tunnel may accept nothing.
+// How long the surviving side of a failed tunnel may make no progress.
 constexpr std::int64_t kTunnelDrainTimeoutMs = 60'000;
 
 }  // namespace
@@ -67,7 +67,7 @@ void Tunnel::pump() {
   idle_.arm(options_.idle_timeout_ms);
 }
 
-// Forwards what can be forwarded now. After a failed write the input is discarded.
+// Forwards as much data as possible without blocking. After a failed write the input is discarded.
 void Tunnel::forward_data(Direction& direction) {
   const auto forward = [&](std::string_view bytes) {
     const WriteResult moved = direction.write_failed ? WriteResult::kFailed : send(direction, bytes);
@@ -90,8 +90,8 @@ void Tunnel::forward_data(Direction& direction) {
   }
 }
 
-// Delivers the rest of `last`, whose source has failed, and then ends the tunnel. A reset would discard the
-// bytes that the kernel has not sent yet, so it waits until they are acknowledged.
+// Delivers the remaining data of `last`, whose source has failed, and then ends the tunnel. Waits until the
+// bytes are acknowledged, because a reset would discard those that the kernel has not sent yet.
 void Tunnel::drain(Direction& last, Direction& dead) {
   dead.write_failed = true;
   dead.waiting = SharedBytes();
@@ -107,7 +107,7 @@ void Tunnel::drain(Direction& last, Direction& dead) {
   drain_poll_.arm(kTunnelDrainPollMs);
 }
 
-// What is not taken is kept.
+// Buffers the bytes that the destination does not accept now.
 Tunnel::WriteResult Tunnel::send(Direction& direction, std::string_view bytes) {
   while (!bytes.empty()) {
     const iovec part{const_cast<char*>(bytes.data()), bytes.size()};
@@ -124,7 +124,7 @@ Tunnel::WriteResult Tunnel::send(Direction& direction, std::string_view bytes) {
 }
 
 void Tunnel::update_poll_events(Stream& stream, const Direction& out, const Direction& in) {
-  // A stream writes what `out` holds and reads what `in` has room for.
+  // Poll for reading if `in` has no buffered data, and for writing if `out` has some.
   stream.set_interest(!in.eof && in.waiting.size == 0, out.waiting.size > 0);
 }
 
@@ -136,7 +136,7 @@ void Tunnel::end() {
   origin_->set_interest(false, false);
   loop_.at_end_of_iteration([this, alive = alive_] {
     if (!*alive) return;
-    // Held here: whoever is told drops the tunnel, and with it the function that is running.
+    // Move the callback out first: it destroys the tunnel, and would otherwise destroy itself while running.
     const auto ended = std::move(ended_);
     ended(*this, up_.bytes, down_.bytes);
   });

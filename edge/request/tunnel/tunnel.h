@@ -12,31 +12,31 @@
 
 namespace meridian::edge {
 
-// Two streams joined after a 101: bytes go both ways as they come (RFC 9110 section 7.8), half-closes passed
-// on. Each direction holds what the other side does not take, at most one read of it, and otherwise no
-// memory. When one side fails, the other side first receives everything that the failed side had sent. On one
-// loop; owned by its worker.
+// Joins two streams after a 101: forwards bytes in both directions as they arrive (RFC 9110 section 7.8), and
+// propagates half-closes. Each direction buffers at most one read that the receiver has not accepted, and
+// otherwise holds no memory. When one side fails, the other side first receives everything that the failed
+// side had sent. Used on one event loop; owned by its worker.
 class Tunnel {
  public:
   struct Options {
     std::int64_t idle_timeout_ms = 3'600'000;
   };
-  // `ended` is called once, at the end of a turn, and may destroy the tunnel.
+  // Called once, at the end of an event loop iteration, when the tunnel has ended. May destroy the tunnel.
   using Ended = std::function<void(Tunnel&, std::uint64_t bytes_up, std::uint64_t bytes_down)>;
   Tunnel(EventLoop& loop, const Options& options, std::unique_ptr<Stream> client, SharedBytes from_client,
          std::unique_ptr<Stream> origin, SharedBytes from_origin, Ended ended);
   ~Tunnel();
   Tunnel(const Tunnel&) = delete;
   Tunnel& operator=(const Tunnel&) = delete;
-  // Cuts both sides.
+  // Resets both connections and ends the tunnel.
   void abort();
 
  private:
-  // One direction.
+  // The state of one direction of the tunnel.
   struct Direction {
     Stream* from = nullptr;
     Stream* to = nullptr;
-    SharedBytes waiting;  // was read from `from` and not yet taken by `to`
+    SharedBytes waiting;  // bytes read from `from` but not yet written to `to`
     bool eof = false;
     bool shut = false;
     bool read_failed = false;
@@ -59,7 +59,7 @@ class Tunnel {
   Direction up_, down_;
   Timer idle_;
   Timer drain_poll_;
-  std::optional<std::uint64_t> delivered_bytes_;  // by the last call of drain()
+  std::optional<std::uint64_t> delivered_bytes_;  // bytes delivered as of the last call to drain()
   Ended ended_;
   bool has_ended_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

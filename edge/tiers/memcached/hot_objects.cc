@@ -12,8 +12,7 @@ HotObjectTracker::HotObjectTracker(std::uint64_t max_object_bytes, unsigned afte
 bool HotObjectTracker::on_store(std::uint64_t hash, std::uint64_t content_bytes) {
   Cell& cell = cell_of(hash);
   const Slot place = unpack(cell.load(std::memory_order_relaxed));
-  // Hits count from now on, because the object was written; the count of another object in this place
-  // remains.
+  // Restart the hit count of the newly stored object, but leave another object's count in this slot alone.
   if (place.fingerprint == fingerprint_of(hash)) cell.store(pack({}), std::memory_order_relaxed);
   return after_hits_ == 0 && content_bytes <= max_object_bytes_;
 }
@@ -28,7 +27,7 @@ bool HotObjectTracker::on_hit(std::uint64_t hash, std::uint64_t content_bytes) {
     return false;
   }
   if (place.fingerprint != fingerprint_of(hash)) place = {.fingerprint = fingerprint_of(hash)};
-  // The usual case of a hot object: nothing changes, and no cache line is taken from other cores.
+  // Common case for a hot object: skip the store, so that other cores' cache lines stay valid.
   if (place.is_written && place.hit_count == kMaxHitCount) return false;
   if (place.hit_count < kMaxHitCount) ++place.hit_count;
   const bool is_due = !place.is_written && place.hit_count >= after_hits_;

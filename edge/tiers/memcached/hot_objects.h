@@ -7,24 +7,23 @@
 
 namespace meridian::memcached {
 
-// Decides which objects are worth sharing with the region: small ones that were hit often enough here since
-// they were stored. Called for each hit in memory, so it is two loads and a store: a table of 16-bit prints
-// with a count each, one place for each hash. A new object first wears down the count of the one in its
-// place, and then replaces it (as in HeavyKeeper: Gong et al., USENIX ATC 2018), so that hot objects are not
-// displaced by objects that are requested once. The table may err, because two threads may write one place at
-// once, or two objects may have the same fingerprint. Then an object is written once too often, or one hit
-// later. Shared by all workers.
+// Decides which objects to write to the region's memcached: small objects with enough local hits since they
+// were stored. Called on every RAM hit, so it costs only two loads and a store in a direct-mapped table of
+// 16-bit fingerprints with counters. A colliding object first decays the slot's counter and then replaces it
+// (as in HeavyKeeper: Gong et al., USENIX ATC 2018), so one-hit objects do not displace hot ones. Races and
+// fingerprint collisions are tolerated: an object is then written once too often, or one hit later. Shared by
+// all workers.
 class HotObjectTracker {
  public:
-  // `after_hits` 0: every small object, as soon as it is stored.
+  // With `after_hits` 0, every small object is written as soon as it is stored.
   HotObjectTracker(std::uint64_t max_object_bytes, unsigned after_hits);
 
-  // Whether to write an object at once that was just stored here.
+  // Returns true if a newly stored object should be written to memcached at once.
   bool on_store(std::uint64_t hash, std::uint64_t content_bytes);
-  // Counts a hit in memory. Returns true for the hit after which the object has to be written: once, until
-  // the object is stored again.
+  // Counts a RAM hit. Returns true if the object should now be written to memcached, which happens once until
+  // it is stored again.
   bool on_hit(std::uint64_t hash, std::uint64_t content_bytes);
-  // Whether the object was written to memcached or came from there, as far as this edge knows.
+  // Returns true if, as far as this edge knows, the object was written to or read from memcached.
   bool is_in_memcached(std::uint64_t hash, std::uint64_t content_bytes) const;
   // Call this for an object that came from memcached, so that it is not written there again.
   void on_memcached_hit(std::uint64_t hash);
@@ -34,7 +33,7 @@ class HotObjectTracker {
  private:
   struct Slot {
     std::uint16_t fingerprint = 0;
-    std::uint8_t hit_count = 0;  // hits, reduced by those of other objects; 0: the place is free
+    std::uint8_t hit_count = 0;  // hit count, decayed by collisions; 0 means the slot is free
     bool is_written = false;
   };
   static constexpr std::uint8_t kMaxHitCount = 255;

@@ -7,7 +7,7 @@
 namespace meridian::memcached {
 namespace {
 
-// Parts of one write; more wait for the next one.
+// Maximum number of iovecs per write call.
 constexpr std::size_t kMaxParts = 64;
 
 }  // namespace
@@ -24,7 +24,7 @@ MemcachedConnection::MemcachedConnection(EventLoop& loop, Resolver& resolver, Se
       fail_soon_(loop, [this] { fail_all(); }) {}
 
 MemcachedConnection::~MemcachedConnection() {
-  // One of those who are being told destroys the line: the others may be gone a moment later.
+  // Destroyed from a callback in fail_all(): detach the remaining lookups, which may be destroyed next.
   if (failing_ != nullptr) {
     for (PendingRequest& request : *failing_) {
       if (request.lookup != nullptr) request.lookup->detach_from_request();
@@ -107,7 +107,7 @@ void MemcachedConnection::report_to_breaker(PendingRequest& request, bool is_suc
   }
 }
 
-// --- the connection ---
+// Connection management.
 
 void MemcachedConnection::open() {
   state_ = State::kConnecting;
@@ -115,12 +115,12 @@ void MemcachedConnection::open() {
   auto running = resolver_.resolve(
       address.host, address.port,
       [this](Result<std::vector<SocketAddress>> found) { connect_to(std::move(found).value_or({})); });
-  // When it was answered inside the call, the connecting has taken its place already.
+  // If the name resolved synchronously, `opening_` already holds the connect operation.
   if (running) opening_ = std::move(running);
 }
 
 void MemcachedConnection::connect_to(const std::vector<SocketAddress>& addresses) {
-  // Never inside the call that asked.
+  // Defer the failure, so that callbacks never run inside the caller's request.
   if (addresses.empty()) return fail_soon_.schedule();
   server_.connects.fetch_add(1, std::memory_order_relaxed);
   const SocketAddress& address = addresses[attempts_++ % addresses.size()];
@@ -154,7 +154,8 @@ void MemcachedConnection::fail_all() {
   close();
   server_.waiting.fetch_sub(pending_.size(), std::memory_order_relaxed);
   server_.waiting_bytes.fetch_sub(std::exchange(write_bytes_, 0), std::memory_order_relaxed);
-  // Their addresses stay, for the lookups; what is asked meanwhile belongs to another connection.
+  // Moving the deque keeps the element addresses that lookups point to. Requests made by the callbacks go to
+  // a new connection.
   std::deque<PendingRequest> failed = std::exchange(pending_, {});
   for (PendingRequest& request : failed) report_to_breaker(request, false);
   const DestructionGuard::Scope scope(lifeline_);
@@ -202,7 +203,7 @@ void MemcachedConnection::on_readable() {
   }
 }
 
-// --- replies ---
+// Reply handling.
 
 bool MemcachedConnection::process_replies() {
   for (;;) {
@@ -316,10 +317,10 @@ void MemcachedConnection::complete_get(PendingRequest& request, Outcome outcome)
     server_.rejects[static_cast<std::size_t>(decoded.reject)].fetch_add(1, std::memory_order_relaxed);
   }
   server_.count(how);
-  // A server that returns values which no edge has written counts as failed, like one that does not answer.
+  // A corrupt or foreign value counts as a server failure, like a timeout.
   const bool is_lying = decoded.reject != RejectReason::kNone && decoded.reject != RejectReason::kTooLarge;
   report_to_breaker(request, outcome != Outcome::kFailed && !is_lying);
-  // The answer may destroy the lookup, and the line.
+  // The callback may destroy both the lookup and this connection.
   std::exchange(request.lookup, nullptr)->complete(std::move(decoded.object));
 }
 

@@ -15,26 +15,25 @@
 
 namespace meridian::memcached {
 
-// A request to a server that is not answered yet.
+// A memcached request that is waiting for its reply.
 struct PendingRequest {
   enum class Kind : std::uint8_t { kGet, kSet, kDelete, kStats };
   Kind kind;
   WireKey key;
   CircuitBreaker::Admission pass;
   std::int64_t sent_ms;
-  std::uint64_t write_bytes = 0;   // of a set
-  GetOperation* lookup = nullptr;  // the get that waits for the answer; nullptr when it no longer waits
-  GetResult abandon_reason = GetResult::kHit;  // why the get no longer waits
-  bool is_reported = false;                    // the outcome was reported to the breaker
-  SharedBytes value = {};                      // of a get, until its END
+  std::uint64_t write_bytes = 0;   // value size of a set request
+  GetOperation* lookup = nullptr;  // the get that waits for the reply; nullptr once it has stopped waiting
+  GetResult abandon_reason = GetResult::kHit;  // why the get stopped waiting
+  bool is_reported = false;                    // the outcome was reported to the circuit breaker
+  SharedBytes value = {};                      // value received for a get, held until the END line
   RejectReason reject = RejectReason::kNone;
 };
 
-// One worker's connection to one server. The connection is opened when it is needed. Requests are sent
-// without waiting for earlier answers (pipelining), and answered in order. Each server has its own
-// connection, so that a frozen server delays only its own keys. When the oldest request has waited for
-// `timeout`, the connection is closed and all its requests fail. Lives on its worker's loop; nothing blocks.
-// Owned by the worker's tier.
+// One worker's connection to one memcached server, opened on demand. Requests are pipelined and answered in
+// order. Each server has its own connection, so that a stalled server delays only its own keys. When the
+// oldest request has waited for `timeout`, the connection is closed and all its requests fail. Non-blocking;
+// runs on the worker's event loop and is owned by its MemcachedTier.
 class MemcachedConnection final : private StreamHandler {
  public:
   MemcachedConnection(EventLoop& loop, Resolver& resolver, ServerPool& pool, Server& server);
@@ -42,23 +41,23 @@ class MemcachedConnection final : private StreamHandler {
   MemcachedConnection(const MemcachedConnection&) = delete;
   MemcachedConnection& operator=(const MemcachedConnection&) = delete;
 
-  // Returns nullptr if the request was refused, which is counted; `done` is then not called.
+  // Sends a get. Returns nullptr, and does not call `done`, if the queue is full or the circuit breaker is
+  // open.
   std::unique_ptr<GetOperation> get(const WireKey& wire_key, std::string_view key, GetOperation::Done done);
   void set(const WireKey& key, const Object& object, std::uint32_t keep_s);
   void remove(const WireKey& key);
   void request_stats();
   bool idle() const { return pending_.empty(); }
 
-  // Call this when a get no longer waits for its answer.
+  // Detaches a get that has timed out or was cancelled from its pending request.
   void abandon_get(PendingRequest& request, GetResult why);
 
  private:
   enum class State : std::uint8_t { kIdle, kConnecting, kOpen };
 
-  // The outcome of a request.
   enum class Outcome : std::uint8_t {
     kDone,
-    kDeclined,  // the server works, and refused
+    kDeclined,  // the server is healthy but refused the request
     kFailed,
   };
 
@@ -72,14 +71,14 @@ class MemcachedConnection final : private StreamHandler {
   void connect_to(const std::vector<SocketAddress>& addresses);
   void on_connected(Result<std::unique_ptr<Stream>> stream);
   void close();
-  // Closes the connection and fails all waiting requests. May destroy the line.
+  // Closes the connection and fails all pending requests. The callbacks may destroy this object.
   void fail_all();
   void set_deadline();
   void flush();
   void on_readable() override;
   void on_writable() override { flush(); }
 
-  // These return whether the line still exists, because replies lead to callbacks that may destroy it.
+  // These return false if the connection was closed or destroyed, which a reply's callback may cause.
   bool process_replies();
   bool handle_reply(Reply reply);
   bool handle_get_reply(Reply reply);
@@ -98,10 +97,10 @@ class MemcachedConnection final : private StreamHandler {
   State state_ = State::kIdle;
   std::unique_ptr<Operation> opening_;
   std::unique_ptr<Stream> stream_;
-  std::size_t attempts_ = 0;  // which of the server's addresses is next
+  std::size_t attempts_ = 0;  // selects the server address to try next
   ReplyReader reader_;
   std::deque<PendingRequest> pending_;
-  std::deque<PendingRequest>* failing_ = nullptr;  // while their callbacks run
+  std::deque<PendingRequest>* failing_ = nullptr;  // the requests being failed, while their callbacks run
   std::deque<SharedBytes> unsent_;
   std::uint64_t write_bytes_ = 0;
   Timer deadline_;

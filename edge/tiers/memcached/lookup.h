@@ -12,8 +12,8 @@ namespace meridian::memcached {
 class MemcachedConnection;
 struct PendingRequest;
 
-// One get with a waiting caller. Calls back once, on its loop, within the budget counted from the request. A
-// later answer of the server is dropped. Owned by the caller; destroying it cancels.
+// One memcached get with a waiting caller. Calls back once, on its event loop, within the time budget; a
+// later reply is dropped. Owned by the caller; destroying it cancels the get.
 class GetOperation final : public Operation {
  public:
   using Done = std::function<void(Ref<const Object>)>;
@@ -21,11 +21,11 @@ class GetOperation final : public Operation {
   ~GetOperation() override;
 
   const std::string& key() const { return key_; }
-  // --- for the line ---
+  // The following functions are called by the connection.
   void begin(PendingRequest& request, std::int64_t budget_ms);
-  // Ends the lookup with a result; the request no longer refers to it. May destroy the lookup.
+  // Completes the lookup and detaches it from its request. The callback may destroy the lookup.
   void complete(Ref<const Object> object);
-  // Call this when the line is destroyed; there will be no answer.
+  // Detaches the lookup when the connection is destroyed. The callback is then never called.
   void detach_from_request() {
     request_ = nullptr;
     budget_.cancel();
@@ -37,7 +37,7 @@ class GetOperation final : public Operation {
   MemcachedConnection& connection_;
   const std::string key_;
   Done done_;
-  PendingRequest* request_ = nullptr;  // while it waits
+  PendingRequest* request_ = nullptr;  // the pending request; nullptr once finished
   Timer budget_;
 };
 

@@ -36,7 +36,7 @@ void MemcachedTier::on_stats_timer() {
 
 void MemcachedTier::get(std::string_view key, Done done) {
   const std::uint64_t id = next_get_++;
-  // Moved into the lookup only if there is one; a miss at once calls it here.
+  // Share the callback, because on an immediate miss find() does not call it and it is called here.
   auto shared = std::make_shared<Done>(std::move(done));
   auto lookup = find(key, [this, id, shared](Ref<const Object> object) {
     const auto over = gets_.extract(id);

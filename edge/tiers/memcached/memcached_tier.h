@@ -10,14 +10,13 @@
 
 namespace meridian {
 
-// One worker's view of the region's memcached servers, with a connection to each on the worker's loop. A get
-// ends within its budget, whatever the servers do. Writes and removals are sent when the call returns, and
-// their outcome is not reported. A returned object is complete, belongs to the key, and is as some edge of
-// the region has stored it. A removal may fail and leave the object in memcached. So the caller must compare
-// the object's fill_seq with the purges.
+// One worker's client for the region's memcached servers, with a connection to each. A get completes within
+// its time budget, whatever the servers do. Writes and removals are fire-and-forget. A returned object is
+// complete, belongs to the key, and is exactly what an edge of the region stored. A removal may fail, so the
+// caller must check the object's fill_seq against the purges.
 //
-// On its worker's loop. The loop, the resolver and the shared servers outlive the tier. A lookup that still
-// exists when the tier is destroyed is never answered.
+// Use on the worker's event loop. The loop, the resolver and the server pool must outlive the tier. A lookup
+// that is pending when the tier is destroyed never completes.
 class MemcachedTier final : public Tier {
  public:
   using Done = std::function<void(Ref<const Object>)>;
@@ -26,19 +25,18 @@ class MemcachedTier final : public Tier {
   // Destroying the returned operation cancels the lookup; `done` is called once, never inside find(). Returns
   // nullptr for an immediate miss (breaker open, queue full); `done` is then not called.
   [[nodiscard]] std::unique_ptr<Operation> find(std::string_view key, Done done);
-  // Whether all requests have been answered.
+  // Returns true if no request is waiting for a reply.
   bool idle() const;
-  // Requests the statistics of all servers. stats() has them when idle() is true again. This also happens
-  // regularly.
+  // Requests statistics from all servers; stats() includes them once idle() is true again. Also runs
+  // periodically.
   void refresh_server_stats();
 
   std::string_view name() const override { return "memcached"; }
   void get(std::string_view key, Done done) override;
-  // An object that is too large, or expires too soon, is refused, and the previous object of the key is
-  // removed.
+  // Stores the object. If it is too large or expires too soon, removes the key's previous object instead.
   void put(Ref<const Object> object) override;
   void remove(std::string_view key) override;
-  // Totals of the process; objects, bytes and evictions are the servers' own, as of their last answer.
+  // Returns process-wide totals. Objects, bytes and evictions come from the servers' latest statistics.
   TierStats stats() const override { return pool_.stats(); }
 
  private:
@@ -50,7 +48,7 @@ class MemcachedTier final : public Tier {
   EventLoop& loop_;
   memcached::ServerPool& pool_;
   std::vector<std::unique_ptr<memcached::MemcachedConnection>> connections_;
-  // The operations of get(), whose caller holds no operation.
+  // Owns the lookups started by get(), whose callers hold no Operation.
   std::unordered_map<std::uint64_t, std::unique_ptr<Operation>> gets_;
   std::uint64_t next_get_ = 0;
   Timer stats_timer_;

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view kLineEnd = "\r\n";
 
-// Takes the word up to the next space off `rest`.
+// Removes and returns the next space-delimited word of `rest`.
 std::string_view take_word(std::string_view& rest) {
   const std::size_t space = std::min(rest.find(' '), rest.size());
   const std::string_view word = rest.substr(0, space);
@@ -18,7 +18,7 @@ std::string_view take_word(std::string_view& rest) {
   return word;
 }
 
-// Digits only, and all of them.
+// Parses a decimal number. Returns nullopt unless the text consists entirely of digits.
 std::optional<std::uint64_t> number_of(std::string_view text) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
@@ -100,7 +100,7 @@ Reply ReplyReader::parse_line(std::string_view line) {
   return protocol_error();
 }
 
-// "<key> <flags> <bytes>", and a fourth word that only "gets" brings.
+// Parses "<key> <flags> <bytes>". The fourth word, sent only in reply to "gets", is not expected.
 Reply ReplyReader::begin_value(std::string_view rest) {
   const std::string_view name = take_word(rest);
   const auto flags = number_of(take_word(rest));

@@ -9,36 +9,37 @@
 
 namespace meridian::memcached {
 
-// One answer of a server, or one line of a longer answer.
+// One parsed memcached reply, or one line of a multi-line reply.
 struct Reply {
   enum class Kind : std::uint8_t {
-    kNeedMoreData,        // bytes are missing
-    kValue,               // key and value
-    kTooLarge,            // a value longer than allowed; its bytes are skipped
-    kStat,                // name and number (0 when the server gave no number)
-    kEnd,                 // of values or stats
-    kStored,              //
-    kNotStored,           //
-    kDeleted,             //
-    kNotFound,            //
+    kNeedMoreData,  // incomplete: more input is needed
+    kValue,         // a VALUE reply with key and data
+    kTooLarge,      // a value longer than allowed; its bytes are skipped
+    kStat,          // a STAT line with name and number (0 if not numeric)
+    kEnd,           // END of a get or stats reply
+    kStored,
+    kNotStored,
+    kDeleted,
+    kNotFound,
     kServerError,         // the server reported an error; the connection can still be used
     kTooManyConnections,  // the server has reached its connection limit, and closes this one
     kProtocolError,       // a violation of the protocol; further data cannot be trusted
   };
   Kind kind = Kind::kNeedMoreData;
-  std::string_view name = {};  // of a value or a stat; until the reader is called again
+  std::string_view name = {};  // key or statistic name; valid until the next call of the reader
   SharedBytes value = {};
   std::uint64_t number = 0;
 };
 
-// Parses the replies of a server (the text protocol of memcached, protocol.txt): a pure state machine. The
-// parser trusts no length: a value longer than `max_value` is skipped, never allocated, and a line has an
-// end. Owned by one connection.
+// State machine that parses the memcached text protocol (protocol.txt), without I/O. It trusts no lengths: a
+// value longer than `max_value` is skipped without allocation, and line length is limited. Owned by one
+// connection.
 class ReplyReader {
  public:
   explicit ReplyReader(std::size_t max_value) : max_value_(max_value) {}
 
-  // Where the next bytes go: at least one; straight into the value while one is being read.
+  // Returns the non-empty buffer to receive into. While a value is being read, this is the value's own
+  // memory.
   std::span<char> receive_buffer();
   void commit(std::size_t bytes);
   Reply next();
@@ -66,7 +67,7 @@ class ReplyReader {
   std::unique_ptr<char[]> buffer_;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
-  Ref<Block> value_;  // with room for the line end behind it
+  Ref<Block> value_;  // the value being read, with space for the trailing CRLF
   std::size_t value_size_ = 0;
   std::size_t value_filled_ = 0;
   std::uint64_t left_to_skip_ = 0;

@@ -19,17 +19,17 @@ namespace meridian::memcached {
 
 struct Options {
   std::vector<ServerAddress> servers = {};
-  std::uint64_t max_object_bytes = 64 * 1024;  // key, head and body
+  std::uint64_t max_object_bytes = 64 * 1024;  // limit on the combined size of key, head and body
   std::int64_t get_budget_ms = 20;
   std::int64_t timeout_ms = 50;
-  // For each worker and server.
+  // Queue limits, per worker and server.
   unsigned queue = 1024;
   std::uint64_t write_queue_bytes = 4ULL << 20U;
   unsigned breaker_failures = 3;
   std::int64_t breaker_open_ms = 1000;
   std::uint32_t keep_stale_s = 3600;
   std::int64_t stats_interval_ms = 10'000;
-  std::function<void(const std::string&)> say = {};  // gets sentences for operators; any thread
+  std::function<void(const std::string&)> say = {};  // logs messages for operators; called from any thread
 };
 
 // The results of a get, a write and a removal. Metrics use these names.
@@ -37,11 +37,11 @@ enum class GetResult : std::uint8_t {
   kHit,
   kMiss,
   kRejected,   // the value is damaged or belongs to another key
-  kLate,       // no answer within the budget
+  kLate,       // no reply within the time budget
   kFailed,     // the connection failed, or the server reported an error
-  kRefused,    // the breaker is open
-  kShed,       // too much waits for the server
-  kCancelled,  // the client left
+  kRefused,    // the circuit breaker is open
+  kShed,       // the queue for the server is full
+  kCancelled,  // the caller cancelled the get
 };
 inline constexpr std::size_t kGetResultCount = 8;
 enum class WriteResult : std::uint8_t { kStored, kFailed, kRefused, kShed };
@@ -75,13 +75,13 @@ struct Server {
   std::array<Count, kWriteResultCount> writes{};
   std::array<Count, kRemovalResultCount> removals{};
   std::array<Count, kRejects> rejects{};
-  Count late_answers{0};  // arrived after the request had stopped waiting, and were dropped
+  Count late_answers{0};  // replies dropped because the get had already timed out
   Count connects{0};
   Count refused_connections{0};  // connections that the server refused because it has too many
-  std::atomic<std::int64_t> last_refused_ms{0};  // the last time; 0: never
-  LogRateLimiter pacer;                          // of what operators are told about it
-  Count waiting{0};                              // requests that are not answered yet
-  Count waiting_bytes{0};                        // of values to write
+  std::atomic<std::int64_t> last_refused_ms{0};  // time of the last refused connection; 0 if never
+  LogRateLimiter pacer;                          // rate-limits log messages about refused connections
+  Count waiting{0};                              // requests waiting for a reply
+  Count waiting_bytes{0};                        // bytes of values in pending writes
   // The server's last statistics. They cover the whole region.
   Count objects{0}, bytes{0}, capacity_bytes{0}, evictions{0};
 };
@@ -98,17 +98,16 @@ class ServerPool {
   Server& server(std::size_t index) { return *servers_[index]; }
   const Server& server(std::size_t index) const { return *servers_[index]; }
   std::size_t server_of(const WireKey& key) const { return placement_->server_of(key.view()); }
-  // Returns true for one worker in each interval, which then requests the statistics of the servers.
+  // Returns true for exactly one worker per interval, which then requests the servers' statistics.
   bool try_claim_stats_poll(std::int64_t now_ms);
   void count_refused_object() { refused_objects_.fetch_add(1, std::memory_order_relaxed); }
 
-  // The server has refused a connection, because it has reached its connection limit.
+  // Counts and logs that the server refused a connection because of its connection limit.
   void record_refused_connection(Server& server, std::int64_t now_ms) const;
-  // A sentence for each server that has refused a connection within the last minute, because it has reached
-  // its connection limit.
+  // Returns a warning for each server that hit its connection limit within the last minute.
   std::string connection_limit_warnings(std::int64_t now_ms) const;
   TierStats stats() const;
-  // For Registry::add_source().
+  // Reports the memcached metrics. Intended for Registry::add_source().
   void report(stats::MetricSink& scrape, std::int64_t now_ms) const;
 
  private:

@@ -13,7 +13,7 @@ constexpr std::string_view kPrefix = "mrd1:";
 constexpr std::uint64_t kChecksumSeed = 0x6D72643143686B73ULL;
 constexpr std::uint64_t kSecondKeySeed = 0x6D7264314B657932ULL;
 
-// Numbers are little-endian on every machine.
+// Appends integers in little-endian byte order, whatever the host's order.
 class Writer {
  public:
   explicit Writer(std::string& to) : to_(to) {}
@@ -29,7 +29,7 @@ class Writer {
   std::string& to_;
 };
 
-// Reads no further than its caller has checked.
+// Reads little-endian integers without bounds checks; the caller must check the length.
 class Reader {
  public:
   explicit Reader(const char* from) : at_(from) {}
@@ -56,7 +56,7 @@ struct Header {
   std::uint64_t body_size = 0;
 };
 
-// The one list of the fields, for both directions.
+// Visits the header fields in wire order. Used for both encoding and decoding.
 template <class Field>
 void each_field(Header& header, const Field& field) {
   ObjectMeta& meta = header.meta;
@@ -78,7 +78,7 @@ std::uint64_t checksum_of(std::string_view front, std::string_view body) {
   return hash_bytes(body, hash_bytes(front, kChecksumSeed));
 }
 
-// One piece: the body itself when it lies in one, else a copy.
+// Returns the body as one contiguous buffer, copying only if it has several pieces.
 SharedBytes whole_body(const Object& object) {
   if (object.piece_count() == 1) return object.piece(0);
   Ref<Block> block = Block::allocate(object.body_size());

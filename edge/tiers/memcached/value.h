@@ -12,9 +12,9 @@
 // edge has written for this key is rejected, and counts as a miss.
 namespace meridian::memcached {
 
-// An object's name on the wire: "mrd1:" and 128 bits of hash in hex. The digit is the version of the format,
-// so that edges of two versions beside each other never read each other's values. Two keys may share a name:
-// the value holds the whole key.
+// The memcached key of an object: "mrd1:" and a 128-bit hash in hex. The digit is the format version, so that
+// edges of different versions never read each other's values. Collisions are safe, because the value contains
+// the full cache key.
 class WireKey {
  public:
   static constexpr std::size_t kBytes = 5 + 32;
@@ -25,23 +25,23 @@ class WireKey {
   std::array<char, kBytes> text_;
 };
 
-// A value as the pieces that are written one after the other.
+// A serialized memcached value, as three pieces to be written in order.
 struct EncodedValue {
-  std::string front;  // fixed part, key, head
+  std::string front;  // fixed-size header, cache key and response head
   SharedBytes body;
-  std::array<char, 8> checksum;  // over all that is before it
+  std::array<char, 8> checksum;  // covers `front` and `body`
   std::size_t size() const { return front.size() + body.size + checksum.size(); }
 };
 // The size of a value without key, head and body.
 inline constexpr std::size_t kFixedBytes = 58 + 8;
-// Key, head and body together: what `max_object` bounds.
+// Returns the combined size of key, head and body, which `max_object` limits.
 std::uint64_t content_bytes(const Object& object);
 EncodedValue encode(const Object& object);
 
 enum class RejectReason : std::uint8_t {
   kNone,
   kGarbage,   // written by another program or version, truncated, or with inconsistent lengths
-  kChecksum,  // damaged
+  kChecksum,  // the checksum does not match
   kOtherKey,  // complete, but for another key
   kTooLarge,  // longer than any value that an edge writes (found by ReplyReader)
 };
@@ -52,12 +52,13 @@ struct DecodeResult {
   Ref<Object> object;
   RejectReason reject = RejectReason::kNone;
 };
-// A large body stays in the memory that `value` shares; a small one is copied.
+// Validates and deserializes a memcached value. A large body shares the memory of `value`; a small one is
+// copied.
 DecodeResult decode(const SharedBytes& value, std::string_view key);
 
-// How many seconds memcached may keep the object: the rest of its lifetime, of the longer stale window, and
-// of `keep_stale_s` after these, when it can still be revalidated instead of fetched. 0: nothing is left. At
-// most 30 days, because memcached interprets larger numbers as a date.
+// Returns the memcached TTL in seconds: the remaining freshness lifetime, plus the longer stale window, plus
+// `keep_stale_s` for revalidation. Returns 0 if that has passed. Capped at 30 days, because memcached
+// interprets larger numbers as timestamps.
 std::uint32_t memcached_ttl_s(const ObjectMeta& meta, std::int64_t now_s, std::uint32_t keep_stale_s);
 inline constexpr std::uint32_t kMaxTtlS = 30 * 86'400;
 

@@ -19,22 +19,22 @@ AlignedBuffer::~AlignedBuffer() {
   if (slab_ == nullptr) std::free(memory_);
 }
 
-// Room for so many buffers of one size. They are made when they are first wanted.
+// One huge page, divided into buffers of one size. The buffers are created on demand.
 struct AlignedBuffer::Slab {
   static constexpr std::size_t kBytes = 2 << 20;
-  // Too few larger buffers would fit.
+  // Larger buffers are not allocated from slabs, because too few would fit.
   static constexpr std::size_t kMaxBuffer = kBytes / 4;
 
   Slab() : memory(static_cast<char*>(std::aligned_alloc(kBytes, kBytes))) {
     CHECK(memory != nullptr);
-    // Where the kernel has no huge pages this is memory like any other.
+    // Failure is harmless: without huge pages, the slab uses normal pages.
     (void)::madvise(memory, kBytes, MADV_HUGEPAGE);
   }
   Slab(const Slab&) = delete;
   Slab& operator=(const Slab&) = delete;
   ~Slab() {
     drop_buffers();
-    // The allocator may keep it for later.
+    // Return the pages to the kernel, because the allocator may retain them after free().
     (void)::madvise(memory, kBytes, MADV_DONTNEED);
     std::free(memory);
   }
@@ -126,7 +126,8 @@ AlignedBuffer* BufferPool::allocate_from_slab(unsigned page_class) {
   return buffer;
 }
 
-// A new one, or one of another size of which nothing is in use.
+// Returns a new slab, or reassigns an unused slab of another size class. Returns nullptr if neither is
+// possible.
 BufferPool::Slab* BufferPool::open_slab(unsigned page_class) {
   const auto is_unused = [](const std::unique_ptr<Slab>& slab) { return slab->used == 0; };
   Slab* slab = nullptr;

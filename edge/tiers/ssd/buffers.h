@@ -14,8 +14,8 @@ namespace meridian::ssd {
 
 class BufferPool;
 
-// Whole pages of memory for direct I/O. Slices keep them alive while their bytes are being sent to a client.
-// The last reference returns the buffer to its pool.
+// Page-aligned, reference-counted buffer for direct I/O. It stays alive while its bytes are being sent to a
+// client. The last reference returns it to its pool.
 class AlignedBuffer final : public RefCounted {
  public:
   char* data() { return memory_; }
@@ -36,8 +36,8 @@ class AlignedBuffer final : public RefCounted {
 
   std::size_t capacity_;
   char* memory_;
-  Slab* slab_ = nullptr;              // the slab that has the memory
-  std::shared_ptr<BufferPool> pool_;  // while it is in use
+  Slab* slab_ = nullptr;              // the slab that owns the memory, if any
+  std::shared_ptr<BufferPool> pool_;  // the owning pool; set while the buffer is in use
 };
 
 // A pool of buffers: a limited number in use, and some free ones for reuse. Free buffers are kept, if
@@ -46,24 +46,26 @@ class AlignedBuffer final : public RefCounted {
 // buffers in use can change to another size. Any thread.
 class BufferPool final : public std::enable_shared_from_this<BufferPool> {
  public:
-  // Allows at most `most_bytes` in use, and keeps at most `most_idle_bytes` of free buffers.
+  // Creates a pool that allows at most `most_bytes` in use and retains at most `most_idle_bytes` of free
+  // buffers.
   static std::shared_ptr<BufferPool> create(std::uint64_t max_bytes, std::uint64_t max_idle_bytes);
   ~BufferPool();
   BufferPool(const BufferPool&) = delete;
   BufferPool& operator=(const BufferPool&) = delete;
 
-  // Returns a buffer for `bytes`, up to PageClass::kMostPages; empty if too much is in use.
+  // Returns a buffer of at least `bytes`, up to PageClass::kMostPages pages. Returns an empty Ref if the
+  // pool's limit is reached.
   Ref<AlignedBuffer> acquire(std::uint64_t bytes) EXCLUDES(mutex_);
   std::uint64_t used_bytes() const EXCLUDES(mutex_);
-  // Calls `call` once when a buffer has been returned, on the thread that released it and under the pool's
-  // lock, so it must only post. `who` must ask again after each call; asking twice leads to one call. Returns
-  // false if there is room now.
+  // Registers `call` to run once when a buffer is released. It runs on the releasing thread under the pool's
+  // lock, so it must only post a task. `who` identifies the waiter, which has at most one registration and
+  // must renew it after each call. Returns false, without registering, if `bytes` are available now.
   [[nodiscard]] bool notify_when_available(std::uint64_t bytes, const void* who, std::function<void()> call)
       EXCLUDES(mutex_);
-  // After this returns, `who` is no longer called.
+  // Cancels the registration of `who`; its callback does not run after this returns.
   void cancel_waiter(const void* who) EXCLUDES(mutex_);
-  // To be called now and then: frees the slabs that nobody has needed since the last call, but for one.
-  // Returns their bytes.
+  // Frees all but one of the slabs that were unused since the last call, and returns the bytes freed. Call
+  // periodically.
   std::uint64_t free_idle_slabs() EXCLUDES(mutex_);
 
  private:
@@ -78,16 +80,17 @@ class BufferPool final : public std::enable_shared_from_this<BufferPool> {
 
   const std::uint64_t max_bytes_;
   const std::uint64_t max_idle_bytes_;
-  // Guards the free buffers. Held while a buffer is taken or given back; readers that wait for one are
-  // posted to under it.
+  // Guards the free lists. Held while a buffer is acquired or released; waiters' callbacks run under it.
   mutable Mutex mutex_;
   std::uint64_t used_bytes_ GUARDED_BY(mutex_) = 0;
   std::uint64_t idle_bytes_ GUARDED_BY(mutex_) = 0;
   std::array<std::vector<AlignedBuffer*>, PageClass::kCount> idle_ GUARDED_BY(mutex_);
   std::vector<std::unique_ptr<Slab>> slabs_ GUARDED_BY(mutex_);
-  std::size_t idle_slabs_ GUARDED_BY(mutex_) = 0;      // of which nothing is in use
-  std::size_t min_idle_slabs_ GUARDED_BY(mutex_) = 0;  // since give_back_idle() was called
-  std::array<std::vector<Slab*>, PageClass::kCount> open_ GUARDED_BY(mutex_);  // that have room, by size
+  std::size_t idle_slabs_ GUARDED_BY(mutex_) = 0;  // number of slabs with no buffer in use
+  // Minimum of `idle_slabs_` since the last give_back_idle().
+  std::size_t min_idle_slabs_ GUARDED_BY(mutex_) = 0;
+  // Slabs with free space, by size class.
+  std::array<std::vector<Slab*>, PageClass::kCount> open_ GUARDED_BY(mutex_);
   struct Waiter {
     const void* who;
     std::function<void()> call;

@@ -7,13 +7,13 @@
 namespace meridian::ssd {
 namespace {
 
-// At most this share of a segment is written again, so that giving it up always makes room.
+// At most this share of a segment is rewritten, so that reclaiming a segment always frees space.
 constexpr double kMaxShare = 0.5;
-// Up to this share one use is enough.
+// Below this share of the segment, one hit is enough for a record to be kept.
 constexpr double kFirstShare = 0.25;
-// For how many batches one record waits when writers keep the log full.
+// Maximum number of batch writes that one record waits for while the log is full.
 constexpr int kMaxWaits = 4;
-// From this scarcity on the budget is left to new objects.
+// Above this write budget usage nothing is rewritten; the rest is reserved for new objects.
 constexpr double kTooScarce = 0.9;
 
 }  // namespace

@@ -15,9 +15,9 @@ namespace meridian::ssd {
 class ReinsertionPolicy {
  public:
   virtual ~ReinsertionPolicy() = default;
-  // `uses`: how often the record was requested since it was written, up to Place::kMostFrequency. `share`:
-  // the share of the segment that is already being kept. `scarcity`: 0 when the write budget is full, 1 when
-  // it is used up.
+  // Returns true if the record should be rewritten. `uses` is its hit count since it was written, up to
+  // Place::kMostFrequency. `share` is the fraction of the segment already being kept. `scarcity` is the used
+  // fraction of the write budget.
   virtual bool should_reinsert(unsigned uses, std::uint64_t bytes, double share, double scarcity) = 0;
 };
 
@@ -28,20 +28,21 @@ class HitCountReinsertion final : public ReinsertionPolicy {
   bool should_reinsert(unsigned uses, std::uint64_t bytes, double share, double scarcity) override;
 };
 
-// Frees the oldest segments, so that some are always free: writes the records again that the policy keeps,
-// lets the log blank the segment on disk, and then removes its other records from the index. Because of this
-// order, a record that has left the index can never return after a restart. Has its own thread.
+// Garbage collector of the SSD log, on its own thread. Frees the oldest segments so that some are always
+// free: it rewrites the records that the policy keeps, has the log erase the segment on disk, and only then
+// removes the other records from the index. With this order, a record that has left the index never reappears
+// after a restart.
 class SegmentCleaner {
  public:
   struct Options {
     ReinsertionPolicy& policy;
     std::function<bool(std::string_view key, const ObjectMeta& meta, std::string_view head)>
-        is_dead;                                      // may be empty
-    std::function<double()> scarcity;                 // 0..1
-    std::function<void(std::uint64_t bytes)> charge;  // bytes that were written again
+        is_dead;                                      // returns true for purged objects; optional
+    std::function<double()> scarcity;                 // returns the used fraction of the write budget
+    std::function<void(std::uint64_t bytes)> charge;  // charges rewritten bytes to the write budget
   };
   SegmentCleaner(const TierContext& shared, SegmentLog& log, Options options);
-  // Stops after the segment that is being cleaned.
+  // Stops the thread once the current segment is finished.
   ~SegmentCleaner();
   SegmentCleaner(const SegmentCleaner&) = delete;
   SegmentCleaner& operator=(const SegmentCleaner&) = delete;
@@ -50,7 +51,7 @@ class SegmentCleaner {
   void run();
   void evacuate_segment(std::uint32_t segment);
   void unindex_and_free(std::uint32_t segment);
-  // Returns true if the record was written again.
+  // Copies a record to the head of the log. Returns true on success.
   bool reinsert(const RecordLocation& place, std::uint64_t hash);
   bool rewrite_record(const RecordView& view, std::uint64_t from);
 
@@ -58,7 +59,7 @@ class SegmentCleaner {
   SegmentLog& log_;
   const Options options_;
   const std::shared_ptr<BufferPool> pool_;
-  // The records of segments that are being freed; segments without a table of contents are missing.
+  // Tables of contents of the segments being freed. Segments without a valid table have no entry.
   std::unordered_map<std::uint32_t, std::vector<TocEntry>> entries_;
   std::thread thread_;
 };

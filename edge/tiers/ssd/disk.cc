@@ -21,7 +21,7 @@ class SystemFile final : public DiskFile {
   SystemFile(int fd, bool writable) : fd_(fd), writable_(writable) {}
   SystemFile(const SystemFile&) = delete;
   SystemFile& operator=(const SystemFile&) = delete;
-  // A ring that is being torn down may keep the open file a little longer, and its lock with it.
+  // Unlock explicitly: an io_uring being torn down may keep the file, and its lock, open a little longer.
   ~SystemFile() override {
     ::flock(fd_, LOCK_UN);
     ::close(fd_);
@@ -64,12 +64,12 @@ class SystemFile final : public DiskFile {
 int open_file(const std::string& path, int mode, bool direct) {
   const int flags = mode | O_CLOEXEC;
   const int fd = ::open(path.c_str(), direct ? flags | O_DIRECT : flags, 0600);
-  // Some file systems have no direct I/O: then it goes through the page cache.
+  // Fall back to the page cache on file systems without direct I/O.
   if (fd < 0 && direct && errno == EINVAL) return ::open(path.c_str(), flags, 0600);
   return fd;
 }
 
-// 0 or an errno. A block device has the size it has.
+// Sets the file size and returns 0 or an errno value. Does nothing for a block device.
 int set_size(int fd, std::uint64_t bytes, bool reserve) {
   struct stat info {};
   if (::fstat(fd, &info) != 0) return errno;

@@ -9,10 +9,10 @@
 
 namespace meridian::ssd {
 
-// The result of one read. Fewer bytes than requested, without an error: the file ends there.
+// The result of one read. A short read without an error means end of file.
 struct ReadResult {
   std::size_t bytes = 0;
-  int error = 0;  // errno
+  int error = 0;  // errno value; 0 on success
 };
 
 // A file that is read and written at offsets. Blocking; any thread. With direct I/O, offsets, sizes and
@@ -26,11 +26,11 @@ class DiskFile {
   // When this returns 0, everything that was written before survives a crash of the machine.
   [[nodiscard]] virtual int sync() = 0;
   virtual bool writable() const = 0;
-  // Release and reacquire the lock that How::alone has taken; the file stays open. lock() returns false while
-  // another process has it.
+  // Release and reacquire the exclusive file lock (How::alone); the file stays open. lock() returns false
+  // while another process holds it.
   virtual void unlock() {}
   [[nodiscard]] virtual bool lock() { return true; }
-  // The file descriptor for io_uring; -1: there is none, use read().
+  // Returns the file descriptor for io_uring, or -1 if read() must be used instead.
   virtual int descriptor() const { return -1; }
 };
 
@@ -39,21 +39,21 @@ class Disk {
  public:
   struct OpenOptions {
     std::uint64_t allocate_bytes =
-        0;  // space to reserve at once, so that a full disk is noticed at once; 0: the file grows with writes
+        0;  // bytes to preallocate, so that a full disk is detected early; with 0 the file grows on write
     bool direct = false;     // bypasses the page cache if the file system supports that
-    bool truncate = false;   // drops the previous content
-    bool exclusive = false;  // fails while another process has the file open with this option
-    // The file has no name, and ends with the process. Disk space is allocated as the file is written.
+    bool truncate = false;   // truncates the file
+    bool exclusive = false;  // takes an exclusive lock; fails if another process holds it
+    // Unlink the file after opening, so that it disappears with the process. Disk space is not preallocated.
     bool temporary = false;
   };
   virtual ~Disk() = default;
   // Creates the file if it does not exist. On a read-only file system the returned file is not writable.
   [[nodiscard]] virtual Result<std::unique_ptr<DiskFile>> open(const std::string& path, OpenOptions how) = 0;
-  // The new name is durable when this returns 0.
+  // Renames a file durably. Returns 0 or an errno value.
   [[nodiscard]] virtual int rename(const std::string& from, const std::string& to) = 0;
 };
 
-// The disk of this machine.
+// Returns the Disk implementation that uses the real file system.
 Disk& system_disk();
 
 }  // namespace meridian::ssd

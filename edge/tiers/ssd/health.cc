@@ -8,7 +8,7 @@ bool DiskHealth::may_attempt(FailureStreak& streak, unsigned max_failures) {
   if (streak.failures.load(std::memory_order_relaxed) < max_failures) return true;
   const std::int64_t now_ms = clock_.mono_ms();
   std::int64_t failed_ms = streak.failed_ms.load(std::memory_order_relaxed);
-  // One caller gets to try; its end decides for the others.
+  // Let only one caller probe the disk; its result decides for the others.
   return now_ms - failed_ms >= kRetryMs &&
          streak.failed_ms.compare_exchange_strong(failed_ms, now_ms, std::memory_order_relaxed);
 }

@@ -9,20 +9,20 @@
 
 namespace meridian::ssd {
 
-// Counts events of the tier since it was opened. Any thread.
+// Event counters of the SSD tier since it was opened. Thread-safe.
 struct Counters {
   using Count = std::atomic<std::uint64_t>;
   Count hits{0}, misses{0}, chunk_hits{0}, chunk_misses{0};
   Count inserts{0}, evictions{0};
   Count refused_by_policy{0}, refused_too_large{0}, shed_writes{0};
   Count shed_reads{0}, slow_reads{0}, read_errors{0};
-  Count queued_reads{0}, stalled_reads{0};  // reads that waited for room, and reads that waited too long
-  Count bad_records{0};                     // records with a wrong checksum, key or place
+  Count queued_reads{0}, stalled_reads{0};  // reads that had to queue, and reads that queued too long
+  Count bad_records{0};                     // records with a wrong checksum, key or offset
   Count dead_records{0};                    // records that had been invalidated
   Count write_errors{0}, sync_errors{0};
   Count put_bytes{0};      // bodies, heads and keys accepted for storage
-  Count written_bytes{0};  // written to the disk in total
-  Count read_bytes{0};     // from the disk
+  Count written_bytes{0};  // total bytes written to disk
+  Count read_bytes{0};     // total bytes read from disk
   Count reinserted{0}, reinserted_bytes{0};
   Count segments_cleaned{0}, segments_swept{0}, segments_distrusted{0};
 };
@@ -36,11 +36,11 @@ inline void count(Counters::Count& counter, std::uint64_t by = 1) {
 class DiskHealth {
  public:
   enum class State : std::uint8_t { kOk, kReadOnly, kOff };
-  static constexpr unsigned kMaxWriteFailures = 3;  // in a row, then: read-only
-  static constexpr unsigned kMaxReadFailures = 16;  // in a row, then: off
+  static constexpr unsigned kMaxWriteFailures = 3;  // consecutive failures before the tier becomes read-only
+  static constexpr unsigned kMaxReadFailures = 16;  // consecutive failures before the tier is disabled
   static constexpr std::int64_t kRetryMs = 10'000;
 
-  // `patience_ms`: how long one write may take before the disk counts as hanging.
+  // `patience_ms` is how long one write may take before the disk counts as stalled.
   DiskHealth(const Clock& clock, std::int64_t stall_timeout_ms)
       : clock_(clock), stall_timeout_ms_(stall_timeout_ms) {}
   // Returns false while the disk counts as failed. After kRetryMs one attempt is allowed.
@@ -51,19 +51,19 @@ class DiskHealth {
   }
   void record_read_result(int error) { record_result(reads_, kMaxReadFailures, error, "read"); }
   void record_write_result(int error) { record_result(writes_, kMaxWriteFailures, error, "write"); }
-  // Call these around each write and sync of the log's thread, the only one that writes.
+  // Call these before and after each write and sync. Only the log's thread writes.
   void on_write_started() { write_started_ms_.store(clock_.mono_ms(), std::memory_order_relaxed); }
   void on_write_finished() { write_started_ms_.store(kNoWritePending, std::memory_order_relaxed); }
   // Disables writing permanently.
   void forbid_writes(const std::string& reason) EXCLUDES(mutex_);
-  // While this is set, another process writes the file.
+  // Sets whether another process has taken over writing the file.
   void set_handed_over(bool on) { handed_over_.store(on, std::memory_order_release); }
   bool is_handed_over() const { return handed_over_.load(std::memory_order_acquire); }
 
   State state() const;
-  // Whether writes fail. A write that hangs may still succeed.
+  // Returns true if writes are failing or disabled. A stalled write does not count, as it may still succeed.
   bool are_writes_failing() const;
-  // A description of the problem; empty while the disk works.
+  // Returns a description of the disk problem, or an empty string if the disk is healthy.
   std::string reason() const EXCLUDES(mutex_);
 
  private:
@@ -85,7 +85,7 @@ class DiskHealth {
   FailureStreak writes_;
   std::atomic<bool> never_write_{false};
   std::atomic<bool> handed_over_{false};
-  // Guards the sentence that says why the disk is not used. Held while it is copied.
+  // Guards `reason_`. Held while it is copied.
   mutable Mutex mutex_;
   std::string reason_ GUARDED_BY(mutex_);
 };

@@ -10,8 +10,7 @@ RecordIndex::RecordIndex(unsigned table_bits, std::uint64_t seed)
 RecordIndex::~RecordIndex() = default;
 
 RecordIndex::TableAndTag RecordIndex::table_and_tag(std::uint64_t hash) const {
-  // Keys come from clients, and their hash is no secret. The seed keeps chosen keys from meeting in one
-  // table.
+  // Mix in a random seed to prevent hash flooding: clients choose the keys, and the key hash is public.
   const auto product = static_cast<unsigned __int128>(hash ^ seed_) * 0x9E3779B97F4A7C15ULL;
   const std::uint64_t spread =
       static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64U);

@@ -11,31 +11,30 @@
 
 namespace meridian::ssd {
 
-// The position of each record: 10 bytes per record, about 13 with the free space between them. The index
-// consists of many small tables, each with its own lock, which is held for one operation. A table is sorted
-// by tag: each entry is at the place that corresponds to its tag, or after it (ordered linear probing: Amble
-// and Knuth, 1974). So a miss ends quickly even in a full table, and growing by an eighth is one pass in
-// order.
+// In-memory index from key hash to record location: 10 bytes per record, about 13 with free slots. It is
+// sharded into many small tables, each with its own lock, held for one operation. Each table is sorted by tag
+// (ordered linear probing: Amble and Knuth, 1974), so a miss ends quickly even in a full table, and growing
+// by an eighth takes one sequential pass.
 //
-// Identifies a record by 32 bits of its hash and the table that the other bits select: two records that agree
-// in all of them (one pair in about 10^6 at 10 million objects) share an entry, and the later one replaces
-// the earlier one. A reader checks the full key in the record.
+// A record is identified by a 32-bit tag from its hash and by the table that other bits select. Two records
+// that agree in all these bits (one pair in about 10^6 at 10 million objects) share an entry, and the later
+// one wins. Readers check the full key in the record.
 //
-// Any thread.
+// Thread-safe.
 class RecordIndex {
  public:
-  // 2^table_bits tables.
+  // Creates an index with 2^table_bits tables.
   RecordIndex(unsigned table_bits, std::uint64_t seed);
   ~RecordIndex();
   RecordIndex(const RecordIndex&) = delete;
   RecordIndex& operator=(const RecordIndex&) = delete;
 
   std::optional<RecordLocation> find(std::uint64_t hash) const;
-  // Returns the place of a record and counts the use.
+  // Returns the location of a record and increments its hit count.
   std::optional<RecordLocation> find_and_count_hit(std::uint64_t hash);
-  // Returns true if the record replaced another one.
+  // Inserts or overwrites an entry. Returns true if it replaced an existing entry.
   bool put(std::uint64_t hash, RecordLocation place);
-  // The same, unless the existing record is newer in the given order.
+  // Like put(), but keeps the existing entry unless `is_newer` ranks the new one higher.
   void put_if_newer(std::uint64_t hash, RecordLocation place,
                     const std::function<bool(RecordLocation, RecordLocation)>& is_newer);
   std::optional<RecordLocation> erase(std::uint64_t hash);
@@ -48,7 +47,7 @@ class RecordIndex {
 
   std::uint64_t objects() const { return objects_.load(std::memory_order_relaxed); }
   std::uint64_t chunks() const { return chunks_.load(std::memory_order_relaxed); }
-  // All memory that the index takes from the allocator.
+  // Returns the index's total heap usage.
   std::size_t footprint_bytes() const;
 
  private:

@@ -53,7 +53,7 @@ std::optional<RecordLocation> RecordIndex::Table::find(std::uint32_t tag) const 
 void RecordIndex::Table::set(std::uint32_t tag, RecordLocation place) { write(seek(tag), tag, place); }
 
 void RecordIndex::Table::insert(std::uint32_t tag, RecordLocation place) {
-  // At most seven homes of eight in use.
+  // Grow the table at a load factor of 7/8.
   if (count_ >= homes_ - homes_ / 8) rehash(std::max(kFewestHomes, homes_ + homes_ / 8));
   std::uint32_t at = seek(tag);
   std::uint32_t gap = at;

@@ -9,8 +9,8 @@
 
 namespace meridian::ssd {
 
-// One table of the index: its cells and their lock. A cell is 4 bytes of tag and 6 of Place; Place is never 0
-// in a cell in use. Cells are sorted by tag, and between a cell and the home of its tag there is no gap.
+// One shard of the index, with its own lock. A cell holds a 4-byte tag and a 6-byte Place, which is never 0
+// in a used cell. Cells are sorted by tag, with no empty cell between an entry and its home slot.
 class alignas(64) RecordIndex::Table {
  public:
   Mutex& mutex() const { return mutex_; }
@@ -21,7 +21,7 @@ class alignas(64) RecordIndex::Table {
   void set(std::uint32_t tag, RecordLocation place);  // the tag must exist
   void insert(std::uint32_t tag, RecordLocation place);
   void erase(std::uint32_t tag);
-  // Removes each cell for which `drop(place)` says so.
+  // Removes each cell for which `drop(place)` returns true.
   template <class Drop>
   void remove_matching(const Drop& drop) {
     if (count_ == 0) return;
@@ -40,27 +40,27 @@ class alignas(64) RecordIndex::Table {
   std::size_t footprint_bytes() const;
 
  private:
-  // Places behind the last home for tags that are pushed over the end.
+  // Extra cells after the last home slot, for entries that probing pushes past the end.
   static constexpr std::uint32_t kOverflow = 16;
   static std::uint32_t slots_for_count(std::uint32_t count);
 
   std::uint32_t home_slot(std::uint32_t tag) const {
     return static_cast<std::uint32_t>(std::uint64_t{tag} * homes_ >> 32U);
   }
-  // The first cell from the tag's home on that is empty or has this tag or a larger one.
+  // Returns the first cell, starting at the tag's home slot, that is empty or holds a tag >= `tag`.
   std::uint32_t seek(std::uint32_t tag) const;
   std::uint32_t tag_at(std::uint32_t i) const;
   RecordLocation location_at(std::uint32_t i) const;
   void write(std::uint32_t i, std::uint32_t tag, RecordLocation place);
-  // Resizes the table to this many homes and moves every cell to its new place.
+  // Resizes the table to `homes` home slots and rehashes all cells.
   void rehash(std::uint32_t homes);
 
   // Guards one of the many small tables of the index. Held for one lookup or change.
   mutable Mutex mutex_;
   std::unique_ptr<unsigned char[]> bytes_;
-  std::uint32_t cells_ = 0;  // room for so many
+  std::uint32_t cells_ = 0;  // number of allocated cells
   std::uint32_t homes_ = 0;
-  std::uint32_t count_ = 0;  // in use
+  std::uint32_t count_ = 0;  // number of cells in use
 };
 
 }  // namespace meridian::ssd

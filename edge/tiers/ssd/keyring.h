@@ -15,15 +15,15 @@ namespace meridian::ssd {
 // line on top, and dropped when no segment of it is left. Immutable; any thread.
 class Keyring {
  public:
-  Keyring() = default;  // no keys: nothing is encrypted
+  Keyring() = default;  // an empty keyring disables encryption
   [[nodiscard]] static Result<Keyring> load(const std::string& path);
   [[nodiscard]] static Result<Keyring> parse(std::string_view text, const std::string& name);
 
-  // 0: new segments are not encrypted.
+  // Returns the id of the key for new segments, or 0 if they are not encrypted.
   std::uint8_t current_key_id() const { return current_; }
   bool has(std::uint8_t id) const { return id == 0 || keys_.contains(id); }
-  // The key of one segment of one file. Each new segment has a new salt, so two segments never share a key,
-  // and the offset is sufficient as a nonce.
+  // Returns the cipher for one segment of one file. Each new segment has a new salt, so segments never share
+  // a key, and the offset suffices as a nonce.
   Aes256Gcm cipher(std::uint8_t id, std::uint64_t identity, std::uint64_t generation,
                    std::uint64_t salt) const;
 

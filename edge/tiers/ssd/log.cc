@@ -9,9 +9,9 @@
 namespace meridian::ssd {
 namespace {
 
-// Tombstones that wait for a batch; when there are even more, every flush() reports false.
+// Limit on pending tombstones. Beyond it, tombstones are lost and every flush() reports false.
 constexpr std::size_t kMaxTombstones = 1 << 20;
-// The table of contents takes at most this share of a segment.
+// The table of contents may use at most 1/kTocShare of a segment.
 constexpr std::uint64_t kTocShare = 8;
 
 }  // namespace
@@ -65,7 +65,7 @@ bool SegmentLog::fits_in_segment(std::uint64_t bytes) const {
          round_up(end, kPage) + toc_bytes + kPage <= shared_.geometry.segment_bytes;
 }
 
-// A batch that begins a segment begins with the segment's first page.
+// Starts a batch. The first batch of a segment begins with the segment's header page.
 bool SegmentLog::open_batch() {
   batch_ = pool_->acquire(limits_.batch_bytes);
   if (!batch_) return false;
@@ -115,7 +115,7 @@ void SegmentLog::close_batch() {
   filled_ = 0;
 }
 
-// The thread makes the table of contents, as that takes its time.
+// Seals the open segment. The table of contents is slow to serialize, so the writer thread does that.
 void SegmentLog::close_segment() {
   if (head_.generation == 0) return;
   close_batch();
@@ -127,7 +127,7 @@ void SegmentLog::close_segment() {
 
 SegmentLog::AppendResult SegmentLog::append(const RecordSource& source, AppendPriority writer,
                                             RecordLocation* place) {
-  // A batch that is begun will be written, so one more record in it is no further try of a bad disk.
+  // Check disk health only when starting a batch: an open batch is written anyway.
   if (!batch_ && !shared_.health.may_write()) return AppendResult::kOff;
   const std::uint64_t bytes = source.header.total_bytes();
   std::uint64_t offset = 0;
@@ -135,7 +135,7 @@ SegmentLog::AppendResult SegmentLog::append(const RecordSource& source, AppendPr
   if (to == nullptr) return AppendResult::kFull;
   const RecordAddress spot{shared_.geometry.identity, head_.generation, head_.salt, offset};
   if (!write_record(source, spot, shared_.keyring, to)) {
-    // Its room stays unused.
+    // Encryption failed: zero the reserved space, which stays unused.
     std::memset(to, 0, bytes);
     return AppendResult::kOff;
   }
@@ -209,8 +209,7 @@ void SegmentLog::append_tombstones() {
 }
 
 bool SegmentLog::append_tombstone(std::uint64_t hash) {
-  // The object was stored again since, which replaces the removed one. A later tombstone would remove the new
-  // object after a restart.
+  // Skip the tombstone if the key was stored again: after a restart it would remove the new object.
   if (shared_.index.find(hash)) return true;
   RecordSource source;
   source.header.kind = static_cast<std::uint8_t>(RecordKind::kTombstone);
@@ -261,7 +260,7 @@ void SegmentLog::begin_writing() {
 void SegmentLog::notify_when_writable(std::function<void()> call) {
   MutexLock lock(mutex_);
   writable_callbacks_.push_back(std::move(call));
-  // If no job is running, the thread checks at once.
+  // Wake the writer thread, so that it checks for free space at once if it is idle.
   work_.notify_one();
 }
 

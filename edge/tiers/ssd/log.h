@@ -19,7 +19,7 @@
 
 namespace meridian::ssd {
 
-// The objects that the parts of a tier share. Owned by the tier, which outlives them.
+// References to the state that the SSD tier's components share. Owned by the tier, which outlives them.
 struct TierContext {
   TierContext(DiskFile& file_in, const FileLayout& geometry_in, const Keyring& keyring_in,
               RecordIndex& index_in, SegmentTable& segments_in, Counters& counters_in, DiskHealth& health_in)
@@ -45,71 +45,67 @@ struct TierContext {
   }
 };
 
-// The log to which records are appended: first to batches in memory, which a separate thread writes in order.
-// Records take effect in the order of the log, in the index and after a restart; one lock guarantees that. A
-// record can be read as soon as it has been appended.
+// The append-only log of the SSD tier. Records are appended to in-memory batches, which a separate thread
+// writes in order. One lock ensures that records take effect in log order, both in the index and after a
+// restart. A record is readable as soon as it is appended.
 //
-// A record that leaves the index also leaves the log: by a tombstone, or with its segment, which is blanked
-// on disk before its records are forgotten. So a record that is missing in the index needs no tombstone to
-// stay away.
+// A record removed from the index is also removed from the log: by a tombstone, or with its segment, which is
+// erased on disk before its records leave the index. So a record that is not in the index needs no tombstone.
 //
-// Any thread may append. The lock is held while one record is copied, or for a limited number of tombstones.
-// Nothing blocks on the disk: when too many batches are waiting, an append fails with kFull.
+// Any thread may append. The lock is held while one record, or a limited number of tombstones, is copied.
+// Nothing blocks on the disk: if too many batches are pending, an append fails with kFull.
 class SegmentLog {
  public:
   struct Limits {
     std::uint64_t batch_bytes = 1 << 20;
-    std::uint64_t buffer_bytes = 32 << 20;  // for all waiting batches
-    // How long a batch may wait to be filled, and a removal to be made durable.
+    std::uint64_t buffer_bytes = 32 << 20;  // memory limit for all pending batches
+    // Maximum delay before a partial batch is written or a removal is made durable.
     std::int64_t write_after_ms = 1000;
-    std::size_t free_segments = 3;  // kept free by the cleaner
+    std::size_t free_segments = 3;  // number of segments that the cleaner keeps free
     bool held = false;              // nothing reaches the disk before begin_writing()
   };
   enum class AppendResult : std::uint8_t {
     kDone,
     kFull,        // no memory or no free segment at the moment; see when_room()
     kOff,         // the disk cannot be written
-    kSuperseded,  // another record has replaced it, or it is no longer valid
+    kSuperseded,  // the record was replaced or invalidated meanwhile
   };
 
-  // Finishes the segments that recovery found unfinished, and blanks those that recovery has dropped.
+  // Seals the segments that recovery found unfinished, and erases those that recovery dropped.
   SegmentLog(const TierContext& shared, const Limits& limits, RecoveryResult recovered);
-  // Writes all waiting data and finishes the open segment.
+  // Writes all pending data and seals the open segment.
   ~SegmentLog();
   SegmentLog(const SegmentLog&) = delete;
   SegmentLog& operator=(const SegmentLog&) = delete;
 
-  // Called under the log's lock, before anything changes, and again when the record can be found. Suppose one
-  // thread stores a record, while another first makes this return false and then removes the record: then at
-  // least one of them sees what the other has done. The function must be short, and take no lock that is held
-  // while the log is called. May be empty.
+  // Optional validity check, called under the log's lock before an append and again once the record is
+  // visible. If another thread first makes it return false and then removes the record, at least one of the
+  // two threads sees the other's change. It must be short and take no lock that callers of the log hold.
   using StillValid = std::function<bool()>;
   // Appends a record and makes it visible to readers.
   AppendResult put(const RecordSource& source, const StillValid& still_valid = {}) EXCLUDES(mutex_);
-  // Appends a record again, if the index still refers to it at `from`, and replaces the old one.
+  // Rewrites a record at the head of the log, provided that the index still points to offset `from`.
   AppendResult reinsert(const RecordSource& source, std::uint64_t from) EXCLUDES(mutex_);
-  // Removes a record. The record's hash finds nothing from now on. After a restart the same is true once a
-  // later flush() has returned true, or without a flush after `write_after_ms` and the time that the disk
-  // needs to write the waiting data.
+  // Removes a record from the index at once. The removal is durable once a later flush() succeeds, or
+  // otherwise after `write_after_ms` plus the time to write the pending data.
   void remove(std::uint64_t hash) EXCLUDES(mutex_);
-  // The same for a record that turned out to be useless, if the hash still refers to `offset`.
+  // Like remove(), but only if the index entry still points to `offset`.
   void remove_at(std::uint64_t hash, std::uint64_t offset) EXCLUDES(mutex_);
-  // Calls `done` on the log's thread. True: all earlier removals are durable, and so are all earlier appends,
-  // except for records that can no longer be found, and those that a failed sync has left in doubt.
+  // Flushes the log and calls `done` on the log's thread. The argument is true if all earlier removals and
+  // appends are durable, except for records that are no longer indexed or were affected by a failed sync.
   void flush(std::function<void(bool)> done) EXCLUDES(mutex_);
   // Calls `call` once, on the log's thread, when it is worth trying again after kFull.
   void notify_when_writable(std::function<void()> call) EXCLUDES(mutex_);
 
-  // --- when one process takes the file over from another ---
-  // Finishes the open segment and appends nothing more. Calls `done` on the log's thread. True: the file has
-  // everything that was appended, and all removals.
+  // Prepares to hand the file over to another process: seals the open segment and stops appending. Calls
+  // `done` on the log's thread, with true if all appends and removals are on disk.
   void finish_for_handover(std::function<void(bool)> done) EXCLUDES(mutex_);
-  // Appends again after finish(). The file must be as it was then.
+  // Resumes appending after finish(). The file must not have changed since.
   void resume_writing() EXCLUDES(mutex_);
-  // Ends Limits::held. A log that is destroyed before has never written anything.
+  // Enables writing for a log created with Limits::held. Until then the log never writes to disk.
   void begin_writing() EXCLUDES(mutex_);
 
-  // The bytes at an offset, as long as they are not written to disk.
+  // Bytes at a file offset that are still in a write buffer and not yet on disk.
   struct BufferedBytes {
     Ref<AlignedBuffer> memory;
     char* bytes = nullptr;
@@ -118,32 +114,32 @@ class SegmentLog {
   std::optional<BufferedBytes> find_buffered(std::uint64_t offset) EXCLUDES(mutex_);
 
   std::uint64_t used_bytes() const EXCLUDES(mutex_);
-  // The memory of all batches that are not written yet.
+  // Returns the memory used by batches that are not written yet.
   std::uint64_t buffered_bytes() const { return pool_->used_bytes(); }
   std::uint64_t generation() const EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     return head_.generation;
   }
 
-  // --- for the cleaner --- The cleaner's next task: to prepare a segment for being freed, or to forget one
-  // that has been blanked on disk.
+  // A task for the cleaner: either evacuate a segment before it is erased, or remove an erased segment's
+  // records from the index.
   struct CleanerTask {
     std::uint32_t segment = 0;
     bool is_erased = false;
   };
-  // Waits for a task; returns nothing when the log stops.
+  // Blocks until the cleaner has a task. Returns nullopt when cleaning stops.
   std::optional<CleanerTask> wait_for_cleaner_task() EXCLUDES(mutex_);
-  // Blanks the segment on disk, after everything that was appended before. `moved`: some of its records were
-  // written again and must become durable first. The segment comes back as a task: either blanked, or to be
-  // prepared again.
+  // Queues the erasure of a segment, after all earlier appends. `moved` means that some of its records were
+  // rewritten and must be synced first. The segment returns to the cleaner as a task: erased, or to be
+  // evacuated again.
   void erase_segment(std::uint32_t segment, bool moved) EXCLUDES(mutex_);
   void mark_segment_free(std::uint32_t segment) EXCLUDES(mutex_);
-  // After kFull: waits some time for a batch to be written. Returns false if there is no free segment, which
-  // only the caller can provide.
+  // Waits briefly for a batch to be written, after kFull. Returns false if there is no free segment, which
+  // only the calling cleaner can provide.
   bool wait_for_batch() EXCLUDES(mutex_);
   // Makes wait_for_chore() return.
   void stop_cleaning() EXCLUDES(mutex_);
-  // Whether the cleaner has something to do.
+  // Returns true if the cleaner has work to do.
   bool needs_cleaning() const EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     return cleaning_ || segments_being_freed_ > 0 || (needs_free_segments() && segments_.sealed_count() > 0);
@@ -151,22 +147,22 @@ class SegmentLog {
 
  private:
   using TimePoint = std::chrono::steady_clock::time_point;
-  // The thread's next task.
+  // A task for the log's writer thread.
   struct Job {
     enum class Kind : std::uint8_t {
       kBatch,            // writes `memory`
       kEnd,              // writes the table of contents of a segment
-      kEraseForCleaner,  // blanks a segment
-      kBlank,            // the same for a segment that recovery has dropped; the cleaner does not wait for it
+      kEraseForCleaner,  // erases a segment for the cleaner
+      kBlank,            // erases a segment that recovery dropped; the cleaner is not notified
       kSync,             // makes written data durable
     };
     Kind kind = Kind::kSync;
-    SegmentHead head = {};  // the segment concerned
+    SegmentHead head = {};  // the segment that the job applies to
     Ref<AlignedBuffer> memory = {};
     std::uint64_t offset = 0;
     std::uint64_t bytes = 0;
-    std::vector<TocEntry> entries = {};  // of the batch or the segment
-    bool after_sync = false;             // of kGiveUp
+    std::vector<TocEntry> entries = {};  // table-of-contents entries of the batch or segment
+    bool after_sync = false;             // for kGiveUp: sync before erasing
     // For kSync: called with true if all earlier data is durable. May be empty.
     std::function<void(bool)> durable = {};
     bool is_sound = true;
@@ -192,7 +188,7 @@ class SegmentLog {
   void enqueue_job(Job job) REQUIRES(mutex_);
   AppendResult append(const RecordSource& source, AppendPriority writer, RecordLocation* place)
       REQUIRES(mutex_);
-  // Appends as many waiting tombstones as are allowed in one turn.
+  // Appends up to kTombstonesAtOnce pending tombstones.
   void append_tombstones() REQUIRES(mutex_);
   bool append_tombstone(std::uint64_t hash) REQUIRES(mutex_);
   void queue_tombstone(std::uint64_t hash) REQUIRES(mutex_);
@@ -202,7 +198,7 @@ class SegmentLog {
     return segments_.free_count() + segments_being_freed_ < limits_.free_segments;
   }
 
-  // The log's thread.
+  // The following functions run on the log's writer thread.
   void run();
   Job* next_job() EXCLUDES(mutex_);
   void wait_for_work() REQUIRES(mutex_);
@@ -235,15 +231,16 @@ class SegmentLog {
   CondVar work_;
   CondVar victim_;
   CondVar written_;
-  SegmentHead head_ GUARDED_BY(mutex_);                       // of the open segment; generation 0: none
-  std::uint64_t used_ GUARDED_BY(mutex_) = 0;                 // of the open segment, by closed batches
-  std::vector<TocEntry> toc_ GUARDED_BY(mutex_);              // of the open segment
-  Ref<AlignedBuffer> batch_ GUARDED_BY(mutex_);               // being filled
-  std::uint64_t filled_ GUARDED_BY(mutex_) = 0;               // of it
-  std::size_t batch_begin_ GUARDED_BY(mutex_) = 0;            // the first of its records in toc_
-  TimePoint batch_due_ GUARDED_BY(mutex_);                    // when it is written at the latest
-  std::deque<Job> jobs_ GUARDED_BY(mutex_);                   // the first may be under way
-  std::vector<std::uint64_t> tombstones_ GUARDED_BY(mutex_);  // not yet in a batch
+  SegmentHead head_ GUARDED_BY(mutex_);           // header of the open segment; generation 0 if none is open
+  std::uint64_t used_ GUARDED_BY(mutex_) = 0;     // bytes of the open segment used by closed batches
+  std::vector<TocEntry> toc_ GUARDED_BY(mutex_);  // table of contents of the open segment
+  Ref<AlignedBuffer> batch_ GUARDED_BY(mutex_);   // the batch being filled
+  std::uint64_t filled_ GUARDED_BY(mutex_) = 0;   // bytes used in `batch_`
+  std::size_t batch_begin_ GUARDED_BY(mutex_) = 0;  // index in `toc_` of the current batch's first record
+  TimePoint batch_due_ GUARDED_BY(mutex_);          // deadline for writing the current batch
+  std::deque<Job> jobs_ GUARDED_BY(mutex_);         // the front job may be in progress
+  // Hashes of removals not yet appended to a batch.
+  std::vector<std::uint64_t> tombstones_ GUARDED_BY(mutex_);
   // The time at which the oldest removal must be made durable; empty if all are durable.
   std::optional<TimePoint> removals_due_ GUARDED_BY(mutex_);
   std::vector<std::function<void()>> writable_callbacks_ GUARDED_BY(mutex_);
@@ -252,12 +249,13 @@ class SegmentLog {
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool cleaning_stops_ GUARDED_BY(mutex_) = false;
   bool cleaning_ GUARDED_BY(mutex_) = false;
-  std::size_t segments_being_freed_ GUARDED_BY(mutex_) = 0;       // segments that are being freed
-  std::deque<std::uint32_t> erased_segments_ GUARDED_BY(mutex_);  // those of them that are blanked on disk
-  TimePoint pause_until_ GUARDED_BY(mutex_);                      // after a failed write
-  // The thread's own:
-  std::vector<std::uint64_t> unsynced_removals_;  // written since the last sync
-  std::uint64_t headless_ = 0;  // the generation whose first page could not be written; 0: none
+  std::size_t segments_being_freed_ GUARDED_BY(mutex_) = 0;  // number of segments being freed
+  // Segments already erased on disk, waiting for the cleaner.
+  std::deque<std::uint32_t> erased_segments_ GUARDED_BY(mutex_);
+  TimePoint pause_until_ GUARDED_BY(mutex_);  // cleaning pauses until then after a failed write
+  // The following members are used only by the writer thread.
+  std::vector<std::uint64_t> unsynced_removals_;  // tombstones written since the last sync
+  std::uint64_t headless_ = 0;  // generation whose header page could not be written; 0 if none
   std::thread thread_;
 };
 

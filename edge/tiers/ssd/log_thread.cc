@@ -6,18 +6,18 @@
 #include "edge/tiers/ssd/log.h"
 #include "lib/base/check.h"
 
-// The log's thread: writes batches in their order, syncs, and deals with what fails.
+// The log's writer thread: writes batches in order, syncs, and handles I/O failures.
 namespace meridian::ssd {
 namespace {
 
 constexpr int kPollIntervalMs = 20;
-// After the disk did not let a segment be given up.
+// Cleaning pauses for this long after erasing a segment has failed.
 constexpr int kPauseMs = 1000;
 
 }  // namespace
 
-// Whoever waits while another process has the file learns from the next put that there is nothing to wait
-// for.
+// Also returns true after a handover, so that waiters wake up and learn from their next append that the log
+// is closed.
 bool SegmentLog::can_append() const {
   if (shared_.health.is_handed_over()) return true;
   return has_segment(AppendPriority::kAnyone) &&
@@ -31,7 +31,7 @@ void SegmentLog::run() {
   }
 }
 
-// The job stays at the front while it is performed, so that readers still find its bytes.
+// Returns the next job. It stays in the queue while it runs, so that readers still find its buffered bytes.
 SegmentLog::Job* SegmentLog::next_job() {
   std::vector<std::function<void()>> calls;
   for (;;) {
@@ -41,7 +41,7 @@ SegmentLog::Job* SegmentLog::next_job() {
       if (!jobs_.empty() && !held_) return &jobs_.front();
       if (stopping_) {
         if (head_.generation == 0) return nullptr;
-        // Tombstones of a batch that failed at the end.
+        // A batch that failed during shutdown has opened a new segment for its tombstones; close that too.
         close_segment();
         continue;
       }
@@ -60,7 +60,7 @@ void SegmentLog::wait_for_work() {
   TimePoint until = TimePoint::max();
   if (batch_) until = std::min(until, batch_due_);
   if (removals_due_) until = std::min(until, *removals_due_);
-  // Other code may hold the memory, and does not report when it releases it.
+  // Poll, because readers may hold batch memory and do not report when they release it.
   if (!writable_callbacks_.empty()) {
     until = std::min(until, std::chrono::steady_clock::now() + std::chrono::milliseconds(kPollIntervalMs));
   }
@@ -136,7 +136,7 @@ void SegmentLog::fail_pending_flushes() {
   for (Job& job : jobs_) job.is_sound = false;
 }
 
-// Nothing of a segment is found after a restart without its first page.
+// Retries writing a segment's header page, without which recovery cannot find the segment's records.
 bool SegmentLog::rewrite_segment_head(const SegmentHead& head) {
   const FileLayout& geometry = shared_.geometry;
   const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPage);
@@ -164,7 +164,7 @@ void SegmentLog::write_segment_end(const Job& job) {
   const FileLayout& geometry = shared_.geometry;
   const std::string end = make_segment_trailer(job.head, job.entries, geometry.identity, shared_.keyring,
                                                shared_.keyring.current_key_id());
-  // Without an end the segment is scanned after a restart.
+  // Encryption failed. Without a table of contents, recovery scans the segment instead.
   if (end.empty()) return;
   const Ref<AlignedBuffer> memory = AlignedBuffer::allocate(end.size());
   std::memcpy(memory->data(), end.data(), end.size());
@@ -173,7 +173,7 @@ void SegmentLog::write_segment_end(const Job& job) {
   if (sync() && written) write_progress_page(job.head.generation);
 }
 
-// The next sync makes it durable.
+// Records the newest sealed generation on disk. The next sync makes it durable.
 void SegmentLog::write_progress_page(std::uint64_t generation) {
   const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPage);
   write_last_sealed_generation(generation, shared_.geometry.identity, page->data());
@@ -200,7 +200,7 @@ void SegmentLog::erase_segment(const Job& job) {
   if (is_given_up) {
     erased_segments_.push_back(job.head.segment);
   } else {
-    // Its records are still found; it is tried again when the disk may be well.
+    // The erase failed, so the segment's records stay indexed. Retry after a pause.
     --segments_being_freed_;
     segments_.requeue_sealed(job.head.segment);
     pause_until_ = std::chrono::steady_clock::now() + std::chrono::milliseconds(kPauseMs);
@@ -210,7 +210,7 @@ void SegmentLog::erase_segment(const Job& job) {
 
 void SegmentLog::run_sync_job(Job& job) {
   if (!job.has_all_removals && requeue_after_tombstones(job)) return;
-  // This sync was due by the clock, but another one has already done the work.
+  // Skip a timer-driven sync if another sync has already covered all removals.
   if (!job.durable && unsynced_removals_.empty()) return;
   const bool is_synced = sync();
   bool lost = false;
@@ -221,8 +221,8 @@ void SegmentLog::run_sync_job(Job& job) {
   if (job.durable) job.durable(is_synced && job.is_sound && job.has_all_removals && !lost);
 }
 
-// Goes to the end of the queue again, behind the removals that had not found room before it; unless there is
-// no hope that they will.
+// Requeues a sync job behind the tombstones that did not fit before it. Returns false if they are making no
+// progress.
 bool SegmentLog::requeue_after_tombstones(Job& job) {
   MutexLock lock(mutex_);
   append_tombstones();
@@ -240,8 +240,8 @@ bool SegmentLog::requeue_after_tombstones(Job& job) {
   return true;
 }
 
-// A batch that could not be written: its records are gone, and what they had taken the place of, or taken
-// away, must not come back.
+// Drops the records of a batch that could not be written. Queues tombstones, so that the records they
+// replaced or removed do not reappear after a restart.
 void SegmentLog::discard_failed_batch(const Job& job) {
   const std::uint64_t begin = shared_.geometry.offset_of(job.head.segment);
   std::vector<std::uint64_t> gone;

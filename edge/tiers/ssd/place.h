@@ -5,7 +5,7 @@
 
 namespace meridian::ssd {
 
-// Direct I/O moves whole pages; records begin at multiples of a unit.
+// Direct I/O transfers multiples of kPage; records are aligned to kUnit.
 inline constexpr std::uint64_t kPage = 4096;
 inline constexpr std::uint64_t kUnit = 64;
 
@@ -13,7 +13,7 @@ constexpr std::uint64_t round_up(std::uint64_t bytes, std::uint64_t multiple) {
   return (bytes + multiple - 1) / multiple * multiple;
 }
 
-// Sizes in pages, in six bits: every size up to 32 pages, then steps of 8 pages up to 288.
+// Six-bit size classes, in pages: exact up to 32 pages, then in steps of 8 pages up to 288.
 struct PageClass {
   static constexpr unsigned kCount = 64;
   static constexpr unsigned kExact = 32;
@@ -49,7 +49,7 @@ class RecordLocation {
 
   std::uint64_t value() const { return value_; }
   std::uint64_t offset() const { return (value_ & kLocationMask) * kUnit; }
-  // The bytes to read, beginning with the page in which the record starts.
+  // Returns the number of bytes to read, counted from the start of the record's first page.
   std::uint64_t read_bytes() const { return PageClass::pages(value_ >> kClassShift & 63U) * kPage; }
   Kind kind() const { return static_cast<Kind>(value_ >> kKindShift & 3U); }
   unsigned frequency() const { return static_cast<unsigned>(value_ >> kFrequencyShift & 3U); }

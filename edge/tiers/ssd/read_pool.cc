@@ -4,7 +4,8 @@
 
 namespace meridian::ssd {
 
-// Where threads leave answers for one loop; outlives the queue for the sake of reads under way.
+// Delivers read results from the pool's threads to one event loop. Outlives the queue while reads are in
+// flight.
 class ReadThreadPool::Mailbox final : public std::enable_shared_from_this<Mailbox> {
  public:
   struct Answer {
@@ -13,7 +14,7 @@ class ReadThreadPool::Mailbox final : public std::enable_shared_from_this<Mailbo
   };
   Mailbox(EventLoop& loop, ReadQueue::CompletionHandler& owner) : loop_(&loop), owner_(&owner) {}
 
-  // From a pool's thread.
+  // Queues a read result. Called on a pool thread.
   void leave(Answer answer) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     if (loop_ == nullptr) return;
@@ -28,7 +29,7 @@ class ReadThreadPool::Mailbox final : public std::enable_shared_from_this<Mailbo
   }
 
  private:
-  // On the loop's thread, on which the queue is closed too: perhaps by one of these answers.
+  // Delivers the queued results on the event loop's thread. Any of the callbacks may close the queue.
   void hand_over() EXCLUDES(mutex_) {
     std::vector<Answer> answers;
     {
@@ -46,7 +47,7 @@ class ReadThreadPool::Mailbox final : public std::enable_shared_from_this<Mailbo
     }
   }
 
-  // Guards the answers for one loop. Held while one is pushed and posted, or while the list is swapped.
+  // Guards the results for one event loop. Held while a result is queued and posted, or the list is swapped.
   Mutex mutex_;
   EventLoop* loop_ GUARDED_BY(mutex_);
   ReadQueue::CompletionHandler* owner_ GUARDED_BY(mutex_);

@@ -15,10 +15,11 @@
 
 namespace meridian::ssd {
 
-// Reads for one event loop that never block it. On the loop's thread.
+// Non-blocking disk reads for one event loop. Use only on that loop's thread.
 class ReadQueue {
  public:
-  // Receives the result of a read on the loop's thread, never inside read(): bytes, or a negative errno.
+  // Receives each read's result (a byte count or a negative errno) on the loop's thread, never from within
+  // read().
   class CompletionHandler {
    public:
     virtual void on_read(std::uint32_t slot, std::int64_t result) = 0;
@@ -33,13 +34,13 @@ class ReadQueue {
                     std::uint32_t bytes) = 0;
 };
 
-// Uses io_uring. All reads of one turn of the loop are passed to the kernel together. Fails if the kernel
-// does not allow io_uring.
+// Creates a ReadQueue based on io_uring, which submits the reads of one event loop iteration together. Fails
+// if the kernel does not allow io_uring.
 [[nodiscard]] Result<std::unique_ptr<ReadQueue>> make_io_uring_queue(EventLoop& loop, const DiskFile& file,
                                                                      ReadQueue::CompletionHandler& owner,
                                                                      unsigned depth);
 
-// Threads that read for all loops if io_uring cannot be used. Must outlive the queues that use it.
+// Thread pool that reads for all event loops when io_uring is unavailable. Must outlive its queues.
 class ReadThreadPool {
  public:
   ReadThreadPool(const DiskFile& file, unsigned threads);

@@ -10,7 +10,7 @@
 namespace meridian::ssd {
 namespace {
 
-// Later in the log.
+// A position in the log, ordered by generation and then offset.
 struct Position {
   std::uint64_t generation;
   std::uint64_t offset;
@@ -29,15 +29,15 @@ Ref<AlignedBuffer> read_all(const DiskFile& file, std::uint64_t offset, std::uin
   return result.error == 0 && result.bytes == bytes ? std::move(buffer) : Ref<AlignedBuffer>();
 }
 
-// The results of one thread; combined when all threads have ended.
+// Recovers segments on one thread. The threads' results are merged at the end.
 class SegmentRecoverer {
  public:
   SegmentRecoverer(const DiskFile& file, const FileLayout& geometry, const Keyring& keyring,
                    RecordIndex& index, RecoveryResult& recovered)
       : file_(file), geometry_(geometry), keyring_(keyring), index_(index), recovered_(recovered) {}
 
-  // Each segment's generation must be known before its records are compared with those of others, so it is
-  // set before the records are put in; a segment that has not been looked at has put nothing in.
+  // Recovers one segment. Its generation is set before its records are indexed, because other threads need it
+  // to order those records against their own.
   void look_at(std::uint32_t segment) {
     const Ref<AlignedBuffer> page = read_all(file_, geometry_.offset_of(segment), kPage);
     if (!page) return unreadable.push_back(segment);
@@ -60,9 +60,9 @@ class SegmentRecoverer {
 
   std::vector<Tombstone> tombstones;
   std::vector<UnsealedSegment> without_end;
-  std::vector<std::uint64_t> with_gaps;             // generations
-  std::vector<std::uint64_t> given_up_generations;  // their segments are free
-  std::vector<std::uint32_t> unreadable;            // segments
+  std::vector<std::uint64_t> with_gaps;             // generations of segments with corrupt gaps
+  std::vector<std::uint64_t> given_up_generations;  // generations of erased segments, which are free
+  std::vector<std::uint32_t> unreadable;            // numbers of the segments that could not be read
 
  private:
   void scan(std::uint32_t segment, const SegmentHead& head) {
@@ -78,7 +78,8 @@ class SegmentRecoverer {
     return std::atomic_ref(recovered_.generations[geometry_.segment_of(offset)])
         .load(std::memory_order_relaxed);
   }
-  // Or of a later life of the segment, whose head is lost.
+  // Returns true if the trailer belongs to this header, or to a later generation of the segment whose header
+  // is lost.
   static bool is_end_of(const SegmentTrailer& end, const SegmentHead& head) {
     return head.generation < end.foot.generation ||
            (head.generation == end.foot.generation && head.salt == end.foot.salt);
@@ -144,7 +145,7 @@ SegmentScanResult scan_segment(const char* bytes, const SegmentHead& head, const
       at += header->total_bytes();
       continue;
     }
-    // A batch begins with a page and ends with zeros up to the next one.
+    // Skip to the next page: batches are page-aligned and zero-padded, so anything else is corruption.
     const std::uint64_t page = round_up(at + 1, kPage);
     lost = lost || at % kPage == 0 || std::any_of(bytes + at, bytes + page, [](char c) { return c != 0; });
     at = page;
@@ -165,7 +166,8 @@ std::uint64_t read_newest_ended(const DiskFile& file, const FileLayout& geometry
   return newest;
 }
 
-// The newest generation that damage has put in doubt; 0: none. What was given up is accounted for.
+// Returns the newest generation that corruption makes untrustworthy, or 0. Erased segments do not count as
+// gaps.
 std::uint64_t newest_untrusted_generation(const std::vector<std::uint64_t>& generations,
                                           const std::vector<std::uint64_t>& with_gaps,
                                           std::vector<std::uint64_t> given_up, std::uint64_t newest_ended) {
@@ -176,7 +178,7 @@ std::uint64_t newest_untrusted_generation(const std::vector<std::uint64_t>& gene
   std::sort(found.begin(), found.end());
   const std::uint64_t newest = found.back();
   if (newest < newest_ended) return newest_ended;
-  // A round ago or more: a segment of another time.
+  // A generation that is a full round or more behind the newest is stale.
   std::uint64_t doubt = newest > generations.size() ? newest - generations.size() : 0;
   for (std::size_t i = 1; i < found.size(); ++i) {
     if (found[i] != found[i - 1] + 1) doubt = std::max(doubt, found[i - 1]);

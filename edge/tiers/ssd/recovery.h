@@ -10,29 +10,31 @@
 
 namespace meridian::ssd {
 
-// Reads the records that an earlier process has left in the file, and adds them to the index: from the tables
-// of contents of ended segments, which `threads` threads read, and by scanning the few that have none.
-// Segments may be read in any order: of two records with the same hash the later one in the log counts, and a
-// tombstone removes earlier ones. Records themselves are verified when they are read.
+// Rebuilds the index from the file that an earlier process left. `threads` threads read the tables of
+// contents of sealed segments, and scan the few segments that have none. Segments may be read in any order:
+// of two records with the same hash the later one in the log wins, and a tombstone removes earlier ones. The
+// records themselves are verified when they are read.
 //
-// Generations follow one another without a gap, each segment's a whole round after its last one, and only the
-// newest may lack its end. If damage has broken this sequence, newer records may be lost. Then everything
-// older than the loss is dropped, so that no replaced or removed record returns. Segments that were dropped
-// or could not be read must be blanked before anything else is written.
+// Generations must be consecutive, a segment is reused only after a full round of the log, and only the
+// newest segment may be unsealed. If corruption has broken this sequence, newer records may be lost.
+// Everything older than the loss is then dropped, so that no replaced or removed record reappears. Dropped or
+// unreadable segments must be erased before anything else is written.
 //
-// `is_stopped` is called by every thread for every segment. If it returns true, recovery stops soon, and its
-// result must not be used.
+// Each thread calls `is_stopped` for every segment. If it returns true, recovery stops soon, and its result
+// must not be used.
 RecoveryResult recover_index(const DiskFile& file, const FileLayout& geometry, const Keyring& keyring,
                              RecordIndex& index, unsigned threads, const std::function<bool()>& is_stopped);
 
-// Finds the valid records of one segment one by one. `bytes` is the whole segment.
+// Result of scan_segment(), which validates a segment's records one by one. `bytes` must be the whole
+// segment.
 struct SegmentScanResult {
   std::vector<TocEntry> entries;
   bool gaps = false;  // there were invalid bytes between records
 };
 SegmentScanResult scan_segment(const char* bytes, const SegmentHead& head, const FileLayout& geometry);
 
-// The table of contents of a segment; empty if there is no valid one.
+// The footer and table of contents of a sealed segment. read_segment_end() returns nullopt if they are
+// invalid.
 struct SegmentTrailer {
   SegmentFooter foot;
   std::vector<TocEntry> entries;

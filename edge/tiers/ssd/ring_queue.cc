@@ -21,13 +21,13 @@ class RingQueue final : public ReadQueue, FdHandler {
         refuse_(loop, [this] { tell_refused(); }) {
     watch_.set_interest(true, false);
   }
-  // The kernel writes into the buffers until each read has ended.
+  // Waits for all reads in flight, because the kernel writes into their buffers until they complete.
   ~RingQueue() override {
     watch_.set_interest(false, false);
     while (ring_->pop_unsubmitted()) --under_way_;
     IoRing::Completion answer;
     while (under_way_ > refused_.size()) {
-      // When the kernel does not let us wait for them in the usual way, the descriptor tells.
+      // If waiting in io_uring_enter fails, poll the ring's descriptor instead.
       pollfd ready{ring_->descriptor(), POLLIN, 0};
       if (const int error = ring_->submit(1); error != 0 && !is_passing(error))
         ::poll(&ready, 1, kLookAgainMs);
@@ -40,7 +40,7 @@ class RingQueue final : public ReadQueue, FdHandler {
     ++under_way_;
     if (!ring_->read(offset, to->data(), bytes, slot)) {
       hand_in();
-      // The kernel takes nothing now, and says that this will pass.
+      // The submission queue is still full, because the kernel is temporarily not accepting reads.
       if (!ring_->read(offset, to->data(), bytes, slot)) return refuse(slot, EBUSY);
     }
     submit_.schedule();
@@ -49,20 +49,21 @@ class RingQueue final : public ReadQueue, FdHandler {
  private:
   static bool is_passing(int error) { return error == EAGAIN || error == EBUSY; }
   void submit() {
-    // All that this turn asks for goes together, as each call may wake the disk's own processor.
+    // Submit all reads of this event loop iteration together, because each submission may wake the disk
+    // controller.
     if (handing_out_) return submit_.schedule();
     hand_in();
   }
-  // Reads that the kernel cannot accept now stay queued until the next turn. After any other error the reads
-  // fail like those that a disk refuses, so that the tier's health check decides whether to use the disk
-  // again.
+  // Submits the queued reads. After EAGAIN or EBUSY they stay queued until the next event loop iteration. Any
+  // other error fails them like disk errors, so that the tier's health check decides whether to keep using
+  // the disk.
   void hand_in() {
     const int error = ring_->submit();
     if (error == 0) return;
     if (is_passing(error)) return submit_.schedule();
     while (const auto tag = ring_->pop_unsubmitted()) refuse(static_cast<std::uint32_t>(*tag), error);
   }
-  // Reports the error soon, never inside read().
+  // Fails a read asynchronously, never from within read().
   void refuse(std::uint32_t slot, int error) {
     refused_.emplace_back(slot, error);
     refuse_.schedule();
@@ -85,7 +86,8 @@ class RingQueue final : public ReadQueue, FdHandler {
     handing_out_ = false;
   }
 
-  // Answers whose bytes, checked and not yet sent, fit a core's own cache.
+  // Completions handled before deferred work runs, so that their data is still in the CPU cache when it is
+  // sent.
   static constexpr unsigned kAtOnce = 2;
   static constexpr int kLookAgainMs = 10;
 
@@ -95,7 +97,7 @@ class RingQueue final : public ReadQueue, FdHandler {
   FdWatch watch_;
   DeferredCall submit_;
   DeferredCall refuse_;
-  std::vector<std::pair<std::uint32_t, int>> refused_;  // slots, and why
+  std::vector<std::pair<std::uint32_t, int>> refused_;  // (slot, errno) of failed submissions
   unsigned under_way_ = 0;
   bool handing_out_ = false;
 };

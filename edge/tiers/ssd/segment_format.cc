@@ -16,8 +16,8 @@ constexpr std::uint64_t kFootMagic = 0x31544F4F465347;
 constexpr std::uint64_t kGivenUpMagic = 0x31454E4F474753;
 constexpr std::uint64_t kProgressMagic = 0x31474F52505347;
 
-// A page that tells one thing: a magic number, the thing, and a checksum of both that the file's identity
-// seeds.
+// Layout of a metadata page: a magic number, the content, and a checksum of both, seeded with the file's
+// identity.
 template <class T>
 struct MetadataPage {
   static_assert(std::is_trivially_copyable_v<T> && std::has_unique_object_representations_v<T>);

@@ -15,10 +15,11 @@
 // end the table of contents and the page that describes it. docs/concepts/tiers.md has the tables.
 namespace meridian::ssd {
 
-// The shape of a file. Two copies of it stand in the file's first two pages.
+// The layout of the cache file. Two copies are stored in its first two pages.
 struct FileLayout {
   static constexpr std::uint64_t kFirstSegment = 64 * 1024;
-  std::uint64_t identity = 0;  // random: records of an earlier cache in the same file are not valid
+  // Random file id, which invalidates records of an earlier cache in the same file.
+  std::uint64_t identity = 0;
   std::uint64_t segment_bytes = 0;
   std::uint64_t chunk_bytes = 0;
   std::uint32_t segment_count = 0;
@@ -34,7 +35,7 @@ std::optional<FileLayout> read_file_layout(std::string_view page);
 
 // The first page of a segment. The segment's first record follows.
 struct SegmentHead {
-  std::uint64_t generation = 0;  // segments are numbered in the order of their writing
+  std::uint64_t generation = 0;  // sequence number of the segment in write order
   std::uint32_t segment = 0;
   // Random, new whenever a segment is opened: a crash may leave records of a segment without its head, and
   // then the next process writes the same segment under the same generation. Records with another salt do not
@@ -44,12 +45,14 @@ struct SegmentHead {
 void write_segment_head(const SegmentHead& head, std::uint64_t identity, char* page);
 std::optional<SegmentHead> read_segment_head(std::string_view page, std::uint64_t identity);
 
-// Replaces the first page of a segment when its records are dropped. The last page is blanked. Records that
-// have left the index must not return after a restart, and most of them have no tombstone.
+// Tombstone for a whole segment: replaces its first page when its records are dropped, and the last page is
+// zeroed. Keeps evicted records, most of which have no tombstone of their own, from reappearing after a
+// restart.
 struct ErasedSegmentMarker {
   std::uint64_t generation = 0;  // this generation and all earlier ones of the segment are dropped
   std::uint32_t segment = 0;
-  // Dropped because of damage: the generation does not describe the previous content.
+  // True if the segment was dropped because of corruption; `generation` then does not describe its former
+  // content.
   bool distrusted = false;
 };
 void write_erased_marker(const ErasedSegmentMarker& marker, std::uint64_t identity, char* page);
@@ -65,7 +68,7 @@ constexpr std::uint64_t progress_offset(std::uint64_t generation) { return (2 + 
 // The entry of one record in the table of contents.
 struct TocEntry {
   std::uint64_t index_hash = 0;
-  std::uint32_t offset_units = 0;  // in the segment
+  std::uint32_t offset_units = 0;  // offset within the segment, in multiples of kUnit
   std::uint32_t units_and_kind = 0;
 
   TocEntry() = default;
@@ -79,31 +82,31 @@ struct TocEntry {
 };
 static_assert(sizeof(TocEntry) == 16);
 
-// The last page of a segment; the entries end where it begins.
+// The footer in a segment's last page. The table of contents immediately precedes it.
 struct SegmentFooter {
   std::uint64_t generation = 0;
   std::uint32_t segment = 0;
   std::uint32_t entries = 0;
   std::uint32_t key_id = 0;
   std::uint32_t reserved = 0;
-  Aes256Gcm::Nonce nonce{};  // of the entries, random
+  Aes256Gcm::Nonce nonce{};  // random nonce for encrypting the table of contents
   std::array<unsigned char, Aes256Gcm::kTagBytes> tag{};
   std::uint32_t padding = 0;
   std::uint64_t salt = 0;
   std::uint64_t entries_checksum = 0;
 
-  // The size of the table for this many entries, in whole pages.
+  // Returns the size in bytes of a table of contents with this many entries, rounded up to whole pages.
   static constexpr std::uint64_t toc_bytes(std::uint64_t entries) {
     return round_up(entries * sizeof(TocEntry), kPage);
   }
 };
-// The pages that end a segment: the entries, padded in front to whole pages, and the foot. Empty: encryption
-// failed.
+// Serializes a segment's trailer: the table of contents, padded in front to whole pages, and the footer.
+// Returns an empty string if encryption fails.
 std::string make_segment_trailer(const SegmentHead& head, std::span<const TocEntry> entries,
                                  std::uint64_t identity, const Keyring& keyring, std::uint8_t key_id);
 std::optional<SegmentFooter> read_segment_footer(std::string_view page, std::uint64_t identity);
-// `bytes` are the toc_bytes() before the foot's page; they are modified. Every returned entry lies inside the
-// segment.
+// Parses a table of contents. `bytes` are the toc_bytes() before the footer page and are decrypted in place.
+// Every returned entry lies inside the segment.
 std::optional<std::vector<TocEntry>> read_toc(const SegmentFooter& foot, std::span<char> bytes,
                                               const FileLayout& geometry, const Keyring& keyring);
 

@@ -4,7 +4,7 @@
 
 #include "edge/tiers/ssd/ssd_tier.h"
 
-// Large bodies that are filled chunk by chunk, in any order, and are of use before they are whole.
+// Large bodies that are filled chunk by chunk, in any order, and can be served before they are complete.
 namespace meridian {
 
 using ssd::SegmentLog;
@@ -66,7 +66,7 @@ bool has_whole_chunks(const SsdChunkedObject& object, std::uint64_t begin, std::
          (end % object.chunk_bytes == 0 || end == object.length);
 }
 
-// The first `bytes` of a body, which is left with the rest.
+// Removes the first `bytes` from `body` and returns them.
 std::vector<SharedBytes> take_front(std::span<const SharedBytes>& body, std::uint64_t& taken_of_first,
                                     std::uint64_t bytes) {
   std::vector<SharedBytes> front;

@@ -8,17 +8,17 @@ namespace meridian {
 
 using ssd::SegmentLog;
 
-// Called by the log's thread when there is room. The thread may still hold the bell after the fill, and then
-// the loop, have been destroyed. So the fill closes the bell, and ringing happens under the bell's lock.
+// Notifies a fill from the log's thread that there is free space. That thread may still hold this object
+// after the fill and its loop are destroyed, so the fill closes it, and notification happens under its lock.
 class SsdFill::WritableNotifier final : public std::enable_shared_from_this<WritableNotifier> {
  public:
-  // On the loop's thread. There is one call that waits.
+  // Registers the single pending callback. Called on the event loop's thread.
   void arm(EventLoop& loop, std::function<void()> call) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     loop_ = &loop;
     call_ = std::move(call);
   }
-  // On the log's thread.
+  // Posts the callback to the event loop. Called on the log's thread.
   void ring() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     if (loop_ == nullptr) return;
@@ -40,7 +40,7 @@ class SsdFill::WritableNotifier final : public std::enable_shared_from_this<Writ
     if (call) call();
   }
 
-  // Guards the loop of a fill that waits for the log. Held while one call is stored or posted.
+  // Guards the waiting fill's loop and callback. Held while the callback is stored or posted.
   Mutex mutex_;
   EventLoop* loop_ GUARDED_BY(mutex_) = nullptr;
   std::function<void()> call_ GUARDED_BY(mutex_);
@@ -88,7 +88,8 @@ SsdFill::WriteResult SsdFill::append(SharedBytes piece) {
   return write_chunks(false);
 }
 
-// A body that fits into one chunk becomes one record, so the first chunk waits for a byte of the second.
+// Writes the buffered chunks. The first chunk waits for one more byte, because a body that fits in one chunk
+// is stored as a single record.
 SsdFill::WriteResult SsdFill::write_chunks(bool all) {
   const std::uint64_t chunk_bytes = object_.chunk_bytes;
   while (pending_bytes_ > (large_ ? chunk_bytes - 1 : chunk_bytes) || (all && large_ && pending_bytes_ > 0)) {

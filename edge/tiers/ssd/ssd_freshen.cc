@@ -2,7 +2,7 @@
 
 #include "edge/tiers/ssd/ssd_tier.h"
 
-// A newer head for a body that stays: what a validation at the origin gives.
+// Updates the response head of an object on SSD after revalidation at the origin. The body is unchanged.
 namespace meridian {
 
 using ssd::SegmentLog;
@@ -22,7 +22,7 @@ bool SsdTier::update_head(const Object& fresh, const StillValid& still_valid) {
   return true;
 }
 
-// Chunks belong to the fill, not to the head.
+// Rewrites only the head record: chunks are tied to the fill id, so they stay valid.
 bool SsdTier::update_head(const SsdChunkedObject& large, const ObjectMeta& meta, std::string_view head,
                           const StillValid& still_valid) {
   if (!is_within_size_limits(large.key, head, large.length) || !may_rewrite()) return false;

@@ -2,7 +2,7 @@
 
 #include "edge/tiers/ssd/ssd_reader.h"
 
-// A large object as a whole, for those who want it so: its chunks, a few at a time.
+// Reads all chunks of a large object, a few at a time, and assembles them into one Object.
 namespace meridian {
 namespace {
 
@@ -12,7 +12,7 @@ class WholeObjectRead {
   WholeObjectRead(SsdReader& reader, std::shared_ptr<const SsdChunkedObject> large, Done done)
       : reader_(reader), large_(std::move(large)), chunks_(large_->chunk_count()), done_(std::move(done)) {}
 
-  // The reads that are under way keep it alive.
+  // Starts further chunk reads. The callbacks of the reads in flight keep this object alive.
   static void advance(const std::shared_ptr<WholeObjectRead>& self) {
     if (self->advancing_ || !self->done_) return;
     self->advancing_ = true;

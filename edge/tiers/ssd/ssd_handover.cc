@@ -5,9 +5,9 @@
 
 #include "edge/tiers/ssd/ssd_tier.h"
 
-// One process takes the tier over from another, which still serves some responses from it. The one that has
-// the file's lock is the only one that writes. What the other one reads is verified as ever: a segment that
-// was written anew has another generation and salt, so that its records are no match.
+// Handover of the SSD tier to a new process while the old one still serves responses from it. Only the holder
+// of the file lock writes. The other process verifies its reads as usual: a rewritten segment has a new
+// generation and salt, so its old records no longer validate.
 namespace meridian {
 namespace {
 
@@ -15,7 +15,7 @@ constexpr std::uint64_t kMinOverflow = 16 << 20;
 
 template <class Ask>
 bool wait_for_result(const Ask& ask) {
-  // Shared, as the log's thread may still hold it when this one has the answer.
+  // Use a shared_ptr, because the log's thread may still hold the promise after this thread has the result.
   const auto answer = std::make_shared<std::promise<bool>>();
   ask([answer](bool is_durable) { answer->set_value(is_durable); });
   return answer->get_future().get();
@@ -24,11 +24,11 @@ bool wait_for_result(const Ask& ask) {
 }  // namespace
 
 bool SsdTier::stop_writing() {
-  // Yet another process may take it back.
+  // A tier that is still held cannot be handed on: the previous process may take it back.
   if (is_held_.load(std::memory_order_acquire)) return false;
   open_overflow_tier();
   cleaner_.reset();
-  // Most of it is written while this process still accepts more.
+  // Flush first, so that most data is written while this process still accepts writes.
   const bool is_written = wait_for_result([this](auto done) { log_->flush(std::move(done)); }) &&
                           wait_for_result([this](auto done) { log_->finish_for_handover(std::move(done)); });
   if (!is_written) {
@@ -51,7 +51,8 @@ void SsdTier::begin_writing() {
   is_held_.store(false, std::memory_order_release);
 }
 
-// Without it, as on a full disk, the bodies that are arriving are not stored.
+// Opens a temporary tier for bodies that arrive during the handover. If that fails, as on a full disk, they
+// are not stored.
 void SsdTier::open_overflow_tier() {
   if (owned_overflow_) return;
   SsdOptions options;

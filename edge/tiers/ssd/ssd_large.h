@@ -15,14 +15,14 @@ struct SsdChunkedObject {
   static constexpr std::uint64_t kUnknownLength = ssd::kUnknownLength;
 
   std::string key;
-  std::uint64_t hash = 0;     // hash_of_key(key)
+  std::uint64_t hash = 0;     // hash_of_key() of `key`
   std::uint64_t fill_id = 0;  // only chunks with the same fill_id belong to the object
   ObjectMeta meta;
   std::string head;
-  std::uint64_t length = 0;  // of the body; unknown while a fill without announced length runs
+  std::uint64_t length = 0;  // body size; kUnknownLength while a fill without a declared length is running
   std::uint64_t chunk_bytes = 0;
 
-  // The hash under which the index finds a chunk.
+  // Returns the index hash of one of the object's chunks.
   std::uint64_t hash_of_chunk(std::uint64_t chunk) const {
     return ssd::hash_of_chunk(hash, fill_id, static_cast<std::uint32_t>(chunk));
   }

@@ -7,7 +7,7 @@
 #include "edge/tiers/ssd/recovery.h"
 #include "edge/tiers/ssd/ssd_tier.h"
 
-// Opening the tier: the file, its shape, what is in it.
+// Opens the SSD tier: creates or checks the cache file and its layout, and recovers its content.
 namespace meridian {
 namespace {
 
@@ -18,7 +18,7 @@ constexpr std::uint64_t kMaxSegment = 256 << 20;
 constexpr std::uint64_t kUsualSegments = 4096;
 constexpr std::uint64_t kFewestSegments = 8;
 constexpr std::uint64_t kUsualLeastSegment = 16 << 20;
-// A batch holds any record, and the first page of a segment.
+// Batch space beyond one chunk, so that a batch fits any record plus a segment's header page.
 constexpr std::uint64_t kBatchRoom = 112 << 10;
 constexpr std::uint64_t kMinBatch = 1 << 20;
 constexpr std::uint64_t kMaxBytesPerTable = 4 << 20;
@@ -72,15 +72,15 @@ int write_shape(ssd::DiskFile& file, const ssd::FileLayout& shape) {
   const Ref<ssd::AlignedBuffer> page = ssd::AlignedBuffer::allocate(kPage);
   ssd::write_file_layout(shape, page->data());
   for (const std::uint64_t copy : {std::uint64_t{0}, kPage}) {
-    // One at a time: a crash leaves at least one of them whole.
+    // Write and sync one copy at a time, so that a crash leaves at least one intact.
     if (const int error = file.write(copy, page->data(), kPage)) return error;
     if (const int error = file.sync()) return error;
   }
   return 0;
 }
 
-// Keeps the identity of a file of the same shape (more or fewer segments are the same shape), so that what is
-// in it stays valid.
+// Returns the layout to use, writing it to the file if it changed. If only the segment count differs, the
+// file keeps its identity and its content stays valid.
 Result<ssd::FileLayout> settle_shape(ssd::DiskFile& file, ssd::FileLayout wanted, bool start_empty) {
   const auto found = start_empty ? std::nullopt : read_shape(file);
   const bool same =
@@ -99,7 +99,7 @@ Result<ssd::FileLayout> settle_shape(ssd::DiskFile& file, ssd::FileLayout wanted
   return wanted;
 }
 
-// Leaves the file as it is.
+// Returns the file's layout if it matches `wanted`. Never modifies the file.
 Result<ssd::FileLayout> find_shape(const ssd::DiskFile& file, const ssd::FileLayout& wanted) {
   const auto found = read_shape(file);
   if (found && found->segment_bytes == wanted.segment_bytes && found->chunk_bytes == wanted.chunk_bytes &&
@@ -110,8 +110,8 @@ Result<ssd::FileLayout> find_shape(const ssd::DiskFile& file, const ssd::FileLay
               "the cache file has another size or other chunks than configured");
 }
 
-// Its seed is the file's identity, random and kept secret by the file: two keys that share an entry do so
-// after a restart too, so that who removes one of them does not bring back the other.
+// Seeds the index with the file's secret random identity. Keys that share an entry then also do so after a
+// restart, so removing one cannot resurrect the other.
 std::unique_ptr<ssd::RecordIndex> make_index(const ssd::FileLayout& geometry) {
   const std::uint64_t tables = geometry.file_bytes() / kMaxBytesPerTable;
   const auto bits = static_cast<unsigned>(std::bit_width(tables));
@@ -194,7 +194,7 @@ SsdTier::SsdTier(SsdOptions options, std::unique_ptr<ssd::DiskFile> file, const 
   limits.held = options_.held;
   log_ = std::make_unique<ssd::SegmentLog>(*shared_, limits, std::move(recovered));
   if (!is_held_) start_cleaner();
-  // Also where io_uring is wanted: the kernel may refuse it to a single worker.
+  // Create the thread pool even with io_uring: the kernel may refuse a ring to an individual worker.
   read_pool_ = std::make_unique<ssd::ReadThreadPool>(*file_, std::max(1U, options_.read_threads));
 }
 

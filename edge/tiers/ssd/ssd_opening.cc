@@ -5,9 +5,9 @@
 
 namespace meridian {
 
-// The result of the thread. The loop may receive it after the opening has been destroyed.
+// The open thread's result. Shared, because the event loop may receive it after the operation is destroyed.
 struct SsdOpenOperation::SharedResult {
-  Done done;  // used on the loop; empty: the result is no longer wanted
+  Done done;  // used only on the event loop; empty after cancellation
   std::optional<Result<std::unique_ptr<SsdTier>>> opened;
 
   static void tell(const std::shared_ptr<SharedResult>& self) {

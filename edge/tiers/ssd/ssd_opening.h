@@ -9,9 +9,9 @@
 
 namespace meridian {
 
-// Opens the tier on a separate thread, because reading back a large index takes seconds, and reports the
-// result on its loop. On the loop's thread, and destroyed before the loop. Destroying it cancels: no result
-// is reported, and the destructor waits for the thread, which stops soon.
+// Opens the SSD tier on a separate thread, because recovering a large index takes seconds, and reports the
+// result on the event loop. Use on the loop's thread and destroy before the loop. Destruction cancels the
+// operation without a callback, and waits briefly for the thread.
 class SsdOpenOperation {
  public:
   using Done = std::function<void(Result<std::unique_ptr<SsdTier>>)>;
@@ -21,7 +21,7 @@ class SsdOpenOperation {
   SsdOpenOperation(const SsdOpenOperation&) = delete;
   SsdOpenOperation& operator=(const SsdOpenOperation&) = delete;
 
-  // Whether the file is open and its content is being read.
+  // Returns true if the file is open and its index is being recovered.
   bool is_recovering() const { return progress_.is_recovering.load(std::memory_order_relaxed); }
 
  private:

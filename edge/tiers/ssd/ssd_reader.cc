@@ -13,9 +13,9 @@ namespace {
 using ssd::count;
 using ssd::kPage;
 
-// A body up to this size is copied out of the pages that were read, which are then free again.
+// A body up to this size is copied out of the read buffer, so that the buffer can be freed.
 constexpr std::uint64_t kCopied = 2048;
-// How often a record is looked for that the cleaner moves under the reader.
+// Maximum lookup attempts for a record that the cleaner keeps moving.
 constexpr unsigned kMaxMoves = 4;
 
 Ref<const Object> object_of(const ssd::RecordView& view, const Ref<const RefCounted>& memory) {
@@ -65,7 +65,7 @@ SsdReadHandle SsdReader::find(std::uint64_t hash, std::string_view key, OnFound 
   return start(hash, key, std::move(wanted));
 }
 
-// The chunk may have arrived when another process had taken the tier over.
+// Chunks that arrived after another process took over the tier are in the overflow tier.
 SsdReader* SsdReader::overflow_reader_for(const SsdChunkedObject& object, std::uint64_t chunk) {
   SsdTier* const overflow = tier_.overflow_.load(std::memory_order_acquire);
   if (overflow == nullptr || !overflow->may_have_chunk(object, chunk)) return nullptr;
@@ -152,7 +152,7 @@ bool SsdReader::locate_record(Read& read) {
     }
     read.place = *place;
     read.spot = tier_.shared_->record_address(place->offset());
-    // Its segment was given up a moment ago: the index knows by now where it is instead, if anywhere.
+    // Generation 0 means that the segment was just freed. Retry: the index now has the new location, if any.
     if (read.spot.generation != 0) return true;
   }
   return false;
@@ -168,7 +168,7 @@ SsdReader::ReadStatus SsdReader::serve_from_memory(std::uint32_t slot,
   std::memcpy(copy->data(), waiting.bytes, bytes);
   const std::uint64_t serial = reads_[slot]->serial;
   verify_and_deliver(slot, copy->data(), bytes, copy);
-  // Its segment may have been given up since it was looked up, and then it is being looked for elsewhere.
+  // If the segment was freed after the lookup, the read has been restarted and is still pending.
   const Read& read = *reads_[slot];
   return read.serial == serial && read.has_callback() ? ReadStatus::kInFlight : ReadStatus::kCompleted;
 }
@@ -208,7 +208,7 @@ void SsdReader::dequeue_read(std::uint32_t slot) {
   std::erase(queued_reads_, slot);
 }
 
-// For a read that ends, or for memory that comes back from any thread.
+// Arranges for queued reads to resume when a read completes or any thread releases a buffer.
 void SsdReader::wait_for_capacity(const Read& read) {
   if (reads_in_flight_ >= tier_.options_.reads_per_worker) return;
   const bool waits = tier_.read_buffers_->notify_when_available(
@@ -220,7 +220,7 @@ void SsdReader::wait_for_capacity(const Read& read) {
   if (!waits) start_queued_soon_.schedule();
 }
 
-// Those who wait, in their order, as far as there is room.
+// Starts the queued reads in FIFO order while I/O slots and buffers are available.
 void SsdReader::start_queued_reads() {
   while (!queued_reads_.empty()) {
     const std::uint32_t slot = queued_reads_.front();
@@ -249,9 +249,8 @@ void SsdReader::on_read(std::uint32_t slot, std::int64_t result) {
   }
   const std::uint64_t skip = read.place.offset() % kPage;
   if (result < 0) {
-    // A response in the middle of its body can only be cut off. From now on the object counts as incomplete,
-    // so that later responses are not cut off at the same place. A small object is fetched from elsewhere and
-    // need not be forgotten.
+    // Drop an unreadable chunk from the index, so that later responses are not truncated at the same place as
+    // this one. A small object can be fetched from elsewhere, so its entry stays.
     if (read.on_chunk) discard_record(read);
     finish_as_miss(slot);
   } else {
@@ -260,13 +259,13 @@ void SsdReader::on_read(std::uint32_t slot, std::int64_t result) {
   }
 }
 
-// Checks what was read and hands it over.
+// Verifies the record that was read and passes it to the callback.
 void SsdReader::verify_and_deliver(std::uint32_t slot, char* bytes, std::uint64_t available,
                                    const Ref<const RefCounted>& memory) {
   Read& read = *reads_[slot];
   const auto view = ssd::decode_record(bytes, available, read.spot, tier_.keyring_);
   if (!view) return handle_bad_record(slot);
-  // Two keys may share an entry of the index.
+  // Check the full key, because two keys may share an index entry.
   if (view->key != read.key) return finish_as_miss(slot);
   if (read.on_chunk) {
     const bool fits = read.size == SsdChunkedObject::kUnknownLength || view->body.size() == read.size;
@@ -292,8 +291,9 @@ void SsdReader::verify_and_deliver(std::uint32_t slot, char* bytes, std::uint64_
          {});
 }
 
-// Removes the record from the log as well. A record that is unreadable now may be readable after a restart,
-// although the object may have been removed meanwhile. A chunk can only be found through its object.
+// Removes a record from the index and, unless it is a chunk, from the log: a record that is unreadable now
+// may be readable after a restart, when it may be outdated. A chunk needs no tombstone, as it is only found
+// through its object.
 void SsdReader::discard_record(const Read& read) {
   if (read.on_chunk) {
     tier_.index_->erase_at(read.index_hash, read.place.offset());
@@ -302,8 +302,8 @@ void SsdReader::discard_record(const Read& read) {
   }
 }
 
-// The disk is to blame, unless the segment was given up while it was read. Then the record may have been
-// written again elsewhere.
+// Handles a record that failed verification. That is disk corruption, unless the segment was freed during the
+// read; then the record may have moved and the read is retried.
 void SsdReader::handle_bad_record(std::uint32_t slot) {
   Read& read = *reads_[slot];
   if (tier_.shared_->record_address(read.place.offset()).generation == read.spot.generation) {
@@ -321,7 +321,7 @@ void SsdReader::finish(std::uint32_t slot, SsdLookupResult found, SharedBytes ch
   const OnChunk on_chunk = std::move(read.on_chunk);
   read.on_found = nullptr;
   read.on_chunk = nullptr;
-  // A slow read keeps its slot until the disk has answered.
+  // A timed-out read keeps its slot until the disk I/O completes.
   if (!read.busy) free_slot(slot);
   ssd::Counters& counters = tier_.counters_;
   if (on_found) {

@@ -17,7 +17,7 @@ namespace meridian {
 
 class SsdReader;
 
-// The result of a lookup: one of the two, or neither.
+// The result of an SSD lookup: a complete small object, a chunked object, or neither on a miss.
 struct SsdLookupResult {
   Ref<const Object> object;
   std::shared_ptr<const SsdChunkedObject> large;
@@ -27,11 +27,12 @@ struct SsdLookupResult {
 // The policy for a read that cannot start at once, because too many are running or too much memory is in
 // use.
 enum class BusyPolicy : std::uint8_t {
-  kMiss,  // the read is dropped: the caller has another source
-  kWait,  // the read waits, up to SsdOptions::stall_timeout_ms including the disk's answer
+  kMiss,  // report a miss; the caller has another source
+  kWait,  // queue the read; SsdOptions::stall_timeout_ms limits the wait plus the I/O
 };
 
-// A running read. Destroying it cancels: the callback is not called. Must not outlive its reader.
+// Handle of a pending read. Destroying it cancels the read without calling the callback. Must not outlive its
+// reader.
 class SsdReadHandle {
  public:
   SsdReadHandle() = default;
@@ -39,7 +40,7 @@ class SsdReadHandle {
   SsdReadHandle& operator=(SsdReadHandle&& other) noexcept;
   ~SsdReadHandle() { cancel(); }
   void cancel();
-  // Lets the read continue without this object.
+  // Lets the read continue after this handle is destroyed.
   void detach() { reader_ = nullptr; }
 
  private:
@@ -51,12 +52,12 @@ class SsdReadHandle {
   std::uint64_t serial_ = 0;
 };
 
-// One worker's view of the SSD tier. Finds objects without ever blocking the worker's loop, with one read of
-// the disk for a small object or a chunk. Data is checked completely, and against the full key, before it is
-// returned. The returned bytes are slices of the memory that was read into.
+// One worker's non-blocking reader of the SSD tier. A small object or a chunk takes one disk read. The
+// checksum and the full key are verified before data is returned, and returned bodies reference the read
+// buffer without copying.
 //
-// The Tier interface returns and accepts complete objects. On the loop's thread; the tier outlives the
-// reader.
+// The Tier interface returns and accepts complete objects. Use on the event loop's thread; the tier must
+// outlive the reader.
 class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
  public:
   SsdReader(SsdTier& tier, EventLoop& loop);
@@ -64,18 +65,19 @@ class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
 
   using OnFound = std::function<void(SsdLookupResult)>;
   using OnChunk = std::function<void(SharedBytes)>;
-  // Calls `done` once, perhaps inside this call. `hash` is hash_of_key(key).
+  // Looks up an object and calls `done` once, possibly synchronously. `hash` is hash_of_key(key).
   SsdReadHandle find(std::uint64_t hash, std::string_view key, OnFound done);
-  // Calls `done` once, perhaps inside this call. An empty owner and no data: the chunk is missing.
+  // Reads one chunk and calls `done` once, possibly synchronously. A missing chunk is reported with null
+  // data.
   SsdReadHandle read_chunk(const SsdChunkedObject& object, std::uint64_t chunk, OnChunk done,
                            BusyPolicy when_busy = BusyPolicy::kMiss);
-  // Whether the disk has not answered for longer than a request may wait.
+  // Returns true if a disk read has been outstanding for longer than the read timeout.
   bool is_disk_stalled() const { return is_disk_stalled_; }
   std::size_t reads_in_flight() const { return reads_in_flight_; }
   bool uses_uring() const { return uses_uring_; }
 
   std::string_view name() const override { return "ssd"; }
-  // Whole objects only, up to kMostWhole; a larger one is for find().
+  // Largest object that get() returns. Use find() for larger objects.
   static constexpr std::uint64_t kMaxWholeObjectBytes = 64 << 20;
   void get(std::string_view key, std::function<void(Ref<const Object>)> done) override;
   // Reads the whole body; returns an empty Ref on failure.
@@ -87,34 +89,34 @@ class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
 
  private:
   friend class SsdReadHandle;
-  // One read, from the lookup to the callback.
+  // The state of one read, from the index lookup to the callback.
   struct Read {
-    std::uint64_t serial = 0;  // changes when the slot is used again
-    bool busy = false;         // the disk has it
-    bool is_queued = false;    // the read waits for room
+    std::uint64_t serial = 0;  // changes when the slot is reused
+    bool busy = false;         // the disk I/O is in flight
+    bool is_queued = false;    // queued until an I/O slot or a buffer is free
     BusyPolicy when_busy = BusyPolicy::kMiss;
-    unsigned moves = 0;  // how often the record had moved meanwhile
+    unsigned moves = 0;  // retries because the cleaner moved the record
     std::string key;
     std::uint64_t index_hash = 0;
-    std::uint64_t fill_id = 0;  // of a chunk
+    std::uint64_t fill_id = 0;  // expected fill id of a chunk
     std::uint64_t size = 0;     // the size that the chunk must have
     ssd::RecordLocation place;
     ssd::RecordAddress spot;
     std::int64_t began_ms = 0;
-    std::int64_t submitted_ms = 0;  // the disk
+    std::int64_t submitted_ms = 0;  // when the read was submitted to the disk
     Ref<ssd::AlignedBuffer> buffer;
     OnFound on_found;
     OnChunk on_chunk;
     bool has_callback() const { return on_found || on_chunk; }
   };
   enum class ReadStatus : std::uint8_t { kCompleted, kInFlight, kBusy };
-  // Fills in `read`; returns false for an immediate miss.
+  // Looks up the record's location in the index and stores it in `read`. Returns false on a miss.
   bool locate_record(Read& read);
-  // Returns nullptr if the overflow of the tier does not have the chunk.
+  // Returns a reader for the temporary overflow tier if that tier has the chunk, else nullptr.
   SsdReader* overflow_reader_for(const SsdChunkedObject& object, std::uint64_t chunk);
   std::uint32_t allocate_slot();
   SsdReadHandle start(std::uint64_t index_hash, std::string_view key, Read&& wanted);
-  // Returns false if the read was already answered.
+  // Starts or queues the read. Returns false if it has already completed.
   bool start_or_queue(std::uint32_t slot);
   ReadStatus try_read(std::uint32_t slot);
   ReadStatus serve_from_memory(std::uint32_t slot, const ssd::SegmentLog::BufferedBytes& waiting);
@@ -140,7 +142,7 @@ class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
   std::vector<std::uint32_t> free_;
   std::size_t reads_in_flight_ = 0;
   std::deque<std::uint32_t> queued_reads_;
-  DeferredCall start_queued_soon_;  // calls the line
+  DeferredCall start_queued_soon_;  // schedules call_the_line()
   std::uint64_t next_serial_ = 1;
   Timer slow_;
   bool is_disk_stalled_ = false;

@@ -170,7 +170,7 @@ std::unique_ptr<SsdFill> SsdTier::begin_fill(std::string_view key, const ObjectM
     ssd::count(counters_.shed_writes);
     return nullptr;
   }
-  // A body of unknown length is taken for one chunk, and its fill charges what comes on top.
+  // A body of unknown length is admitted as one chunk; its fill charges the budget for the rest.
   if (!admit(hash_of_key(key), key.size() + head.size() + length.value_or(chunk_bytes()), reused)) {
     ssd::count(counters_.refused_by_policy);
     return nullptr;

@@ -5,8 +5,8 @@
 
 namespace meridian::http::h2 {
 
-// How often a client may cause useless work. Time refills the budget up to its size. Useful work refills it
-// too, up to `most`.
+// A token bucket that limits the useless work a client may cause. Time refills it up to `size`, and useful
+// work up to `most`.
 class AbuseBudget {
  public:
   static constexpr double kRefillMs = 30'000;
@@ -17,7 +17,7 @@ class AbuseBudget {
         left_(size_),
         at_ms_(now_ms) {}
 
-  // False: nothing is left.
+  // Spends one token. Returns false if the budget is exhausted.
   [[nodiscard]] bool try_spend(std::int64_t now_ms) {
     const double refill = size_ * static_cast<double>(now_ms - at_ms_) / kRefillMs;
     at_ms_ = now_ms;

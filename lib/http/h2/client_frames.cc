@@ -5,11 +5,12 @@
 namespace meridian::http::h2 {
 namespace {
 
-// Control frames that a request earns: its own HEADERS, priorities, window updates, a reset.
+// Control frame budget earned per request: its HEADERS, priority updates, window updates and a reset.
 constexpr double kFramesForRequest = 8;
-// Some clients update both windows after every read.
+// Control frame budget earned per body byte sent. Some clients update both windows after every read.
 constexpr double kFramesForByte = 1.0 / 256;
-// A response may lie in the socket long before the client answers it with window updates.
+// Earned credit may accumulate to this multiple of the budget, because window updates can arrive long after a
+// response was written.
 constexpr std::uint64_t kSavedBudgets = 100;
 
 }  // namespace
@@ -42,7 +43,7 @@ void FrameDispatcher::receive(std::string_view bytes) {
   }
 }
 
-// The rules of RFC 9113 sections 5.1 and 5.3 that nghttp2 leaves out.
+// Enforces the rules of RFC 9113 sections 5.1 and 5.3 that nghttp2 omits.
 void FrameDispatcher::check_frame(const FrameStart& frame) {
   const std::int32_t id = frame.stream_id;
   if (frame.type == NGHTTP2_DATA) {
@@ -63,13 +64,14 @@ void FrameDispatcher::check_frame(const FrameStart& frame) {
     set_connection_error(BadMessage::kH2ControlFrames, NGHTTP2_ENHANCE_YOUR_CALM);
 }
 
-// Frames may still be on their way for a stream that this side has reset.
+// Excludes streams that the server may have reset, because frames for them may still be in flight.
 bool FrameDispatcher::was_closed_by_client(std::int32_t stream_id) {
   return stream_id % 2 == 1 && stream_id > last_reset_id_ && stream_id <= last_opened_id_ &&
          find_exchange(stream_id) == nullptr;
 }
 
-// RFC 9218 section 7.1. nghttp2 is not told of these frames, as it would keep a stream for each early one.
+// Handles PRIORITY_UPDATE (RFC 9218 section 7.1) here, because nghttp2 would allocate a stream for each one
+// that precedes its request.
 void FrameDispatcher::update_priority(const FrameStart& frame) {
   if (frame.length < 4) return set_connection_error(BadMessage::kH2Protocol, NGHTTP2_FRAME_SIZE_ERROR);
   const std::int32_t id = read_stream_id(frame.payload);
@@ -136,7 +138,7 @@ void FrameDispatcher::on_invalid_frame(const nghttp2_frame& frame, int) {
 
 void FrameDispatcher::on_frame_sent(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_HEADERS || frame.hd.type == NGHTTP2_DATA) {
-    // Every message of a tunnel may get a window update or a PING.
+    // Earn control frame credit: the client may answer every tunnel message with a window update or a PING.
     control_frames_.add_credit(2);
     if (ServerExchange* const exchange = find_exchange(frame.hd.stream_id)) exchange->on_frame_sent(frame);
   } else if (frame.hd.type == NGHTTP2_RST_STREAM) {
@@ -152,7 +154,7 @@ void FrameDispatcher::record_sent_reset(const nghttp2_rst_stream& frame) {
   if (frame.error_code == NGHTTP2_REFUSED_STREAM) link_.report_bad_message(BadMessage::kH2Streams);
   if (frame.error_code == NGHTTP2_FLOW_CONTROL_ERROR || frame.error_code == NGHTTP2_STREAM_CLOSED)
     link_.report_bad_message(BadMessage::kH2Protocol);
-  // An exchange is counted at its end.
+  // A reset of a stream that has an exchange is counted later, in count_end().
   if (frame.error_code != NGHTTP2_NO_ERROR && find_exchange(frame.hd.stream_id) == nullptr)
     charge_reset_budget();
 }

@@ -10,8 +10,8 @@
 
 namespace meridian::http::h2 {
 
-// Takes a client's bytes to nghttp2, and nghttp2's events to the exchanges. Keeps the budgets of the
-// connection, and finds the frames that end it. Owned by its connection.
+// Feeds a client's bytes to nghttp2 and dispatches nghttp2's events to the exchanges. Enforces the
+// connection's abuse budgets and detects connection errors. Owned by its connection.
 class FrameDispatcher final : public SessionListener {
  public:
   class Owner {
@@ -22,14 +22,14 @@ class FrameDispatcher final : public SessionListener {
    protected:
     ~Owner() = default;
   };
-  // `link` is not used before receive().
+  // `link` is not accessed until receive(), so it may still be under construction.
   FrameDispatcher(ConnectionContext& link, Owner& owner, const Limits& limits, std::int64_t now_ms);
 
   void receive(std::string_view bytes);
   void record_exchange_end(const ServerExchange& exchange);
   void record_body_bytes_sent(std::uint64_t body_bytes);
 
-  // Why the connection must end now.
+  // A connection error, which ends the connection immediately.
   struct ConnectionError {
     BadMessage reason;
     std::uint32_t error_code;
@@ -38,7 +38,7 @@ class FrameDispatcher final : public SessionListener {
   void set_connection_error(BadMessage reason, std::uint32_t error_code);
 
  private:
-  // SessionListener
+  // Implementation of SessionListener.
   void on_headers_begin(const nghttp2_frame& frame) override;
   bool on_field(const nghttp2_frame& frame, std::string_view name, std::string_view value) override;
   void on_data(std::int32_t stream_id, std::string_view bytes) override;
@@ -60,12 +60,12 @@ class FrameDispatcher final : public SessionListener {
   AbuseBudget resets_;
   AbuseBudget control_frames_;
   std::optional<ConnectionError> connection_error_;
-  // Events come in runs for one stream.
+  // Cache of the last stream lookup, because consecutive events usually concern the same stream.
   ServerExchange* found_ = nullptr;
   std::int32_t found_id_ = 0;
   std::int32_t last_opened_id_ = 0;
-  std::int32_t last_reset_id_ = 0;  // the highest that this side has reset
-  // The stream and priority of the latest PRIORITY_UPDATE that came before its request.
+  std::int32_t last_reset_id_ = 0;  // highest stream id that the server has reset
+  // The stream id and priority of the latest PRIORITY_UPDATE that arrived before its request.
   std::int32_t early_id_ = 0;
   Priority early_priority_;
 };

@@ -15,28 +15,28 @@ namespace meridian::http::h2 {
 
 class ServerExchange;
 
-// The state that the exchanges of one client's connection share. Outlives them.
+// State shared by all exchanges of one HTTP/2 client connection. Outlives the exchanges.
 struct ConnectionContext {
   class Owner {
    public:
-    // The exchange has something to do, or has submitted a frame.
+    // Schedules the exchange to run, because it has work or has submitted a frame.
     virtual void schedule_exchange(ServerExchange& exchange) = 0;
-    // ServerExchange::check() is due then.
+    // Requests a call of ServerExchange::check() at `deadline_ms`.
     virtual void schedule_check_at(std::int64_t deadline_ms) = 0;
 
    protected:
     ~Owner() = default;
   };
 
-  // The window that a request's body begins with, and its largest. The first windows of all streams should
-  // fit into the connection's.
+  // The initial and maximum flow-control windows of a request body. The initial windows of all streams should
+  // fit into the connection's window.
   std::size_t initial_upload_window() const {
     return std::clamp(h2_limits.upload_window_bytes / h2_limits.streams, std::size_t{64} << 10U,
                       std::size_t{256} << 10U);
   }
   std::size_t max_upload_window() const { return h2_limits.upload_window_bytes / 2; }
-  // Bodies that wait for an origin must leave room for one that the origin is reading, or no request could
-  // finish.
+  // Updates the connection window. Bodies that wait for an origin must leave space for a body that is being
+  // read, or no request could finish.
   void update_connection_window() {
     if (readers > 0) window.grow_to(window.buffered_bytes() + initial_upload_window());
     window.submit_window_update(session.get(), 0);
@@ -56,9 +56,9 @@ struct ConnectionContext {
   ReceiveWindow window;
   HeaderMemoryBudget heads = {};
   std::unique_ptr<ConnectionData> data = {};
-  std::size_t readers = 0;           // handlers that wait for bytes of a request's body
+  std::size_t readers = 0;           // number of handlers waiting for request body data
   std::uint64_t received_bytes = 0;  // not yet reported by take_bytes_received()
-  std::uint64_t body_bytes = 0;      // of all responses, in frames
+  std::uint64_t body_bytes = 0;      // body bytes of all responses that have been framed
 };
 
 }  // namespace meridian::http::h2

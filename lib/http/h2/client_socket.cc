@@ -8,10 +8,12 @@
 namespace meridian::http::h2 {
 namespace {
 
-// Bytes of bodies in one write. Nothing more urgent can pass them, nor what the socket has not sent yet.
+// Body bytes per write, on low-RTT and high-RTT paths. A more urgent frame cannot overtake them, or any other
+// data already in the socket.
 constexpr std::size_t kNearWriteBytes = std::size_t{64} << 10U;
 constexpr std::size_t kFarWriteBytes = std::size_t{16} << 10U;
-// On a shorter path a full socket is empty again soon, and small writes would only cost processor time.
+// RTT from which small writes are used. Below it, a full socket drains quickly and small writes would only
+// cost CPU time.
 constexpr std::uint64_t kFarRoundTripUs = 10'000;
 constexpr std::int64_t kRttCheckIntervalMs = 1000;
 constexpr std::size_t kMaxWaitingBytes = std::size_t{128} << 10U;
@@ -33,7 +35,8 @@ bool ClientSocket::write_frames() {
   return has_more && result == IoResult::Kind::kOk;
 }
 
-// Only a connection with much to send pays for the system calls.
+// Switches to small writes if the RTT is high. Called only for connections with much to send, to save system
+// calls.
 void ClientSocket::adapt_write_size_to_rtt() {
   const std::int64_t now_ms = link_.loop.now_ms();
   if (has_high_rtt_ || now_ms < next_rtt_check_ms_) return;
@@ -51,7 +54,8 @@ bool ClientSocket::is_send_window_closed() const {
 void ClientSocket::update_after_writes(bool waits_for_window) {
   const std::int64_t now_ms = link_.loop.now_ms();
   const std::uint64_t body_bytes = link_.body_bytes - std::exchange(seen_body_bytes_, link_.body_bytes);
-  // A client that keeps the window shut gains nothing by taking the answers to its PINGs.
+  // While the window is closed, only body bytes count as progress, so that reading PING replies cannot keep
+  // the connection alive.
   progress_.record_transfer(waits_for_window ? body_bytes : written_bytes_, now_ms);
   written_bytes_ = 0;
   link_.stream->set_interest(may_read(), is_full_);
@@ -60,7 +64,7 @@ void ClientSocket::update_after_writes(bool waits_for_window) {
   link_.owner.schedule_check_at(now_ms + link_.limits.write_timeout_ms / 2 + 1);
 }
 
-// Since the last call.
+// Returns the bytes that the client has acknowledged since the last call.
 std::size_t ClientSocket::newly_acknowledged_bytes() {
   const std::size_t before = std::exchange(unconfirmed_bytes_, link_.stream->unacked_bytes());
   return before - std::min(before, unconfirmed_bytes_);
@@ -70,7 +74,8 @@ void ClientSocket::check_progress(std::uint64_t min_bytes) {
   if (!progress_.is_waiting()) return;
   const std::int64_t now_ms = link_.loop.now_ms();
   const std::int64_t timeout_ms = link_.limits.write_timeout_ms;
-  // The kernel asks for more only when much of what it holds has gone.
+  // Count acknowledged bytes too, because the kernel reports writability only after much of its buffer
+  // drains.
   progress_.record_transfer(newly_acknowledged_bytes(), now_ms);
   const auto broken = progress_.check_timeout(now_ms, timeout_ms, min_bytes);
   if (!broken) return link_.owner.schedule_check_at(progress_.next_check_ms(timeout_ms));
@@ -87,7 +92,8 @@ bool ClientSocket::continue_lingering_close() {
     ended_ms_ = now_ms;
     linger_ms_ = now_ms + kLingerMs;
   } else if (now_ms >= linger_ms_) {
-    // A client that is still taking the last response answers it with window updates.
+    // Keep lingering while data is unacknowledged: a client still reading the last response sends window
+    // updates.
     if (link_.stream->unacked_bytes() == 0 || now_ms - ended_ms_ >= link_.limits.write_timeout_ms)
       return false;
     linger_ms_ = now_ms + kLingerMs;

@@ -9,27 +9,31 @@
 
 namespace meridian::http::h2 {
 
-// Writes the frames of a client's connection: how many at a time, whether the client takes them, and how the
-// connection ends. Owned by its connection.
+// The write side of an HTTP/2 client connection: chooses the write size, monitors the client's progress and
+// performs the lingering close. Owned by its connection.
 class ClientSocket {
  public:
   explicit ClientSocket(ConnectionContext& link) : link_(link) {}
 
-  // Frames what the session has, and writes it. True: the socket has taken all, and more is there.
+  // Serializes the session's pending frames and writes them. Returns true if the socket accepted everything
+  // and more is ready.
   bool write_frames();
   void on_writable() { is_full_ = false; }
   void mark_broken() { is_broken_ = true; }
   bool is_broken() const { return is_broken_; }
-  // Whether to read from the client: not while the client does not read its responses.
+  // Returns false while too much output is queued, which pauses reading from a client that does not read its
+  // responses.
   bool may_read() const;
   bool is_send_window_closed() const;
-  // After the sends of a turn. `waits_for_window`: a response waits for the connection's window.
+  // Updates progress tracking and poll events after the writes of an event loop iteration. `waits_for_window`
+  // is true if a response is blocked on the connection window.
   void update_after_writes(bool waits_for_window);
-  // Breaks the connection if the client takes too little. `least_bytes`: in a second.
+  // Fails the connection if the client has stalled or reads less than `least_bytes` per second.
   void check_progress(std::uint64_t min_bytes);
 
-  // After the last frame. A close would make the kernel answer the client's next frame with RST, which may
-  // overtake the last response. So FIN goes first, and input is dropped for a while. False: time to close.
+  // Performs a lingering close after the last frame: sends FIN, then discards input for a while. An immediate
+  // close would answer the client's next frame with RST, which may overtake the last response. Returns false
+  // when it is time to close.
   bool continue_lingering_close();
   void count_discarded_input(std::size_t bytes) { dropped_bytes_ += bytes; }
 
@@ -39,13 +43,13 @@ class ClientSocket {
 
   ConnectionContext& link_;
   WriteProgress progress_;
-  std::uint64_t written_bytes_ = 0;  // since settle()
+  std::uint64_t written_bytes_ = 0;  // bytes written since the last settle()
   std::uint64_t seen_body_bytes_ = 0;
   std::size_t unconfirmed_bytes_ = 0;
   std::size_t dropped_bytes_ = 0;
-  std::int64_t next_rtt_check_ms_ = 0;  // not before
-  std::int64_t ended_ms_ = 0;           // 0: FIN is not sent
-  std::int64_t linger_ms_ = 0;          // until
+  std::int64_t next_rtt_check_ms_ = 0;  // earliest time of the next RTT check
+  std::int64_t ended_ms_ = 0;           // when FIN was sent; 0 if not yet
+  std::int64_t linger_ms_ = 0;          // deadline of the lingering close
   bool has_high_rtt_ = false;
   bool is_full_ = false;
   bool is_broken_ = false;

@@ -6,17 +6,18 @@
 namespace meridian::http::h2 {
 namespace {
 
-// Reads and rounds in one turn, so that one client cannot hold the loop.
+// Maximum reads and rounds per event loop iteration, so that one client cannot starve the others.
 constexpr int kReadsPerTurn = 8;
 constexpr int kRoundsPerTurn = 16;
-// Answers to PING and SETTINGS are written before more is read, as nghttp2 limits its own queue.
+// Reading pauses when more frames than this are queued, so that PING and SETTINGS replies are written before
+// nghttp2's queue limit is hit.
 constexpr std::size_t kQueuedFrames = 16;
 constexpr std::size_t kFirstWindowBytes = std::size_t{1} << 20U;
-// How long the second GOAWAY waits for the answer to the PING.
+// How long the second GOAWAY waits for the PING reply.
 constexpr std::int64_t kPingMs = 2000;
-// The requests beside a WebSocket get this long at the end of a drain.
+// Time reserved at the end of a drain for requests that share a connection with a WebSocket.
 constexpr std::int64_t kLastCallMs = 3000;
-// An overloaded host offers a quarter of the streams, but enough for a page.
+// An overloaded host advertises a quarter of the streams, but at least this many, enough to load a page.
 constexpr std::size_t kFewestStreams = 16;
 constexpr std::int64_t kOverloadPollMs = 1000;
 
@@ -44,7 +45,8 @@ Connection::Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const Se
       {NGHTTP2_SETTINGS_ENABLE_CONNECT_PROTOCOL, 1},
       {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}};
   nghttp2_submit_settings(link_.session.get(), NGHTTP2_FLAG_NONE, settings, std::size(settings));
-  // The first frame must be SETTINGS, also where the client's first bytes end the connection.
+  // Serialize SETTINGS now: it must be the first frame, even if the client's first bytes cause a connection
+  // error.
   link_.session.serialize_frames(0);
   link_.stream->set_handler(this);
   link_.received_bytes = early.size();
@@ -53,7 +55,8 @@ Connection::Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const Se
 }
 
 Connection::~Connection() {
-  // A host that needs room drops idle connections. A request on its way is then known to be safe to repeat.
+  // Send GOAWAY when the host evicts an idle connection, so that the client knows that an in-flight request
+  // is safe to retry.
   if (link_.stream != nullptr && idle() && !is_finished_) {
     link_.session.terminate_with_goaway(NGHTTP2_NO_ERROR);
     link_.session.write(*link_.stream);
@@ -67,7 +70,8 @@ void Connection::drain() {
   if (goaway_state_ == GoawayState::kNone) schedule_goaway(0);
 }
 
-// Firefox closes the WebSockets of a connection at the first GOAWAY, so those connections get it last.
+// Firefox closes a connection's WebSockets at the first GOAWAY, so such connections receive it as late as
+// possible.
 void Connection::announce_shutdown(std::int64_t left_ms) {
   schedule_goaway(link_.loop.now_ms() + left_ms - std::min(kLastCallMs, left_ms / 2));
 }
@@ -87,7 +91,7 @@ void Connection::advance_goaway() {
   if (goaway_state_ == GoawayState::kWanted &&
       (now_ms >= goaway_deadline_ms_ || std::none_of(exchanges_.begin(), exchanges_.end(), is_websocket))) {
     nghttp2_submit_shutdown_notice(session);
-    // nghttp2 would send the PING ahead of the GOAWAY.
+    // Serialize the GOAWAY now, or nghttp2 would send the PING first.
     link_.session.serialize_frames(0);
     nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, nullptr);
     goaway_state_ = GoawayState::kAnnounced;
@@ -107,7 +111,7 @@ ServerExchange& Connection::open_exchange(std::int32_t stream_id) {
   ServerExchange& exchange = *exchanges_.emplace_back(std::make_unique<ServerExchange>(link_, stream_id));
   exchange.index = exchanges_.size() - 1;
   schedule_check_at(link_.loop.now_ms() + link_.limits.header_timeout_ms);
-  // A process that drains serves no new requests for the sake of a WebSocket.
+  // While draining, a new request triggers GOAWAY immediately, even if the connection has a WebSocket.
   if (++requests_ == link_.limits.requests_per_connection || is_draining_) schedule_goaway(0);
   return exchange;
 }
@@ -134,7 +138,7 @@ void Connection::schedule_check_at(std::int64_t deadline_ms) {
 
 void Connection::on_readable() {
   char* const buffer = link_.loop.scratch();
-  // Requests are answered before more are read, so that their number stays within the limit.
+  // Stop reading once too many exchanges are pending, so that their number stays within the stream limit.
   for (int i = 0; i < kReadsPerTurn && awake_.size() <= link_.h2_limits.streams; ++i) {
     const IoResult result = link_.stream->read(buffer, EventLoop::kScratchBytes);
     if (result.kind == IoResult::Kind::kWouldBlock) break;
@@ -192,9 +196,9 @@ void Connection::run_state_machine() {
   close_or_update_events();
 }
 
-// False: the connection is gone.
+// Runs the scheduled exchanges. Returns false if a callback destroyed the connection.
 bool Connection::run_scheduled_exchanges(const DestructionGuard::Scope& scope) {
-  // A handler may wake other exchanges; they are served in the same round.
+  // A handler may schedule other exchanges, which then run in the same round.
   for (std::size_t i = 0; i < awake_.size(); ++i) {
     ServerExchange& exchange = *awake_[i];
     while (exchange.run_one_step()) {
@@ -213,7 +217,7 @@ bool Connection::run_scheduled_exchanges(const DestructionGuard::Scope& scope) {
   return true;
 }
 
-// True: there is more to do now.
+// Serializes and writes pending frames. Returns true if there is more to do immediately.
 bool Connection::send_frames() {
   if (is_finished_) return socket_.write_frames();
   Session& session = link_.session;
@@ -236,11 +240,12 @@ bool Connection::send_frames() {
   return true;
 }
 
-// Only a connection that is in use learns of an overload. Streams that run go on. nghttp2 refuses those
-// beyond the new number that were on their way, and the client repeats them.
+// Adjusts the advertised stream limit to the host's load; idle connections are not updated. Open streams
+// continue. nghttp2 refuses in-flight streams above the new limit, and the client retries them.
 void Connection::update_stream_limit() {
   const bool is_overloaded = link_.host.is_overloaded();
-  // A client whose streams are all taken sends nothing by which it would learn of the end.
+  // Poll for the end of the overload, because a client at its stream limit sends nothing that would trigger
+  // an update.
   if (is_overloaded && !exchanges_.empty()) schedule_check_at(link_.loop.now_ms() + kOverloadPollMs);
   if (std::exchange(has_reduced_limit_, is_overloaded) == is_overloaded) return;
   const std::size_t all = link_.h2_limits.streams;
@@ -253,14 +258,14 @@ void Connection::update_stream_limit() {
 std::size_t Connection::buffered_body_bytes() const {
   std::size_t bytes = link_.window.buffered_bytes();
   for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) {
-    // The handler may gather the beginning of a body that it has taken.
+    // Also count the start of an unfinished body, which the handler may be buffering.
     bytes += exchange->queued_bytes() +
              std::min<std::uint64_t>(exchange->upload().unfinished_bytes(), link_.initial_upload_window());
   }
   return bytes;
 }
 
-// nghttp2 is not used any more, so it needs none of them.
+// Stops using nghttp2, so that the exchanges can be closed and destroyed safely.
 void Connection::abandon_exchanges() {
   link_.session.abandon();
   for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) exchange->on_closed(false);

@@ -15,24 +15,24 @@
 
 namespace meridian::http::h2 {
 
-// The server's side of an HTTP/2 connection. Owned by its host, on one loop.
+// The server side of an HTTP/2 connection. Owned by its host and used on one event loop.
 //
-// All progress happens in run(), which is entered only from outside: by a ready stream, a deadline, or soon_.
-// A round of it lets the exchanges that are awake call their handlers, and then writes all their frames at
-// once. The host may destroy the connection in any callback.
+// All progress happens in run(), which is entered only from the loop: on stream readiness, a deadline, or
+// `soon_`. In each round, the scheduled exchanges call their handlers, and then all their frames are written
+// together. The host may destroy the connection in any callback.
 class Connection final : public ServerConnection,
                          private StreamHandler,
                          private ConnectionContext::Owner,
                          private FrameDispatcher::Owner {
  public:
-  // `early`: bytes that were read from the stream already.
+  // `early` holds bytes that were already read from the stream.
   Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
              const Limits& h2_limits, ConnectionHost& host, std::string_view early);
   ~Connection() override;
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  // ServerConnection
+  // Implementation of ServerConnection.
   void drain() override;
   void announce_shutdown(std::int64_t left_ms) override;
   std::size_t buffered_body_bytes() const override;
@@ -43,17 +43,17 @@ class Connection final : public ServerConnection,
   std::uint64_t take_bytes_received() override { return std::exchange(link_.received_bytes, 0); }
 
  private:
-  // A first GOAWAY asks the client for no more requests. Requests in flight have arrived once the client has
-  // answered a PING; a second GOAWAY then names the last one (RFC 9113 section 6.8).
+  // Progress of a graceful shutdown. A first GOAWAY stops new requests. Once the client answers a PING, all
+  // in-flight requests have arrived, and a second GOAWAY names the last stream (RFC 9113 section 6.8).
   enum class GoawayState : std::uint8_t { kNone, kWanted, kAnnounced, kFinal };
 
-  // StreamHandler
+  // Implementation of StreamHandler.
   void on_readable() override;
   void on_writable() override;
-  // ClientLink::Owner
+  // Implementation of ClientLink::Owner.
   void schedule_exchange(ServerExchange& exchange) override;
   void schedule_check_at(std::int64_t deadline_ms) override;
-  // ClientFrames::Owner
+  // Implementation of ClientFrames::Owner.
   ServerExchange& open_exchange(std::int32_t stream_id) override;
   void on_ping_answered() override;
 
@@ -76,14 +76,14 @@ class Connection final : public ServerConnection,
   Timer timer_;
   DeferredCall soon_;
   DestructionGuard lifeline_;
-  std::int64_t wake_ms_ = 0;  // the timer's deadline
+  std::int64_t wake_ms_ = 0;  // time at which `timer_` fires
   std::int64_t idle_since_ms_;
-  std::int64_t goaway_deadline_ms_ = 0;  // when the next GOAWAY goes at the latest
+  std::int64_t goaway_deadline_ms_ = 0;  // deadline for sending the next GOAWAY
   std::uint64_t requests_ = 0;
   GoawayState goaway_state_ = GoawayState::kNone;
-  bool has_reduced_limit_ = false;  // streams, because the host is overloaded
+  bool has_reduced_limit_ = false;  // a reduced stream limit is advertised because the host is overloaded
   bool is_draining_ = false;
-  bool is_finished_ = false;  // no further frame is read or made
+  bool is_finished_ = false;  // no more frames are read or generated
 };
 
 }  // namespace meridian::http::h2

@@ -11,12 +11,12 @@
 namespace meridian::http::h2 {
 namespace {
 
-// A stream that has sent nothing for so long stands still.
+// A stream that has sent nothing for this long counts as stalled.
 constexpr std::int64_t kStreamStallMs = 1000;
 constexpr std::size_t kSpareQueues = 256;
 constexpr std::size_t kSpareQueueBytes = 16384;
 
-// The next response on this thread uses the same memory.
+// Per-thread pool of empty queues, whose memory later responses reuse.
 thread_local std::vector<OutputQueue> spare_queues;
 
 class Digits {
@@ -70,7 +70,8 @@ void ResponseSender::begin_response(const ResponseStart& start, bool to_head) {
   has_body_ = !to_head && status_ != 204 && status_ != 304;
   if (start.has_length && status_ != 204) length_ = start.length;
   if (has_body_ && length_.value_or(0) > 0) return submit_head(start.blocks, false);
-  // If finish() follows at once, the head ends the stream: gRPC knows no other form for a status alone.
+  // Defer the headers, so that an immediate finish() can end the stream in the HEADERS frame, as gRPC
+  // requires for a status-only response.
   for (const std::string_view block : start.blocks) head_.append(block);
   head_waits_ = true;
 }
@@ -130,7 +131,8 @@ void ResponseSender::submit_pending() {
 }
 
 std::size_t ResponseSender::withdraw_body_bytes(std::size_t bytes) {
-  // The sender of a body without a length expects nothing back, as HTTP/1.1 sends it in chunks.
+  // Withdraw nothing from a body of unknown length: its sender does not expect that, because HTTP/1.1 sends
+  // it chunked.
   bytes = length_ ? std::min(bytes, queue_.size()) : 0;
   queue_.drop_tail(bytes);
   added_bytes_ -= bytes;
@@ -182,7 +184,8 @@ std::optional<ConnectionHost::SilentTimeout> ResponseSender::check_progress() {
   if (!has_unsent_data()) return std::nullopt;
   const ServerLimits& limits = link_.limits;
   const std::int64_t now_ms = link_.loop.now_ms();
-  // A stream with an open window waits for more urgent ones, or for the connection, which has its own check.
+  // A stream with an open window is waiting for more urgent streams or for the connection, which has its own
+  // check.
   if (nghttp2_session_get_stream_remote_window_size(link_.session.get(), stream_id_) > 0)
     progress_.stop_waiting();
   progress_.start_waiting(now_ms);

@@ -8,28 +8,29 @@
 
 namespace meridian::http::h2 {
 
-// The first bytes of every client (RFC 9113 section 3.4).
+// The client connection preface (RFC 9113 section 3.4).
 inline constexpr std::string_view kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 struct FrameStart {
   std::size_t length = 0;
   std::uint8_t type = 0;
   std::int32_t stream_id = 0;
-  std::string_view payload;  // the first bytes of PRIORITY and PRIORITY_UPDATE; valid until the next cut
+  // Leading payload bytes of PRIORITY and PRIORITY_UPDATE frames; valid until the next call of next().
+  std::string_view payload;
 };
 
-// The stream identifier in the first four bytes.
+// Reads a 31-bit stream identifier from the first four bytes.
 std::int32_t read_stream_id(std::string_view bytes);
 
-// Finds the frames in a client's bytes before nghttp2 reads them. nghttp2 silently ignores many frames, and
-// the server has to count or refuse those too. Pure.
+// Splits a client's bytes into frames before nghttp2 reads them. nghttp2 silently ignores many frames, which
+// the server must still count or reject. Does no I/O.
 class FrameSplitter {
  public:
   struct Segment {
-    std::size_t bytes = 0;            // of the input, never past the end of a frame
-    std::optional<FrameStart> start;  // comes once for each frame
+    std::size_t bytes = 0;            // input bytes consumed, never past the end of a frame
+    std::optional<FrameStart> start;  // set once per frame, when its header is complete
   };
-  // `input` is not empty.
+  // Scans up to the next frame boundary. `input` must not be empty.
   Segment next_segment(std::string_view input);
 
  private:
@@ -37,7 +38,7 @@ class FrameSplitter {
 
   std::array<char, 73> start_{};
   std::size_t gathered_ = 0;
-  std::size_t left_ = kPreface.size();  // of the frame whose start has come
+  std::size_t left_ = kPreface.size();  // bytes remaining in the current frame or in the preface
 };
 
 }  // namespace meridian::http::h2

@@ -4,19 +4,20 @@
 #include <optional>
 #include <string_view>
 
-// Which response a connection sends first (RFC 9218). Pure functions.
+// Response priorities (RFC 9218), as pure functions.
 namespace meridian::http::h2 {
 
 struct Priority {
-  std::uint32_t urgency = 3;    // 0 goes first, 7 last
-  bool is_incremental = false;  // shares the connection with others of its urgency
+  std::uint32_t urgency = 3;    // 0 is the most urgent, 7 the least
+  bool is_incremental = false;  // interleaved with other responses of the same urgency
   bool operator==(const Priority&) const = default;
 };
 
-// The value of a Priority field or a PRIORITY_UPDATE frame; nothing if it is malformed.
+// Parses a Priority header or a PRIORITY_UPDATE value. Returns nullopt if it is malformed.
 std::optional<Priority> parse_priority(std::string_view text);
 
-// The priority for a client that names none: resources that a page needs for rendering go first.
+// Returns the default priority for a content type, used if the client sets none. Render-blocking resources go
+// first.
 Priority default_priority_for_type(std::string_view content_type);
 
 }  // namespace meridian::http::h2

@@ -8,10 +8,10 @@
 
 namespace meridian::http::h2 {
 
-// Whether a client takes the bytes that wait for it, on one stream or on a whole connection.
+// Tracks whether a client is reading the data queued for it, on one stream or on a whole connection.
 class WriteProgress {
  public:
-  // Bytes wait, from now on or still.
+  // Marks data as waiting for the client. Idempotent.
   void start_waiting(std::int64_t now_ms) {
     if (is_waiting_) return;
     is_waiting_ = true;
@@ -25,12 +25,12 @@ class WriteProgress {
     bytes_ += bytes;
     moved_ms_ = now_ms;
   }
-  // judge() has no verdict before this time.
+  // Returns the earliest time at which judge() can report a timeout.
   std::int64_t next_check_ms(std::int64_t timeout_ms) const {
     return std::min(since_ms_, moved_ms_) + timeout_ms;
   }
-  // The limit that the client has broken: it took nothing for `timeout_ms`, or less than `least_bytes` a
-  // second.
+  // Returns kWrite if the client read nothing for `timeout_ms`, kWriteRate if it read less than `least_bytes`
+  // per second, and nullopt otherwise.
   std::optional<ConnectionHost::SilentTimeout> check_timeout(std::int64_t now_ms, std::int64_t timeout_ms,
                                                              std::uint64_t min_bytes) {
     if (now_ms - moved_ms_ >= timeout_ms) return ConnectionHost::SilentTimeout::kWrite;
@@ -43,7 +43,7 @@ class WriteProgress {
   }
 
  private:
-  std::uint64_t bytes_ = 0;  // since since_ms_
+  std::uint64_t bytes_ = 0;  // bytes transferred since `since_ms_`
   std::int64_t since_ms_ = 0;
   std::int64_t moved_ms_ = 0;
   bool is_waiting_ = false;

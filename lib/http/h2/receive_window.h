@@ -7,21 +7,22 @@
 
 namespace meridian::http::h2 {
 
-// The flow-control window that one stream, or a whole connection, offers to its peer. The window grows with
-// use: to four times what its reader takes in a quarter of a second. So it stays ahead of TCP's slow start on
-// a long path, and a reader that takes little holds little.
+// The flow-control window that a stream or a connection advertises to its peer. It grows to four times the
+// bytes consumed in 250 ms, so it stays ahead of TCP slow start on a high-RTT path, while a slow reader
+// buffers little.
 class ReceiveWindow {
  public:
   ReceiveWindow(std::size_t first_bytes, std::size_t max_bytes) : size_(first_bytes), max_bytes_(max_bytes) {}
 
-  // Bytes have come, and wait for their reader.
+  // Records received bytes that are buffered for the reader.
   void on_bytes_received(std::size_t bytes) { held_ += bytes; }
-  // The reader has taken bytes that were held.
+  // Records that the reader consumed buffered bytes, which may grow the window.
   void on_bytes_consumed(std::size_t bytes, std::int64_t now_ms);
-  // Drops bytes that will not be read.
+  // Releases buffered bytes that will never be read.
   void on_bytes_discarded(std::size_t bytes) { held_ -= bytes; }
   void grow_to(std::size_t bytes);
-  // Submits WINDOW_UPDATE if that is worth a frame. `stream_id` 0: the connection.
+  // Submits WINDOW_UPDATE if the increment is large enough to justify a frame. `stream_id` 0 means the
+  // connection.
   void submit_window_update(nghttp2_session* session, std::int32_t stream_id) const;
 
   std::size_t size() const { return size_; }
@@ -31,7 +32,7 @@ class ReceiveWindow {
   std::size_t size_;
   std::size_t max_bytes_;
   std::size_t held_ = 0;
-  std::size_t taken_ = 0;  // since since_ms_
+  std::size_t taken_ = 0;  // bytes consumed since `since_ms_`
   std::int64_t since_ms_ = 0;
 };
 

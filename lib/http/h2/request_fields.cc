@@ -35,7 +35,7 @@ std::shared_ptr<const std::string> HeaderMemoryBudget::intern_value(SharedHeader
 }
 
 bool HeaderLimitCheck::add(std::string_view name, std::string_view value, const ServerLimits& limits) {
-  constexpr std::size_t kOverheadBytes = 32;  // RFC 9113 section 6.5.2
+  constexpr std::size_t kOverheadBytes = 32;  // per-field overhead (RFC 9113 section 6.5.2)
   read_bytes_ += name.size() + value.size() + kOverheadBytes;
   if (excess_) return false;
   const bool is_pseudo = name.starts_with(':');
@@ -120,7 +120,7 @@ std::optional<BadMessage> RequestHeadBuilder::finish(std::string_view scheme, co
   if (!bad) bad = check_target();
   if (!bad) bad = check_body(limits);
   if (bad) {
-    // The answer to HEAD has no body.
+    // Preserve a HEAD method, so that the error response has no body.
     const bool is_head = view(pseudo_[kMethod]) == "HEAD";
     const Buffers dropped = std::exchange(buffers_, {});
     buffers_.head.method = is_head ? Method::kHead : Method::kGet;
@@ -157,7 +157,8 @@ std::optional<BadMessage> RequestHeadBuilder::make_head(std::string_view scheme)
   head.version = Version::kHttp2;
   head.method_name = view(pseudo_[kMethod]);
   head.method = parse_method(head.method_name);
-  // Load balancers pass on the scheme of their own client. Only the connection is believed, as in HTTP/1.1.
+  // Use the connection's scheme, as in HTTP/1.1, and ignore :scheme, in which load balancers forward their
+  // own client's scheme.
   head.scheme = scheme;
   head.authority = view(pseudo_[kAuthority]);
   head.path = view(pseudo_[kPath]);
@@ -187,7 +188,7 @@ std::optional<BadMessage> RequestHeadBuilder::check_target() {
   const std::string_view named = view(pseudo_[kScheme]);
   if (!equals_ignoring_case(named, "https") && !equals_ignoring_case(named, "http"))
     return BadMessage::kMisdirected;
-  // nghttp2 has checked that the path of these schemes begins with a slash, or is the asterisk of OPTIONS.
+  // nghttp2 has already checked that an http(s) path starts with a slash or is the "*" of OPTIONS.
   const char* const end = head.path.data() + head.path.size();
   const char* const stop = skip_target(head.path.data(), end);
   if (stop == end) return std::nullopt;

@@ -14,9 +14,8 @@
 
 namespace meridian::http::h2 {
 
-// The memory that the request heads of one connection take. Header compression lets a few bytes stand for
-// many, so the sum has a limit. Requests with the same cookies or credentials share one copy. Outlives its
-// requests.
+// Limits the total memory of one connection's request headers, because HPACK lets a few bytes expand to many.
+// Requests with identical cookies or credentials share one copy. Outlives its requests.
 class HeaderMemoryBudget {
  public:
   static constexpr std::size_t kMaxBytes = std::size_t{512} << 10U;
@@ -32,14 +31,14 @@ class HeaderMemoryBudget {
   std::array<std::shared_ptr<const std::string>, kSharedCount> last_;
 };
 
-// Counts the fields of one block against the limits that HTTP/1.1 has.
+// Checks the fields of one header block against the same limits as HTTP/1.1.
 class HeaderLimitCheck {
  public:
-  // A block this large is not worth an answer.
+  // Returns the header block size above which the stream is reset without an error response.
   static std::size_t hard_limit_bytes(const ServerLimits& limits) {
     return 4 * (limits.request_line_bytes + limits.header_bytes);
   }
-  // False: the field is over a limit, or an earlier one was.
+  // Counts a field. Returns false if this field or an earlier one exceeded a limit.
   bool add(std::string_view name, std::string_view value, const ServerLimits& limits);
   std::optional<BadMessage> exceeded_limit() const { return excess_; }
   bool exceeds_hard_limit(const ServerLimits& limits) const { return read_bytes_ > hard_limit_bytes(limits); }
@@ -53,8 +52,8 @@ class HeaderLimitCheck {
   std::optional<BadMessage> excess_;
 };
 
-// Makes the fields of a request into the head that HTTP/1.1 would have brought: with Host, and with one
-// Cookie (RFC 9113 section 8.2.3). The CONNECT of a WebSocket becomes a GET with Upgrade (RFC 8441).
+// Converts HTTP/2 request fields into the equivalent HTTP/1.1 request head, with Host and a single Cookie
+// header (RFC 9113 section 8.2.3). A WebSocket CONNECT becomes a GET with Upgrade (RFC 8441).
 class RequestHeadBuilder {
  public:
   explicit RequestHeadBuilder(HeaderMemoryBudget& memory);
@@ -62,32 +61,33 @@ class RequestHeadBuilder {
   RequestHeadBuilder(const RequestHeadBuilder&) = delete;
   RequestHeadBuilder& operator=(const RequestHeadBuilder&) = delete;
 
-  // nghttp2 has checked the field. False: the block is far too large.
+  // Adds a field that nghttp2 has validated. Returns false if the header block is far over the limit.
   bool add(std::string_view name, std::string_view value, const ServerLimits& limits);
-  // After the last field. `scheme`: of the connection. A refused request keeps no fields.
+  // Builds and validates the request head after the last field. `scheme` is the connection's scheme. On
+  // error, returns the reason and discards the fields.
   std::optional<BadMessage> finish(std::string_view scheme, const ServerLimits& limits);
 
   const RequestHead& head() const { return buffers_.head; }
   std::optional<std::uint64_t> length() const { return length_; }
   bool expects_continue() const { return expects_continue_; }
   bool is_websocket() const { return is_websocket_; }
-  // Also of a request that is refused.
+  // Valid even if the request was rejected.
   bool has_grpc_type() const { return has_grpc_type_; }
   bool has_priority_header() const { return has_priority_header_; }
 
  private:
   enum Pseudo : std::uint8_t { kMethod, kScheme, kAuthority, kPath, kProtocol, kPseudoCount };
-  // Where a text lies, as the string may still move.
+  // An offset and size in the text buffer, used instead of a view because the buffer may reallocate.
   struct TextRange {
     std::uint32_t at = 0;
     std::uint32_t size = 0;
   };
   struct StoredField {
     FieldId id;
-    TextRange name;  // of kOther
+    TextRange name;  // set only if `id` is kOther
     TextRange value;
   };
-  // The next request on this thread uses the same memory.
+  // The request's buffers, pooled per thread for reuse by later requests.
   struct Buffers {
     std::string text;
     std::vector<StoredField> placed;
@@ -108,8 +108,8 @@ class RequestHeadBuilder {
   std::array<TextRange, kPseudoCount> pseudo_{};
   std::string crumbs_;
   std::shared_ptr<const std::string> cookies_;
-  std::shared_ptr<const std::string> credentials_;  // the value of the first Authorization
-  std::size_t counted_bytes_ = 0;                   // in memory_
+  std::shared_ptr<const std::string> credentials_;  // value of the first Authorization header
+  std::size_t counted_bytes_ = 0;                   // bytes charged to `memory_`
   std::optional<std::uint64_t> length_;
   bool expects_continue_ = false;
   bool is_websocket_ = false;

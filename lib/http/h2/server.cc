@@ -11,7 +11,7 @@
 namespace meridian::http::h2 {
 namespace {
 
-// How long a connection that is being drained waits for its first bytes.
+// How long a draining connection waits for its first bytes.
 constexpr std::int64_t kGraceMs = 2000;
 
 class NewConnection final : public ServerConnection, private StreamHandler {
@@ -41,7 +41,8 @@ class NewConnection final : public ServerConnection, private StreamHandler {
   std::uint64_t take_bytes_received() override { return 0; }
 
  private:
-  // With TLS the handshake is over by now. HTTP/1.1 also takes care of streams that have failed.
+  // With TLS, the handshake is complete at this point. Failed streams go to the HTTP/1.1 connection, which
+  // closes them.
   void on_readable() override {
     if (const TlsInfo* const tls = stream_->tls()) return choose(tls->alpn == "h2");
     char bytes[kPreface.size()];

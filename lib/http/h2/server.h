@@ -7,10 +7,10 @@
 
 #include "lib/http/server.h"
 
-// HTTP/2 for clients, behind the interfaces of lib/http/server.h.
+// The HTTP/2 server, behind the interfaces of lib/http/server.h.
 namespace meridian::http::h2 {
 
-// Limits of one connection, besides ServerLimits. config/params/http2.def explains them.
+// HTTP/2 limits per connection, in addition to ServerLimits. Documented in config/params/http2.def.
 struct Limits {
   std::size_t streams = 128;
   std::size_t upload_window_bytes = std::size_t{16} << 20U;
@@ -18,11 +18,11 @@ struct Limits {
   std::uint64_t control_frames = 10'000;
 };
 
-// The host puts `chosen` in the place of `old`, and may destroy `old` in the call.
+// Callback in which the host replaces `old` with `chosen`. It may destroy `old`.
 using OnVersionChosen = std::function<void(ServerConnection& old, std::unique_ptr<ServerConnection> chosen)>;
 
-// A connection that waits until the client shows its version of HTTP: by ALPN with TLS, otherwise by its
-// first bytes (RFC 9113 section 3.3). Then `on_chosen` gets the connection that serves the client.
+// Returns a placeholder connection that detects the HTTP version, by ALPN with TLS and otherwise from the
+// first bytes (RFC 9113 section 3.3). It then passes the real connection to `on_chosen`.
 [[nodiscard]] std::unique_ptr<ServerConnection> negotiate_http_version(
     EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits, const Limits& h2_limits,
     ConnectionHost& host, OnVersionChosen on_chosen);

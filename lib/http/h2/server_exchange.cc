@@ -5,7 +5,7 @@
 #include "lib/base/check.h"
 #include "lib/http/h2/websocket.h"
 
-// The functions that a handler calls on its exchange.
+// The Exchange methods of an HTTP/2 stream, which the handler calls.
 namespace meridian::http::h2 {
 
 ServerExchange::ServerExchange(ConnectionContext& link, std::int32_t stream_id)
@@ -22,7 +22,8 @@ void ServerExchange::set_handler(ExchangeHandler* handler) {
   link_.owner.schedule_exchange(*this);
 }
 
-// Clients of HTTP/2 need not name a length, but many apps behind HTTP/1.1 cannot read a body in chunks.
+// Reports the length of a fully received body even without Content-Length, because many HTTP/1.1 applications
+// cannot read chunked bodies.
 std::optional<std::uint64_t> ServerExchange::request_length() const {
   if (!has_body_) return std::nullopt;
   return fields_.length() || fields_.has_grpc_type() ? fields_.length() : upload_.complete_size();
@@ -30,7 +31,7 @@ std::optional<std::uint64_t> ServerExchange::request_length() const {
 
 void ServerExchange::read_body() {
   upload_.request_next_piece();
-  // A client that has begun with its body does not wait any more (RFC 9110 section 10.1.1).
+  // Skip 100 Continue if the client has already started sending the body (RFC 9110 section 10.1.1).
   if (std::exchange(expects_continue_, false) && !upload_.has_received_data()) send_informational(100, {});
   link_.owner.schedule_exchange(*this);
 }

@@ -12,15 +12,15 @@
 
 namespace meridian::http::h2 {
 
-// One stream of a client. Frames and the calls of its handler only change its state and wake it; step() alone
-// calls the handler, never inside a call of nghttp2. Owned by its connection.
+// The Exchange of one HTTP/2 stream. Frames and handler calls only change its state and schedule it. Only
+// step() calls the handler, never from inside nghttp2. Owned by its connection.
 class ServerExchange final : public Exchange {
  public:
   ServerExchange(ConnectionContext& link, std::int32_t stream_id);
   ServerExchange(const ServerExchange&) = delete;
   ServerExchange& operator=(const ServerExchange&) = delete;
 
-  // Exchange
+  // Implementation of Exchange.
   const RequestHead& request() const override { return fields_.head(); }
   void set_handler(ExchangeHandler* handler) override;
   EventLoop& loop() override { return link_.loop; }
@@ -48,31 +48,33 @@ class ServerExchange final : public Exchange {
   std::uint64_t take_bytes_received() override { return std::exchange(link_.received_bytes, 0); }
   std::int64_t started_ms() const override { return started_ms_; }
 
-  // Events of the session. False: the stream is reset.
+  // Session event handlers. on_field() returns false if it reset the stream.
   bool on_field(std::string_view name, std::string_view value);
   void on_data(std::string_view bytes);
   void on_frame(const nghttp2_frame& frame);
   void on_frame_sent(const nghttp2_frame& frame);
   void on_priority(Priority priority);
-  // `is_clean`: both sides have ended the stream.
+  // `is_clean` is true if both sides ended the stream normally.
   void on_closed(bool is_clean);
 
-  // Does the next thing that is due. True: it has called the handler or the host, which may have destroyed
-  // the connection, and there may be more to do.
+  // Performs the next pending action. Returns true if there may be more to do; a callback may then have
+  // destroyed the connection.
   bool run_one_step();
-  // Looks at its deadlines. False: the request's head has not come in time, which stops the whole connection.
+  // Checks the stream's deadlines. Returns false if the request headers timed out, which is a connection
+  // error.
   [[nodiscard]] bool check_deadlines();
-  // Nothing is left but tell_end().
+  // Returns true if only the call of tell_end() remains.
   bool is_finished() const;
   void notify_closed();
 
-  // The client has got a whole response from the handler.
+  // Returns true if the handler's complete response was sent.
   bool is_answered() const { return download_.is_sent() && !is_refused_; }
   bool is_websocket() const { return fields_.is_websocket(); }
   const RequestBodyBuffer& upload() const { return upload_; }
   const ResponseSender& download() const { return download_; }
 
-  // For the connection's lists.
+  // Bookkeeping owned by the connection: position in its exchange list, and whether the exchange is
+  // scheduled.
   std::size_t index = 0;
   bool is_scheduled = false;
 
@@ -94,17 +96,17 @@ class ServerExchange final : public Exchange {
   RequestBodyBuffer upload_;
   ResponseSender download_;
   ExchangeHandler* handler_ = nullptr;
-  std::optional<BadMessage> refusal_;       // until its page is sent
-  std::optional<Priority> priority_;        // of a PRIORITY_UPDATE that came before the request ran
-  std::optional<std::size_t> low_water_;    // on_drained() is owed
-  std::optional<std::int64_t> stalled_ms_;  // on_stalled() is owed
-  std::int64_t stop_ms_ = 0;                // of a request that outlasts its response: when it is reset
+  std::optional<BadMessage> refusal_;  // rejection reason, until the error response is sent
+  std::optional<Priority> priority_;  // from a PRIORITY_UPDATE that arrived before the request was dispatched
+  std::optional<std::size_t> low_water_;    // set while an on_drained() callback is pending
+  std::optional<std::int64_t> stalled_ms_;  // set while an on_stalled() callback is pending
+  std::int64_t stop_ms_ = 0;  // when to reset a stream that is still uploading after its response; 0 if none
   Phase phase_ = Phase::kFields;
   bool has_body_ = false;
   bool expects_continue_ = false;
   bool is_tunnel_ = false;
   bool is_refused_ = false;
-  bool is_reset_ = false;  // by this side
+  bool is_reset_ = false;  // the server reset the stream
   bool is_closed_ = false;
   bool is_clean_ = false;
 };

@@ -5,12 +5,13 @@
 #include "lib/http/grpc.h"
 #include "lib/http/h2/server_exchange.h"
 
-// The life of an exchange: what its frames and deadlines do to it, and what its handler hears of that.
+// The state machine of an HTTP/2 exchange: handling of frames and deadlines, and the resulting handler
+// callbacks.
 namespace meridian::http::h2 {
 namespace {
 
-// The rest of a request is of no use behind its response, and a reset says so (RFC 9113 section 8.1). Some
-// releases of curl drop a response that comes together with that reset, so the reset waits.
+// Delay before resetting a stream that still uploads after its response (RFC 9113 section 8.1). Some curl
+// releases drop a response that arrives together with the reset.
 constexpr std::int64_t kStopUploadMs = 1000;
 
 }  // namespace
@@ -27,7 +28,7 @@ void ServerExchange::on_data(std::string_view bytes) {
   if (is_refused_ || stop_ms_ != 0 || !is_open()) return;
   upload_.append_data(bytes);
   if (!is_websocket()) reject_request(upload_.exceeded_limit());
-  // The owner of a tunnel counts its bytes.
+  // Exclude tunnel bytes, which the tunnel's owner counts.
   if (is_tunnel_) link_.received_bytes -= std::min<std::uint64_t>(link_.received_bytes, bytes.size());
   link_.owner.schedule_exchange(*this);
 }
@@ -67,7 +68,7 @@ void ServerExchange::on_closed(bool is_clean) {
 
 void ServerExchange::reject_request(std::optional<BadMessage> bad) {
   if (!bad || !is_open() || std::exchange(is_refused_, true)) return;
-  // The connection reports these resets.
+  // Do not report REFUSED_STREAM here: the connection does when it sends the reset.
   if (bad == BadMessage::kH2Streams) return reset_stream(NGHTTP2_REFUSED_STREAM);
   refusal_ = bad;
   link_.owner.schedule_exchange(*this);
@@ -105,7 +106,8 @@ bool ServerExchange::run_one_step() {
   return refusal_.has_value();
 }
 
-// Runs after all frames of the same read: some clients end a GET with an empty DATA frame.
+// Runs after all frames of the same read are processed, because some clients end a GET with an empty DATA
+// frame.
 void ServerExchange::dispatch_request() {
   phase_ = Phase::kRunning;
   has_body_ =
@@ -132,7 +134,7 @@ void ServerExchange::send_error_response() {
   finish({});
 }
 
-// A client of gRPC reads a status, in the trailers or in a head without a body.
+// Sends the error as a gRPC status, in the trailers or in a headers-only response.
 void ServerExchange::send_grpc_error(BadMessage bad) {
   std::string block;
   append_grpc_status(grpc_code_for_status(status_of(bad)),
@@ -144,7 +146,7 @@ void ServerExchange::send_grpc_error(BadMessage bad) {
   finish({});
 }
 
-// Once the response flows, a body without a length is one side of a conversation and may pause.
+// Once the response has started, a body without a length is treated as bidirectional streaming and may pause.
 void ServerExchange::check_upload() {
   const bool has_length = fields_.length().has_value();
   if (has_body_ && !is_refused_ && (has_length || !download_.has_begun()))
@@ -166,7 +168,7 @@ bool ServerExchange::check_deadlines() {
       link_.owner.schedule_check_at(stop_ms_);
     return true;
   }
-  // A tunnel has a timeout of its own, but its last bytes may outlast it.
+  // An open tunnel has its own timeout. After it closes, its remaining bytes are checked here.
   if (is_tunnel_ && handler_ != nullptr) return true;
   check_upload();
   if (const auto broken = download_.check_progress()) {
@@ -180,7 +182,7 @@ bool ServerExchange::check_deadlines() {
   return true;
 }
 
-// A tunnel still gets the last bytes of its client.
+// A cleanly closed tunnel is not finished until the client's last bytes are delivered.
 bool ServerExchange::is_finished() const {
   return is_closed_ && !(is_tunnel_ && is_clean_ && handler_ != nullptr && !upload_.is_delivered());
 }

@@ -12,12 +12,12 @@ namespace meridian::http::h2 {
 namespace {
 
 constexpr std::size_t kRecordBytes = 16384;
-// A full DATA frame fills one TLS record.
+// Sized so that a full DATA frame fills exactly one TLS record.
 constexpr std::size_t kMaxDataBytes = kRecordBytes - kFrameHeadBytes;
 constexpr std::size_t kMaxSentFieldBytes = std::size_t{1} << 20U;
 constexpr std::size_t kMaxSpareBytes = std::size_t{256} << 10U;
 
-// The sessions of a thread share the memory for their output. Only a session whose socket is full keeps any.
+// Output buffer shared by all sessions of a thread. Only a session whose socket is full keeps its own.
 thread_local std::string spare_output;
 
 std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
@@ -59,7 +59,7 @@ struct Session::Callbacks {
                ? 0
                : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   }
-  // A message with a malformed field is refused, and never passed on without that field.
+  // Rejects a message with a malformed field, instead of forwarding it without that field.
   static int invalid_field(nghttp2_session*, const nghttp2_frame*, nghttp2_rcbuf*, nghttp2_rcbuf*,
                            std::uint8_t, void*) {
     return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
@@ -81,7 +81,7 @@ struct Session::Callbacks {
     of(self).listener_.on_frame_sent(*frame);
     return 0;
   }
-  // The peer would wait for ever for fields that are too large to be sent.
+  // Resets the stream if its headers are too large to send. Otherwise the peer would wait forever.
   static int not_sent(nghttp2_session* session, const nghttp2_frame* frame, int error, void*) {
     if (frame->hd.type == NGHTTP2_HEADERS && error == NGHTTP2_ERR_FRAME_SIZE_ERROR)
       nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_INTERNAL_ERROR);
@@ -227,11 +227,11 @@ Session::Session(Side side, SessionListener& listener, std::size_t field_bytes, 
   nghttp2_option_set_no_closed_streams(options, 1);
   nghttp2_option_set_max_send_header_block_length(options, kMaxSentFieldBytes);
   nghttp2_option_set_max_continuations(options, field_bytes / kRecordBytes + kSpareFrames);
-  // White space around a value is trimmed, as in HTTP/1.1: real programs send it.
+  // Accept white space around values, which real clients send; it is trimmed as in HTTP/1.1.
   nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(options, 1);
   if (side == Side::kServer) {
     nghttp2_option_set_builtin_recv_extension_type(options, NGHTTP2_PRIORITY_UPDATE);
-    // The server counts resets itself, also its own.
+    // Disable nghttp2's reset rate limit: the server has its own, which also counts the resets that it sends.
     nghttp2_option_set_stream_reset_rate_limit(options, UINT32_MAX, UINT32_MAX);
   }
   if (is_nghttp2_1_67_or_1_68()) lift_glitch_limit(options);
@@ -295,7 +295,8 @@ IoResult::Kind Session::write(Stream& stream) {
   return IoResult::Kind::kOk;
 }
 
-// nghttp2 may be past use, so the frame is written here. The output always ends with a whole frame.
+// Writes GOAWAY directly, because nghttp2 may be unusable after an error. This is safe because the output
+// always ends on a frame boundary.
 void Session::terminate_with_goaway(std::uint32_t error_code) {
   if (std::exchange(is_terminated_, true)) return;
   constexpr char kHead[kFrameHeadBytes] = {0, 0, 8, NGHTTP2_GOAWAY, 0, 0, 0, 0, 0};

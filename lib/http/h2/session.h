@@ -11,24 +11,26 @@
 #include "lib/http/h2/message_validator.h"
 #include "lib/net/stream.h"
 
-// HTTP/2 (RFC 9113) by nghttp2, for both ends of a connection.
+// An nghttp2-based HTTP/2 (RFC 9113) session, for both clients and servers.
 namespace meridian::http::h2 {
 
 inline constexpr std::size_t kFrameHeadBytes = 9;
 
-// Events of a session. They come inside Session::receive() and Session::frame(), so a listener only takes
-// notes and submits frames: it must neither destroy the session nor call those two functions.
+// Callbacks for session events. They run inside Session::receive() and Session::frame(), so a listener may
+// only record state and submit frames. It must not destroy the session or call those two functions.
 class SessionListener {
  public:
   virtual void on_headers_begin(const nghttp2_frame& frame) = 0;
-  // nghttp2 has checked the field. The views are valid for the call only. False resets the stream.
+  // Called for each field that nghttp2 has validated. The views are valid only during the call. Returning
+  // false resets the stream.
   virtual bool on_field(const nghttp2_frame& frame, std::string_view name, std::string_view value) = 0;
   virtual void on_data(std::int32_t stream_id, std::string_view bytes) = 0;
-  // A whole frame has come; for HEADERS, the whole block of fields.
+  // Called when a complete frame has arrived; for HEADERS, the complete header block.
   virtual void on_frame(const nghttp2_frame& frame) = 0;
-  // nghttp2 resets the stream or ends the session for this frame. `error`: an nghttp2_error.
+  // Called when nghttp2 resets the stream or ends the session because of this frame. `error` is an
+  // nghttp2_error.
   virtual void on_invalid_frame(const nghttp2_frame& frame, int error) = 0;
-  // The frame is in the session's output.
+  // Called when the frame has been added to the session's output buffer.
   virtual void on_frame_sent(const nghttp2_frame& frame) = 0;
   virtual void on_stream_closed(std::int32_t stream_id, std::uint32_t error_code) = 0;
 
@@ -36,24 +38,25 @@ class SessionListener {
   ~SessionListener() = default;
 };
 
-// The body that one stream sends. The source must live until its stream or the session has ended.
+// Supplies the body that one stream sends. Must live until its stream or the session has ended.
 class BodySource {
  public:
   struct NextChunk {
-    std::size_t bytes = 0;  // 0 and not the last: the session asks again after nghttp2_session_resume_data()
+    // If 0 and not `is_last`, the stream is deferred until nghttp2_session_resume_data().
+    std::size_t bytes = 0;
     bool is_last = false;
-    bool has_trailers = false;  // of the last: the source has called nghttp2_submit_trailer()
+    bool has_trailers = false;  // only with `is_last`: the source has called nghttp2_submit_trailer()
   };
   virtual NextChunk peek_next_chunk(std::size_t max_bytes) = 0;
-  // Appends the bytes that were offered.
+  // Moves the `bytes` announced by offer() to the end of `output`.
   virtual void move_chunk_to(std::string& output, std::size_t bytes) = 0;
 
  protected:
   ~BodySource() = default;
 };
 
-// Owns an nghttp2 session and the frames that wait for the socket. The session opens no window by itself;
-// see ReceiveWindow. On one loop.
+// Owns an nghttp2 session and its output buffer. Automatic window updates are disabled; see ReceiveWindow.
+// Use from one event loop only.
 class Session {
  public:
   enum class Side : bool { kClient, kServer };
@@ -62,7 +65,7 @@ class Session {
   // Returns kOwn with nghttp2 1.67 and 1.68, which close the whole connection for one malformed message.
   static Validation default_validation();
 
-  // `field_bytes`: the largest block of fields that the peer should be able to send.
+  // `field_bytes` is the largest header block that the peer should be able to send.
   Session(Side side, SessionListener& listener, std::size_t field_bytes,
           Validation validation = default_validation());
   ~Session();
@@ -72,20 +75,22 @@ class Session {
   nghttp2_session* get() const { return session_; }
   static nghttp2_data_provider data_provider_for(BodySource& source);
 
-  // Returns 0, or an nghttp2_error after which only cut() and write() may be called.
+  // Processes received bytes. Returns 0, or an nghttp2_error after which only cut() and write() may be
+  // called.
   int receive(std::string_view bytes);
-  // Puts what was submitted into the output. Bodies follow only while fewer than `most_bytes` wait there,
-  // because nothing more urgent can pass them afterwards. Returns whether a body has more to send now.
+  // Serializes submitted frames into the output buffer. Adds DATA frames only while fewer than `most_bytes`
+  // are buffered, because more urgent frames cannot overtake them. Returns true if a body has more to send
+  // now.
   bool serialize_frames(std::size_t max_bytes);
-  // kOk: the output is empty. Otherwise kWouldBlock or kError.
+  // Writes the output buffer to the stream. Returns kOk if it is now empty, otherwise kWouldBlock or kError.
   IoResult::Kind write(Stream& stream);
   std::size_t pending_output_bytes() const { return output_.size() - written_; }
 
-  // Ends the session at once with GOAWAY. Open streams get no on_stream_closed().
+  // Ends the session immediately with GOAWAY. Open streams get no on_stream_closed().
   void terminate_with_goaway(std::uint32_t error_code);
-  // The same without a frame. The session calls neither its listener nor a BodySource any more.
+  // Ends the session without sending GOAWAY. The listener and the body sources are never called again.
   void abandon() { is_terminated_ = true; }
-  // No frame will follow those that wait in the output.
+  // Returns true if no more frames will be added to the output buffer.
   bool is_finished() const;
 
  private:

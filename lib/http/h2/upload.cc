@@ -30,7 +30,7 @@ bool RequestBodyBuffer::add_trailer(std::string_view name, std::string_view valu
   const std::size_t before = trailers_.size();
   append_field(trailers_, name, value);
   link_.heads.add(trailers_.size() - before);
-  // The heads of the connection may have taken their share already.
+  // Always allow small trailers, because request headers may have used up the connection's budget.
   return trailers_.size() <= 1024 || !link_.heads.is_full();
 }
 
@@ -74,14 +74,14 @@ std::optional<BadMessage> RequestBodyBuffer::check_timeouts(bool has_length) {
   if (!is_wanted_ || has_ended_ || !pieces_.empty()) return std::nullopt;
   const std::int64_t now_ms = link_.loop.now_ms();
   const ServerLimits& limits = link_.limits;
-  // Other bodies may fill the connection's window: the client cannot send then.
+  // Restart the timeout while other bodies fill the connection window, because the client cannot send.
   if (link_.window.buffered_bytes() >= link_.window.size()) {
     rate_meter_ = {};
     deadline_ms_ = 0;
   }
   if (deadline_ms_ == 0) deadline_ms_ = now_ms + (pause_ms_ != 0 ? pause_ms_ : limits.body_timeout_ms);
   if (now_ms >= deadline_ms_) return BadMessage::kBodyTimeout;
-  // A body of unknown length may be made as it is sent.
+  // A body of unknown length has no minimum rate, because it may be generated as it is sent.
   if (unmetered_bytes_ != 0 &&
       !rate_meter_.record_transfer(std::exchange(unmetered_bytes_, 0), now_ms,
                                    has_length ? limits.body_rate_bytes : 0, limits.body_timeout_ms))

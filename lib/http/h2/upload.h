@@ -11,7 +11,8 @@
 
 namespace meridian::http::h2 {
 
-// The body of one request, from its frames to its reader. The stream's window limits what waits here.
+// Buffers one HTTP/2 request body between its DATA frames and its reader. The stream's flow-control window
+// bounds the buffered bytes.
 class RequestBodyBuffer {
  public:
   RequestBodyBuffer(ConnectionContext& link, std::int32_t stream_id)
@@ -20,23 +21,24 @@ class RequestBodyBuffer {
   RequestBodyBuffer(const RequestBodyBuffer&) = delete;
   RequestBodyBuffer& operator=(const RequestBodyBuffer&) = delete;
 
-  // From the client.
+  // Appends body bytes received from the client.
   void append_data(std::string_view bytes);
-  // False: the block is far too large.
+  // Adds a trailer field. Returns false if the trailer block is far over the limit.
   bool add_trailer(std::string_view name, std::string_view value);
   void mark_ended() { has_ended_ = true; }
-  // Padding uses the window too.
+  // Submits a stream WINDOW_UPDATE if needed. Call after every frame, because padding also consumes the
+  // window.
   void update_stream_window() const;
   bool has_ended() const { return has_ended_; }
   std::uint64_t unfinished_bytes() const { return has_ended_ ? 0 : bytes_; }
-  // Returns nullopt if more data may come, or the body has trailers.
+  // Returns the total body size, or nullopt if more data may arrive or the body has trailers.
   std::optional<std::uint64_t> complete_size() const {
     return has_ended_ && trailers_.empty() ? std::optional(bytes_) : std::nullopt;
   }
   bool has_received_data() const { return bytes_ != 0 || !trailers_.empty(); }
   std::optional<BadMessage> exceeded_limit() const;
 
-  // For the reader.
+  // Marks the reader as waiting for the next piece of the body.
   void request_next_piece();
   void set_body_timeout(std::int64_t ms) { pause_ms_ = ms; }
   bool is_ready() const { return is_wanted_ && !is_delivered_ && (has_ended_ || !pieces_.empty()); }
@@ -48,7 +50,8 @@ class RequestBodyBuffer {
   };
   Piece pop_piece();
 
-  // Judges a client that the reader waits for, and has the connection wake for the next look.
+  // Checks the body timeout and minimum rate while the reader is waiting, and schedules the next check.
+  // Returns the violated limit, if any.
   std::optional<BadMessage> check_timeouts(bool has_length);
 
  private:
@@ -59,8 +62,8 @@ class RequestBodyBuffer {
   std::string trailers_;
   HeaderLimitCheck trailer_count_;
   std::uint64_t bytes_ = 0;
-  std::int64_t deadline_ms_ = 0;  // 0: the reader does not wait
-  std::int64_t pause_ms_ = 0;     // 0: body_timeout_ms applies
+  std::int64_t deadline_ms_ = 0;  // 0 while the reader is not waiting
+  std::int64_t pause_ms_ = 0;     // body timeout override; 0 means `body_timeout_ms`
   std::size_t unmetered_bytes_ = 0;
   TransferRateMeter rate_meter_;
   bool has_ended_ = false;

@@ -94,7 +94,7 @@ class TunnelStream final : public Stream, private ExchangeHandler {
     handler_->on_writable();
   }
 
-  Exchange* exchange_;  // nullptr: closed
+  Exchange* exchange_;  // nullptr after the exchange has closed
   const SocketAddress peer_;
   const SocketAddress local_;
   DeferredCall soon_;
@@ -102,7 +102,7 @@ class TunnelStream final : public Stream, private ExchangeHandler {
   std::string incoming_;
   bool wants_read_ = false;
   bool wants_write_ = false;
-  bool has_ended_ = false;  // the client sends no more
+  bool has_ended_ = false;  // the client has ended its side of the stream
   bool is_shut_ = false;
   bool resets_ = false;
 };

@@ -7,19 +7,21 @@
 
 #include "lib/http/server.h"
 
-// WebSocket on a stream of HTTP/2 (RFC 8441). Handlers see the handshake of HTTP/1.1 (RFC 6455), so the
-// server makes and checks the key that such a client would have.
+// WebSocket over an HTTP/2 stream (RFC 8441). Handlers see an HTTP/1.1 handshake (RFC 6455), so the server
+// generates and verifies the key on the client's behalf.
 namespace meridian::http::h2 {
 
 inline constexpr std::string_view kWebSocketKeyField = "Sec-WebSocket-Key";
 
 std::string make_websocket_key();
 
-// Appends the fields of a 101 that go into the 200 of HTTP/2. False: the 101 does not answer `request`'s key.
+// Appends the headers of a 101 response that belong in the HTTP/2 200 response. Returns false if
+// Sec-WebSocket-Accept does not match the request's key.
 [[nodiscard]] bool translate_upgrade_response(const RequestHead& request,
                                               std::span<const std::string_view> blocks, std::string& to);
 
-// The bodies of an exchange whose head is sent, as a byte stream. The stream becomes the exchange's handler.
+// Wraps the request and response bodies of an exchange as a byte stream, which becomes the exchange's
+// handler. The response head must already be sent.
 std::unique_ptr<Stream> make_tunnel_stream(Exchange& exchange);
 
 }  // namespace meridian::http::h2

@@ -11,13 +11,13 @@ namespace {
 
 DrillSchedule trial_pace(const LabDeployment& setup, const DrillOptions& plan, Fault fault) {
   constexpr std::int64_t kBeforeMs = 6000, kAfterMs = 1000;
-  // The fault outlasts the limit by this time, so that a late recovery differs from none.
+  // The fault outlasts the recovery limit by this margin, to distinguish a late recovery from no recovery.
   constexpr std::int64_t kMarginMs = 6000;
   constexpr std::uint64_t kRate = 5;
   std::int64_t for_ms = recovery_limit_ms(setup, fault, plan.timeout_ms) + kMarginMs;
-  // The restart comes halfway, and a wrong answer after it needs a TTL to show.
+  // The name server restarts halfway through, and a wrong answer after that takes one TTL to become visible.
   if (fault == Fault::kDnsRestart) for_ms += setup.ttl_ms;
-  // A flap must end with a whole cut, or the last pause would look like a recovery.
+  // A flapping fault must end with a full outage phase, or the last up phase would look like a recovery.
   constexpr std::int64_t kCycleMs = 2 * FaultInjector::kFlapMs;
   if (fault == Fault::kFlap) for_ms += (kCycleMs + FaultInjector::kFlapMs - for_ms % kCycleMs) % kCycleMs;
   return {plan.before_ms.value_or(kBeforeMs), plan.for_ms.value_or(for_ms), plan.after_ms.value_or(kAfterMs),
@@ -36,9 +36,11 @@ FailureTrial computed_trial(std::string kind, std::string region, const std::opt
   return trial;
 }
 
-// A region without clients of the site matters only for the other programs that run there.
+// Returns true if the fault can have an effect. A region that serves no clients of the site matters only for
+// the other programs that run there.
 bool is_worth_trying(const LabDeployment& setup, const LabDeployment::Region& region, Fault fault) {
-  // The control plane refuses such a drain. The "overload" trial reports the shortage.
+  // The control plane refuses a drain that would overload other regions. The "overload" trial reports that
+  // capacity shortage.
   if (fault == Fault::kDrain && region.excess > 0) return false;
   if ((region.may_serve && region.load > 0) || region.name == setup.shield) return true;
   return fault == Fault::kKill || fault == Fault::kPartition || !affects_local_clients(fault);

@@ -9,38 +9,38 @@
 #include "control-plane/cli/drill/setup.h"
 #include "lib/base/result.h"
 
-// The single failures that `meridian drill all` tries, and their results. Pure.
+// Lists the single-failure scenarios that `meridian drill all` runs, and grades their results. Does no I/O.
 namespace meridian::drill {
 
 enum class TrialGrade : std::uint8_t {
   kNotRun,        // the command was interrupted
-  kInconclusive,  // the lab did not start, or the run proves nothing
+  kInconclusive,  // inconclusive: the lab did not start, or the run proves nothing
   kPassed,
   kFailed,
 };
-std::string_view name_of(TrialGrade grade);  // "passed"
+std::string_view name_of(TrialGrade grade);  // returns a display name, such as "passed"
 
 struct FailureTrial {
   std::string kind;            // the name of a Fault, "overload" or "link-cut"
-  std::string region;          // "": the failure is not in one region
-  std::optional<Fault> fault;  // nullopt: the result follows from the configuration, without a lab
+  std::string region;          // empty if the failure is not confined to one region
+  std::optional<Fault> fault;  // nullopt if the result is computed from the configuration, without a lab
   DrillSchedule pace = {};
 
   TrialGrade grade = TrialGrade::kNotRun;
   Diagnosis diagnosis = {};
-  std::vector<std::string> reasons = {};  // for the grade, unless the trial has passed
+  std::vector<std::string> reasons = {};  // reasons for the grade; empty if the trial passed
 
   std::string name() const { return region.empty() ? kind : kind + ":" + region; }
   bool is_conclusive() const { return grade == TrialGrade::kPassed || grade == TrialGrade::kFailed; }
 };
 
-// Lists the failures that the setup allows and that the plan's `only` and `skip` select. Those without a
-// fault already have their result. Fails if a selector matches nothing.
+// Lists the failure scenarios that the setup supports, filtered by the plan's `only` and `skip`. Scenarios
+// that inject no fault are already graded. Fails if a selector matches nothing.
 [[nodiscard]] Result<std::vector<FailureTrial>> list_trials(const LabDeployment& setup,
                                                             const DrillOptions& plan);
 
-// Grades a trial by the JSON report of its drill. `has_budget`: the user's budget replaces the default limit
-// on the time to recover.
+// Grades a trial by the JSON report of its drill. If `has_budget` is true, the user's budget replaces the
+// default recovery time limit.
 void grade_trial(const LabDeployment& setup, std::string_view report, bool has_budget, FailureTrial& trial);
 
 }  // namespace meridian::drill

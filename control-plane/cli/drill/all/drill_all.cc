@@ -13,7 +13,8 @@
 namespace meridian::drill {
 namespace {
 
-// Only a running lab knows where it has put each program, and which faults it can inject.
+// Starts a lab and reads its setup. Only a running lab reveals where each program runs and which faults can
+// be injected.
 Result<LabDeployment> survey(const LabOptions& options) {
   if (Result<void> checked = check_geo_files(options); !checked) return Failure(checked.error());
   ProgressPrinter().print_message("Starting a lab for " + options.source() + ", to list its failures.");
@@ -68,7 +69,7 @@ Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
   if (plan.only_lists) return listing_of(*trials);
   TrialSummary overview{plan.own_lab.source(), *std::move(setup), plan.budget_file, plan.timeout_ms,
                         *std::move(trials)};
-  // A lab mostly waits, but needs some hundred MiB.
+  // A lab is mostly idle but needs a few hundred MiB, so run two per core and at most 16.
   const std::size_t jobs = plan.jobs.value_or(std::clamp(2 * std::thread::hardware_concurrency(), 2U, 16U));
   TrialRunner runner(overview.setup, plan, overview.trials);
   announce_trials(overview.trials, jobs);

@@ -5,30 +5,30 @@
 
 #include "control-plane/cli/drill/all/catalogue.h"
 
-// The report of `meridian drill all`. Pure.
+// The summary report of `meridian drill all`.
 namespace meridian::drill {
 
 struct TrialSummary {
   std::string source;  // the file that describes the fleet
   LabDeployment setup;
-  std::string budget_file;  // "": the default budget
+  std::string budget_file;  // empty means the default budget
   std::int64_t timeout_ms = 0;
   std::vector<FailureTrial> trials;
 
   std::size_t count(TrialGrade grade) const;
 };
 
-// The cells of a trial's row, under kTrialColumns.
+// Column headings of the result table. cells_of() returns a trial's row in the same order.
 inline constexpr std::array<std::string_view, 7> kTrialColumns = {
     "failure", "result", "users hurt", "for", "ignoring TTL", "why", "setting"};
 std::array<std::string, kTrialColumns.size()> trial_row_cells(const FailureTrial& trial);
 
-// A cause with the trials that share it.
+// A diagnosed cause, with the names of the trials in which it was found.
 struct CauseGroup {
   FailureCause cause;
   std::vector<std::string> trials;
 };
-// Returns the causes of the failed trials, then the reasons why trials were not judged.
+// Returns the causes of the failed trials, then the reasons why trials were inconclusive.
 std::vector<CauseGroup> list_problems(const TrialSummary& overview);
 // Returns one entry for each kind of cause in the passed trials.
 std::vector<CauseGroup> list_improvements(const TrialSummary& overview);
@@ -36,7 +36,7 @@ std::vector<CauseGroup> list_improvements(const TrialSummary& overview);
 std::string summary_headline(const TrialSummary& overview);
 std::vector<std::string> summary_notes(const TrialSummary& overview);
 std::string format_progress_line(const FailureTrial& trial);
-// The worst trials first.
+// Returns the trials sorted by grade, worst first.
 std::vector<const FailureTrial*> trials_by_severity(const TrialSummary& overview);
 
 std::string to_text(const TrialSummary& overview, bool has_colours);

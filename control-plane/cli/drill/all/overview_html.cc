@@ -4,7 +4,7 @@
 namespace meridian::drill {
 namespace {
 
-// On a phone a failure takes three lines: name and result, the figures, and the cause.
+// On narrow screens each table row wraps into three lines: name and result, figures, cause.
 constexpr std::string_view kOverviewStyle = R"(h3{font-size:15px;margin:14px 0 0}
 @media(max-width:760px){.figures td[data-head]:nth-child(-n+2):before{display:none}
 .figures td[data-head]:nth-child(2){text-align:right}

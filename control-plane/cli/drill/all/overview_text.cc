@@ -8,7 +8,7 @@ namespace {
 
 using TrialCells = std::array<std::string, kTrialColumns.size()>;
 
-// Breaks a paragraph into lines. `first` starts the first line, and the others are indented as far.
+// Word-wraps a paragraph. `first` is the prefix of the first line; the other lines are indented by its width.
 std::string wrap_paragraph(std::string_view first, std::string_view text) {
   constexpr std::size_t kWidth = 110;
   std::string lines(first);

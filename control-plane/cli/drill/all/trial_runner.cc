@@ -156,7 +156,8 @@ Result<std::string> TrialRunner::run_drill_process(const std::string& lab, const
     pid = *started;
     drills_.insert(pid);
   }
-  // The child stays a zombie until it has left `drills_`, so that interrupt() cannot hit a reused pid.
+  // Leave the child a zombie until it is removed from `drills_`, so that interrupt() cannot signal a reused
+  // pid.
   siginfo_t info{};
   while (::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOWAIT) != 0 && errno == EINTR) continue;
   {

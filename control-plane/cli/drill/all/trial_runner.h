@@ -12,11 +12,11 @@
 
 namespace meridian::drill {
 
-// Runs trials, several at once. Each gets a new lab and a child process with `meridian drill region`, so that
-// no fault can affect another trial. Progress goes to standard error.
+// Runs failure trials in parallel. Each trial gets a new lab and a child process that runs `meridian drill
+// region`, so that no fault can affect another trial. Progress goes to standard error.
 class TrialRunner {
  public:
-  // Blocks SIGINT and SIGTERM, so no other thread may be running. The arguments outlive the object.
+  // Blocks SIGINT and SIGTERM, so no other thread may be running yet. The arguments must outlive this object.
   TrialRunner(const LabDeployment& setup, const DrillOptions& plan, std::vector<FailureTrial>& trials);
 
   // Blocks until all trials have a grade, or until SIGINT or SIGTERM.
@@ -34,12 +34,13 @@ class TrialRunner {
   const LabDeployment& setup_;
   const DrillOptions& plan_;
   sigset_t signals_{};
-  // Limits the labs that start at once, because a start needs a whole core.
+  // Limits how many labs start concurrently, because starting a lab uses a whole core.
   std::counting_semaphore<> starts_;
 
-  // Held to take or report a trial, and to start or signal a child process.
+  // Held while dequeuing or reporting a trial, and while starting or signalling a child process.
   Mutex mutex_;
-  std::vector<FailureTrial*> pending_ GUARDED_BY(mutex_);  // the next one is last
+  // Trials not yet started; the next to run is at the back.
+  std::vector<FailureTrial*> pending_ GUARDED_BY(mutex_);
   std::vector<FailureTrial*> retries_ GUARDED_BY(mutex_);  // for a second attempt, alone
   std::set<pid_t> drills_ GUARDED_BY(mutex_);              // running child processes
   std::size_t total_ GUARDED_BY(mutex_) = 0;
