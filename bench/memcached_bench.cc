@@ -15,7 +15,7 @@
 
 #include "bench/figures.h"
 #include "bench/measure.h"
-#include "edge/tiers/memcached/hot_objects.h"
+#include "edge/tiers/memcached/hot_object_tracker.h"
 #include "edge/tiers/memcached/memcached_tier.h"
 #include "tests/processes/memcached_process.h"
 

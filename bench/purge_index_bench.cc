@@ -9,7 +9,7 @@
 
 #include "bench/figures.h"
 #include "bench/measure.h"
-#include "edge/store/judge.h"
+#include "edge/store/purge_check.h"
 #include "edge/store/stored_head.h"
 #include "edge/tiers/ram_tier.h"
 

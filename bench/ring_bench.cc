@@ -9,7 +9,7 @@
 
 #include "bench/figures.h"
 #include "bench/measure.h"
-#include "lib/wire/ring.h"
+#include "lib/wire/rendezvous_hash.h"
 
 namespace meridian::wire {
 namespace {

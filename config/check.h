@@ -3,8 +3,8 @@
 #include <string>
 #include <string_view>
 
+#include "config/diagnostics.h"
 #include "config/edge_config.h"
-#include "config/problems.h"
 
 namespace meridian::config {
 

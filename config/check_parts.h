@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "config/check.h"
+#include "config/diagnostics.h"
 #include "config/edge_config.h"
-#include "config/problems.h"
 
 // The individual checks behind config/check.h.
 namespace meridian::config {

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "config/diagnostics.h"
 #include "config/fleet_config.h"
-#include "config/problems.h"
 
 namespace meridian::config {
 

@@ -32,7 +32,7 @@ struct ControlConfig {
 
 #include "config/table_end.def"
 
-// Loads the configuration from a file. Errors have the same format as those of load_edge().
+// Loads the configuration from a file. Errors have the same format as those of load_edge_config().
 [[nodiscard]] Result<ControlConfig> load_control_config(const std::string& path);
 [[nodiscard]] Result<ControlConfig> parse_control_config(std::string_view text, const std::string& name);
 // Checks that the configuration is complete and consistent, after command-line flags were applied. The error

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "config/allowed.h"
 #include "config/control_config.h"
 #include "config/observe_tables.h"
 #include "config/tables.h"
+#include "config/value_constraints.h"
 
 // Visitors over the parameter tables of meridian-control, like those in config/tables.h.
 namespace meridian::config {

@@ -31,7 +31,7 @@ struct DnsConfig {
 
 #include "config/table_end.def"
 
-// Loads the configuration from a file. Errors have the same format as those of load_edge().
+// Loads the configuration from a file. Errors have the same format as those of load_edge_config().
 [[nodiscard]] Result<DnsConfig> load_dns_config(const std::string& path);
 [[nodiscard]] Result<DnsConfig> parse_dns_config(std::string_view text, const std::string& name);
 

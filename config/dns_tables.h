@@ -1,9 +1,9 @@
 #pragma once
 
-#include "config/allowed.h"
 #include "config/dns_config.h"
 #include "config/observe_tables.h"
 #include "config/tables.h"
+#include "config/value_constraints.h"
 
 // Visitors over the parameter tables of meridian-dns, like those in config/tables.h.
 namespace meridian::config {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "config/allowed.h"
+#include "config/value_constraints.h"
 #include "lib/base/result.h"
 
 // The budget file that limits the user impact of a failure drill (`meridian drill`). The structs are
@@ -61,7 +61,7 @@ void visit(Visitor& visitor, DrillBudget& to) {
 
 #include "config/table_end.def"
 
-// Loads the budget from a file. Errors have the same format as those of load_edge().
+// Loads the budget from a file. Errors have the same format as those of load_edge_config().
 [[nodiscard]] Result<DrillBudget> load_drill_budget(const std::string& path);
 [[nodiscard]] Result<DrillBudget> load_drill_budget_text(std::string_view text, const std::string& name);
 

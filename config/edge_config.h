@@ -18,7 +18,7 @@
 // declared once, in config/params/*.def:
 //
 //   PARAM(key, member, kind, default, allowed, doc)
-//       a value; `kind` is declared in config/kinds.h, `allowed` in config/allowed.h
+//       a value; `kind` is declared in config/kinds.h, `allowed` in config/value_constraints.h
 //   BLOCK(key, member, struct, doc)
 //       a nested mapping, which has its defaults when absent
 //   OPTIONAL_BLOCK(key, member, struct, doc)
@@ -136,7 +136,8 @@ struct ErrorPagesConfig {
 };
 struct PeerConfig {
 #include "config/params/peer.def"
-  // When the peer started and stopped owning keys (see wire::RingMember). Set only by the control plane.
+  // When the peer started and stopped owning keys (see wire::RendezvousMember). Set only by the control
+  // plane.
   std::int64_t since_ms = 0;
   std::int64_t until_ms = 0;
 };
@@ -228,7 +229,7 @@ struct EdgeConfig {
   bool has_fleet_sites = false;
   // The settings for probing other regions. Set only by the fleet configuration.
   std::optional<HealthConfig> health;
-  // The addresses to probe for each region, from the fleet configuration; see observed_addresses() in
+  // The addresses to probe for each region, from the fleet configuration; see probed_region_addresses() in
   // config/fleet_config.h.
   std::map<std::string, std::vector<SocketAddress>> region_addresses;
   // The host names to probe for each region; see region_host_names() in config/fleet_config.h.
@@ -251,8 +252,8 @@ struct EdgeConfig {
 // "file:line:column: key: what was found, what is allowed". Relative paths are resolved against the file's
 // folder.
 [[nodiscard]] Result<EdgeConfig> load_edge_config(const std::string& path);
-// Like load_edge(), for text in memory. `name` appears in errors, and relative paths are resolved against its
-// folder.
+// Like load_edge_config(), for text in memory. `name` appears in errors, and relative paths are resolved
+// against its folder.
 [[nodiscard]] Result<EdgeConfig> parse_edge_config(std::string_view text, const std::string& name);
 // Builds a configuration from command-line flags: one listener, one origin for every host, and defaults
 // otherwise.

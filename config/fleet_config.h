@@ -46,8 +46,8 @@ struct FleetConfig {
 
 #include "config/table_end.def"
 
-// Parses and validates a fleet configuration. Errors have the format of load_edge() and begin with `name`.
-// Skips checks that only an edge can make, such as whether a file exists.
+// Parses and validates a fleet configuration. Errors have the format of load_edge_config() and begin with
+// `name`. Skips checks that only an edge can make, such as whether a file exists.
 [[nodiscard]] Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name);
 
 // An edge of the fleet, as known to the other edges.
@@ -57,8 +57,8 @@ struct FleetMember {
   SocketAddress address;  // address at which other edges reach this edge
   unsigned weight = 1;
   bool has_joined = false;  // the edge has a valid cluster certificate
-  // When the edge started and stopped owning keys (see wire::RingMember). `until_ms` is set for a draining
-  // edge.
+  // When the edge started and stopped owning keys (see wire::RendezvousMember). `until_ms` is set for a
+  // draining edge.
   std::int64_t since_ms = 0;
   std::int64_t until_ms = 0;
   bool operator==(const FleetMember&) const = default;
@@ -73,7 +73,7 @@ struct FleetMember {
 // The addresses that observers probe for each region, besides those of its edges: the ones that clients are
 // sent to. Regions with a stand-in are left out, because the stand-in may answer at their addresses.
 std::map<std::string, std::vector<SocketAddress>> probed_region_addresses(const FleetConfig& fleet);
-// The host names among the regions' addresses. Observers probe them like observed_addresses().
+// The host names among the regions' addresses. Observers probe them like probed_region_addresses().
 std::map<std::string, std::vector<std::string>> region_host_names(const FleetConfig& fleet);
 // Removes the peer settings of an edge that is not yet registered in the fleet. The edge keeps its name.
 void remove_peer_config(EdgeConfig& config);

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "lib/geo/keeper.h"
+#include "lib/geo/database_reloader.h"
 
 namespace meridian::config {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/edge_config.h"
-#include "lib/health/mind.h"
+#include "lib/health/probe_state.h"
 
 namespace meridian::config {
 

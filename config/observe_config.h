@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "config/diagnostics.h"
 #include "config/kinds.h"
-#include "config/problems.h"
 
 // The `observe` block of meridian-control and meridian-dns. The structs are generated from parameter tables;
 // see config/edge_config.h.

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "config/allowed.h"
 #include "config/observe_config.h"
 #include "config/tables.h"
+#include "config/value_constraints.h"
 
 // Visitors over the parameter tables of the `observe` block, like those in config/tables.h.
 namespace meridian::config {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "config/diagnostics.h"
 #include "config/edge_config.h"
-#include "config/problems.h"
 #include "lib/net/address_rules.h"
 
 // Restrictions on the origin addresses in a fleet configuration (lib/net/address_rules.h). An edge's own file

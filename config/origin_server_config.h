@@ -32,7 +32,7 @@ struct OriginServerConfig {
 
 #include "config/table_end.def"
 
-// Loads and validates the configuration file. Errors have the same format as those of load_edge().
+// Loads and validates the configuration file. Errors have the same format as those of load_edge_config().
 [[nodiscard]] Result<OriginServerConfig> load_origin_server_config(const std::string& path);
 [[nodiscard]] Result<OriginServerConfig> parse_origin_server_config(std::string_view text,
                                                                     const std::string& name);

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "config/allowed.h"
 #include "config/origin_server_config.h"
 #include "config/tables.h"
+#include "config/value_constraints.h"
 
 // Visitors over the parameter tables of meridian-origin, like those in config/tables.h.
 namespace meridian::config {

@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "config/diagnostics.h"
 #include "config/pattern_translation.h"
-#include "config/problems.h"
 #include "config/values.h"
 #include "lib/http/chars.h"
 #include "lib/http/http1.h"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "config/allowed.h"
 #include "config/edge_config.h"
+#include "config/value_constraints.h"
 
 // Walks the parameter tables in config/params. A visitor provides param(key, member, kind, allowed, doc),
 // block(key, member, doc), optional_block(key, member, doc), blocks(key, member, min, max, doc) and

@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "config/allowed.h"
 #include "config/choices.h"
 #include "config/kinds.h"
+#include "config/value_constraints.h"
 
 // Conversions between text and value for each parameter kind, independent of YAML. parse() returns nullopt if
 // the text is invalid; expected() describes the allowed text.
@@ -20,7 +20,8 @@ std::optional<double> parse(Share, std::string_view text);
 std::optional<Rate::Value> parse(Rate, std::string_view text);
 std::optional<bool> parse(Flag, std::string_view text);
 std::optional<std::string> parse(Text, std::string_view text);
-std::optional<std::string> parse(Token, std::string_view text);  // also accepts ""; see Allowed::may_be_empty
+std::optional<std::string> parse(
+    Token, std::string_view text);  // also accepts ""; see ValueConstraints::may_be_empty
 std::optional<std::string> parse(FilePath, std::string_view text);
 std::optional<SocketAddress> parse(Address, std::string_view text);
 std::optional<geo::Country> parse(CountryCode, std::string_view text);

@@ -1,5 +1,5 @@
 #include "config/values.h"
-#include "lib/wire/limit_counts.h"
+#include "lib/wire/rate_limit_usage.h"
 
 // Parsing and formatting of the value kinds used only by rate limits.
 namespace meridian::config {

@@ -4,8 +4,8 @@
 #include <string_view>
 #include <vector>
 
+#include "config/diagnostics.h"
 #include "config/fleet_config.h"
-#include "config/problems.h"
 
 // Warnings are configuration mistakes that do not cause rejection, because the first release accepted them.
 namespace meridian::config {
@@ -13,7 +13,8 @@ namespace meridian::config {
 // Each entry has the form "warning: file:line:column: key: message".
 using Warnings = std::vector<std::string>;
 
-// Overloads of load_edge() and load_fleet_text() that also set `warnings` if the configuration is valid.
+// Overloads of load_edge_config() and parse_fleet_config() that also set `warnings` if the configuration is
+// valid.
 [[nodiscard]] Result<EdgeConfig> load_edge_config(const std::string& path, Warnings& warnings);
 [[nodiscard]] Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name,
                                                      Warnings& warnings);

@@ -40,8 +40,8 @@ inline constexpr std::size_t kMaxWorldServers = 8;
 // routers per edge.
 inline constexpr std::size_t kMaxPlacesWithBgp = 64;
 
-// Loads and validates a simulated network's file, reporting errors like load_edge(). Omitted lists get their
-// defaults.
+// Loads and validates a simulated network's file, reporting errors like load_edge_config(). Omitted lists get
+// their defaults.
 [[nodiscard]] Result<WorldConfig> load_world(const std::string& path);
 [[nodiscard]] Result<WorldConfig> load_world_text(std::string_view text, const std::string& name);
 // Loads a simulated network that uses a fleet's regions, so the file must have no `regions`. `control`,

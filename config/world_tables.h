@@ -1,7 +1,7 @@
 #pragma once
 
-#include "config/allowed.h"
 #include "config/tables.h"
+#include "config/value_constraints.h"
 #include "config/world_config.h"
 
 // Walks the parameter tables of meridian-lab, as config/tables.h does for an edge.

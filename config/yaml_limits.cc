@@ -15,7 +15,7 @@
 namespace meridian::config {
 namespace {
 
-// An exception is the only way to stop yaml-cpp's parser. load_within_limits() catches it.
+// An exception is the only way to stop yaml-cpp's parser. load_yaml_within_limits() catches it.
 struct LimitExceeded {
   FilePosition place;
   std::string message;

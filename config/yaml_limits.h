@@ -5,8 +5,8 @@
 #include <cstddef>
 #include <string_view>
 
+#include "config/diagnostics.h"
 #include "config/edge_config.h"
-#include "config/problems.h"
 
 // The limits that bound the memory and time of loading a configuration. Included by loaders only.
 namespace meridian::config {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "config/problems.h"
+#include "config/diagnostics.h"
 #include "config/short_forms.h"
 #include "config/site_settings.h"
 #include "config/tables.h"
@@ -137,7 +137,8 @@ class MappingReader {
     return node;
   }
   YAML::Node lookup(std::string_view key);
-  // Like take(), for a value that must be a mapping. Reports any other value and returns an undefined node.
+  // Like consume_key(), for a value that must be a mapping. Reports any other value and returns an undefined
+  // node.
   template <class Kind>
   YAML::Node consume_mapping(std::string_view key, Kind kind, const ValueConstraints& allowed) {
     const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });

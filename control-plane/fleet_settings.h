@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "control-plane/cluster/cluster_log.h"
-#include "control-plane/observer/health_orders.h"
+#include "control-plane/observer/health_probe_settings.h"
 #include "control-plane/steering/snapshot.h"
 #include "lib/acme/settings.h"
 #include "lib/net/blocking_thread.h"

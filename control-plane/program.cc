@@ -19,8 +19,8 @@
 #include "lib/base/private_file.h"
 #include "lib/base/systemd.h"
 #include "lib/base/version.h"
-#include "lib/net/heartbeat.h"
-#include "lib/probe/allowed_resolver.h"
+#include "lib/net/systemd_watchdog.h"
+#include "lib/probe/filtering_resolver.h"
 
 namespace meridian::control {
 namespace {

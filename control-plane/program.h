@@ -10,25 +10,25 @@
 #include "control-plane/api/edge_routes.h"
 #include "control-plane/api/live_routes.h"
 #include "control-plane/api/overview_routes.h"
-#include "control-plane/api/purge_times.h"
-#include "control-plane/api/receipts.h"
+#include "control-plane/api/prometheus_target_routes.h"
+#include "control-plane/api/purge_latency_tracker.h"
+#include "control-plane/api/purge_receipt_routes.h"
 #include "control-plane/api/region_routes.h"
 #include "control-plane/api/route_handlers.h"
 #include "control-plane/api/site_history.h"
 #include "control-plane/api/steering_routes.h"
-#include "control-plane/api/target_routes.h"
 #include "control-plane/api/traffic_routes.h"
 #include "control-plane/fleet_settings.h"
-#include "control-plane/leader/authority_keeper.h"
-#include "control-plane/leader/bootstrap.h"
-#include "control-plane/leader/certificate_keeper.h"
-#include "control-plane/leader/drain_keeper.h"
-#include "control-plane/leader/load_keeper.h"
-#include "control-plane/leader/map_controller.h"
-#include "control-plane/node_identity.h"
-#include "control-plane/node_votes.h"
+#include "control-plane/leader/admin_token_bootstrap.h"
+#include "control-plane/leader/ca_rotation_controller.h"
+#include "control-plane/leader/client_load_aggregator.h"
+#include "control-plane/leader/drain_expiry_controller.h"
+#include "control-plane/leader/fleet_certificate_controller.h"
+#include "control-plane/leader/steering_map_controller.h"
+#include "control-plane/node_health_observer.h"
+#include "control-plane/node_tls_identity.h"
 #include "control-plane/observer_routes.h"
-#include "control-plane/store/sqlite_file.h"
+#include "control-plane/store/sqlite_log_file.h"
 #include "lib/net/connect.h"
 
 namespace meridian::control {
@@ -46,7 +46,7 @@ class Program {
   EventLoop& loop() { return *loop_; }
   std::string store_description() const { return store_->description(); }
 
-  // Runs the event loop until end() has completed.
+  // Runs the event loop until begin_shutdown() has completed.
   void run();
   // Shuts down gracefully: releases the leader lease, ends streams, and lets running requests finish for at
   // most `drain_timeout`. Call on the event loop.

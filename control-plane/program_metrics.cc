@@ -3,7 +3,7 @@
 #include <initializer_list>
 #include <utility>
 
-#include "control-plane/cluster/region_sums.h"
+#include "control-plane/cluster/region_totals.h"
 #include "control-plane/program.h"
 #include "lib/net/certificates.h"
 

@@ -16,25 +16,25 @@ meridian_module(meridian_edge_health UNIT edge_cold DIR health
 meridian_module(meridian_edge_certificates UNIT edge_cold DIR certificates
   LINK meridian_edge_control meridian_acme meridian_probe meridian_config meridian_stats)
 meridian_module(meridian_edge_peers UNIT edge_hot DIR peers
-  COLD peer_hot_list
+  COLD peer_hot_list_fetch
   LINK meridian_edge_control meridian_upstream meridian_config meridian_http meridian_wire meridian_stats)
 meridian_module(meridian_edge_limits UNIT edge_hot DIR limits
-  COLD count_sender overload_watch
+  COLD rate_count_sender worker_lag_monitor
   LINK meridian_signing meridian_config meridian_http meridian_wire meridian_stats)
 meridian_module(meridian_edge_access UNIT edge_hot DIR access
-  COLD key_keeper key_source key_watch stored_key_sets
+  COLD key_reloader key_source key_source_watcher stored_key_sets
   LINK meridian_signing meridian_probe meridian_config meridian_http meridian_stats PkgConfig::LIBCRYPT)
 meridian_module(meridian_edge_sites UNIT edge_hot DIR sites
-  COLD failing_sites site site_files site_metrics site_names site_table
+  COLD failing_sites site site_file_cache site_metrics key_scheme_history site_table
   LINK meridian_edge_access meridian_edge_limits meridian_edge_peers meridian_purge meridian_upstream
     meridian_config meridian_http)
 meridian_module(meridian_edge_store UNIT edge_hot DIR store
-  COLD hot_list ssd_keeper tier_report
+  COLD hot_object_lister ssd_tier_controller tier_report
   LINK meridian_ssd meridian_memcached meridian_tiers meridian_purge meridian_config meridian_http meridian_stats)
-meridian_module(meridian_edge_forms UNIT edge_hot DIR forms LINK meridian_edge_store meridian_coding)
+meridian_module(meridian_edge_encodings UNIT edge_hot DIR encodings LINK meridian_edge_store meridian_coding)
 meridian_module(meridian_edge_fill UNIT edge_hot DIR fill
   COLD region_prefetch
-  LINK meridian_edge_sites meridian_edge_forms)
+  LINK meridian_edge_sites meridian_edge_encodings)
 meridian_module(meridian_edge_body UNIT edge_hot DIR body LINK meridian_edge_fill)
 meridian_module(meridian_edge_telemetry UNIT edge_hot DIR telemetry
   COLD span_sender

@@ -16,11 +16,11 @@
 #include "edge/origins/client_certificates.h"
 #include "edge/server/geo_databases.h"
 #include "edge/server/server.h"
-#include "edge/upgrade/predecessor.h"
+#include "edge/upgrade/predecessor_process.h"
 #include "edge/upgrade/upgrade.h"
 #include "lib/base/systemd.h"
-#include "lib/net/heartbeat.h"
 #include "lib/net/signal_watch.h"
+#include "lib/net/systemd_watchdog.h"
 
 namespace meridian::edge {
 namespace {

@@ -14,20 +14,20 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   set_source_files_properties(base/hash_avx2.cc TARGET_DIRECTORY unit_lib_hot PROPERTIES COMPILE_OPTIONS "-mavx2;-O3")
 endif()
 meridian_module(meridian_wire UNIT lib_hot DIR wire
-  COLD area_traffic edge_condition event event_lines fault_summary fleet_config fleet_entries followed_edge hot_object join json_fields json_format
-    limit_counts logged_map managed_certificate purge purge_retention region_drain report rollout_plan site_traffic verdict
+  COLD area_traffic edge_condition event event_stream_parser fault_summary fleet_config fleet_entries edge_record_view hot_object join json_object_reader json_format
+    rate_limit_usage steering_map_assembler managed_certificate purge purge_retention region_drain report rollout_plan site_traffic verdict
   LINK meridian_base)
 meridian_module(meridian_stats UNIT lib_hot DIR stats
   COLD open_metrics_text process prometheus_text registry sourced_values table
   LINK meridian_base meridian_wire prometheus-cpp::core)
 meridian_module(meridian_health UNIT lib_cold DIR health LINK meridian_wire)
 meridian_module(meridian_net UNIT lib_hot DIR net
-  COLD acme_keys certificate_info certificate_request certificate_summary certificates client_authority dns_channel dns_client
-    hosts_file listen_socket record_source resolv_conf revocation_lists service_records service_resolver x509
+  COLD acme_keys certificate_info certificate_request certificate_summary certificates client_ca_store dns_channel dns_client
+    hosts_file listen_socket tls_record_splitter resolv_conf revocation_lists service_records srv_resolver x509
   LINK meridian_base PkgConfig::LIBEVENT PkgConfig::CARES OpenSSL::SSL)
 meridian_module(meridian_dns UNIT lib_hot DIR dns LINK meridian_base meridian_net)
 meridian_module(meridian_http UNIT lib_hot DIR http
-  COLD client metrics_pages page_server
+  COLD client metrics_renderer page_server
   LINK meridian_base meridian_net meridian_stats ZLIB::ZLIB)
 meridian_module(meridian_http2 UNIT edge_hot DIR http/h2 LINK meridian_http PkgConfig::NGHTTP2)
 meridian_module(meridian_coding UNIT lib_hot DIR coding LINK meridian_http PkgConfig::CODERS ZLIB::ZLIB)
@@ -37,7 +37,7 @@ meridian_module(meridian_signing UNIT lib_hot DIR signing
 meridian_module(meridian_probe UNIT lib_cold DIR probe LINK meridian_health meridian_http)
 meridian_module(meridian_acme UNIT lib_cold DIR acme LINK meridian_http meridian_wire)
 meridian_module(meridian_geo UNIT lib_hot DIR geo
-  COLD archive database keeper memory_file subdivisions
+  COLD archive database database_reloader memory_file subdivisions
   LINK meridian_base meridian_net PkgConfig::MAXMINDDB ZLIB::ZLIB)
 meridian_module(meridian_steering_map UNIT lib_hot DIR steering
   COLD map_text

@@ -6,7 +6,7 @@
 
 #include "bench/replay/classics.h"
 #include "edge/tiers/adaptive_fifo.h"
-#include "edge/tiers/ssd/cleaner.h"
+#include "edge/tiers/ssd/segment_cleaner.h"
 
 namespace meridian::replay {
 namespace {

@@ -6,7 +6,7 @@
 #include "bench/replay/simulate.h"
 #include "bench/replay/tier_cache.h"
 #include "edge/store/reuse_distance_filter.h"
-#include "edge/tiers/admission.h"
+#include "edge/tiers/write_admission.h"
 
 namespace meridian::replay {
 

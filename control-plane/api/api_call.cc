@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "lib/http/metrics_pages.h"
+#include "lib/http/metrics_renderer.h"
 
 namespace meridian::control {
 

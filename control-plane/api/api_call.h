@@ -39,8 +39,8 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
           std::function<void(ApiCall&)> over);
   ~ApiCall();
 
-  // Reads a body of at most `most` bytes, then calls `ready` once, possibly synchronously. With 0, no body is
-  // read. Responds with 413 to a larger body.
+  // Reads a body of at most `max_bytes` bytes, then calls `ready` once, possibly synchronously. With 0, no
+  // body is read. Responds with 413 to a larger body.
   void read_body(std::size_t max_bytes, std::function<void()> ready);
 
   // Returns true while the client is connected. request() is valid only then.

@@ -46,9 +46,9 @@ ApiToken with_session_rights(ApiToken token);
 // been revoked.
 LogCommand make_caller_command(const ApiRequest& request, std::string kind, std::string payload);
 
-// answer_failed() responds to a failed command. If the log rejected the command, an earlier entry that this
-// node may not have read yet made it invalid. The log is then refreshed, and `refusal` derives the response
-// from the new state.
+// respond_to_failed_command() responds to a failed command. If the log rejected the command, an earlier entry
+// that this node may not have read yet made it invalid. The log is then refreshed, and `refusal` derives the
+// response from the new state.
 using RejectionExplainer = std::function<std::optional<ApiResponse>(const ClusterState&)>;
 void respond_to_failed_command(ClusterLog& log, const ApiRequest& request, const Error& error,
                                const RejectionExplainer& refusal);

@@ -6,7 +6,7 @@
 #include <optional>
 #include <unordered_map>
 
-#include "control-plane/api/api.h"
+#include "control-plane/api/api_dispatcher.h"
 #include "lib/http/server.h"
 #include "lib/net/listener.h"
 #include "lib/net/tls.h"

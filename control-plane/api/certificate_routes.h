@@ -6,8 +6,8 @@
 #include <unordered_map>
 
 #include "control-plane/api/api_request.h"
-#include "control-plane/cluster/certificate_followers.h"
 #include "control-plane/cluster/certificate_secrets.h"
+#include "control-plane/cluster/certificate_sync_tracker.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "lib/acme/settings.h"
 
@@ -63,7 +63,7 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
   std::shared_ptr<const acme::Settings> settings_;
   std::unordered_map<ApiCall*, Subscriber> subscribers_;
   CertificateSyncTracker edges_;
-  std::string members_;  // cached CertificateSecrets::digest_of(); empty if it must be recomputed
+  std::string members_;  // cached CertificateSecrets::membership_digest(); empty if it must be recomputed
   DeferredCall pump_soon_;
   Timer heartbeat_;
 };

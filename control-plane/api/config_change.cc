@@ -5,7 +5,7 @@
 
 #include "config/fleet_diff.h"
 #include "config/origin_addresses.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
 namespace {

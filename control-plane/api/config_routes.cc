@@ -6,7 +6,7 @@
 #include "control-plane/api/purge_request.h"
 #include "control-plane/cluster/config_versions.h"
 #include "lib/http/idempotency_key.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 #include "lib/wire/parameters.h"
 
 namespace meridian::control {

@@ -27,7 +27,7 @@ class ConfigRoutes final : public RouteHandler {
     std::shared_ptr<const OutboundAddressRules> origins = nullptr;
     OldestNode oldest_node = nullptr;  // nullptr if this node receives no edge reports
   };
-  // `most_checks` limits each of the two validation queues, for apply and for plan requests.
+  // `max_checks` limits each of the two validation queues, for apply and for plan requests.
   ConfigRoutes(const Dependencies& parts, std::size_t max_checks)
       : parts_(parts), checks_(max_checks), plans_(max_checks) {}
 

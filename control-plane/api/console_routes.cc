@@ -4,7 +4,7 @@
 
 #include "control-plane/console/page.h"
 #include "lib/base/digest.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
 namespace {

@@ -1,6 +1,6 @@
 #include "control-plane/api/edge_request.h"
 
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 #include "lib/wire/report.h"
 
 namespace meridian::control {

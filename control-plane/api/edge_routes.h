@@ -9,9 +9,9 @@
 
 #include "control-plane/api/api_request.h"
 #include "control-plane/api/edge_streams.h"
-#include "control-plane/api/fleet_regions.h"
+#include "control-plane/api/region_validator.h"
 #include "control-plane/api/routes.h"
-#include "control-plane/cluster/cluster_authority.h"
+#include "control-plane/cluster/cluster_ca.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
 #include "lib/net/address_rules.h"
@@ -29,9 +29,9 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
     std::shared_ptr<const OutboundAddressRules> peers = nullptr;
     // Callback that logs a message for the operator.
     std::function<void(const std::string&)> say = nullptr;
-    BlockingThread* thread = nullptr;  // worker thread for region checks; see FleetRegions
+    BlockingThread* thread = nullptr;  // worker thread for region checks; see RegionValidator
     // Returns the live-request queries to send in the response to an edge's report, or "" if there are none.
-    // See lib/live/question.h.
+    // See lib/live/live_query.h.
     std::function<std::string(const std::string& edge)> questions = nullptr;
   };
   struct Counts {
@@ -63,7 +63,7 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   // Appends the entry that `make` builds from the current state. If a concurrent change wins, rebuilds the
   // entry and retries at most `tries` times.
   void commit_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done, int tries = 8);
-  // Like change(), but for an existing edge, whose version must match the request's If-Match header.
+  // Like commit_change(), but for an existing edge, whose version must match the request's If-Match header.
   void commit_edge_change(const ApiRequest& request, std::function<Change(const EdgeRecord&)> make,
                           CommitCallback done);
   void respond_with_edge(const ApiRequest& request, int status = 200);

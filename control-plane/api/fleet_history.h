@@ -7,7 +7,7 @@
 
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
-#include "control-plane/cluster/region_sums.h"
+#include "control-plane/cluster/region_totals.h"
 #include "lib/net/event_loop.h"
 #include "lib/wire/json.h"
 

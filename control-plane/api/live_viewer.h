@@ -11,8 +11,8 @@
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
 #include "control-plane/log/membership.h"
-#include "lib/live/answer.h"
-#include "lib/live/question.h"
+#include "lib/live/live_query.h"
+#include "lib/live/query_result.h"
 
 namespace meridian::control {
 

@@ -8,7 +8,7 @@
 #include "control-plane/api/api_request.h"
 #include "control-plane/api/edge_streams.h"
 #include "control-plane/api/log_read_queue.h"
-#include "control-plane/api/past_states.h"
+#include "control-plane/api/past_state_reader.h"
 #include "control-plane/cluster/cluster_log.h"
 
 namespace meridian::control {

@@ -4,7 +4,7 @@
 
 #include "control-plane/api/api_request.h"
 #include "control-plane/cluster/cluster_log.h"
-#include "lib/http/metrics_pages.h"
+#include "lib/http/metrics_renderer.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::control {

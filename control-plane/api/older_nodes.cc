@@ -14,7 +14,8 @@ struct FormatRequirement {
 };
 
 // Must list every section that produces new entry kinds, newest format first. `acme` is not listed: its first
-// entry waits for all nodes (edge/certificates/node_roll.h), which also need the cluster key for it.
+// entry waits for all nodes (edge/certificates/certificate_progress_reporter.h), which also need the cluster
+// key for it.
 FormatRequirement required_log_format(const config::FleetConfig& document) {
   if (document.health) return {2, "health"};
   if (document.steering) return {2, "steering"};

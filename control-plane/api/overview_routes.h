@@ -6,13 +6,13 @@
 #include <vector>
 
 #include "control-plane/api/api_request.h"
-#include "control-plane/api/findings.h"
 #include "control-plane/api/fleet_history.h"
+#include "control-plane/api/fleet_problems.h"
 #include "control-plane/api/site_history.h"
 #include "control-plane/api/work_queue.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
-#include "control-plane/cluster/region_sums.h"
+#include "control-plane/cluster/region_totals.h"
 #include "control-plane/leader/health_controller.h"
 
 namespace meridian::control {

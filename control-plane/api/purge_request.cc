@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "lib/http/target_uri.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
 namespace {

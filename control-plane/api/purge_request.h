@@ -11,7 +11,7 @@ namespace meridian::control {
 
 // Parses the body of POST /v1/purges: {"mode": "hard" | "soft", "targets": [...]}, or a single target with
 // "mode" in the same object. The default mode is hard. A "challenge" may accompany "targets". URLs are
-// normalized as cache keys (http::make_key). Errors name the offending target.
+// normalized as cache keys (http::make_cache_key). Errors name the offending target.
 [[nodiscard]] Result<wire::Purge> parse_purge_request(std::string_view body);
 
 // Normalizes a URL or URL prefix in the same way as a cache key.

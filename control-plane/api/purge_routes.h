@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "control-plane/api/api_rate_limiter.h"
 #include "control-plane/api/api_request.h"
-#include "control-plane/api/rate_limits.h"
 #include "control-plane/api/work_queue.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "lib/wire/purge.h"

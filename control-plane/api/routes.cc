@@ -4,7 +4,7 @@
 #include <limits>
 
 #include "lib/http/chars.h"
-#include "lib/live/answer.h"
+#include "lib/live/query_result.h"
 #include "lib/wire/parameters.h"
 #include "lib/wire/report.h"
 #include "lib/wire/text.h"

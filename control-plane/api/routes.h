@@ -73,7 +73,7 @@ struct RouteMatch {
 RouteMatch find_route(http::Method method, std::string_view path);
 
 // One query parameter (application/x-www-form-urlencoded, but '+' is not a space). `value` is nullopt if the
-// name is absent, and "" if it has no value. `is_broken` is set for a repeated name or a malformed escape.
+// name is absent, and "" if it has no value. `is_malformed` is set for a repeated name or a malformed escape.
 struct QueryParam {
   std::optional<std::string> value;
   bool is_malformed = false;
@@ -83,7 +83,7 @@ QueryParam query_value(std::string_view query, std::string_view name);
 // Parses all query parameters. Returns nullopt if a name is repeated or an escape is malformed.
 std::optional<std::map<std::string, std::string>> query_values(std::string_view query);
 
-// A numeric query parameter. `value` is nullopt if the name is absent; `is_broken` is set if it is not a
+// A numeric query parameter. `value` is nullopt if the name is absent; `is_malformed` is set if it is not a
 // number.
 struct QueryNumber {
   std::optional<std::uint64_t> value;

@@ -43,8 +43,8 @@ class SiteHistory final : private ReportObserver {
   void for_each_recent(const std::function<void(const std::string&, const wire::SiteCounts&)>& take) const;
   // Returns the period that for_each_recent() covers: one minute, or less just after startup.
   std::int64_t recent_window_ms() const;
-  // Returns the wall-clock time since which `is_so` has held for every interval, or nullopt if it holds for
-  // the whole history.
+  // Returns the wall-clock time since which `condition` has held for every interval, or nullopt if it holds
+  // for the whole history.
   std::optional<std::int64_t> condition_start_ms(
       std::string_view site, const std::function<bool(const wire::SiteCounts&)>& condition) const;
 
@@ -53,7 +53,7 @@ class SiteHistory final : private ReportObserver {
     std::int64_t number = -1;
     wire::SiteCounts counts;
   };
-  // Ring buffer, indexed by interval number modulo kMostSteps.
+  // Ring buffer, indexed by interval number modulo kMaxSteps.
   using IntervalRing = std::vector<Interval>;
 
   void on_report(const std::string& edge) override;

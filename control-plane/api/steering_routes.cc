@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "control-plane/api/computation.h"
-#include "control-plane/steering/next.h"
-#include "lib/wire/json_fields.h"
+#include "control-plane/steering/next_map.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
 namespace {

@@ -3,7 +3,7 @@
 #include "control-plane/api/api_request.h"
 #include "control-plane/api/work_queue.h"
 #include "control-plane/cluster/cluster_log.h"
-#include "control-plane/leader/map_controller.h"
+#include "control-plane/leader/steering_map_controller.h"
 
 namespace meridian::control {
 

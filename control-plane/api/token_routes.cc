@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "control-plane/api/paging.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
 namespace {

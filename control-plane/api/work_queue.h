@@ -21,7 +21,7 @@ class WorkQueue {
   template <class Result>
   using Done = std::function<void(Result)>;
 
-  // `most_waiting` does not count the running job.
+  // `max_waiting` does not count the running job.
   explicit WorkQueue(std::size_t max_waiting) : max_waiting_(max_waiting) {}
   ~WorkQueue() { *alive_ = false; }
   WorkQueue(const WorkQueue&) = delete;
@@ -41,8 +41,8 @@ class WorkQueue {
                  }});
   }
 
-  // Like ask(), but runs `work` on `thread`, or on the event loop if that is nullptr. The thread outlives the
-  // queue, so `work` must own the data that it reads.
+  // Like submit(), but runs `work` on `thread`, or on the event loop if that is nullptr. The thread outlives
+  // the queue, so `work` must own the data that it reads.
   template <class Work, class Then>
   [[nodiscard]] bool submit_to_thread(BlockingThread* thread, IsWanted is_wanted, Work work, Then done) {
     using Result = std::invoke_result_t<Work&>;

@@ -1,8 +1,8 @@
 #include "control-plane/cli/certificate_command.h"
 
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/fleet_map.h"
 #include "control-plane/cli/output.h"
-#include "control-plane/cli/session.h"
 #include "control-plane/cli/table.h"
 #include "lib/wire/join.h"
 

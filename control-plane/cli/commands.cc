@@ -2,6 +2,7 @@
 
 #include <cstdio>
 
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/backup.h"
 #include "control-plane/cli/certificate_command.h"
 #include "control-plane/cli/completion.h"
@@ -23,7 +24,6 @@
 #include "control-plane/cli/region_commands.h"
 #include "control-plane/cli/region_drill.h"
 #include "control-plane/cli/router_config.h"
-#include "control-plane/cli/session.h"
 #include "control-plane/cli/sign_command.h"
 #include "control-plane/cli/table.h"
 #include "lib/net/certificates.h"

@@ -10,7 +10,7 @@ namespace {
 using config::CommandDescription;
 using config::OptionDescription;
 
-// Calls `see` for a command and all its subcommands, passing each command's path, such as " token make".
+// Calls `visit` for a command and all its subcommands, passing each command's path, such as " token make".
 void each_command(const CommandDescription& command, const std::string& path,
                   const std::function<void(const CommandDescription&, const std::string&)>& visit) {
   visit(command, path);

@@ -8,9 +8,9 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/login.h"
 #include "control-plane/cli/output.h"
-#include "control-plane/cli/session.h"
 #include "lib/base/private_file.h"
 
 namespace meridian::cli {

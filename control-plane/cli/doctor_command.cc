@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/doctor/doctor.h"
 #include "control-plane/cli/login.h"
 #include "control-plane/cli/output.h"
-#include "control-plane/cli/session.h"
 
 namespace meridian::cli {
 namespace {

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-#include "control-plane/cli/drill/texts.h"
+#include "control-plane/cli/drill/number_format.h"
 #include "control-plane/cli/figures.h"
 #include "control-plane/cli/output.h"
-#include "control-plane/cli/served_clients.h"
+#include "control-plane/cli/region_client_stats.h"
 #include "control-plane/cli/table.h"
-#include "control-plane/steering/next.h"
+#include "control-plane/steering/next_map.h"
 #include "control-plane/steering/reasons.h"
-#include "control-plane/steering/world.h"
+#include "control-plane/steering/steering_model.h"
 
 namespace meridian::cli {
 namespace {
@@ -86,7 +86,7 @@ Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
   const SteeringModel world(fleet.now);
   DrainForecast forecast;
   forecast.region = region;
-  // Each map update moves one step of the clients per DNS TTL; see steering::next().
+  // Each map update moves one step of the clients per DNS TTL; see steering::next_steering_map().
   forecast.min_duration_ms = fleet.now.ttl_ms * (SteeringMap::kParts / control::steering::kMaxPartsPerStep);
   const std::vector<RegionClientStats> now = client_stats_by_region(fleet.map, world, std::nullopt),
                                        then = client_stats_by_region(after, world, std::nullopt);

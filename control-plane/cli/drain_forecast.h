@@ -28,7 +28,7 @@ struct DrainForecast {
 };
 
 // Predicts the effect of draining `region`. Fails if another region is down, is draining or lacks capacity.
-// `sight` is the control plane's view of the regions.
+// `views` is the control plane's view of the regions.
 [[nodiscard]] Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
                                                    const std::vector<drill::RegionView>& views,
                                                    const std::string& region);

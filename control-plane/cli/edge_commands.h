@@ -1,7 +1,7 @@
 #pragma once
 
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/commands.h"
-#include "control-plane/cli/session.h"
 
 namespace meridian::cli {
 

@@ -4,16 +4,16 @@
 
 #include "config/region_hosts.h"
 #include "config/site_settings.h"
+#include "control-plane/cli/edge_cache_status.h"
 #include "control-plane/cli/figures.h"
 #include "control-plane/cli/fleet_file.h"
 #include "control-plane/cli/fleet_map.h"
 #include "control-plane/cli/output.h"
-#include "control-plane/cli/stored_copies.h"
 #include "control-plane/cli/table.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
-#include "control-plane/steering/next.h"
+#include "control-plane/steering/next_map.h"
 #include "control-plane/steering/reasons.h"
-#include "control-plane/steering/world.h"
+#include "control-plane/steering/steering_model.h"
 #include "lib/http/target_uri.h"
 
 namespace meridian::cli {

@@ -1,12 +1,12 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/drain_forecast.h"
 #include "control-plane/cli/drill/fleet_world.h"
-#include "control-plane/cli/drill/texts.h"
+#include "control-plane/cli/drill/number_format.h"
 #include "control-plane/cli/output.h"
 #include "control-plane/cli/region_drill.h"
-#include "control-plane/cli/session.h"
 
 // Implements `meridian drill region` for a real fleet, using the saved credentials.
 namespace meridian::cli {

@@ -6,7 +6,7 @@
 #include "control-plane/cli/fleet_file.h"
 #include "control-plane/cli/output.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
-#include "control-plane/steering/next.h"
+#include "control-plane/steering/next_map.h"
 #include "control-plane/steering/region_events.h"
 #include "lib/base/clock.h"
 

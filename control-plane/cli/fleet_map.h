@@ -4,8 +4,8 @@
 #include <string>
 
 #include "config/fleet_config.h"
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/commands.h"
-#include "control-plane/cli/session.h"
 #include "control-plane/steering/client_load.h"
 #include "control-plane/steering/snapshot.h"
 #include "lib/base/result.h"

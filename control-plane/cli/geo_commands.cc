@@ -4,9 +4,9 @@
 #include <iostream>
 #include <vector>
 
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/geo_fetch.h"
 #include "control-plane/cli/output.h"
-#include "control-plane/cli/session.h"
 #include "control-plane/cli/table.h"
 #include "lib/base/clock.h"
 #include "lib/geo/areas.h"

@@ -12,7 +12,7 @@
 #include "control-plane/cli/output.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/private_file.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::cli {
 namespace {

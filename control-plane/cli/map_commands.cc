@@ -8,11 +8,11 @@
 #include "control-plane/cli/fleet_map.h"
 #include "control-plane/cli/geo_check.h"
 #include "control-plane/cli/output.h"
-#include "control-plane/cli/served_clients.h"
+#include "control-plane/cli/region_client_stats.h"
 #include "control-plane/cli/table.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
-#include "control-plane/steering/next.h"
-#include "control-plane/steering/world.h"
+#include "control-plane/steering/next_map.h"
+#include "control-plane/steering/steering_model.h"
 
 namespace meridian::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "config/values.h"
-#include "control-plane/cli/client_log.h"
+#include "control-plane/cli/access_log_clients.h"
 #include "control-plane/cli/figures.h"
 #include "control-plane/cli/fleet_file.h"
 #include "control-plane/cli/fleet_map.h"
@@ -11,7 +11,7 @@
 #include "control-plane/cli/output.h"
 #include "control-plane/cli/table.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
-#include "control-plane/steering/next.h"
+#include "control-plane/steering/next_map.h"
 #include "control-plane/steering/reasons.h"
 
 // Implements `meridian map diff`: shows which clients a different configuration would move.

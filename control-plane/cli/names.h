@@ -2,8 +2,8 @@
 
 #include <string>
 
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/commands.h"
-#include "control-plane/cli/session.h"
 #include "lib/base/result.h"
 
 namespace meridian::cli {

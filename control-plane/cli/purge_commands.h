@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/commands.h"
-#include "control-plane/cli/session.h"
 
 namespace meridian::cli {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "lib/base/result.h"
-#include "lib/wire/hop.h"
 #include "lib/wire/json.h"
+#include "lib/wire/peer_headers.h"
 
 // A purge to verify by requesting its URLs from each edge, as a client would. A response's fill_seq
 // (docs/purge.md) shows whether it was fetched before or after the purge, without relying on clocks.

@@ -8,11 +8,11 @@
 #include <filesystem>
 #include <fstream>
 
+#include "control-plane/cli/api_session.h"
 #include "control-plane/cli/drill/all/drill_all.h"
-#include "control-plane/cli/drill/texts.h"
+#include "control-plane/cli/drill/number_format.h"
 #include "control-plane/cli/login.h"
 #include "control-plane/cli/output.h"
-#include "control-plane/cli/session.h"
 
 namespace meridian::cli {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control-plane/cli/commands.h"
-#include "control-plane/cli/drill/rehearse.h"
+#include "control-plane/cli/drill/run_drill.h"
 #include "lib/base/result.h"
 
 namespace CLI {

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "control-plane/cluster/key_seal.h"
-#include "control-plane/log/certificate_log.h"
+#include "control-plane/cluster/private_key_cipher.h"
+#include "control-plane/log/certificate_state.h"
 #include "control-plane/log/membership.h"
 
 namespace meridian::control {

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "control-plane/log/state.h"
-#include "control-plane/log/store.h"
+#include "control-plane/log/cluster_state.h"
+#include "control-plane/log/log_store.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::control {
@@ -63,7 +63,7 @@ inline bool may_revoke_access(const LogEntry& entry) { return entry.kind != "pur
 // publishes the state, and appends commands in batches. After a conflict or a lost response, a command is
 // searched for in the new entries and retried until its deadline.
 //
-// Runs on one event loop and does not own the store. A published State may be held by any thread.
+// Runs on one event loop and does not own the store. A published ClusterState may be held by any thread.
 class ClusterLog {
  public:
   struct Limits {
@@ -98,7 +98,7 @@ class ClusterLog {
   // stale and may still accept revoked tokens.
   bool has_state() const { return has_state_; }
   // Returns true if, as far as this node knows, the state covers the whole log and appends succeed. Otherwise
-  // why_not() returns the reason.
+  // not_current_reason() returns the reason.
   bool is_current() const { return is_current_ && fatal_error_.empty(); }
   // Returns true if this process has permanently stopped reading the log. Recovery needs another program
   // version or another store.

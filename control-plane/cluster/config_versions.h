@@ -20,9 +20,9 @@ wire::ConfigEntry make_config_entry(const ConfigHistory& history, std::string te
 wire::ConfigEntry make_rollback_entry(const ConfigHistory& history, const ConfigVersion& to,
                                       std::string message);
 
-// Appends a configuration version, preceded by the parts of its text. `like` supplies the author, the other
-// caller fields and the final entry's idempotency key. Calls `done` once, with kInvalid if another version
-// was appended first.
+// Appends a configuration version, preceded by the parts of its text. `prototype` supplies the author, the
+// other caller fields and the final entry's idempotency key. Calls `done` once, with kInvalid if another
+// version was appended first.
 void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigEntry entry,
                    ClusterLog::AppendCallback done);
 

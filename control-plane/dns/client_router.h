@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
-#include "control-plane/dns/client_areas.h"
-#include "control-plane/dns/client_table.h"
+#include "control-plane/dns/client_area_index.h"
+#include "control-plane/dns/client_prefix_table.h"
 #include "lib/steering/map.h"
 
 namespace meridian::name_server {
@@ -48,7 +48,7 @@ class ClientRouter {
   // Changes only ECS scopes, never answers, and takes time proportional to the GeoIP data. May run
   // concurrently with find(), but not with itself.
   void widen_ecs_scopes() const;
-  // Returns the table built by widen_scopes(), or nullptr if it has not been built yet.
+  // Returns the table built by widen_ecs_scopes(), or nullptr if it has not been built yet.
   const ClientPrefixTable* merged_table() const { return merged_table_.load(std::memory_order_acquire); }
   // Returns nullptr if the router was created from a lookup table only.
   const ClientAreaIndex* areas() const { return areas_.get(); }
@@ -56,7 +56,7 @@ class ClientRouter {
  private:
   // Sentinel answer index: the GeoIP data has no location for the network.
   static constexpr std::uint16_t kUnlocated = kFirstRegion + steering::kMaxRegions;
-  // Sentinel base: kFirstDivided plus an area ID means that the area's clients are split among several
+  // Sentinel base: kFirstSplitArea plus an area ID means that the area's clients are split among several
   // regions.
   static constexpr std::uint16_t kFirstSplitArea = kUnlocated + 1;
 
@@ -88,7 +88,7 @@ class ClientRouter {
   const steering::SteeringMap::ClassId class_ = 0;
   std::uint16_t for_unlocated_ = kUseResolverLocation;  // answer index for clients whose location is unknown
   std::vector<std::uint16_t> by_area_;  // answer index per area; the last entry is for private networks
-  std::vector<std::optional<std::uint16_t>> by_pin_;  // answer index per ClientAreas::Place::pin
+  std::vector<std::optional<std::uint16_t>> by_pin_;  // answer index per ClientAreaIndex::Placement::pin
   mutable std::atomic<const ClientPrefixTable*> merged_table_{nullptr};  // owning pointer, set once
 };
 

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "config/dns_config.h"
-#include "control-plane/dns/client_areas.h"
+#include "control-plane/dns/client_area_index.h"
 #include "control-plane/dns/zone.h"
 #include "control-plane/steering/snapshot.h"
 #include "lib/steering/map.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "control-plane/dns/kept_state.h"
+#include "control-plane/dns/saved_state.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/version.h"
 

@@ -10,12 +10,12 @@
 
 #include "config/geo_sources.h"
 #include "control-plane/dns/admin_page.h"
-#include "control-plane/dns/kept_state.h"
+#include "control-plane/dns/saved_state.h"
 #include "lib/base/aead.h"
 #include "lib/base/private_file.h"
 #include "lib/base/systemd.h"
 #include "lib/base/version.h"
-#include "lib/net/heartbeat.h"
+#include "lib/net/systemd_watchdog.h"
 
 namespace meridian::name_server {
 namespace {

@@ -6,16 +6,16 @@
 #include <vector>
 
 #include "config/dns_config.h"
-#include "control-plane/dns/fleet_stream.h"
+#include "control-plane/dns/fleet_event_stream.h"
 #include "control-plane/dns/geo_status.h"
 #include "control-plane/dns/published_zone.h"
-#include "control-plane/dns/rate_limit.h"
-#include "control-plane/dns/region_votes.h"
+#include "control-plane/dns/region_health_monitor.h"
+#include "control-plane/dns/response_rate_limiter.h"
 #include "control-plane/dns/soa_serial.h"
 #include "control-plane/dns/tcp_server.h"
 #include "control-plane/dns/udp_worker.h"
-#include "control-plane/dns/zone_keeper.h"
-#include "lib/geo/keeper.h"
+#include "control-plane/dns/zone_updater.h"
+#include "lib/geo/database_reloader.h"
 #include "lib/http/page_server.h"
 #include "lib/stats/registry.h"
 

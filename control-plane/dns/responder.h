@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "control-plane/dns/published_zone.h"
-#include "control-plane/dns/rate_limit.h"
+#include "control-plane/dns/response_rate_limiter.h"
 #include "lib/dns/ip_bytes.h"
 #include "lib/dns/query.h"
 #include "lib/stats/metrics.h"
@@ -25,7 +25,7 @@ class DnsResponder {
     now_s_ = now_s;
   }
   // Writes the response to `to` and returns its size, or 0 if the query gets no response. The buffer must
-  // hold kMostUdpBytes, or kMostMessageBytes for TCP.
+  // hold kMaxUdpBytes, or kMaxMessageBytes for TCP.
   std::size_t answer_query(std::string_view message, const dns::IpBytes& client, char* to);
 
  private:

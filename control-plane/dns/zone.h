@@ -63,7 +63,7 @@ class Zone {
     std::vector<SteeredAddresses> steered;
     std::vector<Site> sites;
   };
-  // An answer for a name and all names below it; see dns::Reply::moved.
+  // An answer for a name and all names below it; see dns::Reply::pointer_shift.
   struct SubtreeAnswer {
     dns::Answer answer;
     std::size_t name_bytes = 0;

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/health/witness.h"
+#include "control-plane/health/observer_report.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::control {

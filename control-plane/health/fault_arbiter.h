@@ -19,7 +19,8 @@ using RegionAddresses = std::map<std::string, std::vector<std::string>>;
 // - No live region has an address of some family left. Two regions report each other as faulty when one of
 //   them loses that family in both directions.
 //
-// `in_force` is the result of OwnVerdicts::with(), and `own` that of OwnVerdicts::all().
+// `in_force` is the result of LocalHealthVerdicts::merged_with_leader(), and `own` that of
+// LocalHealthVerdicts::local_verdicts().
 void prefer_local_address_faults(std::vector<wire::Verdict>& in_force, std::span<const wire::Verdict> own,
                                  const RegionAddresses& regions);
 

@@ -11,10 +11,10 @@
 
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
-#include "control-plane/health/judge.h"
-#include "control-plane/health/poll.h"
-#include "control-plane/leader/leadership.h"
-#include "lib/health/mind.h"
+#include "control-plane/health/health_hysteresis.h"
+#include "control-plane/health/health_vote_counter.h"
+#include "control-plane/leader/leader_election.h"
+#include "lib/health/probe_state.h"
 
 namespace meridian::control {
 

@@ -6,14 +6,14 @@
 #include <vector>
 
 #include "control-plane/cluster/cluster_log.h"
-#include "control-plane/leader/leadership.h"
-#include "control-plane/rollout/rollout_core.h"
+#include "control-plane/leader/leader_election.h"
+#include "control-plane/rollout/rollout_evaluator.h"
 
 namespace meridian::control {
 
-// Drives configuration rollouts: passes the edges' reports to RolloutCore several times a second and, while
-// this node is the leader, appends its decisions to the log. Rollout progress is in the log, so the next
-// leader can continue it. Runs on the log's event loop; owns neither the log nor the reports.
+// Drives configuration rollouts: passes the edges' reports to RolloutEvaluator several times a second and,
+// while this node is the leader, appends its decisions to the log. Rollout progress is in the log, so the
+// next leader can continue it. Runs on the log's event loop; owns neither the log nor the reports.
 class RolloutController {
  public:
   using Edges = std::function<std::vector<ObservedEdge>()>;

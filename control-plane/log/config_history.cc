@@ -6,7 +6,7 @@
 #include <set>
 
 #include "lib/base/hash.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
 namespace {

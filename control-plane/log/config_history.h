@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/log/entry.h"
+#include "control-plane/log/log_entry.h"
 #include "lib/wire/fleet_config.h"
 
 namespace meridian::control {
@@ -21,13 +21,13 @@ std::uint64_t rollout_plan_digest(const wire::RolloutPlan& plan);
 struct ConfigVersion {
   std::uint64_t number = 0;
   std::string digest;
-  std::shared_ptr<const std::string> text;  // nullptr if the text was evicted to stay within kMostTextBytes
+  std::shared_ptr<const std::string> text;  // nullptr if the text was evicted to stay within kMaxTextBytes
   std::uint64_t seq = 0;                    // sequence number of the log entry that created this version
   std::int64_t time_ms = 0;
   std::string author;
   std::string message;
   std::uint64_t restores = 0;  // if nonzero, this version is a rollback to that version number
-  std::uint64_t plan = 0;      // digest_of() this version's rollout plan
+  std::uint64_t plan = 0;      // rollout_plan_digest() this version's rollout plan
   ConfigOutcome outcome = ConfigOutcome::kRollingOut;
   // True if a rollback replaced this configuration text, possibly under another version number. Such a
   // version is restored only if requested by number.

@@ -15,7 +15,7 @@ class LogCopy {
  public:
   virtual ~LogCopy() = default;
   virtual std::uint64_t bytes() const = 0;
-  // Reads at most `most` bytes starting at offset `at`. Blocks.
+  // Reads at most `max_bytes` bytes starting at offset `offset`. Blocks.
   [[nodiscard]] virtual Result<std::string> read(std::uint64_t offset, std::size_t max_bytes) const = 0;
 };
 

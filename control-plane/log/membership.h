@@ -7,12 +7,12 @@
 #include <string_view>
 #include <vector>
 
+#include "control-plane/log/cow_list.h"
+#include "control-plane/log/cow_value.h"
 #include "control-plane/log/edge_record.h"
-#include "control-plane/log/shared_list.h"
-#include "control-plane/log/shared_value.h"
 #include "lib/base/result.h"
 #include "lib/wire/json.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
 
@@ -66,8 +66,8 @@ class Membership {
   const Edges& edges() const { return *edges_; }
   const EdgeRecord* edge(std::string_view name) const;
 
-  // Returns the CAs, oldest first. signs() is the number of the signing CA, or 0 if there is none yet. A
-  // final CA with a higher number has been created but not yet announced.
+  // Returns the CAs, oldest first. signing_ca_number() is the number of the signing CA, or 0 if there is none
+  // yet. A final CA with a higher number has been created but not yet announced.
   const std::vector<CaRecord>& cas() const { return *cas_; }
   std::uint64_t signing_ca_number() const { return signing_ca_number_; }
   const CaRecord* signing_ca() const;

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 
-#include "control-plane/log/entry.h"
+#include "control-plane/log/log_entry.h"
 #include "lib/base/aead.h"
 #include "lib/base/digest.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 #include "lib/wire/purge.h"
 
 namespace meridian::control {

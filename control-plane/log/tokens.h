@@ -7,7 +7,7 @@
 
 #include "lib/base/result.h"
 #include "lib/wire/json.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
 
@@ -32,7 +32,8 @@ struct ApiToken {
 
   bool is_site_scoped() const { return !sites.empty(); }
   bool allows_site(std::string_view site) const;
-  // Returns true if the token may purge all these sites (wire::sites_of). An empty list means every site.
+  // Returns true if the token may purge all these sites (wire::purge_target_sites). An empty list means every
+  // site.
   bool allows_all_sites(const std::vector<std::string>& purged_sites) const;
 };
 

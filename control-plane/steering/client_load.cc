@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "control-plane/steering/world.h"
-#include "lib/wire/json_fields.h"
+#include "control-plane/steering/steering_model.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::control::steering {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "control-plane/steering/world.h"
+#include "control-plane/steering/steering_model.h"
 
 namespace meridian::control::steering {
 namespace {

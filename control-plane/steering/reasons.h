@@ -24,7 +24,7 @@ std::vector<SkippedRegion> explain_skipped_regions(const SteeringMap& map, const
 struct ClientMove {
   geo::AreaId area = 0;
   std::string from, to;
-  unsigned parts = 0;  // share of the area's clients, out of Map::kParts
+  unsigned parts = 0;  // share of the area's clients, out of SteeringMap::kParts
 };
 // Returns the differences between two maps for one class of sites, whose ID may differ between the maps.
 std::vector<ClientMove> list_client_moves(const SteeringMap& before, SteeringMap::ClassId of_before,

@@ -11,7 +11,7 @@
 #include "lib/steering/map.h"
 #include "lib/wire/verdict.h"
 
-// Plain value types for the inputs of the steering map computation (next.h).
+// Plain value types for the inputs of the steering map computation (next_map.h).
 namespace meridian::control::steering {
 
 using meridian::steering::RegionConstraint;

@@ -49,7 +49,8 @@ class EtcdClient {
   class PendingRequest;
   class Watch;
 
-  // current() returns the server to try next; failed() records that a server did not respond.
+  // preferred_server() returns the server to try next; on_server_failed() records that a server did not
+  // respond.
   http::Client& preferred_server(std::size_t& index);
   void on_server_failed(std::size_t index);
   void finish_request(PendingRequest& pending, Result<wire::Json> answer);

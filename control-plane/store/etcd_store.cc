@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 #include "lib/wire/parameters.h"
 
 namespace meridian::control {

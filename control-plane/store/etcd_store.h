@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "control-plane/log/store.h"
+#include "control-plane/log/log_store.h"
 #include "control-plane/store/etcd_client.h"
 #include "control-plane/store/etcd_text.h"
 

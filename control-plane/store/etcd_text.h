@@ -13,7 +13,7 @@
 // numbers as strings, zero values omitted).
 namespace meridian::control::etcd {
 
-// Each of these functions returns the JSON of one operation, for use in transaction().
+// Each of these functions returns the JSON of one operation, for use in transaction_body().
 std::string put_op(std::string_view key, std::string_view value, std::uint64_t lease = 0);
 std::string get_op(std::string_view key, bool is_local = false);
 // Returns an operation that reads the keys in [`begin`, `end`), at most `limit` of them; 0 means no limit.

@@ -10,7 +10,7 @@
 #include <cstring>
 #include <utility>
 
-#include "control-plane/log/state.h"
+#include "control-plane/log/cluster_state.h"
 #include "control-plane/store/sqlite_replaced.h"
 #include "lib/base/private_file.h"
 

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "control-plane/store/sqlite_file.h"
+#include "control-plane/store/sqlite_log_file.h"
 
 // Verifies and restores backups of a file-based log. All functions block.
 namespace meridian::control {

@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "control-plane/store/sqlite_file.h"
+#include "control-plane/store/sqlite_log_file.h"
 #include "lib/base/digest.h"
 #include "lib/base/private_file.h"
 #include "lib/wire/parameters.h"
@@ -28,7 +28,7 @@ std::uint64_t bytes_of(const std::string& path) {
   return error ? 0 : bytes;
 }
 
-// Returns true if the header declares that the database has no write-ahead log (see mark_as_copy()).
+// Returns true if the header declares that the database has no write-ahead log (see clear_wal_flag()).
 bool header_has_no_wal(const std::string& path) {
   std::array<char, 20> header{};
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);

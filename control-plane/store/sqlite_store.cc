@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "control-plane/store/disk_room.h"
+#include "control-plane/store/disk_space.h"
 
 namespace meridian::control {
 namespace {

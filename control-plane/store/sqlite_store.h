@@ -4,13 +4,13 @@
 #include <string>
 
 #include "control-plane/log/log_copy.h"
-#include "control-plane/log/store.h"
-#include "control-plane/store/sqlite_file.h"
+#include "control-plane/log/log_store.h"
+#include "control-plane/store/sqlite_log_file.h"
 #include "lib/net/blocking_thread.h"
 
 namespace meridian::control {
 
-// Stores the log of a single-node control plane in a SqliteFile, which only this store's thread accesses.
+// Stores the log of a single-node control plane in a SqliteLogFile, which only this store's thread accesses.
 class SqliteStore final : public LogStore, public LogCopier {
  public:
   SqliteStore(EventLoop& loop, std::unique_ptr<SqliteLogFile> file, std::string path);

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "deploy/lab/bgp.h"
-#include "deploy/lab/brownout.h"
+#include "deploy/lab/brownout_injector.h"
 #include "deploy/lab/network.h"
 #include "lib/wire/json.h"
 

@@ -7,7 +7,7 @@
 #include "config/values.h"
 #include "deploy/lab/bgp.h"
 #include "deploy/lab/network.h"
-#include "deploy/lab/site_adapter.h"
+#include "deploy/lab/site_config_adapter.h"
 #include "lib/geo/areas.h"
 
 namespace meridian::lab {

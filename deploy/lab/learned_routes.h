@@ -22,7 +22,8 @@ class LearnedRoutes {
   // Returns a descriptor that becomes readable when routes change; then call read_changes().
   int fd() const { return fd_; }
   void read_changes();
-  // Returns the index of the network that these routes send the packet to, or `most` if no route matches.
+  // Returns the index of the network that these routes send the packet to, or `network_count` if no route
+  // matches.
   std::size_t next_hop_network(std::string_view packet, std::size_t network_count) const;
 
  private:

@@ -23,8 +23,8 @@ struct LinkShape {
 // Parses link properties, such as "40ms" or "40ms,jitter=5ms,loss=0.01,rate=100mbit".
 [[nodiscard]] Result<LinkShape> parse_link_shape(std::string_view text);
 
-// Directed links, as (from, to) indexes into `names`. parse_ways() accepts "eu:us" (both directions), "eu>us"
-// (one direction), "eu" (all links from and to it) and "*" (all links).
+// Directed links, as (from, to) indexes into `names`. parse_link_selector() accepts "eu:us" (both
+// directions), "eu>us" (one direction), "eu" (all links from and to it) and "*" (all links).
 using DirectedLinks = std::vector<std::pair<std::size_t, std::size_t>>;
 [[nodiscard]] Result<DirectedLinks> parse_link_selector(std::string_view text,
                                                         const std::vector<std::string>& names);

@@ -9,9 +9,9 @@
 
 #include "config/yaml_tree.h"
 #include "deploy/lab/apps.h"
+#include "deploy/lab/child_processes.h"
 #include "deploy/lab/example_world.h"
 #include "deploy/lab/fleet_layout.h"
-#include "deploy/lab/programs.h"
 
 namespace meridian::lab {
 namespace {

@@ -2,10 +2,10 @@
 #include <cstdio>
 #include <set>
 
-#include "deploy/lab/console.h"
+#include "deploy/lab/command_console.h"
 #include "deploy/lab/options.h"
-#include "deploy/lab/router.h"
-#include "deploy/lab/run_world.h"
+#include "deploy/lab/packet_router.h"
+#include "deploy/lab/run_lab.h"
 #include "lib/base/crash_report.h"
 
 namespace {

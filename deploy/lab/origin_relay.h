@@ -1,6 +1,6 @@
 #pragma once
 
-#include <poll.h>
+#include <health_vote_counter.h>
 
 #include <list>
 #include <memory>

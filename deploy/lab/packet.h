@@ -10,8 +10,8 @@ namespace meridian::lab {
 
 // Returns the packet's raw destination address (4 or 16 bytes), or "" if it is not a valid IP packet.
 std::string_view packet_destination(std::string_view packet);
-// Returns the index of the lab network that contains a raw IP address (see network.h), or `most` if there is
-// none.
+// Returns the index of the lab network that contains a raw IP address (see network.h), or `network_count` if
+// there is none.
 std::size_t network_index_of_address(std::string_view address, std::size_t network_count);
 inline std::size_t destination_network_index(std::string_view packet, std::size_t network_count) {
   return network_index_of_address(packet_destination(packet), network_count);

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/access/verified_memory.h"
+#include "edge/access/credential_cache.h"
 #include "lib/base/mutex.h"
 #include "lib/net/event_loop.h"
 
@@ -24,7 +24,7 @@ class PasswordChecker {
   PasswordChecker& operator=(const PasswordChecker&) = delete;
 
   struct CheckRequest {
-    std::string name;  // cache key, as in VerifiedMemory
+    std::string name;  // cache key, as in CredentialCache
     std::string hash;
     std::string password;
     bool is_user = false;      // if false, the password is still hashed but always rejected

@@ -7,7 +7,7 @@
 
 #include "config/edge_config.h"
 #include "edge/access/key_source.h"
-#include "edge/access/path_readings.h"
+#include "edge/access/path_interpretations.h"
 #include "lib/base/result.h"
 
 namespace meridian::edge {
@@ -26,8 +26,8 @@ struct AccessRequirement {
   bool is_path_exempt(std::string_view path, const PathInterpretations& readings) const;
 };
 
-// Opens the key sources of a `require` setting. `reach` restricts the addresses that keys are fetched from;
-// nullptr allows all.
+// Opens the key sources of a `require` setting. `allowed_addresses` restricts the addresses that keys are
+// fetched from; nullptr allows all.
 [[nodiscard]] Result<AccessRequirement> make_requirement(
     const config::RequireConfig& config, const std::shared_ptr<const OutboundAddressRules>& allowed_addresses,
     KeySourceRegistry& registry);

@@ -76,7 +76,7 @@ struct ClientStall {
   std::size_t queued_bytes = 0;
   bool is_finished = false;  // the whole response is queued
   bool has_several_ranges = false;
-  std::uint64_t resume_offset = 0;  // body offset at which the reader continues after Release::kRewind
+  std::uint64_t resume_offset = 0;  // body offset at which the reader continues after ReleaseAction::kRewind
 
   // Data that may have to be fetched again is released only after a long stall.
   bool is_long() const { return duration_ms >= 8000; }

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "edge/body/body_plan.h"
+#include "edge/body/body_range_cursor.h"
 #include "edge/body/body_source.h"
 #include "lib/http/server.h"
 #include "lib/stats/metrics.h"

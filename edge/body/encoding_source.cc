@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "edge/forms/digest_fields.h"
+#include "edge/encodings/digest_fields.h"
 #include "lib/base/check.h"
 
 namespace meridian::edge {

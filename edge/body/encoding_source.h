@@ -11,7 +11,7 @@
 
 #include "edge/body/body_source.h"
 #include "edge/fill/loop_context.h"
-#include "edge/fill/streamed_form.h"
+#include "edge/fill/streaming_variant.h"
 
 namespace meridian::edge {
 
@@ -24,7 +24,7 @@ class EncodingSource final : public BodySource {
   // or two.
   static constexpr std::size_t kPieceBytes = std::size_t{32} << 10U;
 
-  // The encoded variant `form` may be shared with other requests.
+  // The encoded variant `variant` may be shared with other requests.
   EncodingSource(LoopContext& context, BodyListener& listener, BodySource& input,
                  std::shared_ptr<StreamingVariant> variant)
       : context_(context), listener_(listener), input_(input), variant_(std::move(variant)) {}

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "edge/body/body_source.h"
-#include "edge/body/chunk_reader.h"
+#include "edge/body/ssd_chunk_reader.h"
 #include "edge/fill/fill_subscription.h"
 
 namespace meridian::edge {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "edge/forms/form_head.h"
+#include "edge/encodings/variant_headers.h"
 #include "edge/store/stored_fields.h"
 #include "edge/store/stored_head.h"
 #include "edge/store/stored_object.h"

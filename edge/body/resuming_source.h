@@ -12,7 +12,7 @@
 #include "edge/body/fill_source.h"
 #include "edge/body/memory_source.h"
 #include "edge/body/prefix_verifier.h"
-#include "edge/body/rest_finder.h"
+#include "edge/body/replacement_source_finder.h"
 #include "edge/body/slice_source.h"
 #include "edge/body/ssd_source.h"
 #include "edge/fill/slow_reader_budget.h"

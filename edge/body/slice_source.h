@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "edge/body/body_source.h"
-#include "edge/body/chunk_reader.h"
 #include "edge/body/memory_source.h"
+#include "edge/body/ssd_chunk_reader.h"
 #include "edge/fill/fill_subscription.h"
 #include "edge/fill/loop_context.h"
 #include "edge/store/slice_plan.h"

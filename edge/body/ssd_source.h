@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "edge/body/body_source.h"
-#include "edge/body/chunk_reader.h"
+#include "edge/body/ssd_chunk_reader.h"
 
 namespace meridian::edge {
 

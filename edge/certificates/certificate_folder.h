@@ -24,14 +24,14 @@ class CertificateFolder {
   CertificateFolder(const CertificateFolder&) = delete;
   CertificateFolder& operator=(const CertificateFolder&) = delete;
 
-  // Tries to acquire the write lock, and returns owns(). Never succeeds after let_go().
+  // Tries to acquire the write lock, and returns holds_lock(). Never succeeds after release_lock().
   bool try_lock();
   bool holds_lock() const { return holds_lock_; }
   void release_lock();
   // Returns true if a file was written since the last read_all() began.
   bool has_changed() const;
 
-  // Reads all certificate records. Skips unreadable files and reports each to `complain`.
+  // Reads all certificate records. Skips unreadable files and reports each to `log_error`.
   std::vector<acme::Record> read_all(const std::function<void(const std::string&)>& log_error);
   [[nodiscard]] Result<void> write(const acme::Record& record);
   void remove(std::string_view name);

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "edge/certificates/certificate_folder.h"
-#include "edge/certificates/held_certificates.h"
+#include "edge/certificates/managed_certificates.h"
 #include "lib/net/connect.h"
 
 namespace meridian::edge {

@@ -5,9 +5,9 @@
 
 #include "config/acme_settings.h"
 #include "config/origin_addresses.h"
-#include "edge/certificates/fleet_orders.h"
-#include "edge/certificates/own_orders.h"
-#include "lib/probe/allowed_resolver.h"
+#include "edge/certificates/fleet_certificate_source.h"
+#include "edge/certificates/local_certificate_source.h"
+#include "lib/probe/filtering_resolver.h"
 
 namespace meridian::edge {
 namespace {

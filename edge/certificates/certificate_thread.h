@@ -6,10 +6,10 @@
 #include <thread>
 
 #include "config/edge_config.h"
-#include "edge/certificates/demand_gate.h"
-#include "edge/certificates/list_ends.h"
+#include "edge/certificates/crl_expiry.h"
+#include "edge/certificates/on_demand_authorizer.h"
 #include "edge/control/control_thread.h"
-#include "lib/acme/keeper.h"
+#include "lib/acme/renewal_controller.h"
 
 namespace meridian::edge {
 

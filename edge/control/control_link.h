@@ -10,11 +10,11 @@
 #include "config/edge_config.h"
 #include "edge/control/control_servers.h"
 #include "edge/control/control_state.h"
-#include "edge/control/neighbours.h"
+#include "edge/control/edge_status_reporter.h"
+#include "edge/control/event_stream_client.h"
+#include "edge/control/live_query_responder.h"
+#include "edge/control/neighbour_event_fetcher.h"
 #include "edge/control/purge_forwarder.h"
-#include "edge/control/question_link.h"
-#include "edge/control/reporter.h"
-#include "edge/control/stream_link.h"
 #include "lib/net/connect.h"
 #include "lib/net/event_loop.h"
 
@@ -69,8 +69,8 @@ class ControlLink {
   ControlLink(const ControlLink&) = delete;
   ControlLink& operator=(const ControlLink&) = delete;
 
-  // Starts the link. `asks` is true if the edge has credentials for the nodes; otherwise the link connects
-  // only after ask_anew().
+  // Starts the link. `has_credentials` is true if the edge has credentials for the nodes; otherwise the link
+  // connects only after reconnect().
   void start(bool has_credentials);
   // Releases the journal to another process. This process keeps following the nodes but writes nothing.
   void release_journal();

@@ -40,7 +40,7 @@ class ControlServers {
 };
 
 // Returns the backoff before the next attempt: 0 until each server has been tried once, then doubling per
-// round up to `most_ms`. Jitters within the upper half, so that edges do not all reconnect at once. Has no
+// round up to `max_ms`. Jitters within the upper half, so that edges do not all reconnect at once. Has no
 // side effects.
 std::int64_t reconnect_backoff_ms(std::uint64_t tries, std::size_t servers, std::int64_t max_ms,
                                   std::uint64_t random_bits);

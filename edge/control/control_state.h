@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "edge/control/follower.h"
+#include "edge/control/event_log_cursor.h"
 #include "edge/control/journal.h"
 #include "edge/control/purge_sink.h"
 #include "edge/control/recent_events.h"
@@ -67,7 +67,7 @@ class ControlState {
 
   // Adds a subscriber; call before open(). Subscribers are notified in the order of registration.
   void subscribe(ControlSubscriber& subscriber) { subscribers_.push_back(&subscriber); }
-  // Reads the stored state and applies it. Never fails; trouble() describes any problem.
+  // Reads the stored state and applies it. Never fails; journal_error() describes any problem.
   void open();
   // Returns true if this process holds the journal lock.
   bool owns_journal() const { return lock_ != nullptr; }
@@ -78,7 +78,7 @@ class ControlState {
   bool try_lock_journal();
   // Returns true if events were applied that are missing from the journal because a write failed.
   bool has_unsaved_events() const { return has_unsaved_events_; }
-  // Retries writing the journal. Returns true on success; ask_from() is then the end of the journal.
+  // Retries writing the journal. Returns true on success; resume_position() is then the end of the journal.
   bool retry_journal_write();
   // Releases the journal lock to another process. This process keeps following events without writing.
   void release_journal();
@@ -105,7 +105,7 @@ class ControlState {
     std::size_t applied = 0;  // number of deltas and snapshots applied
   };
   // Persists and applies events. `is_answer` is true if the first event begins a node's response to this
-  // edge's position; see Follower::decide().
+  // edge's position; see EventLogCursor::classify_event().
   ApplyResult apply_events(std::span<const wire::Event> events, bool is_answer);
 
   // Returns the reason why the journal cannot be written, or "" if it can.

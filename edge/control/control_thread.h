@@ -12,7 +12,7 @@
 #include "edge/control/control_state.h"
 #include "edge/control/edge_identity.h"
 #include "edge/control/peer_credentials.h"
-#include "edge/control/trust_follower.h"
+#include "edge/control/trusted_ca_tracker.h"
 #include "edge/purge/purge_index.h"
 #include "lib/base/mutex.h"
 #include "lib/net/event_loop.h"

@@ -46,7 +46,7 @@ class EdgeIdentity {
     // Called when the certificate presented to the nodes changes: after a join, a renewal, or a clock
     // correction.
     std::function<void()> changed;
-    // Called when shown() or authorities() have changed.
+    // Called when peer_identity_pem() or trusted_cas_pem() have changed.
     std::function<void()> peer_identity_changed;
     // Called with a description of a failure. The operation is repeated automatically.
     std::function<void(const std::string&)> on_error;
@@ -109,7 +109,7 @@ class EdgeIdentity {
   std::string identity_;         // content of identity.pem
   std::string trusted_cas_pem_;  // trusted CA certificates in PEM
   std::string peer_identity_pem_;
-  std::int64_t peer_rollover_ms_ = 0;  // time at which `shown_` switches to `identity_`
+  std::int64_t peer_rollover_ms_ = 0;  // time at which `peer_identity_pem_` switches to `identity_`
   std::string used_token_;    // the join token that obtained the certificate, if this process knows it
   std::int64_t used_ms_ = 0;  // time at which `used_token_` was last tried
   std::string pin_;           // CA fingerprint from the join token in use

@@ -46,7 +46,7 @@ class Journal {
 
   explicit Journal(ssd::Disk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}
 
-  // Opens the journal, or creates it, and passes its records to `take`.
+  // Opens the journal, or creates it, and passes its records to `on_record`.
   [[nodiscard]] Result<Integrity> open(const RecordCallback& on_record);
   // Rewrites the data that open() has read. After a failed fsync in an earlier process, the page cache may
   // hold data that is not on disk and that no later fsync would write.
@@ -57,7 +57,7 @@ class Journal {
   [[nodiscard]] Result<void> append(std::span<const Record> records);
   // Atomically replaces the whole journal with these records.
   [[nodiscard]] Result<void> replace(std::span<const Record> records);
-  // Rereads the journal and passes each record to `take`.
+  // Rereads the journal and passes each record to `on_record`.
   [[nodiscard]] Result<Integrity> read(const RecordCallback& on_record) const;
 
   std::uint64_t bytes() const { return end_; }

@@ -44,7 +44,7 @@ class JournalCompactor {
   // Adds a record of the old journal. Records that cannot be parsed are ignored; the reader has already
   // handled them.
   void add_record(Journal::Kind kind, std::string_view text);
-  // Like take(), but accepts only purges up to sequence number `up_to`, and a floor of the same era.
+  // Like add_record(), but accepts only purges up to sequence number `up_to`, and a floor of the same era.
   void add_purge_record_up_to(Journal::Kind kind, std::string_view text, std::uint64_t up_to);
   void add_purge(PurgeRecord purge);
 

@@ -21,7 +21,7 @@ namespace meridian::edge {
 // the control thread; used on any thread.
 class PeerCredentials final : public ControlSubscriber {
  public:
-  // Creates credentials that neither accept nor present a certificate until use() is called.
+  // Creates credentials that neither accept nor present a certificate until set_identity() is called.
   [[nodiscard]] static Result<std::shared_ptr<PeerCredentials>> create();
 
   // Returns the TLS context of the peer listener. The object stays the same and is updated with new
@@ -37,8 +37,8 @@ class PeerCredentials final : public ControlSubscriber {
   // immediately, even on existing connections.
   bool is_edge_certificate(const TlsInfo& tls_info, std::int64_t wall_ms) const EXCLUDES(mutex_);
 
-  // Installs the PEM key and certificate `identity`, and the PEM CAs `authorities`. Returns true if client()
-  // has changed.
+  // Installs the PEM key and certificate `identity`, and the PEM CAs `authorities`. Returns true if
+  // client_tls() has changed.
   [[nodiscard]] Result<bool> set_identity(const std::string& identity, const std::string& authorities);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;

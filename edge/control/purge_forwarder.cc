@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "lib/http/message.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::edge {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "edge/control/control_servers.h"
 #include "edge/control/control_state.h"
-#include "edge/control/stream_link.h"
+#include "edge/control/event_stream_client.h"
 #include "lib/net/event_loop.h"
 #include "lib/wire/purge.h"
 

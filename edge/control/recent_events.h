@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "edge/control/follower.h"
+#include "edge/control/event_log_cursor.h"
 #include "lib/wire/event.h"
 
 namespace meridian::edge {
@@ -22,7 +22,7 @@ class RecentEvents {
   // Drops all events. The next event added must follow `from`.
   void reset_to(const LogPosition& from);
 
-  // Returns the lines after `from`, up to about `most_bytes` but at least one if available. Returns nullopt
+  // Returns the lines after `from`, up to about `max_bytes` but at least one if available. Returns nullopt
   // if `from` is not in the buffer.
   std::optional<std::string> lines_after(const LogPosition& from, std::size_t max_bytes) const;
   std::size_t size() const { return lines_.size(); }

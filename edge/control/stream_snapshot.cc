@@ -1,7 +1,7 @@
 #include "edge/control/stream_snapshot.h"
 
 #include "lib/wire/event.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::edge {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "edge/control/readable_purge.h"
+#include "edge/control/applicable_purge.h"
 #include "lib/base/result.h"
 
 namespace meridian::edge {

@@ -9,8 +9,9 @@ namespace meridian::edge {
 class CollapseHints {
  public:
   static constexpr std::uint8_t kOriginOnly = 255;
-  // Returns the wire::HopRole of the first edge that the fetch contacts, or kOriginOnly. A request that
-  // reached this edge in that role or a later one must not wait for the fetch: the two edges could deadlock.
+  // Returns the wire::PeerRequestRole of the first edge that the fetch contacts, or kOriginOnly. A request
+  // that reached this edge in that role or a later one must not wait for the fetch: the two edges could
+  // deadlock.
   std::uint8_t upstream_role() const { return upstream_role_.load(std::memory_order_relaxed); }
   void set_upstream_role(std::uint8_t role) { upstream_role_.store(role, std::memory_order_relaxed); }
 

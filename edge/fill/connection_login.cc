@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "lib/http/chars.h"
-#include "origin/upstream/pinned_pool.h"
+#include "origin/upstream/pinned_connection_pool.h"
 
 namespace meridian::edge {
 namespace {

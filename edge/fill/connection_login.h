@@ -14,7 +14,7 @@ namespace meridian::edge {
 // them to these origins. The response is then private, regardless of its headers.
 bool uses_connection_auth(http::Exchange& exchange, const std::shared_ptr<upstream::UpstreamGroup>& origins);
 
-// Returns the origin connections for a request for which uses_connection_login() is true.
+// Returns the origin connections for a request for which uses_connection_auth() is true.
 // `proxied_client` is nullptr for a direct client, and otherwise the client address that a trusted proxy
 // reports. A proxy may send several users' requests on one connection, so there a login serves one request.
 std::shared_ptr<upstream::PinnedConnectionPool> pinned_pool_for(

@@ -9,7 +9,7 @@
 
 #include "edge/fill/fill.h"
 #include "edge/fill/loop_context.h"
-#include "edge/peers/hop_fetch.h"
+#include "edge/peers/peer_fetch.h"
 #include "edge/purge/purge_index.h"
 #include "edge/sites/site_view.h"
 #include "edge/store/stored_head.h"
@@ -80,7 +80,7 @@ struct FetchScope {
   const PeerFetch::PeerResponseInfo* peer = nullptr;
   // Set when the response head arrives; holds the tags that purges match.
   std::optional<EdgeOnlyFields> edge_fields = {};
-  // Why the response's range forbids storing and sharing it; see http::RangeCheck.
+  // Why the response's range forbids storing and sharing it; see http::RangeResponseCheck.
   http::NotStoredReason range_fault = http::NotStoredReason::kNone;
 
   const WorkerSite& site_state() const { return *view->sites[site_index]; }

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "edge/fill/fill_board.h"
+#include "edge/fill/fill_dispatcher.h"
 #include "lib/base/check.h"
 
 namespace meridian::edge {

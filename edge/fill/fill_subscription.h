@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "edge/fill/fill.h"
-#include "edge/fill/fill_board.h"
+#include "edge/fill/fill_dispatcher.h"
 #include "edge/fill/loop_context.h"
 
 namespace meridian::edge {
@@ -19,7 +19,8 @@ class FillSubscription {
   FillSubscription(const FillSubscription&) = delete;
   FillSubscription& operator=(const FillSubscription&) = delete;
 
-  // lead() and follow() return false if the fill has already discarded the bytes at `offset`.
+  // join_as_leader() and join_as_follower() return false if the fill has already discarded the bytes at
+  // `offset`.
   [[nodiscard]] bool join_as_leader(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
     return join(std::move(fill), offset, true);
   }

@@ -9,9 +9,9 @@
 #include <unordered_map>
 #include <vector>
 
-#include "edge/fill/answer_kinds.h"
+#include "edge/fill/cacheability_predictor.h"
+#include "edge/fill/early_hints_table.h"
 #include "edge/fill/fill.h"
-#include "edge/fill/hint_table.h"
 #include "lib/base/mutex.h"
 
 namespace meridian::edge {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "config/resolver_options.h"
+#include "edge/fill/cold_tier_lookup.h"
 #include "edge/fill/origin_fetch.h"
-#include "edge/fill/recall.h"
 
 namespace meridian::edge {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "edge/fill/head_intake.h"
-#include "edge/sites/site_rules.h"
+#include "edge/fill/cache_admission.h"
+#include "edge/sites/purge_url_mapper.h"
 #include "edge/store/stored_object.h"
 #include "lib/http/invalidation.h"
 #include "lib/http/reuse.h"
@@ -248,7 +248,7 @@ void OriginFetch::on_done(const http::FieldList& trailers) {
 }
 
 void OriginFetch::finish() {
-  if (!writer_.finish()) return;  // disk writes are behind; on_disk_room() will call finish() again
+  if (!writer_.finish()) return;  // disk writes are behind; on_disk_writable() will call finish() again
   scope_.close_to_new_requests();
   phase_ = Phase::kAllPublished;
   scope_.fill->finish(std::move(trailer_block_));

@@ -7,16 +7,16 @@
 #include <string_view>
 #include <utility>
 
-#include "edge/fill/asker.h"
-#include "edge/fill/body_keeper.h"
+#include "edge/fill/cache_body_writer.h"
+#include "edge/fill/early_hints_learner.h"
+#include "edge/fill/fetch_requester.h"
 #include "edge/fill/fetch_scope.h"
-#include "edge/fill/fill_board.h"
-#include "edge/fill/hint_learner.h"
+#include "edge/fill/fill_dispatcher.h"
 #include "edge/fill/origin_request.h"
 #include "edge/fill/response_rules.h"
 #include "edge/fill/revalidation.h"
 #include "edge/fill/running_fetches.h"
-#include "lib/base/recycled.h"
+#include "lib/base/free_list_allocated.h"
 #include "lib/http/message.h"
 #include "lib/http/range_check.h"
 #include "origin/upstream/upstream.h"
@@ -35,10 +35,10 @@ class OriginFetch final : public RunningFetch,
               FetchPlan&& plan, std::shared_ptr<Fill> fill);
   ~OriginFetch() override;
 
-  // Sends `request` to the origin. `asker` receives the fetch's events; it is nullptr if no request waits for
-  // the response, as in a background refresh.
+  // Sends `request` to the origin. `requester` receives the fetch's events; it is nullptr if no request waits
+  // for the response, as in a background refresh.
   void start(ClientRequest&& request, FetchRequester* requester);
-  // Like start(), for a prefetch that no client requested. `asker` is notified when the fetch ends.
+  // Like start(), for a prefetch that no client requested. `requester` is notified when the fetch ends.
   void start_prefetch(ClientRequest&& request, FetchRequester& requester) {
     start(std::move(request), nullptr);
     requester_ = &requester;

@@ -4,18 +4,18 @@
 #include <utility>
 
 #include "config/site_settings.h"
+#include "edge/encodings/variant_headers.h"
 #include "edge/fill/rerouting_fetch.h"
-#include "edge/forms/form_head.h"
 #include "edge/peers/shield_monitor.h"
-#include "edge/store/judge.h"
+#include "edge/store/purge_check.h"
 #include "lib/http/cache_control.h"
 #include "lib/http/cookies.h"
 #include "lib/http/forwarding.h"
 #include "lib/http/location.h"
 #include "lib/http/vary.h"
 #include "lib/steering/map.h"
-#include "lib/wire/ring.h"
-#include "origin/upstream/attempt_watcher.h"
+#include "lib/wire/rendezvous_hash.h"
+#include "origin/upstream/attempt_tracer.h"
 
 namespace meridian::edge {
 
@@ -233,8 +233,8 @@ const PeerFetch::PeerResponseInfo* OriginRequest::find_peer_response() const {
 // --- other edges: docs/internals/peer-protocol.md
 
 // Returns true only for requests that a cache could serve; see may_collapse() in
-// edge/request/forward/forwarding.cc. Returns false if this edge has missed purges, because it cannot state
-// which purges the peer must have applied.
+// edge/request/forward/request_forwarder.cc. Returns false if this edge has missed purges, because it cannot
+// state which purges the peer must have applied.
 bool OriginRequest::may_use_other_caches() const {
   const FetchPlan& plan = scope_.plan;
   const http::Method method = request_.head->method;

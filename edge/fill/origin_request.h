@@ -7,12 +7,12 @@
 #include <string_view>
 #include <utility>
 
-#include "edge/fill/asker.h"
+#include "edge/fill/fetch_requester.h"
 #include "edge/fill/fetch_scope.h"
-#include "edge/peers/hop_fetch.h"
+#include "edge/peers/peer_fetch.h"
 #include "lib/http/message.h"
 #include "lib/http/range_check.h"
-#include "lib/wire/hop.h"
+#include "lib/wire/peer_headers.h"
 #include "origin/upstream/upstream.h"
 
 namespace meridian::edge {
@@ -31,7 +31,7 @@ class OriginRequest {
   // Sets the request for a fetch that no client waits for. Sends a GET without a body, whatever the client's
   // method was.
   void set_background_request(ClientRequest&& request);
-  // Removes a header field from the copied request. Requires take_for_refresh().
+  // Removes a header field from the copied request. Requires set_background_request().
   void remove_header(http::FieldId id) { request_copy_->head().fields.remove(id); }
   // Copies the parts of the client's request that are still needed, so that the fetch can outlive that
   // request.
@@ -70,8 +70,8 @@ class OriginRequest {
     return peer_fetch_ == nullptr && rerouting_ == nullptr ? nullptr : find_peer_response();
   }
 
-  // The next three functions are used by ReroutingFetch. The result of to_origin() points into `head` and the
-  // event loop's scratch buffer.
+  // The next three functions are used by ReroutingFetch. The result of build_origin_request() points into
+  // `head` and the event loop's scratch buffer.
   upstream::Request build_origin_request(http::RequestHead& head, std::string_view conditions);
   PeerRoute choose_relays() const;
   std::unique_ptr<PeerFetch> send_to_relay(const PeerRouteStep& relay, std::string_view conditions,
@@ -98,7 +98,7 @@ class OriginRequest {
 
   const FetchScope& scope_;
   ClientRequest request_;
-  // The copy of the client's request that `request_` points to after keep().
+  // The copy of the client's request that `request_` points to after copy_client_request().
   std::optional<http::OwnedRequest> request_copy_;
   std::string request_id_copy_;
   PeerFetch* peer_fetch_ = nullptr;      // the running peer request, if the fetch goes to other edges

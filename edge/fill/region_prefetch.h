@@ -11,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include "edge/fill/early_fetch.h"
 #include "edge/fill/loop_context.h"
-#include "edge/peers/peer_hot_list.h"
+#include "edge/fill/peer_prefetch.h"
+#include "edge/peers/peer_hot_list_fetch.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {

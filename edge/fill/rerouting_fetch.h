@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "edge/fill/fetch_scope.h"
-#include "edge/peers/hop_fetch.h"
-#include "edge/peers/hop_route.h"
+#include "edge/peers/peer_fetch.h"
+#include "edge/peers/peer_route.h"
 #include "origin/upstream/reachability.h"
 #include "origin/upstream/upstream.h"
 

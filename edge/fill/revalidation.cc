@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "edge/store/body_note.h"
+#include "edge/store/body_encoding_info.h"
 #include "edge/store/slice_plan.h"
 #include "edge/store/stored_head.h"
 #include "edge/store/stored_object.h"

@@ -11,7 +11,7 @@
 namespace meridian::edge {
 
 // Revalidates the stale cached response of a fetch, and updates it from the upstream response. If there is no
-// cached response, check_purges(), append_validators() and update_by_head() do nothing.
+// cached response, discard_if_purged(), append_validators() and apply_head_response() do nothing.
 class Revalidation {
  public:
   Revalidation(FetchScope& scope, const ResponseRules& rules) : scope_(scope), rules_(rules) {}
@@ -21,7 +21,8 @@ class Revalidation {
   // Checks the cached response against purges that may have arrived since the lookup. If it is soft-purged,
   // records in the purge index that it is being revalidated.
   PurgeStatus record_purge_status();
-  // Like note_purges(), but also discards the cached response from the plan if a hard purge matches it.
+  // Like record_purge_status(), but also discards the cached response from the plan if a hard purge matches
+  // it.
   void discard_if_purged();
   // Appends the stored response's validators, if they are sufficient.
   void append_validators(std::string& lines);

@@ -14,7 +14,7 @@ namespace meridian::edge {
 // A fetch that runs on its loop until it ends by itself, perhaps long after the request that started it.
 class RunningFetch {
  public:
-  // `began_seq`: see Fill::began_seq().
+  // `began_seq`: see Fill::start_purge_seq().
   explicit RunningFetch(std::uint64_t began_seq) : start_purge_seq_(began_seq) {}
   virtual ~RunningFetch() = default;
   RunningFetch(const RunningFetch&) = delete;

@@ -5,10 +5,10 @@
 #include <optional>
 #include <vector>
 
-#include "edge/fill/asker.h"
+#include "edge/fill/fetch_requester.h"
 #include "edge/fill/fetch_scope.h"
-#include "edge/fill/fill_board.h"
-#include "edge/fill/fill_memory.h"
+#include "edge/fill/fill_dispatcher.h"
+#include "edge/fill/fill_memory_reservation.h"
 #include "edge/fill/origin_request.h"
 #include "edge/fill/response_rules.h"
 #include "edge/fill/revalidation.h"

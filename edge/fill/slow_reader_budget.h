@@ -8,7 +8,7 @@
 namespace meridian::edge {
 
 // Accounts for the memory that one unstored body takes because some of its readers are slow. The budget is a
-// share of the memory for bodies on their way into the cache (FillMemory).
+// share of the memory for bodies on their way into the cache (FillMemoryReservation).
 class SlowReaderBudget {
  public:
   enum class Audience : std::uint8_t {

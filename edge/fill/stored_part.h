@@ -18,7 +18,7 @@ struct PartialBody {
 
 // Extends `part` with the bytes of the cached partial response `old`, if both belong to the same
 // representation and overlap or are adjacent (RFC 9111 section 3.4). `fields` are the headers of `part`.
-// Returns false, leaving `part` unchanged, if they cannot be combined or would exceed `most_bytes`.
+// Returns false, leaving `part` unchanged, if they cannot be combined or would exceed `max_bytes`.
 bool merge_partial_bodies(const Object& old, const http::FieldList& fields, std::uint64_t max_bytes,
                           PartialBody& part);
 

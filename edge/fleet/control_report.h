@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/sites/client_traffic.h"
-#include "edge/sites/site_series.h"
+#include "edge/sites/client_traffic_sampler.h"
+#include "edge/sites/site_metric_series.h"
 #include "lib/stats/metrics.h"
 #include "lib/wire/report.h"
 

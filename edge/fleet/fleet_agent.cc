@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "edge/fleet/control_report.h"
-#include "edge/health/cut_sight.h"
 #include "edge/health/observer_settings.h"
-#include "lib/wire/hop.h"
+#include "edge/health/partition_detector.h"
+#include "lib/wire/peer_headers.h"
 
 namespace meridian::edge {
 

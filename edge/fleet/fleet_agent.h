@@ -10,10 +10,10 @@
 #include "edge/fleet/fleet_subscriptions.h"
 #include "edge/fleet/pid_file.h"
 #include "edge/fleet/report_builder.h"
-#include "edge/health/region_follower.h"
-#include "edge/peers/lost_regions.h"
+#include "edge/health/observed_edge_tracker.h"
 #include "edge/peers/peer_table.h"
-#include "edge/sites/site_series.h"
+#include "edge/peers/region_outage_tracker.h"
+#include "edge/sites/site_metric_series.h"
 #include "edge/worker/live_query_dispatcher.h"
 #include "lib/probe/observer_thread.h"
 

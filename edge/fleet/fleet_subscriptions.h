@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/announce/news_follower.h"
-#include "edge/control/fleet_follower.h"
-#include "edge/control/map_sight.h"
+#include "edge/announce/announce_state_tracker.h"
+#include "edge/control/fleet_config_tracker.h"
+#include "edge/control/steering_map_tracker.h"
 #include "edge/health/fleet_health.h"
-#include "edge/peers/drained_regions.h"
+#include "edge/peers/region_drain_tracker.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -26,7 +26,7 @@ class FleetSubscriptions {
   struct Callbacks {
     std::function<void()> on_config;            // called when desired_config() has changed
     std::function<void()> on_steering;          // called when steered_regions() may have changed
-    std::function<void()> on_fleet_update;      // called when news() has changed
+    std::function<void()> on_fleet_update;      // called when fleet_update() has changed
     std::function<void()> on_draining_regions;  // called when draining_regions() has changed
     std::function<void()> on_credentials;  // called when the certificate for peer connections was replaced
   };

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "config/edge_config.h"
-#include "edge/control/fleet_source.h"
-#include "edge/health/origin_sight.h"
+#include "edge/control/fleet_config_loader.h"
+#include "edge/health/origin_reachability.h"
 #include "edge/worker/worker_counters.h"
 #include "lib/probe/observer_thread.h"
 #include "lib/wire/report.h"

@@ -9,7 +9,7 @@
 #include "edge/control/control_state.h"
 #include "lib/base/mutex.h"
 #include "lib/steering/draining_regions.h"
-#include "lib/wire/followed_edge.h"
+#include "lib/wire/edge_record_view.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::edge {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/limits/key_count.h"
+#include "edge/limits/key_rate_counter.h"
 #include "lib/http/message.h"
 #include "lib/net/address.h"
 #include "lib/wire/json.h"

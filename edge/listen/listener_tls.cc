@@ -4,8 +4,8 @@
 #include <fstream>
 #include <utility>
 
-#include "config/certificate_end.h"
-#include "edge/certificates/list_ends.h"
+#include "config/certificate_expiry.h"
+#include "edge/certificates/crl_expiry.h"
 
 namespace meridian::edge {
 namespace {

@@ -36,7 +36,8 @@ SniContext::Options sni_options(const config::ListenTlsConfig& tls);
 // Returns the usable certificate that expires first, or nullptr if there is none.
 const ServerCertificate* earliest_expiring_certificate(const CertificateIndex& files);
 
-// Returns a warning about a listener's certificate (see config::trouble_of()), or "" if there is no problem.
+// Returns a warning about a listener's certificate (see config::certificate_validity_warning()), or "" if
+// there is no problem.
 std::string certificate_warning(const SocketAddress& listener, const std::string& file,
                                 const ValidityPeriod& validity, std::int64_t now_ms);
 

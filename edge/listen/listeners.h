@@ -57,7 +57,7 @@ class Listeners {
     std::string ticket_secret;
   };
   // Opens the listeners that `sites` configures, each address with a socket for each worker. An address that
-  // is already in use gets no new sockets: use() transfers the existing ones.
+  // is already in use gets no new sockets: activate() transfers the existing ones.
   [[nodiscard]] Result<PendingListeners> open(const std::shared_ptr<const SiteTable>& sites,
                                               InheritedSockets& inherited) const;
   // Makes `next` the current set, and returns the previous one.

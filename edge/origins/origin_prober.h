@@ -6,11 +6,11 @@
 #include <thread>
 
 #include "config/edge_config.h"
-#include "edge/origins/name_lookups.h"
+#include "edge/origins/dns_failure_tracker.h"
 #include "lib/base/result.h"
 #include "lib/net/event_loop.h"
-#include "origin/upstream/health_board.h"
 #include "origin/upstream/health_prober.h"
+#include "origin/upstream/server_health_registry.h"
 
 namespace meridian::edge {
 

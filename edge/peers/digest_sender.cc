@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "lib/http/http1.h"
-#include "lib/wire/hop.h"
+#include "lib/wire/peer_headers.h"
 
 namespace meridian::edge {
 namespace {
@@ -40,7 +40,7 @@ void DigestSender::send_head(const http::ResponseStart& start) {
   std::optional<wire::PeerResponseHeader> fill = wire::parse_peer_response_header(value);
   if (!fill) return inner_->send_head(start);
 
-  // A multipart body can be resumed only at certain offsets, and take_back() may stop at any.
+  // A multipart body can be resumed only at certain offsets, and withdraw_body_bytes() may stop at any.
   can_take_back_ = start.has_length && (start.status != 206 || fields.has(http::FieldId::kContentRange));
   fill->has_digest = true;
   if (start.has_length) fill->length = start.length;

@@ -17,7 +17,8 @@ namespace meridian::edge {
 // checksummed records (lib/wire/body_records.h). The request handler sees an ordinary exchange.
 //
 // Records need chunked framing, and chunks cannot be reclaimed from a stalled connection. So the body is
-// buffered in this class, where take_back() can reach it, and the connection holds only the next records.
+// buffered in this class, where withdraw_body_bytes() can reach it, and the connection holds only the next
+// records.
 //
 // Used on the exchange's event loop. Reusable for successive exchanges.
 class DigestSender final : public http::Exchange, private http::ExchangeHandler {

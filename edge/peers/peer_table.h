@@ -11,9 +11,9 @@
 
 #include "config/edge_config.h"
 #include "edge/control/peer_credentials.h"
-#include "edge/peers/hop_route.h"
 #include "edge/peers/latency_sketch.h"
-#include "edge/peers/lost_regions.h"
+#include "edge/peers/peer_route.h"
+#include "edge/peers/region_outage_tracker.h"
 #include "lib/base/result.h"
 #include "lib/http/server.h"
 #include "lib/stats/registry.h"
@@ -34,7 +34,7 @@ struct PeerEdge {
   std::shared_ptr<LatencySketch> latency;  // time from a request to the edge's first heartbeat or response
   // Availability of the peer's region; nullptr if that is this edge's region or there are no health verdicts.
   std::shared_ptr<const RegionAvailability> availability = {};
-  // The time at which the edge gave up its keys because it is draining; see wire::RingMember.
+  // The time at which the edge gave up its keys because it is draining; see wire::RendezvousMember.
   std::int64_t until_ms = 0;
   // Monotonic time until which the edge gets no requests; see PeerTable::suspend().
   std::shared_ptr<std::atomic<std::int64_t>> suspended_until_ms = {};
@@ -73,7 +73,7 @@ class PeerTable {
   const RegionRing* other_region(std::string_view name) const;
   // Returns the number of the named edge, or nullopt if it is no longer known.
   std::optional<std::uint16_t> find_edge(std::string_view region, std::string_view name) const;
-  // Returns true if this edge owns, within its region, the key with this hash (Ring::hash_of()).
+  // Returns true if this edge owns, within its region, the key with this hash (RendezvousHash::hash_key()).
   bool owns_key(std::uint64_t hash, std::int64_t wall_ms) const {
     return !own_ring_ || (own_ring_->self && own_ring_->ring.owner(hash, wall_ms) == *own_ring_->self);
   }

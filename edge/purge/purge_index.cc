@@ -83,8 +83,8 @@ class PurgeIndex::MatchAccumulator {
   std::int64_t since_s_ = 0;
 };
 
-// Calls `look` with the kind and hash of each name by which a newer purge could match the object. Stops and
-// returns true as soon as `look` returns true.
+// Calls `visit` with the kind and hash of each name by which a newer purge could match the object. Stops and
+// returns true as soon as `visit` returns true.
 template <class Look>
 bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const PurgeSubject& subject,
                                         std::uint64_t fill_seq, const Look& visit) const {

@@ -14,7 +14,7 @@
 #include "edge/purge/purge_challenges.h"
 #include "edge/purge/purge_hash.h"
 #include "edge/purge/purge_table.h"
-#include "edge/purge/tag_words.h"
+#include "edge/purge/tag_hashes.h"
 #include "lib/base/mutex.h"
 #include "lib/wire/purge.h"
 
@@ -32,7 +32,7 @@ enum class PurgeStatus : std::uint8_t {
 
 struct PurgeCheckResult {
   PurgeStatus status = PurgeStatus::kUnpurged;
-  std::int64_t stale_since_s = 0;  // time of the soft purge; valid for kStale
+  std::int64_t stale_since_s = 0;  // time of the soft purge; valid for kSoftPurged
   std::uint64_t seq = 0;           // sequence number of the newest purge that caused this status
   bool is_unpurged() const { return status == PurgeStatus::kUnpurged; }
 };
@@ -62,7 +62,7 @@ struct SequencedPurge {
   bool is_summary = false;
 };
 
-// A site and a purge sequence number; see PurgeIndex::forget_sites().
+// A site and a purge sequence number; see PurgeIndex::invalidate_sites().
 struct SitePurgeCutoff {
   std::uint32_t site = 0;
   std::uint64_t seq = 0;
@@ -186,15 +186,15 @@ class PurgeIndex {
     kTag,
     kAnyTag,     // has no name; records the newest purges of any tag
     kSite,       // purge of a whole site; has no name
-    kMark,       // has no name; see forget_sites()
+    kMark,       // has no name; see invalidate_sites()
     kAll,        // purge of everything; has no name
     kSiteFloor,  // has no name; the site's purges up to this one have been evicted from the index
     kCount,
   };
   static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kCount);
   static constexpr std::uint32_t kAnySite = 0;
-  // The data of one purge that is merged into a record. PurgeTable::Words holds the newest hard purge, the
-  // newest soft purge, and the site with the time.
+  // The data of one purge that is merged into a record. PurgeTable::RecordValue holds the newest hard purge,
+  // the newest soft purge, and the site with the time.
   struct PurgeStamp {
     std::uint64_t seq;
     bool hard;

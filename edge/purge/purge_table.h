@@ -71,7 +71,8 @@ class PurgeTable {
     std::size_t name_mask_;
     const Slots* slots_;
   };
-  // Calls `look` with a view of the table and returns its result. Retries if the table was rebuilt meanwhile.
+  // Calls `visit` with a view of the table and returns its result. Retries if the table was rebuilt
+  // meanwhile.
   template <class Look>
   auto read(const Look& visit) const {
     for (;;) {
@@ -98,7 +99,7 @@ class PurgeTable {
   }
   // Returns the slot of the key, or the empty slot in which it belongs.
   static std::size_t find_slot(const Slots& slots, Key key);
-  // Adds a hash to the Bloom filter that View::may_have() reads.
+  // Adds a hash to the Bloom filter that View::may_contain() reads.
   static void add_to_filter(Slots& slots, std::uint64_t hash);
   static void put(Slots& slots, std::size_t slot, Key key, const RecordValue& words);
   void rebuild(std::size_t slots, const std::function<bool(const RecordValue&)>& keep);

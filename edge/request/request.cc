@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "config/values.h"
-#include "edge/certificates/held_certificates.h"
+#include "edge/certificates/managed_certificates.h"
 #include "edge/fill/connection_login.h"
 #include "edge/request/admission/connection_check.h"
 #include "edge/request/client/client_geo.h"

@@ -8,15 +8,15 @@
 #include "edge/request/admission/access_check.h"
 #include "edge/request/admission/limit_check.h"
 #include "edge/request/admission/region_redirect.h"
-#include "edge/request/admission/rule_choice.h"
+#include "edge/request/admission/rule_selector.h"
 #include "edge/request/cache/cache_transaction.h"
-#include "edge/request/client/caller.h"
-#include "edge/request/peer/hop_service.h"
-#include "edge/request/peer/neighbour_question.h"
-#include "edge/request/purge/client_purge.h"
-#include "edge/request/refusal.h"
-#include "edge/request/request_facts.h"
-#include "edge/request/response/response.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/peer/peer_query_handler.h"
+#include "edge/request/peer/peer_request_service.h"
+#include "edge/request/purge/purge_request_handler.h"
+#include "edge/request/rejection.h"
+#include "edge/request/request_state.h"
+#include "edge/request/response/response_sender.h"
 #include "edge/request/step.h"
 #include "edge/telemetry/request_record.h"
 #include "lib/http/server.h"
@@ -25,7 +25,7 @@ namespace meridian::edge {
 
 class RequestPool;
 
-// Runs the steps of one request (steps.def). The steps up to the cache key fill in RequestFacts, and
+// Runs the steps of one request (steps.def). The steps up to the cache key fill in RequestState, and
 // CacheTransaction runs the rest. A request stays on one event loop, whose pool reuses the object and its
 // buffers.
 class Request final : public http::ExchangeHandler, private StepRunner {
@@ -36,7 +36,7 @@ class Request final : public http::ExchangeHandler, private StepRunner {
 
   void begin(http::Exchange& exchange);
   // Called when the purges that the request waited for have been applied, or the wait has timed out; see
-  // CatchUpQueue.
+  // PurgeWaitQueue.
   void on_purges_caught_up() { resume(Step::kSite); }
   // Accessors for the access log and metrics.
   const RequestState& request_state() const { return request_state_; }

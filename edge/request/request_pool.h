@@ -5,14 +5,14 @@
 #include <memory>
 #include <vector>
 
-#include "edge/access/verified_memory.h"
+#include "edge/access/credential_cache.h"
 #include "edge/fill/loop_context.h"
-#include "edge/request/peer/catch_up_queue.h"
+#include "edge/request/peer/purge_wait_queue.h"
 #include "edge/request/request.h"
 #include "edge/request/tunnel/open_tunnels.h"
-#include "edge/sites/client_traffic.h"
+#include "edge/sites/client_traffic_sampler.h"
 #include "edge/telemetry/access_log.h"
-#include "edge/telemetry/live_requests.h"
+#include "edge/telemetry/live_request_collector.h"
 #include "lib/http/server.h"
 #include "lib/net/event_loop.h"
 

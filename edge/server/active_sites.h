@@ -6,11 +6,11 @@
 #include <set>
 #include <string>
 
-#include "edge/access/key_keeper.h"
+#include "edge/access/key_reloader.h"
 #include "edge/control/peer_credentials.h"
-#include "edge/origins/name_lookups.h"
+#include "edge/origins/dns_failure_tracker.h"
 #include "edge/origins/origin_prober.h"
-#include "edge/peers/lost_regions.h"
+#include "edge/peers/region_outage_tracker.h"
 #include "edge/sites/site_metrics.h"
 #include "edge/sites/site_table.h"
 #include "lib/base/result.h"

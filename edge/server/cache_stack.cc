@@ -132,7 +132,7 @@ void CacheStack::follow_predecessor(PredecessorProcess& predecessor) {
 }
 
 // The predecessor has removed or replaced the key. A worker may be reading it from SSD at this moment, so the
-// steps follow the order that Recall::still_valid() relies on.
+// steps follow the order that ColdTierLookup::still_valid() relies on.
 void CacheStack::apply_removal(std::string_view key) {
   const std::uint64_t primary_hash = primary_key_hash(key);
   fills_.invalidate(primary_hash);

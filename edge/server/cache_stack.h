@@ -8,17 +8,17 @@
 #include <string_view>
 
 #include "config/edge_config.h"
+#include "edge/encodings/variant_encoder.h"
 #include "edge/fill/loop_context.h"
-#include "edge/forms/form_maker.h"
 #include "edge/server/purge_state.h"
 #include "edge/store/cold_tiers.h"
-#include "edge/store/hot_list.h"
+#include "edge/store/hot_object_lister.h"
 #include "edge/store/purge_sweep.h"
 #include "edge/store/ssd_copier.h"
-#include "edge/store/ssd_keeper.h"
+#include "edge/store/ssd_tier_controller.h"
 #include "edge/tiers/miss_ratio_curve.h"
 #include "edge/tiers/ram_tier.h"
-#include "edge/upgrade/predecessor.h"
+#include "edge/upgrade/predecessor_process.h"
 #include "edge/upgrade/ssd_handover.h"
 #include "lib/base/page_file.h"
 #include "lib/base/result.h"
@@ -26,7 +26,7 @@
 namespace meridian::edge {
 
 // The cache that all workers share: the RAM, SSD and memcached tiers, the running fills, and the background
-// work on them. Main thread only; the workers use the parts in shared(). Outlives the workers.
+// work on them. Main thread only; the workers use the parts in make_worker_state(). Outlives the workers.
 class CacheStack {
  public:
   using Say = std::function<void(const std::string&)>;  // may be called on any thread

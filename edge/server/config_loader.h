@@ -5,7 +5,7 @@
 #include <string>
 
 #include "config/edge_config.h"
-#include "edge/control/fleet_source.h"
+#include "edge/control/fleet_config_loader.h"
 #include "edge/server/active_sites.h"
 #include "lib/base/result.h"
 #include "lib/stats/metrics.h"
@@ -25,7 +25,7 @@ class ConfigLoader {
     // Applies a configuration that differs from the active one only in its sites' access requirements.
     std::function<Result<void>(const config::EdgeConfig&)> replace_sites;
   };
-  // `load_file` reads the edge's own file. `sheet` holds the main thread's counters.
+  // `load_file` reads the edge's own file. `counters` holds the main thread's counters.
   ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCounters& counters, Say say);
 
   // Reads the file again, and combines it with the accepted version of the fleet configuration.

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "edge/announce/announcer.h"
+#include "edge/announce/route_announcer.h"
 #include "edge/listen/listeners.h"
 #include "edge/server/active_sites.h"
 #include "edge/server/cache_stack.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "lib/geo/keeper.h"
+#include "lib/geo/database_reloader.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::edge {

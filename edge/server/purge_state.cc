@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "edge/sites/site_rules.h"
+#include "edge/sites/purge_url_mapper.h"
 
 namespace meridian::edge {
 

@@ -6,7 +6,7 @@
 
 #include "edge/purge/local_purges.h"
 #include "edge/purge/purge_index.h"
-#include "edge/sites/site_names.h"
+#include "edge/sites/key_scheme_history.h"
 #include "edge/sites/site_table.h"
 
 namespace meridian::edge {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "edge/limits/rate_limit.h"
-#include "lib/wire/hop.h"
+#include "lib/wire/peer_headers.h"
 
 namespace meridian::edge {
 

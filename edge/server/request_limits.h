@@ -3,8 +3,8 @@
 #include <functional>
 #include <string>
 
-#include "edge/limits/overload_gauge.h"
-#include "edge/limits/rate_counts.h"
+#include "edge/limits/rate_limit_counters.h"
+#include "edge/limits/resource_monitor.h"
 #include "edge/server/cache_stack.h"
 #include "edge/sites/site_table.h"
 

@@ -4,7 +4,7 @@
 
 #include "config/edge_config.h"
 #include "edge/telemetry/access_log.h"
-#include "edge/telemetry/tracing.h"
+#include "edge/telemetry/trace_exporter.h"
 #include "lib/base/result.h"
 #include "lib/stats/registry.h"
 
@@ -14,7 +14,7 @@ namespace meridian::edge {
 // only. Outlives the workers.
 class RequestTelemetry {
  public:
-  // `sheet` holds the main thread's counters.
+  // `counters` holds the main thread's counters.
   [[nodiscard]] static Result<std::unique_ptr<RequestTelemetry>> open(const config::EdgeConfig& config,
                                                                       stats::ThreadCounters& counters,
                                                                       TraceExporter::Say say);

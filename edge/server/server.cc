@@ -323,7 +323,7 @@ void Server::take_over_from_predecessor() {
 }
 
 void Server::hand_over_to_successor() {
-  // This comes first, because Announcer::let_go() continues a drain that has already begun.
+  // This comes first, because RouteAnnouncer::hand_over_devices() continues a drain that has already begun.
   drain_->set_replaced();
   announcer_.hand_over_devices();
   certificates_.release_folder();

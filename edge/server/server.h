@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "edge/access/password_checker.h"
-#include "edge/announce/announcer.h"
+#include "edge/announce/route_announcer.h"
 #include "edge/certificates/certificate_thread.h"
 #include "edge/fleet/fleet_agent.h"
 #include "edge/fleet/fleet_subscriptions.h"
@@ -24,7 +24,7 @@
 #include "edge/server/request_limits.h"
 #include "edge/server/request_telemetry.h"
 #include "edge/server/restart_check.h"
-#include "edge/upgrade/predecessor.h"
+#include "edge/upgrade/predecessor_process.h"
 #include "edge/worker/worker_pool.h"
 #include "lib/base/result.h"
 #include "lib/net/event_loop.h"
@@ -61,8 +61,8 @@ class Server {
   void drain(std::function<void()> done) { drain_->begin(std::move(done)); }
   bool draining() const { return drain_->has_begun(); }
 
-  // Upgrade steps in the new process. take_over() is also called after an ordinary start. After it, this
-  // process serves regardless of what happens to its predecessor, and owns the shared files.
+  // Upgrade steps in the new process. take_over_from_predecessor() is also called after an ordinary start.
+  // After it, this process serves regardless of what happens to its predecessor, and owns the shared files.
   void take_over_from_predecessor();
   // Applies the predecessor's cache removals while it drains. Call after the predecessor has been notified
   // that this process serves.

@@ -4,7 +4,7 @@
 #include <map>
 #include <vector>
 
-#include "edge/sites/site_series.h"
+#include "edge/sites/site_metric_series.h"
 #include "lib/base/mutex.h"
 
 namespace meridian::edge {
@@ -21,8 +21,8 @@ class FailingSites {
 
   explicit FailingSites(const SiteSeriesRegistry& series) : series_(series) {}
 
-  // Returns the config::site_token() of each site for which at least a quarter of the uncached requests
-  // between two refreshes ended with 5xx. If there are more than wire::EdgeCondition::kMostSites, returns a
+  // Returns the config::site_host_hash() of each site for which at least a quarter of the uncached requests
+  // between two refreshes ended with 5xx. If there are more than wire::EdgeCondition::kMaxSites, returns a
   // subset that rotates every second.
   std::vector<std::uint64_t> failing_site_tokens(std::int64_t now_ms) EXCLUDES(mutex_);
 

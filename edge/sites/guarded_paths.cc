@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "edge/access/path_readings.h"
+#include "edge/access/path_interpretations.h"
 
 namespace meridian::edge {
 namespace {

@@ -10,7 +10,7 @@
 namespace meridian::edge {
 
 // The paths covered by guards, that is, by `require`, `limit` and `client_certificate`. A guard covers every
-// spelling of its patterns (PathReadings), and also trailing path info, because many servers route
+// spelling of its patterns (PathInterpretations), and also trailing path info, because many servers route
 // "/login.php/x" to "/login.php". Immutable.
 class GuardedPaths {
  public:

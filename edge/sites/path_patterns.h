@@ -46,7 +46,7 @@ class PathPatterns {
     // Mixes into `hash` the bytes from offset `from` to offset `to`, counted from the index's end of the
     // text.
     static std::uint64_t mix(std::uint64_t hash, std::string_view text, std::size_t from, std::size_t to);
-    // Calls `take` with the hash of the text's prefix or suffix of each length in `lengths_`, in ascending
+    // Calls `visit` with the hash of the text's prefix or suffix of each length in `lengths_`, in ascending
     // order.
     template <class Take>
     void for_each_literal_hash(std::string_view text, const Take& visit) const;
@@ -55,7 +55,7 @@ class PathPatterns {
 
     std::vector<std::uint32_t> lengths_;    // distinct lengths of the literals, ascending
     std::vector<IndexedPattern> patterns_;  // the patterns, sorted by the hash of their literal
-    std::vector<std::uint64_t> hashes_;     // hash of each entry of `filed_`
+    std::vector<std::uint64_t> hashes_;     // hash of each entry of `patterns_`
     // For each slot, the index of its first pattern, or of the next slot's if it is empty.
     std::vector<std::uint32_t> first_;
     unsigned shift_ = 0;

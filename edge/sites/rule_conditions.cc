@@ -7,7 +7,7 @@
 
 #include "config/site_settings.h"
 #include "config/values.h"
-#include "edge/access/carriers.h"
+#include "edge/access/query_and_cookies.h"
 #include "edge/sites/query_match.h"
 #include "lib/http/chars.h"
 #include "lib/http/pattern.h"

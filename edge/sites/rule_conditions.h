@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "config/edge_config.h"
-#include "lib/geo/place.h"
+#include "lib/geo/location.h"
 #include "lib/http/message.h"
 #include "lib/net/address.h"
 

@@ -22,11 +22,12 @@ class RuleSet {
   struct Match {
     std::vector<std::uint32_t> rules;
     // True if rules for this path change the origin request or the stored response based on attributes
-    // outside the cache key. A cached response may then only serve requests with the same selector().
+    // outside the cache key. A cached response may then only serve requests with the same
+    // cache_variant_key().
     bool is_selective = false;
     // True if the rules change how the query string enters the cache key.
     bool changes_query = false;
-    // Additional rules of which only the rate limits apply. See find_limits().
+    // Additional rules of which only the rate limits apply. See find_rate_limits().
     std::vector<std::uint32_t> added_limits = {};
   };
   // Finds the rules that apply to a request. `path` is the cache key's path, without the query. Reuses the
@@ -36,19 +37,19 @@ class RuleSet {
   // Serializes the match, so that a peer with the same rules can reproduce it without knowing the client.
   // Returns an empty string unless `is_selective` is set.
   std::string serialize_match(const Match& match) const;
-  // Reproduces the match of the requesting edge. Both edges have the same rules if choice() of the result
-  // equals the text passed in.
+  // Reproduces the match of the requesting edge. Both edges have the same rules if serialize_match() of the
+  // result equals the text passed in.
   void match(std::string_view path, std::string_view choice, Match& match) const;
 
   // Returns true if a request's rate limits depend on its path.
   bool has_path_rate_limits() const { return has_path_rate_limits_; }
-  // Finds the rate limits for all interpretations of a path (PathReadings). Returns false if they equal those
-  // of `match`. Otherwise `to.rules` holds the last rule, if any, that sets `limit` for the path or an
-  // alternative spelling of it, and `to.added_limits` holds the other rules that cover the path. `scratch` is
-  // a reusable buffer.
+  // Finds the rate limits for all interpretations of a path (PathInterpretations). Returns false if they
+  // equal those of `match`. Otherwise `to.rules` holds the last rule, if any, that sets `limit` for the path
+  // or an alternative spelling of it, and `to.added_limits` holds the other rules that cover the path.
+  // `scratch` is a reusable buffer.
   bool find_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
                         const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const;
-  // Adds the rate-limit rules that cover further path interpretations. Call after find_limits(). Returns
+  // Adds the rate-limit rules that cover further path interpretations. Call after find_rate_limits(). Returns
   // false if there are none.
   bool add_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject, Match& to,
                        std::vector<std::uint32_t>& scratch) const;

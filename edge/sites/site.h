@@ -10,9 +10,9 @@
 #include "config/edge_config.h"
 #include "edge/limits/rate_limit.h"
 #include "edge/sites/rule_set.h"
-#include "edge/sites/site_access.h"
-#include "edge/sites/site_files.h"
-#include "edge/sites/site_series.h"
+#include "edge/sites/site_access_policy.h"
+#include "edge/sites/site_file_cache.h"
+#include "edge/sites/site_metric_series.h"
 #include "lib/base/result.h"
 #include "lib/http/message.h"
 #include "lib/http/target_uri.h"
@@ -47,7 +47,7 @@ struct Site {
   // These fields are set only in a Site that has rules applied; see RuleSet::Match.
   std::shared_ptr<const RuleSet> applied_rule_set;
   std::optional<std::string> selector;
-  std::string serialized_match;             // serialized rule match; see RuleSet::choice()
+  std::string serialized_match;             // serialized rule match; see RuleSet::serialize_match()
   std::vector<std::string> redirect_paths;  // path patterns of the rule that redirects
 };
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "edge/sites/site_series.h"
+#include "edge/sites/site_metric_series.h"
 #include "edge/sites/site_table.h"
 #include "lib/stats/registry.h"
 #include "origin/upstream/upstream.h"

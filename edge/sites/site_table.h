@@ -10,7 +10,7 @@
 #include "config/edge_config.h"
 #include "config/region_hosts.h"
 #include "edge/peers/peer_table.h"
-#include "edge/sites/rule_outcomes.h"
+#include "edge/sites/effective_site_cache.h"
 #include "edge/sites/site.h"
 #include "lib/base/result.h"
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "edge/sites/tag_fields.h"
-#include "lib/http/same_text.h"
+#include "lib/http/fast_equals.h"
 
 namespace meridian::edge {
 namespace {

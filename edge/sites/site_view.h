@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "edge/peers/peer_view.h"
+#include "edge/peers/worker_peers.h"
 #include "edge/sites/site_table.h"
 #include "lib/http/hop_by_hop.h"
 #include "lib/http/server.h"
@@ -61,7 +61,7 @@ class CurrentSites {
   const std::shared_ptr<SiteView>& view() const { return view_; }
   // Returns the index in `view` of the site that serves this URI authority, or SiteTable::kNone.
   std::size_t find(std::string_view authority, const SiteView& view);
-  // Fast path of find_outcome() for a single matching rule whose variant is already built. Returns 0
+  // Fast path of find_effective_site() for a single matching rule whose variant is already built. Returns 0
   // otherwise.
   static std::size_t cached_effective_site(const SiteView& view, std::size_t site,
                                            const RuleSet::Match& match) {

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "edge/store/judge.h"
+#include "edge/store/purge_check.h"
 #include "edge/store/slice_plan.h"
 #include "edge/store/stored_object.h"
 

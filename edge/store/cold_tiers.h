@@ -10,7 +10,7 @@
 #include "edge/purge/purge_index.h"
 #include "edge/store/recent_removals.h"
 #include "edge/store/removal_feed.h"
-#include "edge/tiers/memcached/hot_objects.h"
+#include "edge/tiers/memcached/hot_object_tracker.h"
 #include "edge/tiers/memcached/server_pool.h"
 #include "edge/tiers/ram_tier.h"
 #include "edge/tiers/ssd/ssd_tier.h"
@@ -43,8 +43,8 @@ class ColdTiers {
   // Records that an SSD tier is configured but not open yet. Call before the workers start.
   void expect_ssd() { expects_ssd_ = true; }
   // Installs the SSD tier, after replaying the removals that it missed while closed. Call once; workers pick
-  // the tier up with Store::use_ssd(). Returns false if too many removals were missed; the caller must then
-  // reopen the tier with an empty file.
+  // the tier up with Store::attach_ssd_tier(). Returns false if too many removals were missed; the caller
+  // must then reopen the tier with an empty file.
   [[nodiscard]] bool set_ssd(std::unique_ptr<SsdTier> ssd) EXCLUDES(missed_mutex_);
 
   SsdTier* ssd() const { return ssd_.load(std::memory_order_acquire); }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "edge/store/judge.h"
+#include "edge/store/purge_check.h"
 #include "edge/store/stored_head.h"
 #include "edge/store/stored_object.h"
 

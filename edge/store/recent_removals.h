@@ -14,8 +14,8 @@ namespace meridian::edge {
 
 // Records recently invalidated keys with their invalidation time. Detects stale copies that a removal missed:
 // those in transit from RAM to a cold tier, or in memcached, where a delete can fail or arrive late. Holds
-// the last kMost keys; any response as old as a discarded entry counts as possibly invalidated. Thread-safe;
-// one lock per lookup, and none before the first removal.
+// the last kMaxEntries keys; any response as old as a discarded entry counts as possibly invalidated.
+// Thread-safe; one lock per lookup, and none before the first removal.
 class RecentRemovals {
  public:
   // Records an invalidation. `hash` is the hash of the primary cache key.

@@ -40,7 +40,8 @@ std::string_view strong_validator(const http::FieldList& fields, std::int64_t re
     const std::optional<http::EntityTag> tag = http::parse_etag(validators.etag);
     return tag && !tag->weak ? validators.etag : std::string_view();
   }
-  // All encoded variants of a response share one date but differ in their bytes; see edge/forms/form_head.h.
+  // All encoded variants of a response share one date but differ in their bytes; see
+  // edge/encodings/variant_headers.h.
   if (fields.has(http::FieldId::kContentEncoding) && fields.value(http::FieldId::kAcceptRanges) == "none")
     return {};
   const std::optional<std::int64_t> modified = http::parse_http_date(validators.last_modified, 0);

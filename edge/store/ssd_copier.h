@@ -44,7 +44,7 @@ class SsdCopier {
   SsdCopier(const SsdCopier&) = delete;
   SsdCopier& operator=(const SsdCopier&) = delete;
 
-  // Copies the remaining objects within `most_ms`. Calls `done` once, never synchronously. Copying then stops
+  // Copies the remaining objects within `max_ms`. Calls `done` once, never synchronously. Copying then stops
   // until resume() or drain() is called. A call during a drain completes with that drain.
   void drain(std::int64_t max_ms, std::function<void()> done);
   // Resumes background copying after a cancelled shutdown.
@@ -93,7 +93,7 @@ class SsdCopier {
   RamTier& ram_;
   ColdTiers& cold_;
   const Options options_;
-  std::array<Counts, 2> counts_;  // indexed by CopyTime
+  std::array<Counts, 2> counts_;  // indexed by CopyPhase
   std::uint64_t completed_scans_ = 0;
 
   // State of the current scan.

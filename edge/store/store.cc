@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "edge/store/body_note.h"
+#include "edge/store/body_encoding_info.h"
 #include "edge/store/stored_object.h"
 
 namespace meridian::edge {
@@ -103,7 +103,7 @@ bool Store::put_if(const Ref<const Object>& object, const std::function<bool()>&
 
 Ref<Object> Store::with_updated_head(const Object& stale, const ObjectMeta& meta,
                                      std::string_view head) const {
-  // The body is unchanged, so keep its BodyNote.
+  // The body is unchanged, so keep its BodyEncodingInfo.
   ObjectMeta noted_meta = meta;
   std::string noted_head(head);
   if (const std::optional<BodyEncodingInfo> note = body_encoding_info(stale))

@@ -10,10 +10,10 @@
 #include <unordered_set>
 
 #include "edge/store/cold_tiers.h"
-#include "edge/store/judge.h"
+#include "edge/store/purge_check.h"
 #include "edge/store/reuse_distance_filter.h"
 #include "edge/store/slice_plan.h"
-#include "edge/store/variant_lists.h"
+#include "edge/store/variant_list_cache.h"
 #include "edge/tiers/memcached/memcached_tier.h"
 #include "edge/tiers/ram_tier.h"
 #include "edge/tiers/ssd/ssd_fill.h"
@@ -44,8 +44,8 @@ class DetachedBody final : public RefCounted {
 };
 
 // One worker's interface to all cache tiers. RAM lookups are synchronous; the other tiers are queried through
-// recall(). A new object goes to RAM, then to SSD on eviction, and to memcached if it is hot and small. Use
-// only on the worker's event loop.
+// lookup_cold_tiers(). A new object goes to RAM, then to SSD on eviction, and to memcached if it is hot and
+// small. Use only on the worker's event loop.
 class Store {
  public:
   // Creates a RAM-only store.
@@ -175,7 +175,7 @@ class Store {
     return memcached_ != nullptr || (ssd_ != nullptr && cold_->ssd()->may_have(hash));
   }
   // Callback with the result of a cold-tier lookup; an object with has_cold_copy() came from SSD. Called
-  // once, possibly from within recall(), and never after the store is destroyed.
+  // once, possibly from within lookup_cold_tiers(), and never after the store is destroyed.
   using ColdLookupCallback = std::function<void(Ref<const Object>)>;
   void lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLookupCallback done);
   // Copies a cold-tier object into RAM if it is likely to be requested again soon: any object from memcached,

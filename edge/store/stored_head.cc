@@ -5,7 +5,7 @@
 #include <charconv>
 #include <cstring>
 
-#include "edge/store/body_note.h"
+#include "edge/store/body_encoding_info.h"
 #include "edge/store/stored_object.h"
 #include "lib/http/date.h"
 #include "lib/http/field_writer.h"
@@ -138,8 +138,8 @@ EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head) {
   return own;
 }
 
-// The BodyNote is the last record. It reuses the record type of `vouched_seq` with a different size, so that
-// older releases skip it.
+// The BodyEncodingInfo is the last record. It reuses the record type of `vouched_seq` with a different size,
+// so that older releases skip it.
 std::optional<BodyEncodingInfo> body_encoding_info(std::string_view stored_head) {
   RecordType what{};
   std::string_view bytes;

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "edge/purge/tag_words.h"
+#include "edge/purge/tag_hashes.h"
 #include "edge/tiers/object.h"
 #include "lib/http/message.h"
 
@@ -17,7 +17,7 @@ namespace meridian::edge {
 // empty, as it is for most heads.
 struct EdgeOnlyFields {
   std::string lines = {};  // our targeted cache-control header lines (RFC 9213)
-  std::string tags = {};   // the response's purge tags, encoded as TagWords
+  std::string tags = {};   // the response's purge tags, encoded as TagHashes
   bool more_tags = false;  // the tag list was truncated
   // For a response from a peer: the last event that the peer had applied when it checked the response against
   // purges. Otherwise 0.
@@ -25,7 +25,7 @@ struct EdgeOnlyFields {
 
   TagHashes tag_words() const { return {tags, more_tags}; }
 };
-// A view of the EdgeFields in a stored head.
+// A view of the EdgeOnlyFields in a stored head.
 struct EdgeOnlyFieldsView {
   std::string_view lines;
   TagHashes tags;
@@ -44,8 +44,8 @@ std::string encode_stored_head(std::string_view head, const EdgeOnlyFields& own,
 // Appends the edge-only metadata to a head that is stored verbatim, as for a partial response or a marker.
 void append_edge_only_fields(const EdgeOnlyFields& own, std::string& stored_head);
 
-// Returns the full head, restoring the lines that pack_head() removed: Date first and our Via last. The
-// result points into the object or `buffer`.
+// Returns the full head, restoring the lines that encode_stored_head() removed: Date first and our Via last.
+// The result points into the object or `buffer`.
 std::string_view restore_full_head(const Object& object, std::string_view via_name, std::string& buffer);
 // Returns the stored header lines, without the edge-only metadata and without restoring Date and Via.
 std::string_view stored_header_lines(std::string_view stored_head);

@@ -26,7 +26,7 @@ enum ObjectFlag : std::uint16_t {
   // NUL-terminated cache keys of the variants. Both are ordered newest first.
   kObjectVaryIndex = http::kStoredFirstFree,
   // Hit-for-miss marker: a recent response for this key was not shareable, so requests are not collapsed. In
-  // an object with an HTTP status this bit has another meaning; see is_packed().
+  // an object with an HTTP status this bit has another meaning; see is_stored_compressed().
   kObjectHitForMiss = http::kStoredFirstFree << 1U,
   // Flags for the lines that are left out of a stored head and restored from the metadata: see stored_head.h.
   kObjectDateMask =
@@ -45,8 +45,8 @@ inline bool is_hit_for_miss(const ObjectMeta& meta) {
 inline bool is_marker(const ObjectMeta& meta) {
   return (meta.flags & kObjectVaryIndex) != 0 || is_hit_for_miss(meta);
 }
-// Returns true if the object is a response whose body the edge stored compressed (body_note.h). Older
-// releases read such an object from disk or memcached as a hit-for-miss marker, and so never serve it.
+// Returns true if the object is a response whose body the edge stored compressed (body_encoding_info.h).
+// Older releases read such an object from disk or memcached as a hit-for-miss marker, and so never serve it.
 inline bool is_stored_compressed(const ObjectMeta& meta) {
   return (meta.flags & kObjectHitForMiss) != 0 && meta.status != 0;
 }
@@ -75,7 +75,7 @@ struct CacheLookupResult {
   bool may_use_partial = true;
 };
 
-// Finds the cached response for a request in RAM or among the cold-tier results in `recalled`. On input,
+// Finds the cached response for a request in RAM or among the cold-tier results in `cold_results`. On input,
 // `variant` is the key to look up if the request target is spelled in a non-canonical way
 // (http::TargetKey::spelled), else empty. If variants exist, it is set to the key of the variant that the
 // newest Vary selects.

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "config/edge_config.h"
-#include "edge/telemetry/record_writer.h"
+#include "edge/telemetry/request_log_formatter.h"
 #include "lib/base/line_writer.h"
 #include "lib/base/result.h"
 

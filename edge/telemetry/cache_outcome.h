@@ -30,7 +30,7 @@ class CacheOutcome {
   void record_forwarded(stats::CacheResult result);
   // Records that a rate limit or overload prevented the fetch.
   void record_throttled(std::string_view detail);
-  // Records that, after throttled(), a stale response from `tier` is served.
+  // Records that, after record_throttled(), a stale response from `tier` is served.
   void record_throttled_stale(stats::Tier tier, std::int64_t ttl_s);
 
   // The result of a fetch from an origin or a peer.

@@ -31,7 +31,7 @@ struct RequestOutcome {
   bool has_response() const { return status != 0; }
 };
 
-// A finished request, for the access log and other consumers; see RecordWriter.
+// A finished request, for the access log and other consumers; see RequestLogFormatter.
 struct RequestRecord {
   const http::Exchange& exchange;
   const RequestOutcome& outcome;

@@ -21,13 +21,13 @@ class SpanQueue {
   void set_non_empty_callback(std::function<void()> call) { filled_ = std::move(call); }
   void add(std::string span) EXCLUDES(mutex_);
 
-  // Comma-separated spans. They count against the queue's capacity until settle() is called.
+  // Comma-separated spans. They count against the queue's capacity until complete_batch() is called.
   struct Batch {
     std::string json;
     std::uint64_t spans = 0;
     std::uint64_t bytes = 0;
   };
-  // Dequeues the oldest spans, up to `most_bytes` in total, but at least one span if the queue is not empty.
+  // Dequeues the oldest spans, up to `max_bytes` in total, but at least one span if the queue is not empty.
   Batch take_batch(std::uint64_t max_bytes) EXCLUDES(mutex_);
   // Releases a batch's capacity, and counts `lost` of its spans as lost and the rest as sent.
   void complete_batch(const Batch& batch, std::uint64_t lost) EXCLUDES(mutex_);

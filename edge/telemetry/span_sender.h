@@ -6,7 +6,7 @@
 #include <string>
 
 #include "edge/telemetry/span_queue.h"
-#include "lib/base/pacer.h"
+#include "lib/base/log_rate_limiter.h"
 #include "lib/http/client.h"
 #include "lib/net/event_loop.h"
 

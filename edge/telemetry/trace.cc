@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "edge/telemetry/label_text.h"
-#include "edge/telemetry/span_text.h"
+#include "edge/telemetry/span_json_builder.h"
 #include "lib/http/authority.h"
 
 // Attribute names and values follow OpenTelemetry's semantic conventions for HTTP where possible.

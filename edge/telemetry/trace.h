@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "edge/telemetry/request_record.h"
-#include "edge/telemetry/tracing.h"
+#include "edge/telemetry/trace_exporter.h"
 #include "lib/base/quick_random.h"
 #include "lib/http/message.h"
 #include "lib/http/trace_context.h"
-#include "origin/upstream/attempt_watcher.h"
+#include "origin/upstream/attempt_tracer.h"
 
 namespace meridian::edge {
 
@@ -47,7 +47,7 @@ class Trace final : public upstream::AttemptTracer {
   // Discards the trace of the finished request.
   void drop();
 
-  // Implementation of upstream::AttemptWatcher.
+  // Implementation of upstream::AttemptTracer.
   http::TraceParent begin_attempt() override;
   void end_attempt(const http::TraceParent& parent, const upstream::AttemptRecord& attempt) override;
   std::string_view tracestate() const override { return start_.state; }

@@ -5,7 +5,7 @@
 
 #include "edge/telemetry/request_record.h"
 #include "edge/telemetry/trace.h"
-#include "edge/telemetry/tracing.h"
+#include "edge/telemetry/trace_exporter.h"
 #include "lib/base/quick_random.h"
 #include "lib/http/server.h"
 #include "lib/net/event_loop.h"

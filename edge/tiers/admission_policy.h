@@ -10,7 +10,8 @@ namespace meridian {
 // request counts, so that trace replay runs the same code as the tier. Not thread-safe: the tier calls it
 // under its writer lock. One call costs about one CPU cache miss and allocates nothing.
 //
-// A tier does not use a policy directly, but through an Admission (admission.h), which adds a write budget.
+// A tier does not use a policy directly, but through an Admission (write_admission.h), which adds a write
+// budget.
 class AdmissionPolicy {
  public:
   // A candidate for writing: an object evicted from RAM, or fetched from the origin and too large for RAM. An

@@ -103,7 +103,7 @@ class MissRatioCurve {
 class MissRatioSampler {
  public:
   explicit MissRatioSampler(MissRatioCurve& curve) : curve_(curve), threshold_(curve.add({}, 0)) {}
-  // Counts a request. Returns true if its key is sampled; the caller must then pass its size to take().
+  // Counts a request. Returns true if its key is sampled; the caller must then pass its size to add_sample().
   bool should_sample(std::uint64_t hash) {
     ++requests_;
     return hash < threshold_;

@@ -47,12 +47,12 @@ class alignas(64) ObjectShard {
   const Object& object(NodeId node) const EXCLUDES(mutex_);
   unsigned frequency(NodeId node) const EXCLUDES(mutex_);
   void set_frequency(NodeId node, unsigned frequency) EXCLUDES(mutex_);
-  // Adds the objects of up to `most` nodes, beginning at `from`, to `to`; if a frequency is given, only those
-  // that have it. Returns the node to continue with; 0 after the last one.
+  // Adds the objects of up to `max_nodes` nodes, beginning at `from`, to `to`; if a frequency is given, only
+  // those that have it. Returns the node to continue with; 0 after the last one.
   NodeId collect(NodeId from, std::size_t max_nodes, std::optional<unsigned> frequency,
                  std::vector<Ref<const Object>>& to) const EXCLUDES(mutex_);
-  // Decrements the counts that are at their maximum, of up to `most` nodes from `from` on. Returns the node
-  // to continue with; 0 after the last one. Any thread.
+  // Decrements the counts that are at their maximum, of up to `max_nodes` nodes from `from` on. Returns the
+  // node to continue with; 0 after the last one. Any thread.
   NodeId decay_saturated_counts(NodeId from, std::size_t max_nodes) EXCLUDES(mutex_);
   // Returns true if the object's key maps to this exact instance. Thread-safe.
   bool holds_instance(std::uint64_t hash, const Object& object) const EXCLUDES(mutex_);

@@ -57,17 +57,17 @@ class RamTier final : public Tier {
   // forgets which objects were popular.
   void set_capacity(std::uint64_t capacity_bytes);
 
-  // Cursor for walk(), which scans all objects in small steps. Each step appends zero or more objects to
+  // Cursor for scan_step(), which scans all objects in small steps. Each step appends zero or more objects to
   // `to`, optionally only those with the given hit count. Objects added or removed meanwhile may or may not
-  // be seen. At the end, walk() returns false and resets the cursor.
+  // be seen. At the end, scan_step() returns false and resets the cursor.
   struct ScanCursor {
     unsigned shard = 0;
     ObjectShard::NodeId node = 0;
   };
   bool scan_step(ScanCursor& place, std::vector<Ref<const Object>>& to,
                  std::optional<unsigned> frequency = {}) const;
-  // Scans like walk() and decrements each saturated hit count, so that objects requested again soon stand
-  // out. The others lose one reinsertion before eviction.
+  // Scans like scan_step() and decrements each saturated hit count, so that objects requested again soon
+  // stand out. The others lose one reinsertion before eviction.
   bool decay_saturated_counts(ScanCursor& place);
 
   std::string_view name() const override { return "ram"; }

@@ -24,7 +24,7 @@ class SsdHandover {
   // Returns true if this process owns the tier and no handover is in progress.
   bool owns_tier() const { return state_ == State::kOurs; }
   // Copies RAM objects to the tier for at most `copy_ms`, then releases the tier. Calls `done` once, never
-  // synchronously, unless take_back() comes first. The argument is false if this process keeps the tier.
+  // synchronously, unless reclaim_tier() comes first. The argument is false if this process keeps the tier.
   void release(std::int64_t copy_ms, std::function<void(bool)> done);
   // Reclaims the tier and calls `done`, possibly synchronously, once this process owns it again.
   void reclaim_tier(std::function<void()> done);

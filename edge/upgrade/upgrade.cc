@@ -1,7 +1,7 @@
 #include "edge/upgrade/upgrade.h"
 
 #include <fcntl.h>
-#include <poll.h>
+#include <health_vote_counter.h>
 #include <sched.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -190,7 +190,7 @@ void Upgrade::send_message(UpgradeMessage message, std::string_view key) {
   if (unsent_.size() == 1) send();
 }
 
-// Send errors are ignored: on_fd() detects a successor that has exited.
+// Send errors are ignored: on_fd_ready() detects a successor that has exited.
 void Upgrade::send() {
   const bool was_full = unsent_.size() >= kMaxUnsent;
   while (!unsent_.empty()) {

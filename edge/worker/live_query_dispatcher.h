@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "edge/worker/worker.h"
-#include "lib/live/partial_answer.h"
+#include "lib/live/partial_query_result.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "lib/base/pacer.h"
+#include "lib/base/log_rate_limiter.h"
 
 namespace meridian::edge {
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <string_view>
 
-#include "edge/limits/pressure.h"
+#include "edge/limits/shed_level.h"
 #include "lib/http/server.h"
 #include "lib/net/event_loop.h"
 

@@ -13,8 +13,8 @@
 
 #include "edge/fill/loop_context.h"
 #include "edge/fill/region_prefetch.h"
-#include "edge/limits/count_inbox.h"
-#include "edge/limits/overload_watch.h"
+#include "edge/limits/rate_count_receiver.h"
+#include "edge/limits/worker_lag_monitor.h"
 #include "edge/request/request_pool.h"
 #include "edge/request/tunnel/open_tunnels.h"
 #include "edge/telemetry/tracer.h"
@@ -23,7 +23,7 @@
 #include "edge/worker/reserved_connections.h"
 #include "lib/http/server.h"
 #include "lib/net/listener.h"
-#include "lib/net/proxy_reader.h"
+#include "lib/net/proxy_header_reader.h"
 #include "lib/net/sni_context.h"
 
 namespace meridian::edge {
@@ -105,9 +105,9 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   void answer_health_check(http::Exchange& exchange);
   void close_largest_connections();
   std::size_t max_reserved_connections() const;
-  // Implementation of RefusalWatcher.
+  // Implementation of RejectionListener.
   void on_rejected(std::string_view reason, const SocketAddress& peer) override;
-  // Implementation of DescriptorKeeper.
+  // Implementation of DescriptorReserve.
   int first_reserved_fd() const override;
   void free_descriptors() override;
   void on_client_rejected() override;

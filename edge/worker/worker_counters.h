@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-#include "edge/sites/client_traffic.h"
+#include "edge/sites/client_traffic_sampler.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::edge {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "lib/acme/settings.h"
-#include "lib/acme/web.h"
+#include "lib/acme/url_client.h"
 #include "lib/net/acme_keys.h"
 
 namespace meridian::acme {

@@ -11,7 +11,7 @@
 #include "lib/wire/managed_certificate.h"
 
 // Pure functions that decide when to order a certificate, from which CA and with which challenge. Times are
-// milliseconds since the Unix epoch; `chance` is a random number.
+// milliseconds since the Unix epoch; `random_value` is a random number.
 namespace meridian::acme {
 
 using Record = wire::ManagedCertificate;

@@ -17,12 +17,12 @@ class Aes256Gcm {
   using Nonce = std::array<unsigned char, 12>;
 
   explicit Aes256Gcm(const Key& key) : key_(key) {}
-  // Encrypts `bytes` and writes kTagBytes to `tag`. `bound` is additional authenticated data (AAD). Returns
+  // Encrypts `bytes` and writes kTagBytes to `tag`. `aad` is additional authenticated data (AAD). Returns
   // false if the crypto library fails.
   [[nodiscard]] bool encrypt(const Nonce& nonce, std::string_view aad, char* bytes, std::size_t size,
                              char* tag) const;
-  // Decrypts `bytes`. Returns false if the key, nonce, ciphertext, tag or `bound` differ from those of
-  // seal(); `bytes` are then undefined.
+  // Decrypts `bytes`. Returns false if the key, nonce, ciphertext, tag or `aad` differ from those of
+  // encrypt(); `bytes` are then undefined.
   [[nodiscard]] bool decrypt(const Nonce& nonce, std::string_view aad, char* bytes, std::size_t size,
                              const char* tag) const;
 

@@ -30,8 +30,8 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   PageFile(const PageFile&) = delete;
   PageFile& operator=(const PageFile&) = delete;
 
-  // Largest supported page size. Each PageRun occupies whole pages, so larger pages would waste most of the
-  // memory.
+  // Largest supported page size. Each PageExtent occupies whole pages, so larger pages would waste most of
+  // the memory.
   static constexpr std::size_t kPageMaxBytes = std::size_t{64} << 10U;
   static constexpr std::size_t kRunMaxBytes = std::size_t{16} << 20U;
 

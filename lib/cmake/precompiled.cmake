@@ -3,7 +3,7 @@ option(MERIDIAN_PRECOMPILE "Precompile common headers (the default in unity buil
 set(common_headers <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <cstring> <deque> <filesystem> <fstream> <functional> <map>
   <memory> <optional> <set> <span> <sstream> <string> <string_view> <thread> <unordered_map> <utility> <vector>)
 foreach(header config/edge_config config/fleet_config lib/base/digest lib/base/hash lib/http/client lib/http/server lib/net/event_loop
-    lib/stats/metrics lib/stats/registry lib/wire/event lib/wire/json_fields lib/wire/purge lib/wire/report)
+    lib/stats/metrics lib/stats/registry lib/wire/event lib/wire/json_object_reader lib/wire/purge lib/wire/report)
   list(APPEND common_headers ${PROJECT_SOURCE_DIR}/${header}.h)
 endforeach()
 

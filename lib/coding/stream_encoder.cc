@@ -7,7 +7,7 @@
 #include <array>
 
 #include "lib/base/check.h"
-#include "lib/coding/brotli_memory.h"
+#include "lib/coding/brotli_allocator.h"
 
 namespace meridian::coding {
 namespace {

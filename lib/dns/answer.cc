@@ -67,7 +67,7 @@ void write_edns(const Query& query, const Reply& reply, std::size_t options, Out
   }
 }
 
-// Writes the records with the addresses rotated by `turn`, which should differ between messages.
+// Writes the records with the addresses rotated by `rotation`, which should differ between messages.
 void write_rotated(const Answer& answer, std::size_t rotation, Output& to) {
   const std::string_view records = answer.records;
   const std::size_t size = records.size() / answer.answers;

@@ -28,7 +28,7 @@ struct Answer {
 };
 
 // Builds the answer for one query name, with name compression. A wildcard's answer can be reused for every
-// matching name: its owner still points to the query name after the Reply::moved adjustment.
+// matching name: its owner still points to the query name after the Reply::pointer_shift adjustment.
 class AnswerBuilder {
  public:
   explicit AnswerBuilder(const Name& question);
@@ -64,7 +64,7 @@ struct Reply {
   std::string_view server_cookie{};  // empty if no cookie is sent
 };
 
-// Writes the response and returns its size. If the records exceed `room` (at least kLeastUdpBytes), omits
+// Writes the response and returns its size. If the records exceed `capacity` (at least kMinUdpBytes), omits
 // them and sets the TC flag so that the client retries over TCP.
 std::size_t write_reply(const Query& query, const Reply& reply, std::size_t capacity, char* to);
 // Returns true if the message has the TC (truncated) flag set.

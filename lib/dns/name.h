@@ -49,7 +49,7 @@ inline std::string_view parent_of(std::string_view name) {
 std::size_t end_of_name(std::string_view message, std::size_t at);
 
 // Copies an uncompressed name to `to` in lowercase and returns its size, or 0 if it is malformed. `to` must
-// hold kMostNameBytes.
+// hold kMaxNameBytes.
 std::size_t copy_name(std::string_view message, std::size_t at, char* to);
 
 }  // namespace meridian::dns

@@ -13,7 +13,7 @@
 namespace meridian::geo {
 
 bool is_gzip(std::string_view bytes);
-// Decompresses all members of a gzip file (RFC 1952). Fails if the result exceeds `most_bytes` or the
+// Decompresses all members of a gzip file (RFC 1952). Fails if the result exceeds `max_bytes` or the
 // compression ratio is implausibly high.
 [[nodiscard]] Result<MemoryFile> gunzip(std::string_view bytes, const std::string& name,
                                         std::uint64_t max_bytes);

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "lib/geo/country.h"
-#include "lib/geo/layer.h"
+#include "lib/geo/location_table.h"
 
 namespace meridian::geo {
 

@@ -9,7 +9,7 @@
 
 #include "lib/base/result.h"
 #include "lib/geo/coverage.h"
-#include "lib/geo/layer.h"
+#include "lib/geo/location_table.h"
 
 namespace meridian::geo {
 
@@ -24,7 +24,7 @@ struct Database {
 };
 
 // Reads an MMDB file or a geofeed, optionally gzipped or in a tar archive. The format is detected from the
-// content. `most_bytes` applies before and after decompression.
+// content. `max_bytes` applies before and after decompression.
 [[nodiscard]] Result<Database> read_database(const std::string& path, std::uint64_t max_bytes);
 // Like read_database(), but parses bytes in memory. `name` identifies them in messages.
 [[nodiscard]] Result<Database> parse_database(std::string_view bytes, const std::string& name = "the text");

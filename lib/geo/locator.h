@@ -4,8 +4,8 @@
 #include <memory>
 #include <vector>
 
-#include "lib/geo/layer.h"
-#include "lib/geo/place.h"
+#include "lib/geo/location.h"
+#include "lib/geo/location_table.h"
 #include "lib/net/address.h"
 
 namespace meridian::geo {

@@ -12,7 +12,7 @@ namespace meridian::geo {
 class MemoryFile {
  public:
   [[nodiscard]] static Result<MemoryFile> create();
-  // Copies a file into memory. Fails if it is larger than `most_bytes` or changes during the copy.
+  // Copies a file into memory. Fails if it is larger than `max_bytes` or changes during the copy.
   [[nodiscard]] static Result<MemoryFile> copy_of(const std::string& path, std::uint64_t max_bytes);
   ~MemoryFile();
   MemoryFile(MemoryFile&& other) noexcept;

@@ -118,7 +118,7 @@ class Record {
   bool is_broken_ = false;
 };
 
-// Traverses the MMDB binary search tree in ascending address order and fills a Layer.
+// Traverses the MMDB binary search tree in ascending address order and fills a LocationTable.
 class Tree {
  public:
   Tree(const MMDB_s& file, LocationTable& to)

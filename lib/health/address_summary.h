@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/health/mind.h"
+#include "lib/health/probe_state.h"
 #include "lib/wire/verdict.h"
 
 // Pure functions that aggregate one observer's per-address probe results into an observation of a region.

@@ -42,7 +42,7 @@ std::vector<std::string> ObserverAssignment::observers_of(std::string_view regio
 
 std::vector<std::string> ObserverAssignment::regions_observed_by(std::string_view member) const {
   std::vector<std::string> seen;
-  // Only the first kMost members of a region are ever chosen.
+  // Only the first kMaxPerRegion members of a region are ever chosen.
   const bool may_observe = std::any_of(regions_.begin(), regions_.end(), [member](const auto& region) {
     const std::vector<std::string>& names = region.second;
     const auto end = names.begin() + static_cast<std::ptrdiff_t>(std::min(names.size(), kMaxPerRegion));

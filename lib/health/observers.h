@@ -16,8 +16,8 @@ struct ObserverCandidate {
   bool operator==(const ObserverCandidate&) const = default;
 };
 
-// Assigns observers to regions from one group of nodes: at most kMost per region, from as many other regions
-// as possible, so that probe traffic does not grow with the fleet. The choice is hash-based, so it is
+// Assigns observers to regions from one group of nodes: at most kMaxPerRegion per region, from as many other
+// regions as possible, so that probe traffic does not grow with the fleet. The choice is hash-based, so it is
 // deterministic and changes little when the group changes. The same few members of each region do all its
 // observing, so an observer probes several regions and can distinguish a region's outage from its own. The
 // edges form one group; neighbouring control nodes and name servers form another.

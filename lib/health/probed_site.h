@@ -12,7 +12,7 @@ struct ProbedSite {
   std::string host;                   // sent as Host and SNI
   std::string path = "/";             // may include a query
   std::vector<std::string> regions;   // regions that may serve the site; empty means all
-  std::vector<std::uint64_t> tokens;  // config::site_token() of each of its hosts
+  std::vector<std::uint64_t> tokens;  // config::site_host_hash() of each of its hosts
 };
 
 }  // namespace meridian::health

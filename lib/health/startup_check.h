@@ -5,7 +5,7 @@
 #include <span>
 #include <string>
 
-#include "lib/health/mind.h"
+#include "lib/health/probe_state.h"
 #include "lib/wire/verdict.h"
 
 namespace meridian::health {

@@ -5,7 +5,7 @@
 
 #include "lib/base/check.h"
 #include "lib/http/authority.h"
-#include "lib/net/lifeline.h"
+#include "lib/net/destruction_guard.h"
 #include "lib/wire/report.h"
 
 namespace meridian::http {

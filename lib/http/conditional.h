@@ -11,8 +11,8 @@
 // output string or to join a multi-line list field.
 namespace meridian::http {
 
-// The header fields that evaluate() reads. Test request.fields.present().intersects(...) first to skip the
-// call.
+// The header fields that evaluate_preconditions() reads. Test request.fields.present_ids().intersects(...)
+// first to skip the call.
 inline constexpr FieldSet kConditionalFields = {FieldId::kIfMatch, FieldId::kIfNoneMatch,
                                                 FieldId::kIfModifiedSince, FieldId::kIfUnmodifiedSince};
 

@@ -40,7 +40,7 @@ namespace meridian::http {
 // use it until then.
 class FieldWriter {
  public:
-  // `room` is an estimate of the bytes to be added. The string grows if they exceed it.
+  // `estimated_bytes` is an estimate of the bytes to be added. The string grows if they exceed it.
   FieldWriter(std::string& block, std::size_t estimated_bytes) : block_(block), at_(block.size()) {
     block_.resize(at_ + estimated_bytes);
   }
@@ -48,15 +48,15 @@ class FieldWriter {
   FieldWriter(const FieldWriter&) = delete;
   FieldWriter& operator=(const FieldWriter&) = delete;
 
-  // Inlined, like begin() and text(): a request writes about twenty lines, and a call costs as much as the
-  // copy.
+  // Inlined, like begin_field() and append_value(): a request writes about twenty lines, and a call costs as
+  // much as the copy.
   [[gnu::always_inline]] void write_field(std::string_view name, std::string_view value) {
     char* to = copy_text(reserve_bytes(name.size() + value.size() + 4), name);
     *to++ = ':', *to++ = ' ';
     to = copy_text(to, value);
     *to++ = '\r', *to = '\n';
   }
-  // Starts a header line whose value is written in pieces with text() and finished with end().
+  // Starts a header line whose value is written in pieces with append_value() and finished with end_field().
   [[gnu::always_inline]] void begin_field(FieldId id) {
     const std::string_view name = field_name(id);
     char* to = copy_text(reserve_bytes(name.size() + 2), name);

@@ -56,7 +56,7 @@ void H1Connection::drain() {
   schedule_run();  // deferred, because the host may be iterating over its connections
 }
 
-// Schedules run(), unless it is already running.
+// Schedules run_state_machine(), unless it is already running.
 void H1Connection::schedule_run() {
   if (!running_) soon_.schedule();
 }

@@ -10,10 +10,10 @@
 #include "lib/http/http1.h"
 #include "lib/http/input_buffer.h"
 #include "lib/http/output_queue.h"
-#include "lib/http/pace.h"
-#include "lib/http/request_body.h"
+#include "lib/http/request_body_decoder.h"
 #include "lib/http/response_writer.h"
 #include "lib/http/server.h"
+#include "lib/http/transfer_rate_meter.h"
 #include "lib/net/send_batch.h"
 
 namespace meridian::http {
@@ -21,9 +21,10 @@ namespace meridian::http {
 // The server side of an HTTP/1.1 connection (RFC 9112). It also serves as the Exchange, reused for every
 // request. Owned by its ConnectionHost and used on one event loop.
 //
-// All progress happens in run(), which is entered only from the loop: on stream readiness, a deadline, or
-// `soon_`. Calls from a handler only change state and leave the rest to run(), so handlers are never
-// re-entered. The host may destroy the connection in any callback, so callers check a Guard afterwards.
+// All progress happens in run_state_machine(), which is entered only from the loop: on stream readiness, a
+// deadline, or `soon_`. Calls from a handler only change state and leave the rest to run_state_machine(), so
+// handlers are never re-entered. The host may destroy the connection in any callback, so callers check a
+// DestructionGuard afterwards.
 class H1Connection final : public ServerConnection,
                            public Exchange,
                            private StreamHandler,
@@ -124,8 +125,8 @@ class H1Connection final : public ServerConnection,
   void on_sent(const IoResult& result) override;
   void on_timer();
 
-  // The connection's state machine. Functions that return a Step or bool may invoke callbacks: after kGone or
-  // false, the connection may be destroyed and must not be accessed.
+  // The connection's state machine. Functions that return a StepResult or bool may invoke callbacks: after
+  // kGone or false, the connection may be destroyed and must not be accessed.
   void run_state_machine();
   StepResult run_one_step();
   bool flush_and_update_events();
@@ -191,7 +192,7 @@ class H1Connection final : public ServerConnection,
   std::int64_t ack_sample_ms_ = 0;     // when to sample `unconfirmed_bytes_`
   std::int64_t stall_ms_ = 0;          // when on_stalled() is due
   std::int64_t last_progress_ms_ = 0;  // when the client last accepted data, while more is queued
-  // Last sample of the bytes not yet acknowledged; see takes_what_was_written().
+  // Last sample of the bytes not yet acknowledged; see is_client_acknowledging().
   std::size_t unconfirmed_bytes_ = 0;
 
   Phase phase_ = Phase::kHead;

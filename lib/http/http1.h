@@ -41,7 +41,7 @@ struct Framing {
 // Transfer-Encoding, a repeated or malformed Content-Length, a Transfer-Encoding that is malformed or does
 // not end in chunked, or Transfer-Encoding in HTTP/1.0.
 ParseResult request_framing(const RequestHead& head, Framing& framing);
-// Determines the response's body framing. `to_head` is true if the request was HEAD. 1xx, 204 and 304
+// Determines the response's body framing. `is_head_request` is true if the request was HEAD. 1xx, 204 and 304
 // responses have no body.
 ParseResult response_framing(const ResponseHead& head, bool is_head_request, Framing& framing);
 

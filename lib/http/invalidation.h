@@ -14,7 +14,7 @@ bool invalidates_cache(Method method, int status);
 
 // Returns the distinct cache keys to invalidate: the target's, and those of Location, Content-Location and a
 // WebDAV Destination if they have the same scheme, host and port. Each key stands for all its variants and
-// spellings. Empty if invalidates() is false.
+// spellings. Empty if invalidates_cache() is false.
 std::vector<std::string> invalidated_keys(const RequestHead& request, const ResponseHead& response,
                                           const UriPolicy& policy);
 

@@ -12,8 +12,8 @@
 namespace meridian::http {
 
 // Writes to `block` the stored headers as updated by a 304, or by a 200 to HEAD. Each header in the update
-// replaces all stored lines of that name, except those for which kept_on_update() is true. Omits the update's
-// hop-by-hop headers and the names in `strip` (from its no-cache="x" and private="x").
+// replaces all stored lines of that name, except those for which is_preserved_on_update() is true. Omits the
+// update's hop-by-hop headers and the names in `strip` (from its no-cache="x" and private="x").
 void merge_fields(const FieldList& stored, const FieldList& update, std::span<const std::string> strip,
                   std::string& block);
 

@@ -34,7 +34,7 @@ class OutputQueue {
   // Returns true if the queue holds only a short copied part, optionally followed by one referenced buffer
   // that would not be sent with sendfile().
   bool fits_batched_send(std::size_t min_file_bytes) const;
-  // Support for batched sends of a short queue: front() returns the bytes to send, and note_sent() applies
+  // Support for batched sends of a short queue: front() returns the bytes to send, and record_sent() applies
   // the result and returns what flush() would.
   BatchedSend::Message front() const;
   IoResult::Kind record_sent(const IoResult& result);
@@ -47,7 +47,7 @@ class OutputQueue {
   void drop_tail(std::size_t bytes);
 
   static constexpr std::size_t kCopyBytes = 8192;        // buffers up to this size are copied
-  static constexpr std::size_t kShortTextBytes = 16384;  // see is_short()
+  static constexpr std::size_t kShortTextBytes = 16384;  // see fits_batched_send()
   static constexpr std::size_t kShortSliceBytes = 65536;
 
  private:

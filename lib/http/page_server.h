@@ -9,7 +9,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "lib/http/metrics_pages.h"
+#include "lib/http/metrics_renderer.h"
 #include "lib/http/server.h"
 #include "lib/net/event_loop.h"
 #include "lib/net/listener.h"
@@ -68,7 +68,7 @@ class PageServer final : ConnectionHost {
   // Keyed by sequence number, so oldest first.
   std::map<std::uint64_t, std::shared_ptr<ActiveRequest>> calls_;
   std::unordered_map<ServerConnection*, std::unique_ptr<ServerConnection>> connections_;
-  std::optional<Listener> listener_;  // empty after hand_over()
+  std::optional<Listener> listener_;  // empty after stop_and_drain()
 };
 
 }  // namespace meridian::http

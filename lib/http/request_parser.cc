@@ -1,10 +1,10 @@
 #include <cstring>
 
 #include "lib/http/chars.h"
+#include "lib/http/fast_equals.h"
 #include "lib/http/field_parser.h"
 #include "lib/http/http1.h"
 #include "lib/http/request_target.h"
-#include "lib/http/same_text.h"
 
 namespace meridian::http {
 namespace {

@@ -64,8 +64,8 @@ class ExchangeHandler {
   virtual void on_request_body(std::string_view bytes, bool last, const FieldList& trailers) = 0;
   // Called when the queued data falls below the low-water mark, so that more may be sent.
   virtual void on_drained() = 0;
-  // The client has read none of the queued data for `still_ms`. Called after a second, and again each time
-  // the duration has doubled. See Exchange::take_back().
+  // The client has read none of the queued data for `stalled_ms`. Called after a second, and again each time
+  // the duration has doubled. See Exchange::withdraw_body_bytes().
   virtual void on_stalled(std::int64_t stalled_ms) { static_cast<void>(stalled_ms); }
   // Called when the exchange ends; the handler must not use it afterwards. `completed` is true if the whole
   // response was passed to the kernel, or is queued to be sent with the response to a pipelined request.

@@ -6,8 +6,8 @@
 
 #include "lib/http/authority.h"
 #include "lib/http/chars.h"
+#include "lib/http/fast_equals.h"
 #include "lib/http/pattern.h"
-#include "lib/http/same_text.h"
 
 namespace meridian::http {
 namespace {

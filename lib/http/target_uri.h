@@ -80,7 +80,7 @@ bool escapes_root(std::string_view target);
 bool extract_host(std::string_view authority, std::string& host);
 
 // An http(s) URI reference, such as a Location or Content-Location value, resolved against a request's target
-// (RFC 3986 section 5.2). resolve() returns false if the reference is malformed or not http(s).
+// (RFC 3986 section 5.2). resolve_reference() returns false if the reference is malformed or not http(s).
 struct ResolvedUri {
   std::string scheme;
   std::string authority;

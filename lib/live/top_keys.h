@@ -24,7 +24,7 @@ class TopKeys {
   // Longer keys are truncated, so keys with the same prefix count as one.
   static constexpr std::size_t kMaxKeyBytes = 200;
 
-  // `most` is the number of counters. `seed` prevents attackers from choosing keys whose hashes collide.
+  // `max_keys` is the number of counters. `seed` prevents attackers from choosing keys whose hashes collide.
   TopKeys(std::size_t max_keys, std::uint64_t seed);
 
   void add(std::string_view key, std::uint64_t count = 1);

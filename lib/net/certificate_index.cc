@@ -14,7 +14,7 @@
 namespace meridian {
 namespace {
 
-// Stops reading once the text exceeds kMostPemBytes, so that the parser rejects it as too long.
+// Stops reading once the text exceeds kMaxPemBytes, so that the parser rejects it as too long.
 Result<std::string> read_pem_file(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   std::string text;

@@ -5,7 +5,7 @@
 
 #include "lib/net/certificate_index.h"
 #include "lib/net/event_loop.h"
-#include "lib/net/ticket_keys.h"
+#include "lib/net/session_ticket_keys.h"
 #include "lib/net/tls.h"
 
 namespace meridian {

@@ -48,8 +48,8 @@ class CertificateStore {
 
   // Hook for on-demand certificates. Called on a worker thread, without a lock, for a host that matches a
   // site (including wildcards and "*") but has no certificate. Must not block. Returning false rejects the
-  // handshake immediately. After true, handshakes for the host wait for put(), give_up() or kMostWaitMs, and
-  // further handshakes join the wait without another call.
+  // handshake immediately. After true, handshakes for the host wait for put_certificate(),
+  // release_waiting_handshakes() or kMaxWaitMs, and further handshakes join the wait without another call.
   using OnDemandHook = std::function<bool(const std::string& host)>;
   void set_on_demand_hook(OnDemandHook demand);
   // Resumes the handshakes that wait for this host, without a certificate.

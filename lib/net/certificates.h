@@ -9,7 +9,7 @@
 
 // The functions of a small CA (RFC 5280). Keys, requests and certificates are PEM text, so that OpenSSL stays
 // inside lib/net. Thread-safe, and pure except for random numbers. Keys use P-256, and signatures are ECDSA
-// with SHA-256. Input longer than kMostPemBytes is rejected. Errors never contain key material.
+// with SHA-256. Input longer than kMaxPemBytes is rejected. Errors never contain key material.
 namespace meridian {
 
 inline constexpr std::size_t kMaxPemBytes = 64 * 1024;
@@ -45,7 +45,7 @@ struct CertificateInfo {
 };
 // Parses the first certificate of a PEM text.
 [[nodiscard]] Result<CertificateInfo> read_certificate(std::string_view pem);
-// Splits a chain into its certificates, each as a PEM text; at most kMostCertificatesInChain.
+// Splits a chain into its certificates, each as a PEM text; at most kMaxCertificatesInChain.
 [[nodiscard]] Result<std::vector<std::string>> split_certificates(std::string_view pem);
 
 // A CA's private key and certificate. Anyone who has `key` can sign as this CA.
@@ -77,7 +77,7 @@ struct CertificateProfile {
                                                    const CertificateProfile& purpose);
 
 // Verifies that `certificate` is valid at `at_ms` and chains to one of the CAs in `authorities` (concatenated
-// PEM), directly or through the intermediates in `between`.
+// PEM), directly or through the intermediates in `intermediates`.
 [[nodiscard]] Result<void> verify_certificate(std::string_view certificate, std::string_view intermediates,
                                               std::string_view authorities, std::int64_t at_ms);
 

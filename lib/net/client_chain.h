@@ -22,7 +22,7 @@ std::int64_t verified_until_ms(SSL_SESSION* session);
 // Returns the intermediate certificates of the last verified chain.
 std::vector<X509Ptr> verified_issuers(SSL_SESSION* session);
 
-// OpenSSL verification callback. Always lets the handshake continue; ShownCertificate reports the result
+// OpenSSL verification callback. Always lets the handshake continue; PresentedCertificate reports the result
 // afterwards.
 int client_verify_callback(X509_STORE_CTX* context, void*);
 // OpenSSL ticket callback. If the handshake requests a client certificate, resumes only sessions whose

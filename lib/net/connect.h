@@ -56,8 +56,8 @@ Network& system_network();
 //
 // The last good answer is kept beyond its TTL, so that origins stay reachable while DNS is down (RFC 8767).
 // If a new query fails or takes longer than kStaleAfterMs, the stale addresses are returned, for up to
-// kMostStaleMs. After a negative answer they are returned for kMostGoneMs, because many such answers are
-// transient.
+// kMaxStaleMs. After a negative answer they are returned for kMaxStaleAfterNegativeMs, because many such
+// answers are transient.
 class Resolver {
  public:
   // The outcome of a DNS query.

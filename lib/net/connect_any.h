@@ -32,7 +32,7 @@ class UnresponsiveAddresses {
 };
 
 // connect_any() connects to the first of a server's addresses that accepts. The next address is tried in
-// parallel after kNextAfterMs (RFC 8305 section 5), so an unresponsive address does not delay the others.
+// parallel after kAttemptDelayMs (RFC 8305 section 5), so an unresponsive address does not delay the others.
 // `options.timeout_ms` covers all attempts. On failure it reports the last address's error, unless that
 // address could not be tried at all.
 inline constexpr std::int64_t kAttemptDelayMs = 250;

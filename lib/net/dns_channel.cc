@@ -102,7 +102,7 @@ int code_of(DnsType type) {
 
 }  // namespace
 
-// A pending query. The channel owns it from ask() until c-ares calls back, which happens exactly once per
+// A pending query. The channel owns it from query() until c-ares calls back, which happens exactly once per
 // query.
 struct DnsChannel::Question {
   DnsChannel& channel;

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "lib/net/address.h"
+#include "lib/net/destruction_guard.h"
 #include "lib/net/event_loop.h"
-#include "lib/net/lifeline.h"
 #include "lib/net/service_records.h"
 
 struct ares_channeldata;
@@ -56,7 +56,7 @@ class DnsChannel {
   DnsChannel& operator=(const DnsChannel&) = delete;
 
   using Done = std::function<void(DnsAnswer)>;
-  // Starts a query. `done` is called once, never from inside ask(), and may destroy the channel.
+  // Starts a query. `done` is called once, never from inside query(), and may destroy the channel.
   void query(const std::string& name, DnsType type, Done done);
   bool idle() const { return questions_.empty() && answered_.empty(); }
   // Returns true if the first server timed out and a later server answered.

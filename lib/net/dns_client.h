@@ -26,9 +26,9 @@ class DnsClient {
   static constexpr std::int64_t kAvoidMs = 30'000;
   DnsClient(EventLoop& loop, Options options);
 
-  // Expands `name` with the search list; see ResolvConf::full_names().
+  // Expands `name` with the search list; see ResolvConf::expand_search_list().
   std::vector<std::string> expand_search_list(const std::string& name);
-  // Starts a query for the fully qualified `name`; see DnsChannel::ask().
+  // Starts a query for the fully qualified `name`; see DnsChannel::query().
   void query(const std::string& name, DnsType type, DnsChannel::Done done);
 
  private:

@@ -63,8 +63,8 @@ class DeferredCall : private DeferredCallLink {
 // raw events. Only post() and stop() may be called from other threads. Everything attached to a loop
 // (watches, timers, streams) must be destroyed before it.
 //
-// Each iteration waits, then runs: ready descriptors, due timers, Soon callbacks, batched sends,
-// at_end_of_turn() callbacks.
+// Each iteration waits, then runs: ready descriptors, due timers, DeferredCall callbacks, batched sends,
+// at_end_of_iteration() callbacks.
 class EventLoop {
  public:
   // Creates a loop. Also ignores SIGPIPE unless the program handles it, so that a write to a closed socket
@@ -77,7 +77,7 @@ class EventLoop {
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
 
-  // Runs until stop(), and may be called again afterwards. If stop() was called before run(), runs one
+  // Runs until stop(), and may be called again afterwards. If stop() was called before flush(), runs one
   // iteration.
   void run();
   // Runs one iteration without blocking, for tests that step the loop manually. Timers follow the injected
@@ -88,7 +88,7 @@ class EventLoop {
   // Returns true if callbacks or sends are queued for the next iteration. Timers and I/O readiness are not
   // considered.
   bool has_work() const EXCLUDES(posted_mutex_);
-  // Makes run() return. Thread-safe.
+  // Makes flush() return. Thread-safe.
   void stop();
   // Queues `work` to run on the loop's thread, in FIFO order. Thread-safe. Consecutive posts wake the loop
   // only once.
@@ -113,7 +113,7 @@ class EventLoop {
   // Returns nullptr if send batching is disabled.
   SendBatch* send_batch() const { return send_batch_.get(); }
   // Bodies of at least this size are sent with sendfile(); smaller bodies are copied. See
-  // measure_least_file_bytes().
+  // measure_sendfile_threshold().
   static constexpr std::size_t kMinFileBytes = 16 * 1024;
   void set_min_sendfile_bytes(std::size_t bytes) { min_sendfile_bytes_ = bytes; }
   std::size_t min_sendfile_bytes() const { return min_sendfile_bytes_; }
@@ -123,9 +123,9 @@ class EventLoop {
   void ensure_time_is_fresh() {
     if (!time_is_fresh_) update_cached_time();
   }
-  // Runs the scheduled Soon callbacks now, so that an I/O handler that produces many large responses can send
-  // them while they are still in the CPU cache. Only on_fd() may call this, and the callbacks must not
-  // destroy the handler's owner.
+  // Runs the scheduled DeferredCall callbacks now, so that an I/O handler that produces many large responses
+  // can send them while they are still in the CPU cache. Only on_fd_ready() may call this, and the callbacks
+  // must not destroy the handler's owner.
   void run_deferred_calls();
   // Size of the scratch buffer, which any code on this loop may use within one call, never across calls.
   static constexpr std::size_t kScratchBytes = 16384;

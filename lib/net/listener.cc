@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "lib/net/lifeline.h"
+#include "lib/net/destruction_guard.h"
 #include "lib/net/tcp_stream.h"
 #include "lib/net/tls_stream.h"
 

@@ -60,7 +60,7 @@ class Listener {
  public:
   using OnStream = std::function<void(std::unique_ptr<Stream>)>;
   // `tls` may be nullptr; it is consulted on each accept, so reloaded certificates take effect at once.
-  // `keeper` must outlive the listener; if it is nullptr, clients may use all descriptors.
+  // `reserve` must outlive the listener; if it is nullptr, clients may use all descriptors.
   Listener(EventLoop& loop, const ListenSocket& socket, std::shared_ptr<TlsServerContext> tls,
            OnStream on_stream, DescriptorReserve* reserve = nullptr);
   // Receives each accepted, non-blocking descriptor. Returns false if no stream could be created, in which

@@ -4,7 +4,7 @@
 #include <cerrno>
 #include <string>
 
-#include "lib/net/lifeline.h"
+#include "lib/net/destruction_guard.h"
 
 namespace meridian {
 namespace {

@@ -6,7 +6,7 @@
 #include "lib/net/connect.h"
 #include "lib/net/dns_client.h"
 #include "lib/net/hosts_file.h"
-#include "lib/net/service_resolver.h"
+#include "lib/net/srv_resolver.h"
 
 namespace meridian {
 namespace {

@@ -54,7 +54,7 @@ class ServerCertificate {
   Mutex mutex_;
   std::string chain_pem_ GUARDED_BY(mutex_);
   std::string key_pem_ GUARDED_BY(mutex_);
-  // `decoded_` and `trouble_` are written before `state_` leaves kUnused, and are immutable afterwards.
+  // `decoded_` and `error_message_` are written before `state_` leaves kUnused, and are immutable afterwards.
   std::unique_ptr<Decoded> decoded_;
   std::string error_message_;
   std::atomic<State> state_{State::kUnused};

@@ -7,8 +7,8 @@
 
 #include "lib/net/client_chain.h"
 #include "lib/net/openssl.h"
+#include "lib/net/session_ticket_keys.h"
 #include "lib/net/sni_handshake.h"
-#include "lib/net/ticket_keys.h"
 #include "lib/net/tls_callbacks.h"
 #include "lib/net/tls_stream.h"
 

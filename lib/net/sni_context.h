@@ -11,7 +11,7 @@
 #include "lib/base/result.h"
 #include "lib/net/certificate_index.h"
 #include "lib/net/certificate_store.h"
-#include "lib/net/client_authority.h"
+#include "lib/net/client_ca_store.h"
 #include "lib/net/event_loop.h"
 #include "lib/net/stream.h"
 #include "lib/net/tls.h"
@@ -49,7 +49,7 @@ class SniContext : public std::enable_shared_from_this<SniContext> {
   // Logs that a certificate is invalid. May be called from any thread.
   using Say = std::function<void(const std::string&)>;
 
-  // Creates the context. Call use() before accepting the first connection.
+  // Creates the context. Call set_settings() before accepting the first connection.
   [[nodiscard]] static Result<std::shared_ptr<SniContext>> create(const Options& options,
                                                                   std::shared_ptr<CertificateStore> store,
                                                                   Say say);

@@ -14,7 +14,7 @@
 namespace meridian {
 
 IoResult Stream::write_file(const iovec*, int, const FileLocation&, std::size_t) {
-  CHECK(false);  // unreachable: least_file_bytes() reports that this is unsupported
+  CHECK(false);  // unreachable: min_sendfile_bytes() reports that this is unsupported
   return {};
 }
 

@@ -26,7 +26,7 @@ struct TlsServerOptions {
   // is requested.
   std::string client_ca_file = {};
   // The certificate and key as PEM text instead of files. With neither, connections are closed until
-  // replace() supplies a certificate.
+  // replace_options() supplies a certificate.
   std::string certificate_pem = {};
   std::string key_pem = {};
   std::string client_ca_pem = {};

@@ -8,7 +8,7 @@
 namespace meridian {
 
 // Selects the ALPN protocol in the server's order of preference. `names` points to the std::vector<unsigned
-// char> from alpn_wire_form(). Aborts the handshake if no protocol matches (RFC 7301 section 3.2), which
+// char> from encode_alpn_list(). Aborts the handshake if no protocol matches (RFC 7301 section 3.2), which
 // prevents cross-protocol attacks.
 int choose_alpn(SSL* ssl, const unsigned char** chosen, unsigned char* chosen_size,
                 const unsigned char* offered, unsigned int offered_size, void* names);

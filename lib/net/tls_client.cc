@@ -194,7 +194,7 @@ class ClientContext final : public TlsClientContext {
     auto* self = static_cast<ClientContext*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
     const auto* name = static_cast<const std::string*>(SSL_get_ex_data(ssl, name_index()));
     if (name == nullptr || SSL_SESSION_is_resumable(session) != 1) return 0;
-    // Do not cache sessions from connections that were created before the last replace().
+    // Do not cache sessions from connections that were created before the last replace_options().
     if (SSL_get_SSL_CTX(ssl) != self->current()->context.get()) return 0;
     self->sessions_.put(*name, SslSessionPtr(session));
     return 1;

@@ -7,7 +7,7 @@
 #include "lib/base/digest.h"
 #include "lib/base/mutex.h"
 #include "lib/net/openssl.h"
-#include "lib/net/ticket_keys.h"
+#include "lib/net/session_ticket_keys.h"
 #include "lib/net/tls.h"
 #include "lib/net/tls_callbacks.h"
 #include "lib/net/x509.h"

@@ -9,9 +9,9 @@
 #include <cstring>
 
 #include "lib/base/check.h"
-#include "lib/net/record_source.h"
 #include "lib/net/sni_handshake.h"
 #include "lib/net/tls.h"
+#include "lib/net/tls_record_splitter.h"
 #include "lib/net/x509.h"
 
 namespace meridian {

@@ -3,8 +3,8 @@
 #include <memory>
 #include <string>
 
+#include "lib/net/destruction_guard.h"
 #include "lib/net/event_loop.h"
-#include "lib/net/lifeline.h"
 #include "lib/net/openssl.h"
 #include "lib/net/tcp_stream.h"
 #include "lib/net/tls.h"
@@ -75,8 +75,8 @@ class TlsStream final : public Stream, private FdHandler {
   StreamHandler* handler_ = nullptr;
   DestructionGuard lifeline_;
   Phase phase_ = Phase::kHandshake;
-  // Whether the handshake is suspended waiting for a certificate. kDeaf means that the client sent more data
-  // meanwhile, so the socket stays readable and is no longer polled.
+  // Whether the handshake is suspended waiting for a certificate. kNotPolling means that the client sent more
+  // data meanwhile, so the socket stays readable and is no longer polled.
   enum class Waiting : std::uint8_t { kNo, kYes, kNotPolling } waiting_ = Waiting::kNo;
   bool want_read_ = false;
   bool want_write_ = false;

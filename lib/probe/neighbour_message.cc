@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "lib/base/digest.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 #include "lib/wire/names.h"
 #include "lib/wire/text.h"
 

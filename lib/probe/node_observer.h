@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "lib/health/unreached_regions.h"
-#include "lib/probe/neighbours.h"
+#include "lib/probe/neighbour_gossip.h"
 #include "lib/probe/observer_thread.h"
-#include "lib/probe/origin_check.h"
+#include "lib/probe/origin_reachability_check.h"
 
 namespace meridian::probe {
 
@@ -38,7 +38,7 @@ class NodeObserver {
   NodeObserver& operator=(const NodeObserver&) = delete;
 
   // Applies new probe settings (see ObserverThread) and the origins used for connectivity checks (see
-  // OriginCheck).
+  // OriginReachabilityCheck).
   void configure(std::optional<ObserverThread::Settings> settings, std::vector<std::string> origins);
   void set_edges(std::vector<ObservedEdge> edges) { thread_.set_edges(std::move(edges)); }
 

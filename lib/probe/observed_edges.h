@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/wire/followed_edge.h"
+#include "lib/wire/edge_record_view.h"
 
 namespace meridian::probe {
 

@@ -1,7 +1,7 @@
 #include "lib/probe/observer_group.h"
 
 #include "lib/probe/neighbour_message.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::probe {
 

@@ -17,7 +17,8 @@ struct ObserverGroup {
 
   // The caller's IP address as seen by the control node, with the UDP port that the caller registered.
   SocketAddress self;
-  // The shared secret for neighbour messages (see MessageSeal::parse()). Empty if the caller is not admitted.
+  // The shared secret for neighbour messages (see MessageCipher::parse()). Empty if the caller is not
+  // admitted.
   std::string secret;
   std::string refusal;  // why the caller is not admitted
   std::vector<SocketAddress> members;

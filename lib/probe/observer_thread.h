@@ -9,19 +9,19 @@
 #include <vector>
 
 #include "lib/base/mutex.h"
-#include "lib/probe/observer.h"
+#include "lib/probe/region_observer.h"
 
 namespace meridian::probe {
 
-// Runs an Observer on a dedicated thread, so that request load or a slow disk cannot distort probe latencies.
-// The thread starts when the fleet configuration first contains `health`. Create and destroy it on the main
-// thread.
+// Runs an RegionObserver on a dedicated thread, so that request load or a slow disk cannot distort probe
+// latencies. The thread starts when the fleet configuration first contains `health`. Create and destroy it on
+// the main thread.
 class ObserverThread {
  public:
   struct Dependencies {
     std::string program;
     std::string self;
-    std::function<std::uint64_t()> lost_requests;  // see Observer; called on the observer thread
+    std::function<std::uint64_t()> lost_requests;  // see RegionObserver; called on the observer thread
     std::function<void()> changed;  // called on the observer thread when a region's state or faults change
     std::function<void(const std::string&)> say;  // may be called from any thread
     // Receives the results after each probe, on the observer thread. Optional.

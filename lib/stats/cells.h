@@ -37,7 +37,7 @@ struct HistogramTotals {
 template <class Buckets>
 class HistogramCells {
  public:
-  // Records `value`, in the buckets' raw unit as for Sheet::observe().
+  // Records `value`, in the buckets' raw unit as for MetadataPage::observe().
   void observe(std::int64_t value) {
     value = std::max<std::int64_t>(value, 0);
     std::size_t bucket = 0;

@@ -54,8 +54,8 @@ namespace buckets {
 #undef BUCKETS
 }  // namespace buckets
 
-// Metric handles. Each holds the index of the metric's first cell in a Sheet, and has the metric's labels in
-// its type.
+// Metric handles. Each holds the index of the metric's first cell in a ThreadCounters, and has the metric's
+// labels in its type.
 template <class L>
 struct Counter {
   static constexpr std::size_t kCells = L::kCells;

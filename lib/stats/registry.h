@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "lib/stats/metrics.h"
-#include "lib/stats/reading.h"
+#include "lib/stats/metrics_snapshot.h"
 
 namespace meridian::stats {
 
@@ -34,8 +34,9 @@ class Registry {
   };
   [[nodiscard]] virtual std::unique_ptr<SourceHandle> add_source(std::function<void(MetricSink&)> read) = 0;
 
-  // A scrape has three steps: read_sources() runs the source callbacks on their thread; read_threads() adds
-  // the per-thread counters and process metrics, on any thread; and to_text() formats the result.
+  // A scrape has three steps: read_sources() runs the source callbacks on their thread;
+  // read_thread_counters() adds the per-thread counters and process metrics, on any thread; and to_text()
+  // formats the result.
   virtual MetricsSnapshot read_sources() = 0;
   virtual void read_thread_counters(MetricsSnapshot& to) = 0;
   // Performs a complete scrape and returns the formatted text.

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "lib/stats/reading.h"
+#include "lib/stats/metrics_snapshot.h"
 #include "lib/stats/table.h"
 
 namespace meridian::stats {

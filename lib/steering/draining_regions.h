@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/wire/followed_edge.h"
+#include "lib/wire/edge_record_view.h"
 #include "lib/wire/json.h"
 
 namespace meridian::steering {

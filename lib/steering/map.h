@@ -31,14 +31,14 @@ struct RegionConstraint {
 
 // The share of one area's clients that is sent to one region.
 struct SteeringShare {
-  std::uint16_t region = 0;  // index into Map::regions()
-  std::uint16_t parts = 0;   // size of the share, out of Map::kParts
+  std::uint16_t region = 0;  // index into SteeringMap::regions()
+  std::uint16_t parts = 0;   // size of the share, out of SteeringMap::kParts
   bool operator==(const SteeringShare&) const = default;
 };
 
 // The steering map: assigns regions to each combination of site class and area. Each client network hashes to
 // a fixed position within its area, so a map change moves as few clients as possible. Immutable and
-// thread-safe. Built by control::steering::next().
+// thread-safe. Built by control::steering::next_steering_map().
 class SteeringMap {
  public:
   static constexpr unsigned kParts = 100;

@@ -3,7 +3,7 @@
 
 #include "lib/steering/map.h"
 #include "lib/wire/json.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 #include "lib/wire/parameters.h"
 #include "lib/wire/text.h"
 

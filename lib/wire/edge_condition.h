@@ -17,7 +17,8 @@ struct EdgeCondition {
   static constexpr std::size_t kMaxSites = 8;
 
   bool is_draining = false;
-  std::vector<std::uint64_t> failing_sites;  // tokens (config::site_token) of sites with many 5xx responses
+  std::vector<std::uint64_t>
+      failing_sites;  // tokens (config::site_host_hash) of sites with many 5xx responses
   bool operator==(const EdgeCondition&) const = default;
 };
 

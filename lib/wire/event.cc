@@ -5,7 +5,7 @@
 #include <charconv>
 
 #include "lib/base/hash.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::wire {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "lib/base/digest.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::wire {
 namespace {

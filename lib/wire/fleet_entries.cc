@@ -2,7 +2,7 @@
 #include <array>
 
 #include "lib/wire/fleet_config.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 #include "lib/wire/text.h"
 
 // JSON serialization of the fleet configuration's log entries.

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "lib/wire/json.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::wire {
 

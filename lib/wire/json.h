@@ -35,8 +35,8 @@ class Json {
   bool as_bool() const { return flag_; }
   // The content of a string, or the digits of a number as written.
   const std::string& text() const { return text_; }
-  // Returns the value if it is an unsigned integer of at most `most`, without fraction or exponent; otherwise
-  // nullopt.
+  // Returns the value if it is an unsigned integer of at most `max_value`, without fraction or exponent;
+  // otherwise nullopt.
   std::optional<std::uint64_t> number(std::uint64_t max_value = UINT64_MAX) const;
   // Returns the elements of an array, or the member values of an object.
   const std::vector<Json>& items() const { return items_; }

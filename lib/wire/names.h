@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::wire {
 

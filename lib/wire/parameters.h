@@ -11,7 +11,7 @@ namespace meridian::wire {
 bool is_token(std::string_view text);
 
 // Iterates over semicolon-separated "name=value" parameters (RFC 9110 section 5.6.6), whose values are tokens
-// or quoted strings. Strict: stops at malformed input and sets is_broken(). Views point into the input,
+// or quoted strings. Strict: stops at malformed input and sets is_malformed(). Views point into the input,
 // except for quoted values.
 class ParameterReader {
  public:
@@ -43,7 +43,7 @@ class ParameterReader {
 bool append_parameter(std::string_view name, std::string_view value, std::string& to);
 
 // Parses an unsigned decimal without leading zeros. Returns nullopt if it is malformed or greater than
-// `most`.
+// `max_value`.
 std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t max_value = UINT64_MAX);
 
 }  // namespace meridian::wire

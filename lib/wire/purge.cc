@@ -4,7 +4,7 @@
 #include <array>
 
 #include "lib/base/digest.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::wire {
 namespace {

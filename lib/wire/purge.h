@@ -30,7 +30,8 @@ std::string_view name_of(PurgeMode mode);
 struct PurgeTarget {
   PurgeScope scope = PurgeScope::kUrl;
   // The meaning depends on `scope`:
-  //   kUrl: "http(s)://host[:port]/path[?query]", normalized as by http::make_key(). Matches all variants of
+  //   kUrl: "http(s)://host[:port]/path[?query]", normalized as by http::make_cache_key(). Matches all
+  //   variants of
   //     exactly this URL. If a site drops or sorts query parameters, the edge does the same before comparing.
   //   kPrefix: the same form, cut anywhere after the host's "/". Matches every key with this prefix.
   //   kTag: a Surrogate-Key or Cache-Tag value, case-sensitive.
@@ -45,7 +46,7 @@ struct Purge {
   PurgeMode mode = PurgeMode::kHard;
   std::vector<PurgeTarget> targets;
   // The SHA-256 (64 hex digits) of a secret chosen by the purging client. A client that presents the secret
-  // learns whether a response predates the purge (hop.h). Empty disables this.
+  // learns whether a response predates the purge (peer_headers.h). Empty disables this.
   std::string challenge = {};
   bool operator==(const Purge&) const = default;
 };
@@ -90,7 +91,7 @@ inline constexpr std::string_view kPurgeClientField = "Meridian-Client";
 inline constexpr std::size_t kMaxPurgeClientBytes = 64;
 
 // Splits a purge into several, with the targets in the same order, so that each serialises to at most
-// kMostPurgeBytes.
+// kMaxPurgeBytes.
 std::vector<Purge> split_purge(Purge purge);
 
 }  // namespace meridian::wire

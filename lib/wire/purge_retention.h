@@ -17,7 +17,7 @@ struct RetainedPurge {
   std::uint64_t seq = 0;
   std::int64_t time_ms = 0;  // time of the log entry; a soft purge makes objects stale from then on
   std::string payload;       // a Purge as JSON
-  std::vector<std::string> sites = {};  // the sites that the purge is restricted to; see sites_of()
+  std::vector<std::string> sites = {};  // the sites that the purge is restricted to; see purge_target_sites()
   bool operator==(const RetainedPurge&) const = default;
 };
 

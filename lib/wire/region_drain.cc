@@ -1,6 +1,6 @@
 #include "lib/wire/region_drain.h"
 
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 #include "lib/wire/names.h"
 
 namespace meridian::wire {

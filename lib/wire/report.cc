@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "lib/wire/event.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 #include "lib/wire/text.h"
 
 namespace meridian::wire {

@@ -46,8 +46,8 @@ inline constexpr std::size_t kMaxSiteNameBytes = 256;
 
 // Serializes the counts in declaration order, such as "120 90 3 0 1 80 10 0 0 0 0 20 9 1 0 0 0".
 std::string serialize_site_counts(const SiteCounts& counts);
-// Parses the output of counts_text(), ignoring extra numbers from later versions. Returns nullopt if the text
-// is malformed.
+// Parses the output of serialize_site_counts(), ignoring extra numbers from later versions. Returns nullopt
+// if the text is malformed.
 std::optional<SiteCounts> parse_site_counts(std::string_view text);
 
 }  // namespace meridian::wire

@@ -9,7 +9,7 @@ namespace meridian::wire {
 // Returns true if `c` is a UTF-8 continuation byte.
 inline bool is_utf8_continuation(char c) { return (static_cast<unsigned char>(c) & 0xC0U) == 0x80U; }
 
-// Truncates `text` to at most `most` bytes at a character boundary. If the text is not valid UTF-8, its
+// Truncates `text` to at most `max_bytes` bytes at a character boundary. If the text is not valid UTF-8, its
 // non-ASCII bytes become "?", because invalid bytes would expand when written as JSON.
 std::string truncate_utf8(std::string_view text, std::size_t max_bytes);
 

@@ -4,7 +4,7 @@
 #include <array>
 #include <type_traits>
 
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 #include "lib/wire/names.h"
 #include "lib/wire/site_traffic.h"
 #include "lib/wire/text.h"

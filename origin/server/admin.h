@@ -5,14 +5,14 @@
 #include <string>
 #include <unordered_map>
 
-#include "lib/http/metrics_pages.h"
+#include "lib/http/metrics_renderer.h"
 #include "lib/http/server.h"
 #include "lib/net/event_loop.h"
 #include "lib/net/listener.h"
 #include "lib/stats/registry.h"
-#include "origin/server/answer.h"
-#include "origin/server/connections.h"
+#include "origin/server/connection_set.h"
 #include "origin/server/faults.h"
+#include "origin/server/prepared_response.h"
 
 namespace meridian::origin {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "origin/server/oracle.h"
+#include "origin/server/generated_body.h"
 
 namespace meridian::origin {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "lib/base/bytes.h"
 #include "lib/base/result.h"
-#include "origin/server/file_root.h"
+#include "origin/server/document_root.h"
 #include "origin/server/io_pool.h"
 
 namespace meridian::origin {
@@ -37,7 +37,7 @@ class MemoryContent final : public SeekableContent {
   SharedBytes bytes_;
 };
 
-// Deterministic pseudo-random content, generated on demand by oracle_fill().
+// Deterministic pseudo-random content, generated on demand by fill_generated_body().
 class GeneratedContent final : public SeekableContent {
  public:
   GeneratedContent(std::uint64_t key, std::uint64_t size) : key_(key), size_(size) {}

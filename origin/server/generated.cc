@@ -5,7 +5,7 @@
 
 #include "lib/http/http1.h"
 #include "origin/server/echo.h"
-#include "origin/server/oracle.h"
+#include "origin/server/generated_body.h"
 
 namespace meridian::origin {
 namespace {

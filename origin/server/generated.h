@@ -9,7 +9,7 @@
 
 #include "lib/http/message.h"
 #include "lib/net/event_loop.h"
-#include "origin/server/answer.h"
+#include "origin/server/prepared_response.h"
 #include "origin/server/target_path.h"
 
 // Generated resources for tests, benchmarks and demos (docs/origin.md):

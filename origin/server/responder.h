@@ -8,8 +8,8 @@
 #include "lib/http/server.h"
 #include "origin/server/body_pump.h"
 #include "origin/server/generated.h"
-#include "origin/server/services.h"
 #include "origin/server/target_path.h"
+#include "origin/server/worker_context.h"
 
 namespace meridian::origin {
 

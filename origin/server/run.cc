@@ -6,7 +6,7 @@
 #include "lib/base/systemd.h"
 #include "lib/net/signal_watch.h"
 #include "origin/server/options.h"
-#include "origin/server/program.h"
+#include "origin/server/origin_server.h"
 
 namespace meridian::origin {
 namespace {

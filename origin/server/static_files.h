@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "config/origin_server_config.h"
-#include "origin/server/answer.h"
 #include "origin/server/coding.h"
-#include "origin/server/file_root.h"
+#include "origin/server/document_root.h"
 #include "origin/server/io_pool.h"
+#include "origin/server/prepared_response.h"
 #include "origin/server/target_path.h"
 
 namespace meridian::origin {

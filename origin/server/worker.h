@@ -8,9 +8,9 @@
 #include "lib/http/server.h"
 #include "lib/net/event_loop.h"
 #include "lib/net/listener.h"
-#include "origin/server/connections.h"
+#include "origin/server/connection_set.h"
 #include "origin/server/responder.h"
-#include "origin/server/services.h"
+#include "origin/server/worker_context.h"
 
 namespace meridian::origin {
 

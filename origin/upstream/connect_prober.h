@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "origin/upstream/connector.h"
-#include "origin/upstream/group_core.h"
+#include "origin/upstream/worker_group_state.h"
 
 namespace meridian::upstream {
 

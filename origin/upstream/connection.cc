@@ -5,7 +5,7 @@
 #include <cstring>
 
 #include "lib/base/check.h"
-#include "lib/http/mended_head.h"
+#include "lib/http/head_repair.h"
 
 namespace meridian::upstream {
 namespace {

@@ -7,12 +7,12 @@
 
 #include "lib/base/bytes.h"
 #include "lib/http/http1.h"
+#include "lib/net/destruction_guard.h"
 #include "lib/net/event_loop.h"
-#include "lib/net/lifeline.h"
 #include "lib/net/send_batch.h"
 #include "lib/net/stream.h"
-#include "origin/upstream/carrier.h"
-#include "origin/upstream/read_blocks.h"
+#include "origin/upstream/exchange_transport.h"
+#include "origin/upstream/read_buffer_pool.h"
 
 namespace meridian::upstream {
 
@@ -46,7 +46,7 @@ class Connection final : public ExchangeTransport, private StreamHandler, privat
   bool stale() const { return stream_->stale(); }
 
   Stream& stream() { return *stream_; }
-  // Releases the underlying stream to the caller. Call after on_switched().
+  // Releases the underlying stream to the caller. Call after on_protocol_switched().
   std::unique_ptr<Stream> release_stream();
   // Returns the Keep-Alive timeout of the last response, if it had that header.
   std::optional<std::int64_t> keep_alive_ms() const { return keep_alive_ms_; }
@@ -106,7 +106,7 @@ class Connection final : public ExchangeTransport, private StreamHandler, privat
   bool event_stream_ = false;  // the response is an event stream, so no read timeout applies
   std::optional<std::int64_t> keep_alive_ms_;
   ReadBuffer read_buffer_;  // read buffer; released while there is nothing to parse
-  std::size_t begin_ = 0;   // offset of the first unparsed byte; the data ends at `room_`.used
+  std::size_t begin_ = 0;   // offset of the first unparsed byte; the data ends at `read_buffer_`.used
   http::ResponseHead head_;
   http::ChunkDecoder chunks_;
   DestructionGuard life_;

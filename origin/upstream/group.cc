@@ -1,13 +1,13 @@
 #include <utility>
 
 #include "origin/upstream/connect_prober.h"
-#include "origin/upstream/group_core.h"
 #include "origin/upstream/running_fetch.h"
+#include "origin/upstream/worker_group_state.h"
 
 namespace meridian::upstream {
 namespace {
 
-// A worker's handle to an upstream group. Running fetches share ownership of its GroupCore.
+// A worker's handle to an upstream group. Running fetches share ownership of its WorkerGroupState.
 class WorkerGroup final : public UpstreamGroup {
  public:
   WorkerGroup(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedGroup> shared)

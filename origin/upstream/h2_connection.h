@@ -8,12 +8,12 @@
 #include <unordered_map>
 #include <vector>
 
-#include "lib/http/h2/name_values.h"
+#include "lib/http/h2/header_nv_list.h"
 #include "lib/http/h2/receive_window.h"
 #include "lib/http/h2/session.h"
 #include "lib/net/event_loop.h"
 #include "lib/net/stream.h"
-#include "origin/upstream/read_blocks.h"
+#include "origin/upstream/read_buffer_pool.h"
 #include "origin/upstream/shared_group.h"
 
 namespace meridian::upstream {

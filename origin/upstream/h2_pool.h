@@ -18,7 +18,7 @@ namespace meridian::upstream {
 // event loop; outlives its streams and waiters.
 class H2Pool final : private H2ConnectionOwner {
  public:
-  // Result of wait(): exactly one of `stream` and `http1` is set.
+  // Result of wait_for_stream(): exactly one of `stream` and `http1` is set.
   struct AcquiredTransport {
     std::unique_ptr<H2Stream> stream;
     std::unique_ptr<Stream> http1;  // a new connection on which the origin negotiated HTTP/1.1
@@ -34,7 +34,8 @@ class H2Pool final : private H2ConnectionOwner {
   // Opens a stream on an existing connection, or returns nullptr if none has capacity. With `checks_idle`,
   // skips idle connections that the origin may have closed, at the cost of a system call.
   std::unique_ptr<H2Stream> try_open_stream(bool checks_idle);
-  // Waits for a new connection. `done` is called once, never inside wait(); it may destroy the pool.
+  // Waits for a new connection. `done` is called once, never inside wait_for_stream(); it may destroy the
+  // pool.
   [[nodiscard]] std::unique_ptr<Operation> wait_for_stream(Done done);
   // Closes the idle connections now, and the others after their last stream.
   void close();

@@ -6,12 +6,12 @@
 #include <string>
 #include <string_view>
 
-#include "lib/http/h2/name_values.h"
+#include "lib/http/h2/header_nv_list.h"
 #include "lib/http/h2/receive_window.h"
+#include "lib/net/destruction_guard.h"
 #include "lib/net/event_loop.h"
-#include "lib/net/lifeline.h"
-#include "origin/upstream/carrier.h"
-#include "origin/upstream/h2_inbox.h"
+#include "origin/upstream/exchange_transport.h"
+#include "origin/upstream/h2_response_buffer.h"
 
 namespace meridian::upstream {
 

@@ -6,12 +6,13 @@
 #include <vector>
 
 #include "lib/net/event_loop.h"
-#include "origin/upstream/health_board.h"
 #include "origin/upstream/health_check.h"
+#include "origin/upstream/server_health_registry.h"
 
 namespace meridian::upstream {
 
-// Runs health checks for every server in a HealthBoard while a group uses it. Used on one event loop.
+// Runs health checks for every server in a ServerHealthRegistry while a group uses it. Used on one event
+// loop.
 class HealthProber {
  public:
   // `say` logs messages for operators. All references must outlive the prober.
@@ -21,7 +22,7 @@ class HealthProber {
   HealthProber& operator=(const HealthProber&) = delete;
 
   // Starts checks for new servers and stops checks for removed servers. Also runs automatically every
-  // kLookMs.
+  // kSyncIntervalMs.
   void sync_checks();
 
  private:

@@ -5,16 +5,16 @@
 #include <string>
 #include <vector>
 
-#include "lib/base/recycled.h"
-#include "origin/upstream/client_pace.h"
+#include "lib/base/free_list_allocated.h"
+#include "origin/upstream/attempt_reporter.h"
 #include "origin/upstream/connection.h"
 #include "origin/upstream/connector.h"
-#include "origin/upstream/group_core.h"
-#include "origin/upstream/outgoing.h"
+#include "origin/upstream/outgoing_request.h"
 #include "origin/upstream/phase_clock.h"
-#include "origin/upstream/pinned_pool.h"
-#include "origin/upstream/stall_watch.h"
-#include "origin/upstream/watched_attempt.h"
+#include "origin/upstream/pinned_connection_pool.h"
+#include "origin/upstream/slow_client_detector.h"
+#include "origin/upstream/stall_detector.h"
+#include "origin/upstream/worker_group_state.h"
 
 namespace meridian::upstream {
 
@@ -60,7 +60,7 @@ class RunningFetch final : public Fetch,
   const FetchInfo& info() const override { return info_; }
 
  private:
-  // Implements ExchangeUser.
+  // Implements ExchangeCallbacks.
   void on_header_lines_dropped(std::size_t count) override;
   void on_informational(const http::ResponseHead& head) override;
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
@@ -71,7 +71,7 @@ class RunningFetch final : public Fetch,
   void on_request_progress() override;
   // Implements SlotWaiter.
   void on_slot_granted(ConcurrencySlot slot) override;
-  // Implements SlotHolder.
+  // Implements PreemptibleRequest.
   void on_slot_preempted() override;
 
   SharedTarget& target() { return core_->shared().target(choice_.target); }

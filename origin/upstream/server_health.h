@@ -17,7 +17,7 @@ class ServerHealth {
  public:
   using State = TargetState::Health;
 
-  // `question` is the single-server group through which health checks are sent.
+  // `group` is the single-server group through which health checks are sent.
   ServerHealth(std::shared_ptr<SharedGroup> group, HealthCheckOptions options)
       : check_group_(std::move(group)), options_(std::move(options)) {}
 

@@ -7,19 +7,19 @@
 #include <string>
 #include <vector>
 
-#include "lib/base/breaker.h"
+#include "lib/base/circuit_breaker.h"
 #include "lib/base/mutex.h"
 #include "lib/net/connect_any.h"
 #include "lib/net/tls.h"
-#include "origin/upstream/odd_path.h"
+#include "origin/upstream/concurrency_limiter.h"
+#include "origin/upstream/failing_path_tracker.h"
 #include "origin/upstream/origin_url.h"
-#include "origin/upstream/rate_budget.h"
+#include "origin/upstream/preemptible_slot_list.h"
 #include "origin/upstream/rate_window.h"
 #include "origin/upstream/reachability.h"
+#include "origin/upstream/request_pacer.h"
 #include "origin/upstream/retry_budget.h"
 #include "origin/upstream/server_health.h"
-#include "origin/upstream/slot_offers.h"
-#include "origin/upstream/slots.h"
 #include "origin/upstream/target_reachability.h"
 #include "origin/upstream/upstream.h"
 
@@ -127,7 +127,7 @@ enum class AttemptOutcome : std::uint8_t {
 // workers' groups and their fetches.
 class SharedGroup {
  public:
-  // Creates the shared state. See make_shared_group() for `board`.
+  // Creates the shared state. See make_shared_group() for `health_registry`.
   [[nodiscard]] static Result<std::shared_ptr<SharedGroup>> make(const GroupOptions& options,
                                                                  ServerHealthRegistry* health_registry);
 
@@ -156,8 +156,8 @@ class SharedGroup {
   // Returns true if probes find every server down. Target selection then ignores the probe results.
   bool is_all_down() const;
 
-  // Returns true if GroupCore::choose() and record() need the URL path hash (Outgoing::path_hash()): there
-  // are several targets, and a failure may be specific to one path.
+  // Returns true if WorkerGroupState::choose_target() and record_outcome() need the URL path hash
+  // (OutgoingRequest::path_hash()): there are several targets, and a failure may be specific to one path.
   bool needs_path_hash(AttemptOutcome outcome) const {
     return size() > 1 && (outcome == AttemptOutcome::kFailed || outcome == AttemptOutcome::kUnavailable ||
                           has_failing_path_.load(std::memory_order_relaxed) ||

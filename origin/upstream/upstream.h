@@ -101,20 +101,21 @@ struct GroupOptions {
   unsigned streams = 100;                                // maximum concurrent HTTP/2 streams per connection
   std::uint64_t window_bytes = std::uint64_t{2} << 20U;  // maximum HTTP/2 receive window per stream
   std::int64_t grpc_idle_timeout_ms = 3'600'000;         // idle timeout of a gRPC call; 0 means no timeout
-  // Effective only if the group is created with a HealthBoard.
+  // Effective only if the group is created with a ServerHealthRegistry.
   std::optional<HealthCheckOptions> health_check = {};
 };
 
 // The state of an upstream group that all workers share: active request counts, circuit breakers, ejection
 // and retry budget. Thread-safe.
 class SharedGroup;
-// `board` supplies the server health state for groups with `health_check`. nullptr disables health checks.
+// `health_registry` supplies the server health state for groups with `health_check`. nullptr disables health
+// checks.
 class ServerHealthRegistry;
 [[nodiscard]] Result<std::shared_ptr<SharedGroup>> make_shared_group(
     const GroupOptions& options, ServerHealthRegistry* health_registry = nullptr);
 
-class AttemptTracer;         // defined in origin/upstream/attempt_watcher.h
-class PinnedConnectionPool;  // defined in origin/upstream/pinned_pool.h
+class AttemptTracer;         // defined in origin/upstream/attempt_tracer.h
+class PinnedConnectionPool;  // defined in origin/upstream/pinned_connection_pool.h
 
 // Marks a request as a gRPC call. Over HTTP/2, `grpc_idle_timeout_ms` replaces the first-byte and
 // between-bytes timeouts.
@@ -206,8 +207,8 @@ class FetchHandler {
   // Called after a 101 response to a request with `upgrade`. `early` holds the bytes received after the head.
   virtual void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
                            SharedBytes early) = 0;
-  // Called before a target is retried after a PathFault. Returns true if the fetch should fail instead,
-  // because the handler has another network path. Must not destroy the fetch.
+  // Called before a target is retried after a NetworkPathFault. Returns true if the fetch should fail
+  // instead, because the handler has another network path. Must not destroy the fetch.
   virtual bool has_alternative_path(const Error&) { return false; }
 
  protected:

@@ -1,9 +1,9 @@
-#include "lib/base/recycled.h"
-
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <vector>
+
+#include "lib/base/free_list_allocated.h"
 
 namespace meridian {
 namespace {

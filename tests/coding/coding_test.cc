@@ -5,11 +5,11 @@
 #include <random>
 
 #include "lib/base/digest.h"
-#include "lib/coding/coder.h"
+#include "lib/coding/body_codec.h"
 #include "lib/coding/cross_site.h"
 #include "lib/coding/dictionary_fields.h"
-#include "lib/coding/form_tag.h"
 #include "lib/coding/stream_encoder.h"
+#include "lib/coding/variant_etag.h"
 
 namespace meridian::coding {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "config/diagnostics.h"
 #include "config/edge_config.h"
-#include "config/problems.h"
 
 namespace meridian::config {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/api/api.h"
+#include "control-plane/api/api_dispatcher.h"
 #include "control-plane/api/api_server.h"
 #include "control-plane/api/console_routes.h"
 #include "control-plane/api/route_handlers.h"

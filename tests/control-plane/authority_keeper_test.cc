@@ -1,7 +1,6 @@
-#include "control-plane/leader/authority_keeper.h"
-
 #include <gtest/gtest.h>
 
+#include "control-plane/leader/ca_rotation_controller.h"
 #include "tests/control-plane/memory_store.h"
 
 namespace meridian::control {

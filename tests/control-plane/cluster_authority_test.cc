@@ -1,8 +1,7 @@
-#include "control-plane/cluster/cluster_authority.h"
-
 #include <gtest/gtest.h>
 
-#include "control-plane/log/state.h"
+#include "control-plane/cluster/cluster_ca.h"
+#include "control-plane/log/cluster_state.h"
 #include "lib/wire/join.h"
 #include "lib/wire/report.h"
 #include "tests/net/tls_harness.h"

@@ -1,7 +1,7 @@
 #include <memory>
 
 #include "control-plane/cluster/cluster_log.h"
-#include "control-plane/leader/leadership.h"
+#include "control-plane/leader/leader_election.h"
 #include "lib/wire/purge.h"
 #include "tests/control-plane/memory_store.h"
 #include "tests/control-plane/stepped_test.h"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "control-plane/cluster/region_sums.h"
+#include "control-plane/cluster/region_totals.h"
 
 namespace meridian::control {
 namespace {

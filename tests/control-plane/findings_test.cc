@@ -1,5 +1,4 @@
-#include "control-plane/api/findings.h"
-
+#include "control-plane/api/fleet_problems.h"
 #include "tests/control-plane/memory_store.h"
 #include "tests/control-plane/stepped_test.h"
 

@@ -1,6 +1,6 @@
-#include "control-plane/observer/health_orders.h"
-
 #include <gtest/gtest.h>
+
+#include "control-plane/observer/health_probe_settings.h"
 
 namespace meridian::control {
 namespace {

@@ -1,10 +1,9 @@
-#include "control-plane/leader/leadership.h"
-
 #include <filesystem>
 #include <fstream>
 #include <vector>
 
-#include "control-plane/leader/bootstrap.h"
+#include "control-plane/leader/admin_token_bootstrap.h"
+#include "control-plane/leader/leader_election.h"
 #include "tests/control-plane/cluster_log_test.h"
 #include "tests/control-plane/folder.h"
 

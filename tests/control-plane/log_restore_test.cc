@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "control-plane/log/state.h"
+#include "control-plane/log/cluster_state.h"
 #include "tests/control-plane/folder.h"
 
 // A log in whose place a backup is put: by --restore, or by hand.

@@ -1,6 +1,5 @@
-#include "control-plane/leader/map_controller.h"
-
-#include "control-plane/leader/drain_keeper.h"
+#include "control-plane/leader/drain_expiry_controller.h"
+#include "control-plane/leader/steering_map_controller.h"
 #include "tests/control-plane/memory_store.h"
 #include "tests/control-plane/stepped_test.h"
 #include "tests/steering/checkers.h"

@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "control-plane/api/log_reader.h"
-#include "control-plane/log/state.h"
+#include "control-plane/log/cluster_state.h"
 
 namespace meridian::control {
 namespace {

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "control-plane/log/state.h"
-#include "control-plane/log/store.h"
+#include "control-plane/log/cluster_state.h"
+#include "control-plane/log/log_store.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::control {

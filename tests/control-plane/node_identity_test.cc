@@ -1,9 +1,8 @@
-#include "control-plane/node_identity.h"
-
 #include <gtest/gtest.h>
 
 #include <optional>
 
+#include "control-plane/node_tls_identity.h"
 #include "lib/net/certificates.h"
 #include "tests/control-plane/folder.h"
 #include "tests/control-plane/memory_store.h"

@@ -1,6 +1,6 @@
-#include "control-plane/api/rate_limits.h"
-
 #include <gtest/gtest.h>
+
+#include "control-plane/api/api_rate_limiter.h"
 
 namespace meridian::control {
 namespace {

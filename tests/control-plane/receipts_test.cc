@@ -1,5 +1,4 @@
-#include "control-plane/api/receipts.h"
-
+#include "control-plane/api/purge_receipt_routes.h"
 #include "tests/control-plane/api_nodes.h"
 #include "tests/control-plane/stepped_test.h"
 

@@ -1,9 +1,8 @@
-#include "control-plane/rollout/rollout_core.h"
-
 #include <gtest/gtest.h>
 
 #include <functional>
 
+#include "control-plane/rollout/rollout_evaluator.h"
 #include "lib/base/digest.h"
 
 namespace meridian::control {

@@ -1,9 +1,9 @@
-#include "control-plane/log/shared_map.h"
-
 #include <gtest/gtest.h>
 
 #include <map>
 #include <random>
+
+#include "control-plane/log/cow_map.h"
 
 namespace meridian::control {
 namespace {

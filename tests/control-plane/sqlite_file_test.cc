@@ -1,5 +1,3 @@
-#include "control-plane/store/sqlite_file.h"
-
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -9,6 +7,7 @@
 #include <csignal>
 #include <fstream>
 
+#include "control-plane/store/sqlite_log_file.h"
 #include "tests/control-plane/failing_vfs.h"
 #include "tests/control-plane/folder.h"
 

@@ -1,8 +1,7 @@
-#include "control-plane/log/state.h"
-
 #include <gtest/gtest.h>
 
 #include "control-plane/cluster/config_versions.h"
+#include "control-plane/log/cluster_state.h"
 #include "lib/base/digest.h"
 #include "lib/wire/event.h"
 #include "lib/wire/purge.h"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/log/store.h"
+#include "control-plane/log/log_store.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::control {
@@ -58,7 +58,7 @@ class LoopTest : public testing::Test {
   std::unique_ptr<EventLoop> loop_;
 };
 
-// The functions of a Store as calls that return.
+// The functions of a LogStore as calls that return.
 class StoreTest : public LoopTest {
  protected:
   AppendResult append(LogStore& store, const LogHead& after, std::vector<LogEntry> entries) {

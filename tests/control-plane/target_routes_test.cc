@@ -1,6 +1,6 @@
-#include "control-plane/api/target_routes.h"
-
 #include <gtest/gtest.h>
+
+#include "control-plane/api/prometheus_target_routes.h"
 
 namespace meridian::control {
 namespace {

@@ -1,7 +1,7 @@
 #include "lib/base/check.h"
 #include "lib/coding/cross_site.h"
 #include "lib/coding/dictionary_fields.h"
-#include "lib/coding/form_tag.h"
+#include "lib/coding/variant_etag.h"
 #include "lib/http/etag.h"
 
 // Input: the field lines of a request, and an ETag among them that stands for the origin's.

@@ -1,6 +1,6 @@
-#include "edge/access/carriers.h"
 #include "edge/access/passwords.h"
-#include "edge/access/path_readings.h"
+#include "edge/access/path_interpretations.h"
+#include "edge/access/query_and_cookies.h"
 #include "lib/base/check.h"
 #include "lib/base/digest.h"
 #include "lib/http/http1.h"

@@ -1,7 +1,7 @@
 #include "lib/base/check.h"
 #include "lib/wire/body_records.h"
 #include "lib/wire/cdn_loop.h"
-#include "lib/wire/hop.h"
+#include "lib/wire/peer_headers.h"
 
 namespace {
 

@@ -1,7 +1,7 @@
 #include <cstdint>
 
 #include "lib/base/check.h"
-#include "lib/wire/limit_counts.h"
+#include "lib/wire/rate_limit_usage.h"
 
 // Input: the message in which an edge tells its counts. What is taken must read the same again.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

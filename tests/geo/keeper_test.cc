@@ -1,11 +1,10 @@
-#include "lib/geo/keeper.h"
-
 #include <gtest/gtest.h>
 #include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
 
+#include "lib/geo/database_reloader.h"
 #include "tests/geo/samples.h"
 #include "tests/net/harness.h"
 #include "tests/processes/temporary_folder.h"

@@ -1,9 +1,9 @@
 #include <gmock/gmock.h>
 
 #include "control-plane/health/fault_arbiter.h"
-#include "control-plane/health/judge.h"
-#include "control-plane/health/own_verdicts.h"
-#include "control-plane/log/verdicts.h"
+#include "control-plane/health/health_hysteresis.h"
+#include "control-plane/health/local_health_verdicts.h"
+#include "control-plane/log/region_verdicts.h"
 #include "control-plane/steering/region_events.h"
 #include "lib/health/address_summary.h"
 

@@ -1,6 +1,6 @@
-#include "lib/health/mind.h"
-
 #include <gmock/gmock.h>
+
+#include "lib/health/probe_state.h"
 
 namespace meridian::health {
 namespace {

@@ -1,6 +1,6 @@
-#include "control-plane/health/poll.h"
-
 #include <gmock/gmock.h>
+
+#include "control-plane/health/health_vote_counter.h"
 
 namespace meridian::control {
 namespace {

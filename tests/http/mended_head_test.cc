@@ -1,8 +1,8 @@
-#include "lib/http/mended_head.h"
-
 #include <gtest/gtest.h>
 
 #include <string>
+
+#include "lib/http/head_repair.h"
 
 namespace meridian::http {
 namespace {

@@ -1,9 +1,8 @@
-#include "lib/http/metrics_pages.h"
-
 #include <gmock/gmock.h>
 #include <zlib.h>
 
 #include "lib/http/gzip.h"
+#include "lib/http/metrics_renderer.h"
 #include "tests/net/harness.h"
 
 namespace meridian::http {

@@ -1,8 +1,8 @@
-#include "lib/http/same_text.h"
-
 #include <gtest/gtest.h>
 
 #include <string>
+
+#include "lib/http/fast_equals.h"
 
 namespace meridian::http {
 namespace {

@@ -1,9 +1,8 @@
-#include "deploy/lab/brownout.h"
-
 #include <gtest/gtest.h>
 
 #include <limits>
 
+#include "deploy/lab/brownout_injector.h"
 #include "deploy/lab/packet.h"
 #include "tests/lab/packets.h"
 

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "deploy/lab/console.h"
+#include "deploy/lab/command_console.h"
 
 namespace meridian::lab {
 namespace {

@@ -1,8 +1,8 @@
-#include "deploy/lab/way.h"
-
 #include <gtest/gtest.h>
 
 #include <limits>
+
+#include "deploy/lab/emulated_link.h"
 
 namespace meridian::lab {
 namespace {

@@ -1,8 +1,8 @@
-#include "lib/live/line_sample.h"
-
 #include <gtest/gtest.h>
 
 #include <map>
+
+#include "lib/live/log_line_reservoir.h"
 
 namespace meridian::live {
 namespace {

@@ -1,8 +1,7 @@
-#include "lib/live/question.h"
-
 #include <gtest/gtest.h>
 
-#include "lib/live/answer.h"
+#include "lib/live/live_query.h"
+#include "lib/live/query_result.h"
 
 namespace meridian::live {
 namespace {

@@ -1,9 +1,8 @@
-#include "lib/net/heartbeat.h"
-
 #include <gtest/gtest.h>
 
 #include <memory>
 
+#include "lib/net/systemd_watchdog.h"
 #include "lib/net/timer_wheel.h"
 #include "tests/base/systemd_socket.h"
 #include "tests/net/harness.h"

@@ -6,8 +6,8 @@
 #include <cstring>
 #include <vector>
 
-#include "lib/net/record_source.h"
 #include "lib/net/tcp_stream.h"
+#include "lib/net/tls_record_splitter.h"
 #include "tests/net/tls_harness.h"
 
 namespace meridian {

@@ -1,6 +1,6 @@
-#include "origin/server/answer.h"
-
 #include <gtest/gtest.h>
+
+#include "origin/server/prepared_response.h"
 
 namespace meridian::origin {
 namespace {

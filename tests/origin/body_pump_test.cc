@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "origin/server/oracle.h"
+#include "origin/server/generated_body.h"
 #include "tests/origin/fake_exchange.h"
 
 namespace meridian::origin {

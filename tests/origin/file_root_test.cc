@@ -1,9 +1,8 @@
-#include "origin/server/file_root.h"
-
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
+#include "origin/server/document_root.h"
 #include "tests/origin/temporary_folder.h"
 
 namespace meridian::origin {

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "origin/server/oracle.h"
+#include "origin/server/generated_body.h"
 
 namespace meridian::origin {
 namespace {

@@ -1,8 +1,8 @@
-#include "origin/server/oracle.h"
-
 #include <gtest/gtest.h>
 
 #include <string>
+
+#include "origin/server/generated_body.h"
 
 namespace meridian::origin {
 namespace {

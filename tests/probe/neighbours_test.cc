@@ -1,8 +1,7 @@
-#include "lib/probe/neighbours.h"
-
 #include <gmock/gmock.h>
 #include <unistd.h>
 
+#include "lib/probe/neighbour_gossip.h"
 #include "tests/net/harness.h"
 
 namespace meridian::probe {

@@ -1,7 +1,6 @@
-#include "lib/probe/origin_check.h"
-
 #include <gtest/gtest.h>
 
+#include "lib/probe/origin_reachability_check.h"
 #include "tests/net/harness.h"
 
 namespace meridian::probe {

@@ -1,9 +1,8 @@
-#include "lib/probe/region_watch.h"
-
 #include <gmock/gmock.h>
 
-#include "lib/probe/allowed_resolver.h"
-#include "lib/probe/asked_addresses.h"
+#include "lib/probe/filtering_resolver.h"
+#include "lib/probe/probe_urls.h"
+#include "lib/probe/region_prober.h"
 #include "tests/net/harness.h"
 
 namespace meridian::probe {

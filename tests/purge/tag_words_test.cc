@@ -1,8 +1,8 @@
-#include "edge/purge/tag_words.h"
-
 #include <gtest/gtest.h>
 
 #include <vector>
+
+#include "edge/purge/tag_hashes.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,4 +1,4 @@
-"""Computes the generated bodies of meridian-origin, so that tests know every byte in advance. origin/server/oracle.h has the
+"""Computes the generated bodies of meridian-origin, so that tests know every byte in advance. origin/server/generated_body.h has the
 same function in C++; tests/origin/oracle_test.cc checks both against the same values."""
 
 import functools

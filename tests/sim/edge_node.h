@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
-#include "edge/control/follower.h"
+#include "edge/control/event_log_cursor.h"
 #include "edge/telemetry/access_log.h"
 #include "edge/tiers/object.h"
 #include "lib/stats/registry.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/log/store.h"
+#include "control-plane/log/log_store.h"
 #include "tests/sim/world.h"
 
 namespace meridian::sim {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/log/state.h"
+#include "control-plane/log/cluster_state.h"
 #include "tests/sim/control_node.h"
 #include "tests/sim/etcd.h"
 #include "tests/sim/purger.h"

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/log/state.h"
-#include "edge/control/follower.h"
+#include "control-plane/log/cluster_state.h"
+#include "edge/control/event_log_cursor.h"
 #include "lib/wire/purge.h"
 #include "tests/sim/catalogue.h"
 #include "tests/sim/etcd.h"

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "edge/tiers/ssd/disk.h"
-#include "edge/tiers/ssd/place.h"
+#include "edge/tiers/ssd/record_location.h"
 #include "lib/base/clock.h"
 #include "lib/base/mutex.h"
 

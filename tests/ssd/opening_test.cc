@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "edge/tiers/ssd/ssd_opening.h"
+#include "edge/tiers/ssd/ssd_open_operation.h"
 #include "tests/ssd/fault_disk.h"
 #include "tests/ssd/harness.h"
 

@@ -1,10 +1,9 @@
-#include "lib/stats/reading.h"
-
 #include <gmock/gmock.h>
 
 #include <set>
 #include <sstream>
 
+#include "lib/stats/metrics_snapshot.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::stats {

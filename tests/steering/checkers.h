@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/steering/next.h"
+#include "control-plane/steering/next_map.h"
 
 // What must hold for every map, told by the documentation and not by the code. Each returns the first breach,
 // or "".

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "control-plane/steering/next.h"
+#include "control-plane/steering/next_map.h"
 #include "tests/steering/checkers.h"
 #include "tests/steering/fleets.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/steering/next.h"
+#include "control-plane/steering/next_map.h"
 
 // Random fleets and what befalls them, from a seed.
 namespace meridian::control::steering {

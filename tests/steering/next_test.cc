@@ -1,10 +1,9 @@
-#include "control-plane/steering/next.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <map>
 
+#include "control-plane/steering/next_map.h"
 #include "tests/steering/checkers.h"
 #include "tests/steering/fleets.h"
 

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "control-plane/steering/next.h"
+#include "control-plane/steering/next_map.h"
 #include "tests/steering/fleets.h"
 
 namespace meridian::control::steering {

@@ -1,11 +1,10 @@
-#include "edge/tiers/admission.h"
-
 #include <gtest/gtest.h>
 
 #include <cmath>
 #include <random>
 
 #include "edge/tiers/admission_policies.h"
+#include "edge/tiers/write_admission.h"
 
 namespace meridian {
 namespace {

@@ -1,4 +1,4 @@
-#include "origin/upstream/rate_budget.h"
+#include "origin/upstream/request_pacer.h"
 #include "origin/upstream/shared_group.h"
 #include "tests/upstream/harness.h"
 

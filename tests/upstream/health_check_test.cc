@@ -1,7 +1,7 @@
 #include "origin/upstream/health_check.h"
 
-#include "origin/upstream/health_board.h"
 #include "origin/upstream/health_prober.h"
+#include "origin/upstream/server_health_registry.h"
 #include "origin/upstream/shared_group.h"
 #include "tests/upstream/harness.h"
 

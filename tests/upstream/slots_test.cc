@@ -1,8 +1,7 @@
-#include "origin/upstream/slots.h"
-
 #include <list>
 #include <thread>
 
+#include "origin/upstream/concurrency_limiter.h"
 #include "tests/upstream/harness.h"
 
 // The cap on what runs at one target: first come first served over all workers, bounded, with a time to wait.

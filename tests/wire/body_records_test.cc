@@ -6,7 +6,7 @@
 #include <random>
 #include <string>
 
-#include "lib/wire/hop.h"
+#include "lib/wire/peer_headers.h"
 
 namespace meridian::wire {
 namespace {

@@ -1,6 +1,6 @@
-#include "lib/wire/followed_edge.h"
-
 #include <gtest/gtest.h>
+
+#include "lib/wire/edge_record_view.h"
 
 namespace meridian::wire {
 namespace {

@@ -1,9 +1,8 @@
-#include "lib/wire/hop.h"
-
 #include <gtest/gtest.h>
 
 #include "lib/wire/cdn_loop.h"
 #include "lib/wire/parameters.h"
+#include "lib/wire/peer_headers.h"
 
 namespace meridian::wire {
 namespace {

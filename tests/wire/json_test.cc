@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::wire {
 namespace {

@@ -1,8 +1,8 @@
-#include "lib/wire/limit_counts.h"
-
 #include <gtest/gtest.h>
 
 #include <random>
+
+#include "lib/wire/rate_limit_usage.h"
 
 namespace meridian::wire {
 namespace {

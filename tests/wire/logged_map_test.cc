@@ -1,6 +1,6 @@
-#include "lib/wire/logged_map.h"
-
 #include <gtest/gtest.h>
+
+#include "lib/wire/steering_map_assembler.h"
 
 namespace meridian::wire {
 namespace {

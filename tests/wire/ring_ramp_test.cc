@@ -6,7 +6,7 @@
 #include <random>
 #include <set>
 
-#include "lib/wire/ring.h"
+#include "lib/wire/rendezvous_hash.h"
 
 // Who owns a key while members come and go.
 namespace meridian::wire {

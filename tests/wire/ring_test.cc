@@ -1,5 +1,3 @@
-#include "lib/wire/ring.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -7,6 +5,8 @@
 #include <cmath>
 #include <map>
 #include <set>
+
+#include "lib/wire/rendezvous_hash.h"
 
 namespace meridian::wire {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "config/region_hosts.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
-#include "control-plane/steering/next.h"
+#include "control-plane/steering/next_map.h"
 #include "lib/base/hash.h"
 #include "lib/wire/health_path.h"
 

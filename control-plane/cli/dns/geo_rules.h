@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "control-plane/steering/snapshot.h"
-#include "control-plane/steering/world.h"
+#include "control-plane/steering/steering_model.h"
 
 // Translates the steering map into the locations that DNS providers know. Pure functions.
 namespace meridian::cli::dns_export {

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <set>
 
-#include "config/certificate_end.h"
+#include "config/certificate_expiry.h"
 #include "config/check.h"
 #include "config/site_settings.h"
 #include "control-plane/cli/doctor/file_checks.h"

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/cli/doctor/ask_servers.h"
 #include "control-plane/cli/doctor/findings.h"
+#include "control-plane/cli/doctor/probe_servers.h"
 
 namespace meridian::doctor {
 

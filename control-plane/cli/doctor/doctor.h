@@ -19,7 +19,7 @@ struct DoctorReport {
 [[nodiscard]] Result<void> examine_file(const std::string& file, DoctorReport& to);
 // Checks all Meridian programs running on this machine, with their configuration files.
 [[nodiscard]] Result<void> examine_machine(DoctorReport& to);
-// Checks a fleet through its control plane. For the parameters, see look_at_fleet().
+// Checks a fleet through its control plane. For the parameters, see collect_fleet_status().
 [[nodiscard]] Result<void> examine_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
                                          const FleetApiCallbacks& calls, DoctorReport& to);
 

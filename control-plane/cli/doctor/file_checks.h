@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "control-plane/cli/doctor/check_context.h"
 #include "control-plane/cli/doctor/findings.h"
-#include "control-plane/cli/doctor/subject.h"
 
 namespace meridian::doctor {
 

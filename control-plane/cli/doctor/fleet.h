@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "control-plane/cli/doctor/ask_servers.h"
 #include "control-plane/cli/doctor/findings.h"
+#include "control-plane/cli/doctor/probe_servers.h"
 #include "lib/net/tls.h"
 #include "lib/wire/json.h"
 

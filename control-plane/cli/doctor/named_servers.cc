@@ -4,7 +4,7 @@
 #include "config/check.h"
 #include "config/site_settings.h"
 #include "config/values.h"
-#include "control-plane/cli/doctor/subject.h"
+#include "control-plane/cli/doctor/check_context.h"
 #include "lib/base/bounded_file.h"
 #include "lib/http/authority.h"
 

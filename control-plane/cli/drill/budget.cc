@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "control-plane/cli/drill/texts.h"
+#include "control-plane/cli/drill/number_format.h"
 
 namespace meridian::drill {
 namespace {
@@ -75,7 +75,7 @@ BudgetCheck check_error_rate(const DrillAnalyzer& accounts, const Group& group, 
                                                    pluralize(figures.rate_denominator(), "request") +
                                                    " failed, allowed: " + percent(allowed)};
   finding.is_exceeded = share > allowed;
-  // Rule of three: with no failures, proof needs at least 3 / `allowed` requests. See share_text().
+  // Rule of three: with no failures, proof needs at least 3 / `allowed` requests. See format_share().
   finding.is_unproven = figures.failed() == 0 && 3 > allowed * static_cast<double>(figures.sent);
   return finding;
 }

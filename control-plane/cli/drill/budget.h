@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "config/drill_budget.h"
-#include "control-plane/cli/drill/figures.h"
+#include "control-plane/cli/drill/drill_analyzer.h"
 
 namespace meridian::drill {
 
@@ -19,7 +19,7 @@ struct BudgetCheck {
 
 // Compares a drill's impact on clients with the budget. Each client gets the most specific limit: for
 // bystanders (clients outside the faulty region), for its kind, or for all. During a drill, the error rate's
-// denominator is at least the number of requests sent in `least_us`.
+// denominator is at least the number of requests sent in `min_us`.
 std::vector<BudgetCheck> check_budget(const config::DrillBudget& budget, const DrillAnalyzer& accounts,
                                       std::int64_t min_us = 0);
 

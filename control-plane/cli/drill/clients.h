@@ -3,8 +3,8 @@
 #include <array>
 #include <vector>
 
+#include "control-plane/cli/drill/drill_topology.h"
 #include "control-plane/cli/drill/record.h"
-#include "control-plane/cli/drill/world.h"
 
 namespace meridian::drill {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
-#include "control-plane/cli/drill/setup.h"
-#include "control-plane/cli/drill/texts.h"
+#include "control-plane/cli/drill/lab_deployment.h"
+#include "control-plane/cli/drill/number_format.h"
 
 namespace meridian::drill {
 namespace {

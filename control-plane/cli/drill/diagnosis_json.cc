@@ -2,7 +2,7 @@
 
 #include "control-plane/cli/drill/diagnosis.h"
 #include "control-plane/cli/drill/fleet_calls.h"
-#include "lib/wire/json_fields.h"
+#include "lib/wire/json_object_reader.h"
 
 namespace meridian::drill {
 

@@ -5,14 +5,14 @@
 #include <memory>
 #include <string>
 
-#include "control-plane/cli/drill/fleet_line.h"
+#include "control-plane/cli/drill/control_plane_client.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::drill {
 
 // Keeps a region drained with a short lease that is renewed until the drill ends, so that the drain expires
-// if this program dies or loses the control plane. Runs on the drill's event loop. The FleetLine must outlive
-// it.
+// if this program dies or loses the control plane. Runs on the drill's event loop. The ControlPlaneClient
+// must outlive it.
 class DrainLease {
  public:
   static constexpr std::int64_t kTermMs = 60'000;
@@ -41,8 +41,8 @@ class DrainLease {
   const std::string region_;
   ControlPlaneClient& fleet_;
   const std::function<void(const std::string&)> on_refusal_;
-  // Copy of `seq_` for the FleetLine's thread, so that ending the drain sees the result of a start that was
-  // still in flight.
+  // Copy of `seq_` for the ControlPlaneClient's thread, so that ending the drain sees the result of a start
+  // that was still in flight.
   const std::shared_ptr<std::uint64_t> held_ = std::make_shared<std::uint64_t>(0);
   std::uint64_t seq_ = 0;
   std::int64_t until_ms_ = 0;   // planned end of the drain, on the loop's clock

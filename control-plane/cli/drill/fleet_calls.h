@@ -52,8 +52,8 @@ std::string find_drain_hazard(const std::vector<RegionView>& views, std::string_
 // Starts or extends a region's drain, to last `for_ms` from now. Returns the log entry's number.
 [[nodiscard]] Result<std::uint64_t> start_or_extend_drain(const ApiRequestFn& call_api,
                                                           const std::string& region, std::int64_t for_ms);
-// end_drain() ends a drain made by hold_drain(), but leaves a later drain by someone else in place. `seq` is
-// the drain's latest log entry, or kAnySeq if unknown.
+// end_drain() ends a drain made by start_or_extend_drain(), but leaves a later drain by someone else in
+// place. `seq` is the drain's latest log entry, or kAnySeq if unknown.
 inline constexpr std::uint64_t kAnySeq = UINT64_MAX;
 [[nodiscard]] Result<void> end_drain(const ApiRequestFn& call_api, const std::string& region,
                                      std::uint64_t seq);

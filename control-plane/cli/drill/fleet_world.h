@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/cli/drill/world.h"
+#include "control-plane/cli/drill/drill_topology.h"
 #include "lib/wire/json.h"
 
 namespace meridian::drill {

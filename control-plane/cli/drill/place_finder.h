@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "control-plane/cli/drill/world.h"
-#include "lib/geo/place.h"
+#include "control-plane/cli/drill/drill_topology.h"
+#include "lib/geo/location.h"
 
 namespace meridian::drill {
 

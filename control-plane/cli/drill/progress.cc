@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "control-plane/cli/drill/texts.h"
+#include "control-plane/cli/drill/number_format.h"
 
 namespace meridian::drill {
 

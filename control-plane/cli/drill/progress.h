@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "control-plane/cli/drill/drill_topology.h"
 #include "control-plane/cli/drill/record.h"
-#include "control-plane/cli/drill/world.h"
 
 namespace meridian::drill {
 

@@ -77,14 +77,14 @@ struct RequestSample {
 
 // An origin's cumulative request count at one point in time.
 struct OriginCount {
-  std::size_t origin = 0;  // index into World::origins
+  std::size_t origin = 0;  // index into FaultInjector::origins
   std::int64_t at_us = 0;
   std::uint64_t requests = 0;
 };
 
 // A region's load at one point in time, as reported by its edges and averaged over ten seconds.
 struct RegionLoad {
-  std::size_t region = 0;  // index into World::regions
+  std::size_t region = 0;  // index into FaultInjector::regions
   std::int64_t at_us = 0;
   double requests_per_s = 0;
   double errors_per_s = 0;  // 5xx responses per second

@@ -8,9 +8,9 @@
 #include "config/drill_budget.h"
 #include "control-plane/cli/drill/budget.h"
 #include "control-plane/cli/drill/diagnosis.h"
-#include "control-plane/cli/drill/figures.h"
-#include "control-plane/cli/drill/region_course.h"
-#include "control-plane/cli/drill/world.h"
+#include "control-plane/cli/drill/drill_analyzer.h"
+#include "control-plane/cli/drill/drill_topology.h"
+#include "control-plane/cli/drill/region_traffic.h"
 
 // Builds and formats the report of a drill. These functions do no I/O.
 namespace meridian::drill {

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "control-plane/cli/drill/html_page.h"
-#include "control-plane/cli/drill/texts.h"
+#include "control-plane/cli/drill/number_format.h"
 
 namespace meridian::drill {
 namespace {

@@ -1,8 +1,8 @@
 #include <ctime>
 
 #include "control-plane/cli/drill/html_page.h"
+#include "control-plane/cli/drill/number_format.h"
 #include "control-plane/cli/drill/report_charts.h"
-#include "control-plane/cli/drill/texts.h"
 
 namespace meridian::drill {
 namespace {

@@ -1,7 +1,7 @@
 #include <algorithm>
 
+#include "control-plane/cli/drill/number_format.h"
 #include "control-plane/cli/drill/report.h"
-#include "control-plane/cli/drill/texts.h"
 
 namespace meridian::drill {
 namespace {

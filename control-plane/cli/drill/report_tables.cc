@@ -5,7 +5,7 @@
 #include <set>
 #include <tuple>
 
-#include "control-plane/cli/drill/texts.h"
+#include "control-plane/cli/drill/number_format.h"
 
 namespace meridian::drill {
 namespace {

@@ -22,7 +22,7 @@ struct Table {
   std::vector<std::vector<Cell>> rows;  // the table is omitted if this is empty
 };
 
-Table impact_table(const ReportData& report);  // one row per entry of Report::rows
+Table impact_table(const ReportData& report);  // one row per entry of EdgeStatusReport::rows
 Table move_table(const ReportData& report);    // lists the clients that moved to another region
 Table error_table(const ReportData& report);   // lists failure reasons by place and client kind
 Table event_table(const ReportData& report);   // lists the timeline events

@@ -1,7 +1,7 @@
 #include <algorithm>
 
+#include "control-plane/cli/drill/number_format.h"
 #include "control-plane/cli/drill/report_tables.h"
-#include "control-plane/cli/drill/texts.h"
 #include "lib/wire/text.h"
 
 namespace meridian::drill {

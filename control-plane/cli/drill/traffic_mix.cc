@@ -6,7 +6,7 @@
 #include <numbers>
 #include <numeric>
 
-#include "control-plane/cli/drill/texts.h"
+#include "control-plane/cli/drill/number_format.h"
 
 namespace meridian::drill {
 namespace {

@@ -7,21 +7,21 @@
 #include <vector>
 
 #include "control-plane/cli/drill/access_log_line.h"
+#include "control-plane/cli/drill/drill_topology.h"
 #include "control-plane/cli/drill/target.h"
-#include "control-plane/cli/drill/world.h"
 
 namespace meridian::drill {
 
 // Requests derived from an access log, which the drill's clients send instead of the default requests.
 struct TrafficReplay {
-  std::vector<Site> sites;                          // indexed by Target::site
+  std::vector<Site> sites;                          // indexed by RequestTarget::site
   std::vector<std::vector<RequestTarget>> targets;  // requests to send, per client location
   std::vector<std::uint64_t> shares;                // traffic weight per client location; see Place::share
   std::vector<std::string> notes;                   // remarks to print in the drill report
 };
 
 // Counts the requests of an access log by object and client location, and derives a replay with the same
-// popularity distribution. Does no I/O. The World must outlive this object.
+// popularity distribution. Does no I/O. The DrillTopology must outlive this object.
 class TrafficMix {
  public:
   static constexpr std::size_t kMaxHosts = 16;         // only the most requested hosts are replayed
@@ -45,7 +45,7 @@ class TrafficMix {
     bool is_cacheable = false;
     bool has_worked = false;  // at least one response had a status below 500
   };
-  // Site (index in World::sites, or SIZE_MAX), host, path and method.
+  // Site (index in FaultInjector::sites, or SIZE_MAX), host, path and method.
   using Key = std::tuple<std::size_t, std::string, std::string, std::string>;
   using Host = std::pair<std::size_t, std::string>;
   struct Choice {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "config/site_settings.h"
-#include "edge/access/carriers.h"
+#include "edge/access/query_and_cookies.h"
 #include "lib/base/hash.h"
 #include "lib/http/bearer.h"
 #include "lib/signing/cloudfront.h"

@@ -6,14 +6,14 @@
 #include <string>
 #include <vector>
 
-#include "edge/access/credentials.h"
-#include "edge/access/path_readings.h"
+#include "edge/access/credential_checker.h"
+#include "edge/access/path_interpretations.h"
 #include "edge/fill/loop_context.h"
-#include "edge/request/admission/rule_choice.h"
-#include "edge/request/client/caller.h"
-#include "edge/request/peer/hop_service.h"
-#include "edge/request/refusal.h"
-#include "edge/request/request_facts.h"
+#include "edge/request/admission/rule_selector.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/peer/peer_request_service.h"
+#include "edge/request/rejection.h"
+#include "edge/request/request_state.h"
 
 namespace meridian::edge {
 

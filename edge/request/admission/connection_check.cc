@@ -7,7 +7,7 @@
 #include "lib/http/authority.h"
 #include "lib/http/pattern.h"
 #include "lib/http/target_uri.h"
-#include "lib/net/client_authority.h"
+#include "lib/net/client_ca_store.h"
 
 namespace meridian::edge {
 namespace {

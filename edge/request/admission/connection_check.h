@@ -5,11 +5,11 @@
 #include <string>
 
 #include "edge/fill/loop_context.h"
-#include "edge/request/admission/rule_choice.h"
-#include "edge/request/client/caller.h"
-#include "edge/request/refusal.h"
-#include "edge/request/request_facts.h"
-#include "edge/request/response/response.h"
+#include "edge/request/admission/rule_selector.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/rejection.h"
+#include "edge/request/request_state.h"
+#include "edge/request/response/response_sender.h"
 #include "edge/telemetry/request_record.h"
 #include "lib/http/bad_message.h"
 

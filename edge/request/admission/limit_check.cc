@@ -4,7 +4,7 @@
 #include <span>
 #include <utility>
 
-#include "edge/limits/rate_counts.h"
+#include "edge/limits/rate_limit_counters.h"
 
 namespace meridian::edge {
 namespace {

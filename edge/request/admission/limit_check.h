@@ -5,13 +5,13 @@
 #include <string_view>
 #include <vector>
 
-#include "edge/access/path_readings.h"
+#include "edge/access/path_interpretations.h"
 #include "edge/fill/loop_context.h"
 #include "edge/limits/rate_limit.h"
-#include "edge/limits/rate_table.h"
-#include "edge/request/client/caller.h"
-#include "edge/request/refusal.h"
-#include "edge/request/request_facts.h"
+#include "edge/limits/rate_limit_table.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/rejection.h"
+#include "edge/request/request_state.h"
 #include "edge/telemetry/request_record.h"
 
 namespace meridian::edge {

@@ -3,8 +3,8 @@
 #include <string_view>
 
 #include "config/edge_config.h"
-#include "edge/control/map_sight.h"
-#include "lib/geo/place.h"
+#include "edge/control/steering_map_tracker.h"
+#include "lib/geo/location.h"
 #include "lib/net/address.h"
 
 namespace meridian::edge {

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "edge/fill/loop_context.h"
-#include "edge/request/client/caller.h"
-#include "edge/request/request_facts.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/request_state.h"
 
 namespace meridian::edge {
 

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "edge/fill/cold_tier_lookup.h"
 #include "edge/fill/fill_subscription.h"
-#include "edge/fill/recall.h"
-#include "edge/request/request_facts.h"
+#include "edge/request/request_state.h"
 #include "edge/request/step.h"
 #include "edge/store/stored_object.h"
 
@@ -60,7 +60,7 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
   bool consume_shared_lookup();
   // FillReader
   void on_fill_progress() override;
-  // RecallAsker
+  // ColdLookupRequester
   void on_cold_lookup_done(Ref<const Object> object) override;
 
   LoopContext& context_;

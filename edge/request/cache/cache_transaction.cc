@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "edge/request/cache/part_match.h"
+#include "edge/request/cache/cached_range_match.h"
 #include "lib/base/check.h"
 
 namespace meridian::edge {

@@ -4,19 +4,19 @@
 
 #include "edge/fill/fill_subscription.h"
 #include "edge/request/cache/cache_lookup.h"
-#include "edge/request/cache/slice_check.h"
+#include "edge/request/cache/first_slice_check.h"
 #include "edge/request/cache/stored_response.h"
-#include "edge/request/forward/fill_finder.h"
-#include "edge/request/forward/forwarding.h"
-#include "edge/request/forward/rest_fetcher.h"
+#include "edge/request/forward/remainder_fetcher.h"
+#include "edge/request/forward/request_collapser.h"
+#include "edge/request/forward/request_forwarder.h"
 #include "edge/request/forward/slice_fetcher.h"
-#include "edge/request/response/delivery.h"
 #include "edge/request/response/encoding_selector.h"
+#include "edge/request/response/response_delivery.h"
 
 namespace meridian::edge {
 
 // Runs the steps of a request from the cache lookup to the end of the response. Only this class changes the
-// request's candidate cached response; its components have const access to that response and to RequestFacts.
+// request's candidate cached response; its components have const access to that response and to RequestState.
 class CacheTransaction final : private FillReader {
  public:
   CacheTransaction(LoopContext& context, const RequestState& request_state, RequestSender& caller,

@@ -4,12 +4,12 @@
 #include <utility>
 #include <vector>
 
-#include "edge/store/body_note.h"
+#include "edge/store/body_encoding_info.h"
 #include "edge/store/stored_head.h"
 #include "edge/store/stored_object.h"
 #include "lib/coding/dictionary_fields.h"
 #include "lib/http/pattern.h"
-#include "lib/wire/ring.h"
+#include "lib/wire/rendezvous_hash.h"
 
 namespace meridian::edge {
 namespace {

@@ -5,10 +5,10 @@
 #include <string>
 #include <string_view>
 
-#include "edge/fill/early_fetch.h"
+#include "edge/fill/cold_tier_lookup.h"
 #include "edge/fill/loop_context.h"
-#include "edge/fill/recall.h"
-#include "edge/request/request_facts.h"
+#include "edge/fill/peer_prefetch.h"
+#include "edge/request/request_state.h"
 #include "lib/http/target_uri.h"
 
 namespace meridian::edge {
@@ -33,7 +33,7 @@ class DictionaryLookup final : private ColdLookupRequester {
  private:
   void search_ram();
   void accept_if_usable(Ref<const Object> object);
-  // RecallAsker
+  // ColdLookupRequester
   void on_cold_lookup_done(Ref<const Object> object) override;
   bool fetch_from_owner();
   void schedule_done();

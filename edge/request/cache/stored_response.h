@@ -1,7 +1,7 @@
 #pragma once
 
 #include "edge/request/step.h"
-#include "edge/store/judge.h"
+#include "edge/store/purge_check.h"
 #include "edge/tiers/object.h"
 #include "lib/http/reuse.h"
 #include "lib/stats/labels.h"

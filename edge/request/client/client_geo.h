@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "lib/geo/place.h"
+#include "lib/geo/location.h"
 
 namespace meridian::edge {
 

@@ -3,9 +3,9 @@
 #include <optional>
 #include <string>
 
-#include "edge/fill/asker.h"
+#include "edge/fill/fetch_requester.h"
 #include "edge/fill/fill.h"
-#include "edge/request/request_facts.h"
+#include "edge/request/request_state.h"
 #include "edge/telemetry/request_record.h"
 #include "lib/base/error.h"
 #include "lib/http/grpc.h"

@@ -4,9 +4,9 @@
 #include <memory>
 
 #include "edge/body/slice_source.h"
-#include "edge/request/forward/fill_finder.h"
-#include "edge/request/peer/hop_service.h"
-#include "edge/request/request_facts.h"
+#include "edge/request/forward/request_collapser.h"
+#include "edge/request/peer/peer_request_service.h"
+#include "edge/request/request_state.h"
 
 namespace meridian::edge {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "edge/forms/form_maker.h"
+#include "edge/encodings/variant_encoder.h"
 #include "edge/store/stored_object.h"
 #include "lib/base/check.h"
 #include "lib/coding/cross_site.h"
-#include "lib/coding/form_tag.h"
+#include "lib/coding/variant_etag.h"
 #include "lib/http/pattern.h"
 
 namespace meridian::edge {

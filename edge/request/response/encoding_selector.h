@@ -5,14 +5,14 @@
 #include <optional>
 #include <string>
 
+#include "edge/encodings/stored_variants.h"
+#include "edge/encodings/variant_headers.h"
 #include "edge/fill/loop_context.h"
-#include "edge/forms/form_head.h"
-#include "edge/forms/stored_forms.h"
 #include "edge/request/cache/dictionary_lookup.h"
-#include "edge/request/client/caller.h"
-#include "edge/request/request_facts.h"
-#include "edge/request/response/delivery.h"
-#include "edge/request/response/response.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/request_state.h"
+#include "edge/request/response/response_delivery.h"
+#include "edge/request/response/response_sender.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -21,7 +21,7 @@ namespace meridian::edge {
 // so that hot copies and other edges return that body too.
 void prepare_for_compression(RequestState& request_state);
 
-// Selects the content coding of a response, waits for that encoded variant (a "form" in edge/forms), and
+// Selects the content coding of a response, waits for that encoded variant (a "form" in edge/encodings), and
 // starts its delivery; see docs/serve/compression.md. It is used if the site compresses, and for every
 // response that is stored compressed.
 class EncodingSelector {

@@ -4,7 +4,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "edge/tiers/memcached/line.h"
+#include "edge/tiers/memcached/memcached_connection.h"
 #include "edge/tiers/memcached/server_pool.h"
 #include "edge/tiers/tier.h"
 

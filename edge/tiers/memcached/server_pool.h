@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "edge/tiers/memcached/placement.h"
+#include "edge/tiers/memcached/ketama_ring.h"
 #include "edge/tiers/memcached/value.h"
 #include "edge/tiers/tier.h"
-#include "lib/base/breaker.h"
-#include "lib/base/pacer.h"
+#include "lib/base/circuit_breaker.h"
+#include "lib/base/log_rate_limiter.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::memcached {

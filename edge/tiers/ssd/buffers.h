@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "edge/tiers/ssd/place.h"
+#include "edge/tiers/ssd/record_location.h"
 #include "lib/base/bytes.h"
 #include "lib/base/mutex.h"
 
@@ -46,14 +46,14 @@ class AlignedBuffer final : public RefCounted {
 // buffers in use can change to another size. Any thread.
 class BufferPool final : public std::enable_shared_from_this<BufferPool> {
  public:
-  // Creates a pool that allows at most `most_bytes` in use and retains at most `most_idle_bytes` of free
+  // Creates a pool that allows at most `max_bytes` in use and retains at most `max_idle_bytes` of free
   // buffers.
   static std::shared_ptr<BufferPool> create(std::uint64_t max_bytes, std::uint64_t max_idle_bytes);
   ~BufferPool();
   BufferPool(const BufferPool&) = delete;
   BufferPool& operator=(const BufferPool&) = delete;
 
-  // Returns a buffer of at least `bytes`, up to PageClass::kMostPages pages. Returns an empty Ref if the
+  // Returns a buffer of at least `bytes`, up to PageClass::kMaxPages pages. Returns an empty Ref if the
   // pool's limit is reached.
   Ref<AlignedBuffer> acquire(std::uint64_t bytes) EXCLUDES(mutex_);
   std::uint64_t used_bytes() const EXCLUDES(mutex_);
@@ -87,7 +87,7 @@ class BufferPool final : public std::enable_shared_from_this<BufferPool> {
   std::array<std::vector<AlignedBuffer*>, PageClass::kCount> idle_ GUARDED_BY(mutex_);
   std::vector<std::unique_ptr<Slab>> slabs_ GUARDED_BY(mutex_);
   std::size_t idle_slabs_ GUARDED_BY(mutex_) = 0;  // number of slabs with no buffer in use
-  // Minimum of `idle_slabs_` since the last give_back_idle().
+  // Minimum of `idle_slabs_` since the last free_idle_slabs().
   std::size_t min_idle_slabs_ GUARDED_BY(mutex_) = 0;
   // Slabs with free space, by size class.
   std::array<std::vector<Slab*>, PageClass::kCount> open_ GUARDED_BY(mutex_);

@@ -26,8 +26,8 @@ class DiskFile {
   // When this returns 0, everything that was written before survives a crash of the machine.
   [[nodiscard]] virtual int sync() = 0;
   virtual bool writable() const = 0;
-  // Release and reacquire the exclusive file lock (How::alone); the file stays open. lock() returns false
-  // while another process holds it.
+  // Release and reacquire the exclusive file lock (OpenOptions::exclusive); the file stays open. lock()
+  // returns false while another process holds it.
   virtual void unlock() {}
   [[nodiscard]] virtual bool lock() { return true; }
   // Returns the file descriptor for io_uring, or -1 if read() must be used instead.

@@ -40,7 +40,7 @@ class DiskHealth {
   static constexpr unsigned kMaxReadFailures = 16;  // consecutive failures before the tier is disabled
   static constexpr std::int64_t kRetryMs = 10'000;
 
-  // `patience_ms` is how long one write may take before the disk counts as stalled.
+  // `stall_timeout_ms` is how long one write may take before the disk counts as stalled.
   DiskHealth(const Clock& clock, std::int64_t stall_timeout_ms)
       : clock_(clock), stall_timeout_ms_(stall_timeout_ms) {}
   // Returns false while the disk counts as failed. After kRetryMs one attempt is allowed.

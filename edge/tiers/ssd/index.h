@@ -6,7 +6,7 @@
 #include <memory>
 #include <optional>
 
-#include "edge/tiers/ssd/place.h"
+#include "edge/tiers/ssd/record_location.h"
 #include "lib/base/mutex.h"
 
 namespace meridian::ssd {

@@ -9,8 +9,8 @@
 
 namespace meridian::ssd {
 
-// One shard of the index, with its own lock. A cell holds a 4-byte tag and a 6-byte Place, which is never 0
-// in a used cell. Cells are sorted by tag, with no empty cell between an entry and its home slot.
+// One shard of the index, with its own lock. A cell holds a 4-byte tag and a 6-byte RecordLocation, which is
+// never 0 in a used cell. Cells are sorted by tag, with no empty cell between an entry and its home slot.
 class alignas(64) RecordIndex::Table {
  public:
   Mutex& mutex() const { return mutex_; }

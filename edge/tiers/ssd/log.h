@@ -14,7 +14,7 @@
 #include "edge/tiers/ssd/index.h"
 #include "edge/tiers/ssd/record.h"
 #include "edge/tiers/ssd/segment_format.h"
-#include "edge/tiers/ssd/segments.h"
+#include "edge/tiers/ssd/segment_table.h"
 #include "lib/base/mutex.h"
 
 namespace meridian::ssd {
@@ -66,7 +66,7 @@ class SegmentLog {
   };
   enum class AppendResult : std::uint8_t {
     kDone,
-    kFull,        // no memory or no free segment at the moment; see when_room()
+    kFull,        // no memory or no free segment at the moment; see notify_when_writable()
     kOff,         // the disk cannot be written
     kSuperseded,  // the record was replaced or invalidated meanwhile
   };
@@ -100,7 +100,7 @@ class SegmentLog {
   // Prepares to hand the file over to another process: seals the open segment and stops appending. Calls
   // `done` on the log's thread, with true if all appends and removals are on disk.
   void finish_for_handover(std::function<void(bool)> done) EXCLUDES(mutex_);
-  // Resumes appending after finish(). The file must not have changed since.
+  // Resumes appending after finish_for_handover(). The file must not have changed since.
   void resume_writing() EXCLUDES(mutex_);
   // Enables writing for a log created with Limits::held. Until then the log never writes to disk.
   void begin_writing() EXCLUDES(mutex_);
@@ -137,7 +137,7 @@ class SegmentLog {
   // Waits briefly for a batch to be written, after kFull. Returns false if there is no free segment, which
   // only the calling cleaner can provide.
   bool wait_for_batch() EXCLUDES(mutex_);
-  // Makes wait_for_chore() return.
+  // Makes wait_for_cleaner_task() return.
   void stop_cleaning() EXCLUDES(mutex_);
   // Returns true if the cleaner has work to do.
   bool needs_cleaning() const EXCLUDES(mutex_) {
@@ -162,7 +162,7 @@ class SegmentLog {
     std::uint64_t offset = 0;
     std::uint64_t bytes = 0;
     std::vector<TocEntry> entries = {};  // table-of-contents entries of the batch or segment
-    bool after_sync = false;             // for kGiveUp: sync before erasing
+    bool after_sync = false;             // for kEraseForCleaner: sync before erasing
     // For kSync: called with true if all earlier data is durable. May be empty.
     std::function<void(bool)> durable = {};
     bool is_sound = true;

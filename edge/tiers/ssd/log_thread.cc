@@ -129,7 +129,7 @@ bool SegmentLog::sync() {
   return false;
 }
 
-// Reports false to all waiting flushes. Call this after want_tombstones(), so that later flushes wait until
+// Reports false to all waiting flushes. Call this after queue_tombstones(), so that later flushes wait until
 // the tombstones are durable.
 void SegmentLog::fail_pending_flushes() {
   MutexLock lock(mutex_);

@@ -7,7 +7,7 @@
 
 #include "edge/tiers/object.h"
 #include "edge/tiers/ssd/keyring.h"
-#include "edge/tiers/ssd/place.h"
+#include "edge/tiers/ssd/record_location.h"
 
 // The format of one record of the log on disk (little-endian): how a record is written and how it is
 // recognised. docs/concepts/tiers.md has the table.
@@ -83,7 +83,7 @@ struct RecordView {
 // written at that address.
 std::optional<RecordView> decode_record(char* bytes, std::uint64_t available, const RecordAddress& spot,
                                         const Keyring& keyring);
-// Validates a record like open_record() without decrypting it, and returns only the header.
+// Validates a record like decode_record() without decrypting it, and returns only the header.
 std::optional<RecordHeader> check_record(const char* bytes, std::uint64_t available,
                                          const RecordAddress& spot);
 

@@ -6,7 +6,7 @@
 #include "edge/tiers/ssd/disk.h"
 #include "edge/tiers/ssd/index.h"
 #include "edge/tiers/ssd/segment_format.h"
-#include "edge/tiers/ssd/segments.h"
+#include "edge/tiers/ssd/segment_table.h"
 
 namespace meridian::ssd {
 
@@ -33,7 +33,7 @@ struct SegmentScanResult {
 };
 SegmentScanResult scan_segment(const char* bytes, const SegmentHead& head, const FileLayout& geometry);
 
-// The footer and table of contents of a sealed segment. read_segment_end() returns nullopt if they are
+// The footer and table of contents of a sealed segment. read_segment_trailer() returns nullopt if they are
 // invalid.
 struct SegmentTrailer {
   SegmentFooter foot;

@@ -1,4 +1,4 @@
-#include <poll.h>
+#include <health_vote_counter.h>
 
 #include <cerrno>
 #include <utility>

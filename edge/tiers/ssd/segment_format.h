@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "edge/tiers/ssd/keyring.h"
-#include "edge/tiers/ssd/place.h"
 #include "edge/tiers/ssd/record.h"
+#include "edge/tiers/ssd/record_location.h"
 
 // The format around the records: the first pages of the file, the first page of a segment, and at a segment's
 // end the table of contents and the page that describes it. docs/concepts/tiers.md has the tables.

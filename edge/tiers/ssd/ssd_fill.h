@@ -18,7 +18,7 @@ class SsdFill {
  public:
   enum class WriteResult : std::uint8_t {
     kDone,
-    kFull,    // accepted, but the disk is too slow: wait for when_room() before the next piece
+    kFull,    // accepted, but the disk is too slow: wait for notify_when_writable() before the next piece
     kFailed,  // the tier has refused the body: too large, a different length than announced, or no disk
   };
   SsdFill(SsdTier& tier, std::string_view key, const ObjectMeta& meta, std::string_view head,
@@ -36,8 +36,8 @@ class SsdFill {
   bool publish();
   // Abandons the fill and removes the key's previous object from the tier.
   void abandon() { fail_and_remove_old(); }
-  // For callers waiting in when_room(): whether the disk is unresponsive, the interval between checks, and
-  // the maximum wait.
+  // For callers waiting in notify_when_writable(): whether the disk is unresponsive, the interval between
+  // checks, and the maximum wait.
   bool is_disk_stalled() const { return tier_.tier_for_fills().state() != ssd::DiskHealth::State::kOk; }
   std::int64_t stall_check_interval_ms() const { return tier_.options_.read_timeout_ms; }
   std::int64_t max_stall_ms() const { return tier_.options_.stall_timeout_ms; }
@@ -47,8 +47,8 @@ class SsdFill {
   // been destroyed. Destroy the fill before the loop.
   void notify_when_writable(EventLoop& loop, std::function<void()> call);
 
-  // For readers of this fill: large() is set once the first chunk is written, and readable_bytes() is the
-  // size of the written chunks.
+  // For readers of this fill: ssd_object() is set once the first chunk is written, and readable_bytes() is
+  // the size of the written chunks.
   const std::shared_ptr<const SsdChunkedObject>& ssd_object() const { return large_; }
   std::uint64_t readable_bytes() const { return chunks_ * tier_.chunk_bytes(); }
 
@@ -73,7 +73,7 @@ class SsdFill {
   bool published_ = false;
   bool was_superseded_ = false;
   bool failed_ = false;
-  std::shared_ptr<WritableNotifier> notifier_;  // created by the first when_room()
+  std::shared_ptr<WritableNotifier> notifier_;  // created by the first notify_when_writable()
 };
 
 }  // namespace meridian

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "edge/tiers/ssd/read_queue.h"
-#include "edge/tiers/ssd/ssd_large.h"
+#include "edge/tiers/ssd/ssd_chunked_object.h"
 #include "edge/tiers/ssd/ssd_tier.h"
 #include "edge/tiers/tier.h"
 #include "lib/net/event_loop.h"
@@ -142,7 +142,7 @@ class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
   std::vector<std::uint32_t> free_;
   std::size_t reads_in_flight_ = 0;
   std::deque<std::uint32_t> queued_reads_;
-  DeferredCall start_queued_soon_;  // schedules call_the_line()
+  DeferredCall start_queued_soon_;  // schedules start_queued_reads()
   std::uint64_t next_serial_ = 1;
   Timer slow_;
   bool is_disk_stalled_ = false;

@@ -9,14 +9,14 @@
 #include <string>
 #include <string_view>
 
-#include "edge/tiers/admission.h"
 #include "edge/tiers/object.h"
-#include "edge/tiers/ssd/cleaner.h"
 #include "edge/tiers/ssd/health.h"
 #include "edge/tiers/ssd/log.h"
 #include "edge/tiers/ssd/read_queue.h"
-#include "edge/tiers/ssd/ssd_large.h"
+#include "edge/tiers/ssd/segment_cleaner.h"
+#include "edge/tiers/ssd/ssd_chunked_object.h"
 #include "edge/tiers/tier.h"
+#include "edge/tiers/write_admission.h"
 #include "lib/base/clock.h"
 
 namespace meridian {
@@ -46,17 +46,17 @@ struct SsdOptions {
   SsdIo io = SsdIo::kAuto;
   unsigned read_threads = 4;        // reader threads, used if io_uring is not
   unsigned recovery_threads = 0;    // 0 derives it from the number of cores
-  unsigned reads_per_worker = 128;  // concurrent reads; further reads miss or queue, see WhenBusy
+  unsigned reads_per_worker = 128;  // concurrent reads; further reads miss or queue, see BusyPolicy
   unsigned waiting_reads = 4096;    // maximum queued reads per worker
   std::int64_t read_timeout_ms = 1000;
-  std::int64_t stall_timeout_ms = 30'000;  // timeout of reads with WhenBusy::kWait
+  std::int64_t stall_timeout_ms = 30'000;  // timeout of reads with BusyPolicy::kWait
   // The admission policy (nullptr admits everything) and the write budget in bytes per day (0 means
   // unlimited).
   std::unique_ptr<AdmissionPolicy> admission = {};
   std::uint64_t write_budget_bytes = 0;
   // Returns true if a stored object was purged and must not be used. Called from any thread.
   std::function<bool(std::string_view key, const ObjectMeta& meta, std::string_view head)> is_dead = {};
-  std::unique_ptr<ssd::ReinsertionPolicy> reinsertion = {};  // nullptr selects ssd::KeepWhatIsUsed
+  std::unique_ptr<ssd::ReinsertionPolicy> reinsertion = {};  // nullptr selects ssd::HitCountReinsertion
   ssd::Disk* disk = nullptr;                                 // nullptr selects the real file system
   const Clock* clock = nullptr;                              // nullptr selects the system clock
   bool start_empty = false;                                  // discards the file's existing content
@@ -102,8 +102,8 @@ class SsdTier {
   // Flushes the tier and calls `done` on one of its threads. The argument is true if all earlier removals and
   // writes are durable, except for objects that are no longer indexed or were affected by a failed sync.
   void flush(std::function<void(bool)> done);
-  // For writes that bypass the admission policy: scarcity() returns the used fraction of the write budget,
-  // and charge() deducts from the budget.
+  // For writes that bypass the admission policy: budget_pressure() returns the used fraction of the write
+  // budget, and charge_write_budget() deducts from the budget.
   double budget_pressure() EXCLUDES(admission_mutex_);
   void charge_write_budget(std::uint64_t bytes) EXCLUDES(admission_mutex_);
   // Sets the write budget; 0 means unlimited.
@@ -117,9 +117,9 @@ class SsdTier {
   std::shared_ptr<const SsdChunkedObject> begin_chunked_object(std::string_view key, const ObjectMeta& meta,
                                                                std::string_view head, std::uint64_t length);
   bool put_chunk(const SsdChunkedObject& object, std::uint64_t chunk, std::span<const SharedBytes> bytes);
-  // begin_chunks() in two steps, for a caller that must register the object elsewhere before its head is
-  // written. The object is invisible until the second step, which returns false if the disk accepts no writes
-  // or `still_valid` returns false.
+  // begin_chunked_object() in two steps, for a caller that must register the object elsewhere before its head
+  // is written. The object is invisible until the second step, which returns false if the disk accepts no
+  // writes or `still_valid` returns false.
   std::shared_ptr<const SsdChunkedObject> prepare_chunked_object(std::string_view key, const ObjectMeta& meta,
                                                                  std::string_view head, std::uint64_t length);
   bool publish_chunked_object(const SsdChunkedObject& object, const StillValid& still_valid = {});

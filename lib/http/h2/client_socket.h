@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "lib/http/h2/client_link.h"
-#include "lib/http/h2/progress.h"
+#include "lib/http/h2/connection_context.h"
+#include "lib/http/h2/write_progress.h"
 
 namespace meridian::http::h2 {
 
@@ -28,7 +28,7 @@ class ClientSocket {
   // Updates progress tracking and poll events after the writes of an event loop iteration. `waits_for_window`
   // is true if a response is blocked on the connection window.
   void update_after_writes(bool waits_for_window);
-  // Fails the connection if the client has stalled or reads less than `least_bytes` per second.
+  // Fails the connection if the client has stalled or reads less than `min_bytes` per second.
   void check_progress(std::uint64_t min_bytes);
 
   // Performs a lingering close after the last frame: sends FIN, then discards input for a while. An immediate
@@ -43,7 +43,7 @@ class ClientSocket {
 
   ConnectionContext& link_;
   WriteProgress progress_;
-  std::uint64_t written_bytes_ = 0;  // bytes written since the last settle()
+  std::uint64_t written_bytes_ = 0;  // bytes written since the last update_after_writes()
   std::uint64_t seen_body_bytes_ = 0;
   std::size_t unconfirmed_bytes_ = 0;
   std::size_t dropped_bytes_ = 0;

@@ -7,19 +7,19 @@
 #include <utility>
 #include <vector>
 
-#include "lib/http/h2/client_frames.h"
-#include "lib/http/h2/client_link.h"
 #include "lib/http/h2/client_socket.h"
+#include "lib/http/h2/connection_context.h"
+#include "lib/http/h2/frame_dispatcher.h"
 #include "lib/http/h2/server_exchange.h"
-#include "lib/net/lifeline.h"
+#include "lib/net/destruction_guard.h"
 
 namespace meridian::http::h2 {
 
 // The server side of an HTTP/2 connection. Owned by its host and used on one event loop.
 //
-// All progress happens in run(), which is entered only from the loop: on stream readiness, a deadline, or
-// `soon_`. In each round, the scheduled exchanges call their handlers, and then all their frames are written
-// together. The host may destroy the connection in any callback.
+// All progress happens in run_state_machine(), which is entered only from the loop: on stream readiness, a
+// deadline, or `soon_`. In each round, the scheduled exchanges call their handlers, and then all their frames
+// are written together. The host may destroy the connection in any callback.
 class Connection final : public ServerConnection,
                          private StreamHandler,
                          private ConnectionContext::Owner,
@@ -50,10 +50,10 @@ class Connection final : public ServerConnection,
   // Implementation of StreamHandler.
   void on_readable() override;
   void on_writable() override;
-  // Implementation of ClientLink::Owner.
+  // Implementation of ConnectionContext::Owner.
   void schedule_exchange(ServerExchange& exchange) override;
   void schedule_check_at(std::int64_t deadline_ms) override;
-  // Implementation of ClientFrames::Owner.
+  // Implementation of FrameDispatcher::Owner.
   ServerExchange& open_exchange(std::int32_t stream_id) override;
   void on_ping_answered() override;
 

@@ -5,15 +5,15 @@
 #include <string_view>
 #include <utility>
 
-#include "lib/http/h2/client_link.h"
-#include "lib/http/h2/download.h"
-#include "lib/http/h2/request_fields.h"
-#include "lib/http/h2/upload.h"
+#include "lib/http/h2/connection_context.h"
+#include "lib/http/h2/request_body_buffer.h"
+#include "lib/http/h2/request_head_builder.h"
+#include "lib/http/h2/response_sender.h"
 
 namespace meridian::http::h2 {
 
 // The Exchange of one HTTP/2 stream. Frames and handler calls only change its state and schedule it. Only
-// step() calls the handler, never from inside nghttp2. Owned by its connection.
+// run_one_step() calls the handler, never from inside nghttp2. Owned by its connection.
 class ServerExchange final : public Exchange {
  public:
   ServerExchange(ConnectionContext& link, std::int32_t stream_id);
@@ -63,7 +63,7 @@ class ServerExchange final : public Exchange {
   // Checks the stream's deadlines. Returns false if the request headers timed out, which is a connection
   // error.
   [[nodiscard]] bool check_deadlines();
-  // Returns true if only the call of tell_end() remains.
+  // Returns true if only the call of notify_closed() remains.
   bool is_finished() const;
   void notify_closed();
 

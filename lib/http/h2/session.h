@@ -16,8 +16,9 @@ namespace meridian::http::h2 {
 
 inline constexpr std::size_t kFrameHeadBytes = 9;
 
-// Callbacks for session events. They run inside Session::receive() and Session::frame(), so a listener may
-// only record state and submit frames. It must not destroy the session or call those two functions.
+// Callbacks for session events. They run inside Session::receive() and Session::serialize_frames(), so a
+// listener may only record state and submit frames. It must not destroy the session or call those two
+// functions.
 class SessionListener {
  public:
   virtual void on_headers_begin(const nghttp2_frame& frame) = 0;
@@ -48,7 +49,7 @@ class BodySource {
     bool has_trailers = false;  // only with `is_last`: the source has called nghttp2_submit_trailer()
   };
   virtual NextChunk peek_next_chunk(std::size_t max_bytes) = 0;
-  // Moves the `bytes` announced by offer() to the end of `output`.
+  // Moves the `bytes` announced by peek_next_chunk() to the end of `output`.
   virtual void move_chunk_to(std::string& output, std::size_t bytes) = 0;
 
  protected:
@@ -75,10 +76,10 @@ class Session {
   nghttp2_session* get() const { return session_; }
   static nghttp2_data_provider data_provider_for(BodySource& source);
 
-  // Processes received bytes. Returns 0, or an nghttp2_error after which only cut() and write() may be
-  // called.
+  // Processes received bytes. Returns 0, or an nghttp2_error after which only terminate_with_goaway() and
+  // write() may be called.
   int receive(std::string_view bytes);
-  // Serializes submitted frames into the output buffer. Adds DATA frames only while fewer than `most_bytes`
+  // Serializes submitted frames into the output buffer. Adds DATA frames only while fewer than `max_bytes`
   // are buffered, because more urgent frames cannot overtake them. Returns true if a body has more to send
   // now.
   bool serialize_frames(std::size_t max_bytes);

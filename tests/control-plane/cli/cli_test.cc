@@ -10,7 +10,7 @@
 #include "control-plane/cli/purge_commands.h"
 #include "control-plane/cli/purge_verify.h"
 #include "control-plane/cli/table.h"
-#include "control-plane/store/sqlite_file.h"
+#include "control-plane/store/sqlite_log_file.h"
 #include "tests/control-plane/folder.h"
 
 namespace meridian::cli {

@@ -1,10 +1,9 @@
-#include "control-plane/dns/client_table.h"
-
 #include <gtest/gtest.h>
 
 #include <map>
 #include <random>
 
+#include "control-plane/dns/client_prefix_table.h"
 #include "tests/control-plane/dns/clients.h"
 
 namespace meridian::name_server {
@@ -12,7 +11,7 @@ namespace {
 
 using Placed = ClientPrefixTable::LookupResult;
 
-// The address that a network of network_of() begins with.
+// The address that a network of network_number() begins with.
 dns::IpBytes first_of(std::uint64_t network, unsigned width) {
   dns::IpBytes ip;
   ip.size = width == kV4Bits ? 4 : 16;

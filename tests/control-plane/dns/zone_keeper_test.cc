@@ -1,8 +1,7 @@
-#include "control-plane/dns/zone_keeper.h"
-
 #include <gtest/gtest.h>
 
-#include "lib/geo/layer.h"
+#include "control-plane/dns/zone_updater.h"
+#include "lib/geo/location_table.h"
 #include "tests/control-plane/dns/clients.h"
 #include "tests/net/harness.h"
 

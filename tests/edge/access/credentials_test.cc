@@ -1,11 +1,10 @@
-#include "edge/access/credentials.h"
-
 #include <gtest/gtest.h>
 
 #include <filesystem>
 #include <fstream>
 #include <random>
 
+#include "edge/access/credential_checker.h"
 #include "lib/base/aead.h"
 #include "lib/signing/akamai.h"
 #include "lib/stats/registry.h"

@@ -3,10 +3,10 @@
 
 #include <filesystem>
 
-#include "edge/access/key_watch.h"
+#include "edge/access/credential_cache.h"
+#include "edge/access/key_source_watcher.h"
 #include "edge/access/password_checker.h"
 #include "edge/access/passwords.h"
-#include "edge/access/verified_memory.h"
 
 namespace meridian::edge {
 namespace {

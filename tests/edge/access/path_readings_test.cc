@@ -1,10 +1,9 @@
-#include "edge/access/path_readings.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <random>
 
+#include "edge/access/path_interpretations.h"
 #include "lib/http/pattern.h"
 
 namespace meridian::edge {

@@ -1,5 +1,3 @@
-#include "edge/announce/announcer.h"
-
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,6 +10,7 @@
 #include <functional>
 #include <thread>
 
+#include "edge/announce/route_announcer.h"
 #include "lib/net/listener.h"
 
 namespace meridian::edge {

@@ -1,6 +1,6 @@
-#include "edge/announce/news_follower.h"
-
 #include <gtest/gtest.h>
+
+#include "edge/announce/announce_state_tracker.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,7 +1,7 @@
-#include "edge/announce/wishes.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "edge/announce/desired_announcements.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,10 +1,10 @@
-#include "edge/body/body_plan.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <string>
 #include <vector>
+
+#include "edge/body/body_range_cursor.h"
 
 namespace meridian::edge {
 namespace {

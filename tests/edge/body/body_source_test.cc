@@ -4,7 +4,7 @@
 #include <random>
 #include <string>
 
-#include "lib/coding/coder.h"
+#include "lib/coding/body_codec.h"
 #include "tests/edge/body/source_rig.h"
 #include "tests/edge/worker_harness.h"
 

@@ -100,7 +100,7 @@ class SourceRig final : public SliceSupplier, public RemainderSupplier {
   void leave_shared_fetch() override { subscription.leave(); }
   void prefetch(const Ref<const Object>&, const ByteSpan&) override {}
 
-  // RestSupplier
+  // RemainderSupplier
   const config::EdgeConfig& config() const override { return config_; }
   std::string entry_key() const override { return key_; }
   void restart_lookup() override {}

@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "edge/control/fleet_follower.h"
-#include "edge/control/fleet_source.h"
+#include "edge/control/fleet_config_loader.h"
+#include "edge/control/fleet_config_tracker.h"
 #include "lib/base/digest.h"
 
 namespace meridian::edge {

@@ -1,7 +1,6 @@
-#include "edge/control/follower.h"
-
 #include <gtest/gtest.h>
 
+#include "edge/control/event_log_cursor.h"
 #include "tests/edge/control/history.h"
 
 namespace meridian::edge {

@@ -1,6 +1,6 @@
-#include "edge/control/map_sight.h"
-
 #include <gtest/gtest.h>
+
+#include "edge/control/steering_map_tracker.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,11 +1,10 @@
-#include "edge/control/question_link.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <memory>
 #include <utility>
 
+#include "edge/control/live_query_responder.h"
 #include "lib/net/listener.h"
 #include "tests/net/harness.h"
 

@@ -1,8 +1,8 @@
-#include "edge/control/site_news.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
+
+#include "edge/control/pending_site_counts.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,8 +1,8 @@
-#include "edge/fill/answer_kinds.h"
-
 #include <gtest/gtest.h>
 
 #include <set>
+
+#include "edge/fill/cacheability_predictor.h"
 
 namespace meridian::edge {
 namespace {

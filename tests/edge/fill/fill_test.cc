@@ -9,7 +9,7 @@
 #include <thread>
 #include <vector>
 
-#include "edge/fill/fill_board.h"
+#include "edge/fill/fill_dispatcher.h"
 #include "edge/fill/fill_table.h"
 
 namespace meridian::edge {

@@ -1,11 +1,10 @@
-#include "edge/fill/recall_table.h"
-
 #include <gtest/gtest.h>
 
 #include <atomic>
 #include <thread>
 
-#include "edge/fill/fill_board.h"
+#include "edge/fill/cold_tier_lookup_table.h"
+#include "edge/fill/fill_dispatcher.h"
 
 namespace meridian::edge {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/wire/hop.h"
+#include "lib/wire/peer_headers.h"
 #include "tests/edge/worker_harness.h"
 
 // What an edge fetches of a region that drains. The test answers as the only edge of that region.

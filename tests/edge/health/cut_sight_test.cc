@@ -1,9 +1,9 @@
-#include "edge/health/cut_sight.h"
-
 #include <gtest/gtest.h>
 
 #include <initializer_list>
 #include <vector>
+
+#include "edge/health/partition_detector.h"
 
 namespace meridian::edge {
 namespace {

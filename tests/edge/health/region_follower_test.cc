@@ -1,8 +1,7 @@
-#include "edge/health/region_follower.h"
-
 #include <gmock/gmock.h>
 
-#include "edge/health/origin_sight.h"
+#include "edge/health/observed_edge_tracker.h"
+#include "edge/health/origin_reachability.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,9 +1,9 @@
-#include "edge/limits/key_count.h"
-
 #include <gtest/gtest.h>
 
 #include <random>
 #include <vector>
+
+#include "edge/limits/key_rate_counter.h"
 
 namespace meridian::edge::limits {
 namespace {

@@ -1,8 +1,8 @@
-#include "edge/limits/overload_judge.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
+
+#include "edge/limits/load_shed_policy.h"
 
 namespace meridian::edge::limits {
 namespace {

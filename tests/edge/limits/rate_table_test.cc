@@ -1,12 +1,11 @@
-#include "edge/limits/rate_table.h"
-
 #include <gtest/gtest.h>
 
 #include <atomic>
 #include <thread>
 #include <utility>
 
-#include "edge/limits/region_roll.h"
+#include "edge/limits/rate_limit_peers.h"
+#include "edge/limits/rate_limit_table.h"
 
 namespace meridian::edge::limits {
 namespace {

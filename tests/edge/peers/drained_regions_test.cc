@@ -1,8 +1,8 @@
-#include "edge/peers/drained_regions.h"
-
 #include <gtest/gtest.h>
 
 #include <vector>
+
+#include "edge/peers/region_drain_tracker.h"
 
 namespace meridian::edge {
 namespace {

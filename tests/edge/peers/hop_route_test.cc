@@ -1,9 +1,9 @@
-#include "edge/peers/hop_route.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <map>
+
+#include "edge/peers/peer_route.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,6 +1,6 @@
-#include "edge/peers/lost_regions.h"
-
 #include <gtest/gtest.h>
+
+#include "edge/peers/region_outage_tracker.h"
 
 namespace meridian::edge {
 namespace {

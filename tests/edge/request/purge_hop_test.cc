@@ -3,7 +3,7 @@
 #include <atomic>
 #include <thread>
 
-#include "lib/wire/hop.h"
+#include "lib/wire/peer_headers.h"
 #include "tests/edge/live_edge.h"
 
 // What an edge tells another one that asks it, as far as purges go. The test speaks as that other edge.

@@ -1,8 +1,7 @@
-#include "edge/sites/client_places.h"
-
 #include <gtest/gtest.h>
 
 #include "edge/request/client/client_geo.h"
+#include "edge/sites/client_location_cache.h"
 
 namespace meridian::edge {
 namespace {

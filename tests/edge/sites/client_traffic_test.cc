@@ -1,7 +1,6 @@
-#include "edge/sites/client_traffic.h"
-
 #include <gtest/gtest.h>
 
+#include "edge/sites/client_traffic_sampler.h"
 #include "lib/geo/areas.h"
 
 namespace meridian::edge {

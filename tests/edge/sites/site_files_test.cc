@@ -1,10 +1,9 @@
-#include "edge/sites/site_files.h"
-
 #include <gtest/gtest.h>
 
 #include <filesystem>
 #include <fstream>
 
+#include "edge/sites/site_file_cache.h"
 #include "tests/control-plane/folder.h"
 
 namespace meridian::edge {

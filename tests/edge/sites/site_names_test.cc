@@ -1,5 +1,3 @@
-#include "edge/sites/site_names.h"
-
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -7,6 +5,7 @@
 #include <filesystem>
 
 #include "config/check.h"
+#include "edge/sites/key_scheme_history.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,8 +1,7 @@
-#include "edge/sites/site_series.h"
-
 #include <gtest/gtest.h>
 
 #include "config/check.h"
+#include "edge/sites/site_metric_series.h"
 
 namespace meridian::edge {
 namespace {

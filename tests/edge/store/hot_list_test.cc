@@ -1,10 +1,9 @@
-#include "edge/store/hot_list.h"
-
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
+#include "edge/store/hot_object_lister.h"
 #include "edge/store/stored_object.h"
 #include "lib/base/clock.h"
 #include "lib/http/target_uri.h"

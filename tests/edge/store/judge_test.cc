@@ -1,9 +1,9 @@
-#include "edge/store/judge.h"
-
 #include <gtest/gtest.h>
 
 #include <atomic>
 #include <thread>
+
+#include "edge/store/purge_check.h"
 
 namespace meridian::edge {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "edge/store/judge.h"
+#include "edge/store/purge_check.h"
 #include "edge/store/stored_head.h"
 
 namespace meridian::edge {

@@ -1,10 +1,9 @@
-#include "edge/store/ssd_keeper.h"
-
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "edge/store/ssd_tier_controller.h"
 #include "tests/ssd/harness.h"
 
 namespace meridian::edge {

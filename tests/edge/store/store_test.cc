@@ -5,7 +5,7 @@
 #include <chrono>
 #include <string>
 
-#include "edge/store/body_note.h"
+#include "edge/store/body_encoding_info.h"
 #include "lib/net/connect.h"
 #include "tests/contract/tier_objects.h"
 #include "tests/ssd/folder.h"

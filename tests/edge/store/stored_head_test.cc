@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "edge/store/body_note.h"
+#include "edge/store/body_encoding_info.h"
 #include "edge/store/stored_object.h"
 
 namespace meridian::edge {

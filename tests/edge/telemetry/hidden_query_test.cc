@@ -1,6 +1,6 @@
-#include "edge/telemetry/hidden_query.h"
-
 #include <gtest/gtest.h>
+
+#include "edge/telemetry/query_redactor.h"
 
 namespace meridian::edge {
 namespace {

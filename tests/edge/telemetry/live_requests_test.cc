@@ -1,7 +1,6 @@
-#include "edge/telemetry/live_requests.h"
-
 #include <gtest/gtest.h>
 
+#include "edge/telemetry/live_request_collector.h"
 #include "tests/net/harness.h"
 #include "tests/origin/fake_exchange.h"
 

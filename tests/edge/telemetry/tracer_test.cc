@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "edge/telemetry/record_writer.h"
+#include "edge/telemetry/request_log_formatter.h"
 
 namespace meridian::edge {
 namespace {

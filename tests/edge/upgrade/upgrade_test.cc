@@ -10,7 +10,7 @@
 #include <optional>
 #include <thread>
 
-#include "edge/upgrade/predecessor.h"
+#include "edge/upgrade/predecessor_process.h"
 #include "tests/ssd/fault_disk.h"
 #include "tests/ssd/harness.h"
 

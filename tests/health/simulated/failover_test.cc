@@ -4,7 +4,7 @@
 
 #include <cstdlib>
 
-#include "control-plane/leader/map_controller.h"
+#include "control-plane/leader/steering_map_controller.h"
 #include "tests/base/rounds.h"
 #include "tests/health/simulated/failover/fleet.h"
 

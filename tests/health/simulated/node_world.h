@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/health/own_verdicts.h"
+#include "control-plane/health/local_health_verdicts.h"
 #include "lib/health/observers.h"
 #include "tests/health/simulated/watching.h"
 #include "tests/sim/dice.h"

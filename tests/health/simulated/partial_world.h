@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/dns/zone_keeper.h"
-#include "control-plane/health/own_verdicts.h"
+#include "control-plane/dns/zone_updater.h"
+#include "control-plane/health/local_health_verdicts.h"
 #include "tests/sim/network.h"
 #include "tests/sim/world.h"
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "control-plane/health/own_verdicts.h"
+#include "control-plane/health/local_health_verdicts.h"
 #include "lib/health/startup_check.h"
 #include "lib/health/unreached_regions.h"
 #include "tests/health/simulated/watching.h"

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "lib/health/mind.h"
+#include "lib/health/probe_state.h"
 #include "tests/base/rounds.h"
 
 namespace meridian::health {

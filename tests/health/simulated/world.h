@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/health/judge.h"
-#include "control-plane/health/poll.h"
-#include "lib/health/mind.h"
+#include "control-plane/health/health_hysteresis.h"
+#include "control-plane/health/health_vote_counter.h"
 #include "lib/health/observers.h"
+#include "lib/health/probe_state.h"
 #include "tests/health/simulated/watching.h"
 #include "tests/sim/dice.h"
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "lib/base/check.h"
-#include "lib/http/h2/frame_cutter.h"
-#include "lib/http/h2/name_values.h"
+#include "lib/http/h2/frame_splitter.h"
+#include "lib/http/h2/header_nv_list.h"
 #include "lib/http/h2/server.h"
 #include "tests/http/connection_harness.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "edge/tiers/memcached/placement.h"
+#include "edge/tiers/memcached/ketama_ring.h"
 #include "tests/net/harness.h"
 
 namespace meridian::test {

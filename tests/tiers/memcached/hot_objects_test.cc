@@ -1,5 +1,3 @@
-#include "edge/tiers/memcached/hot_objects.h"
-
 #include <gtest/gtest.h>
 
 #include <map>
@@ -7,6 +5,7 @@
 #include <thread>
 #include <vector>
 
+#include "edge/tiers/memcached/hot_object_tracker.h"
 #include "lib/base/hash.h"
 
 namespace meridian::memcached {

@@ -1,9 +1,8 @@
-#include "edge/tiers/memcached/placement.h"
-
 #include <gtest/gtest.h>
 
 #include <map>
 
+#include "edge/tiers/memcached/ketama_ring.h"
 #include "edge/tiers/memcached/value.h"
 
 namespace meridian::memcached {

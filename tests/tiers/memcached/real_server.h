@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "edge/tiers/memcached/placement.h"
+#include "edge/tiers/memcached/ketama_ring.h"
 #include "tests/processes/memcached_process.h"
 
 namespace meridian::test {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "control-plane/cli/drill/fault_switch.h"
+#include "control-plane/cli/drill/fault_injector.h"
 #include "control-plane/cli/drill/fleet_calls.h"
-#include "control-plane/cli/drill/texts.h"
+#include "control-plane/cli/drill/number_format.h"
 
 namespace meridian::drill {
 namespace {

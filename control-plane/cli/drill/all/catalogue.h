@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "control-plane/cli/drill/diagnosis.h"
+#include "control-plane/cli/drill/lab_deployment.h"
 #include "control-plane/cli/drill/plan.h"
-#include "control-plane/cli/drill/setup.h"
 #include "lib/base/result.h"
 
 // Lists the single-failure scenarios that `meridian drill all` runs, and grades their results. Does no I/O.

@@ -4,11 +4,11 @@
 #include <thread>
 
 #include "config/drill_budget.h"
-#include "control-plane/cli/drill/all/overview.h"
 #include "control-plane/cli/drill/all/trial_runner.h"
-#include "control-plane/cli/drill/own_lab.h"
+#include "control-plane/cli/drill/all/trial_summary.h"
+#include "control-plane/cli/drill/lab_process.h"
+#include "control-plane/cli/drill/number_format.h"
 #include "control-plane/cli/drill/progress.h"
-#include "control-plane/cli/drill/texts.h"
 
 namespace meridian::drill {
 namespace {

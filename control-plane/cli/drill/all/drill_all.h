@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control-plane/cli/drill/rehearse.h"
+#include "control-plane/cli/drill/run_drill.h"
 
 namespace meridian::drill {
 

@@ -9,9 +9,9 @@
 #include <thread>
 
 #include "control-plane/cli/drill/all/cpu_pressure.h"
-#include "control-plane/cli/drill/all/overview.h"
+#include "control-plane/cli/drill/all/trial_summary.h"
 #include "control-plane/cli/drill/child_process.h"
-#include "control-plane/cli/drill/own_lab.h"
+#include "control-plane/cli/drill/lab_process.h"
 #include "control-plane/cli/drill/progress.h"
 
 namespace meridian::drill {

@@ -1,8 +1,7 @@
-#include "control-plane/cli/drill/answer_history.h"
-
 #include <gtest/gtest.h>
 
 #include "control-plane/cli/drill/clients.h"
+#include "control-plane/cli/drill/dns_answer_history.h"
 #include "control-plane/cli/drill/report.h"
 #include "tests/control-plane/cli/drill/records.h"
 

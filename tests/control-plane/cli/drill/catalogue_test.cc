@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "control-plane/cli/drill/all/overview.h"
+#include "control-plane/cli/drill/all/trial_summary.h"
 #include "tests/control-plane/cli/drill/setups.h"
 
 namespace meridian::drill {

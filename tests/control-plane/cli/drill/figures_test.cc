@@ -1,7 +1,6 @@
-#include "control-plane/cli/drill/figures.h"
-
 #include <gtest/gtest.h>
 
+#include "control-plane/cli/drill/drill_analyzer.h"
 #include "tests/control-plane/cli/drill/records.h"
 
 namespace meridian::drill {

@@ -1,7 +1,6 @@
-#include "control-plane/cli/drill/region_course.h"
-
 #include <gtest/gtest.h>
 
+#include "control-plane/cli/drill/region_traffic.h"
 #include "tests/control-plane/cli/drill/records.h"
 
 namespace meridian::drill {

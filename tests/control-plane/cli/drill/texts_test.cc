@@ -1,9 +1,8 @@
-#include "control-plane/cli/drill/texts.h"
-
 #include <gtest/gtest.h>
 
-#include "control-plane/cli/drill/cache_answer.h"
-#include "control-plane/cli/drill/region_watch.h"
+#include "control-plane/cli/drill/number_format.h"
+#include "control-plane/cli/drill/parsed_cache_status.h"
+#include "control-plane/cli/drill/region_metrics_poller.h"
 
 namespace meridian::drill {
 namespace {

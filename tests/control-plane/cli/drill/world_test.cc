@@ -1,8 +1,7 @@
-#include "control-plane/cli/drill/world.h"
-
 #include <gtest/gtest.h>
 
-#include "control-plane/cli/drill/fleet_line.h"
+#include "control-plane/cli/drill/control_plane_client.h"
+#include "control-plane/cli/drill/drill_topology.h"
 
 namespace meridian::drill {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "control-plane/steering/fleet/fleet_snapshot.h"
 #include "lib/base/check.h"
-#include "lib/geo/layer.h"
+#include "lib/geo/location_table.h"
 
 namespace meridian::failover {
 namespace {

@@ -1,8 +1,8 @@
 #include "tests/health/simulated/failover/control_node.h"
 
-#include "control-plane/leader/drain_keeper.h"
+#include "control-plane/leader/drain_expiry_controller.h"
 #include "control-plane/leader/health_controller.h"
-#include "control-plane/leader/map_controller.h"
+#include "control-plane/leader/steering_map_controller.h"
 
 namespace meridian::failover {
 

@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "control-plane/log/state.h"
+#include "control-plane/log/cluster_state.h"
 #include "lib/wire/report.h"
 #include "tests/health/simulated/failover/atlas.h"
 #include "tests/sim/etcd.h"

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "lib/steering/map.h"
-#include "lib/wire/logged_map.h"
+#include "lib/wire/steering_map_assembler.h"
 #include "tests/health/simulated/failover/promises.h"
 #include "tests/health/simulated/failover/story.h"
 #include "tests/sim/etcd.h"

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "control-plane/dns/zone_keeper.h"
-#include "control-plane/health/own_verdicts.h"
-#include "control-plane/log/state.h"
+#include "control-plane/dns/zone_updater.h"
+#include "control-plane/health/local_health_verdicts.h"
+#include "control-plane/log/cluster_state.h"
 #include "tests/health/simulated/failover/atlas.h"
 #include "tests/health/simulated/failover/observer.h"
 #include "tests/sim/world.h"

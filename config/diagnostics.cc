@@ -1,0 +1,109 @@
+#include "config/diagnostics.h"
+
+#include <algorithm>
+
+namespace meridian::config {
+namespace {
+
+// Returns the Levenshtein distance, counting a swap of adjacent characters as one edit. Keeps only three
+// matrix rows.
+std::size_t edit_distance(std::string_view a, std::string_view b) {
+  std::vector<std::size_t> before(b.size() + 1), last(b.size() + 1), row(b.size() + 1);
+  for (std::size_t j = 0; j <= b.size(); ++j) last[j] = j;
+  for (std::size_t i = 1; i <= a.size(); ++i) {
+    row[0] = i;
+    for (std::size_t j = 1; j <= b.size(); ++j) {
+      const std::size_t change = last[j - 1] + (a[i - 1] == b[j - 1] ? 0U : 1U);
+      row[j] = std::min({change, last[j] + 1, row[j - 1] + 1});
+      const bool swapped = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
+      if (swapped) row[j] = std::min(row[j], before[j - 2] + 1);
+    }
+    std::swap(before, last);
+    std::swap(last, row);
+  }
+  return last[b.size()];
+}
+
+}  // namespace
+
+void Diagnostics::add_invalid_value(const std::string& path, std::string_view found,
+                                    std::string_view allowed) {
+  add_error(path, std::string("found ").append(found).append(", allowed: ").append(allowed));
+}
+
+void Diagnostics::add_error(const std::string& path, std::string_view sentence) {
+  add_error_at(find_position(path), path, sentence);
+}
+
+void Diagnostics::add_error_at(FilePosition place, const std::string& path, std::string_view sentence) {
+  error_paths_.insert(path);
+  store_line(format_line(place, path, sentence));
+}
+
+void Diagnostics::warn_at(FilePosition place, const std::string& path, std::string_view sentence) {
+  warnings_.push_back(format_line(place, path, sentence));
+}
+
+void Diagnostics::promote_warnings() {
+  for (Line& warning : warnings_) store_line(std::move(warning));
+  warnings_.clear();
+}
+
+Diagnostics::Line Diagnostics::format_line(FilePosition place, const std::string& path,
+                                           std::string_view sentence) const {
+  std::string text = file_;
+  if (place.line > 0) text += ":" + std::to_string(place.line) + ":" + std::to_string(place.column);
+  text += ": ";
+  if (!path.empty()) text += path + ": ";
+  return {place, text.append(sentence)};
+}
+
+// Stores only the first errors in file order, because a file may have millions.
+void Diagnostics::store_line(Line line) {
+  const auto is_before = [](const Line& a, const Line& b) {
+    return a.place.line != b.place.line ? a.place.line < b.place.line : a.place.column < b.place.column;
+  };
+  const auto position = std::upper_bound(lines_.begin(), lines_.end(), line, is_before);
+  lines_.insert(position, std::move(line));
+  if (lines_.size() <= kMaxShown) return;
+  lines_.pop_back();
+  ++omitted_;
+}
+
+std::string Diagnostics::text() const {
+  std::string text;
+  for (const Line& line : lines_) text.append(text.empty() ? "" : "\n").append(line.text);
+  if (omitted_ > 0) text += "\nand " + std::to_string(omitted_) + " more";
+  return text;
+}
+
+FilePosition Diagnostics::find_position(std::string path) const {
+  while (!path.empty()) {
+    if (const auto at = positions_.find(path); at != positions_.end()) return at->second;
+    const std::size_t cut = path.find_last_of(".[");
+    path.resize(cut == std::string::npos ? 0 : cut);
+  }
+  const auto top = positions_.find("");
+  return top == positions_.end() ? FilePosition{} : top->second;
+}
+
+std::string_view closest_known_key(std::string_view key, std::span<const std::string_view> known) {
+  // Known keys are short, so a very long key cannot be a typo for any of them.
+  if (key.size() > 64) return {};
+  std::string_view best;
+  std::size_t best_distance = std::max<std::size_t>(2, key.size() / 2) + 1;
+  for (std::string_view candidate : known) {
+    const std::size_t distance = edit_distance(key, candidate);
+    if (distance < best_distance) best = candidate, best_distance = distance;
+  }
+  return best;
+}
+
+std::string in_quotes(std::string_view text) {
+  constexpr std::size_t kMaxShown = 80;
+  std::string out = "\"";
+  for (char c : text.substr(0, kMaxShown)) out += static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? '?' : c;
+  return out + (text.size() > kMaxShown ? "...\"" : "\"");
+}
+
+}  // namespace meridian::config

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace meridian::config {
+
+// A 1-based line and column in a file. 0 means no position, as for command-line flags.
+struct FilePosition {
+  int line = 0;
+  int column = 0;
+};
+
+// Collects the errors and warnings of one configuration load, each with its file position. Validation after
+// parsing identifies a value by its path ("sites[1].hosts[0]"); the parser records the position of each path.
+class Diagnostics {
+ public:
+  // `file` is the file name that prefixes each message.
+  explicit Diagnostics(std::string file) : file_(std::move(file)) {}
+
+  void record_position(const std::string& path, FilePosition place) { positions_.emplace(path, place); }
+
+  // Adds an error of the form "found ..., allowed: ...".
+  void add_invalid_value(const std::string& path, std::string_view found, std::string_view allowed);
+  // Adds an error with a free-form message about the value at `path`.
+  void add_error(const std::string& path, std::string_view sentence);
+  void add_error_at(FilePosition place, const std::string& path, std::string_view sentence);
+
+  // Adds a warning. Warnings do not count as errors, and are not in text() until promote_warnings() is
+  // called.
+  void warn(const std::string& path, std::string_view sentence) {
+    warn_at(find_position(path), path, sentence);
+  }
+  void warn_at(FilePosition place, const std::string& path, std::string_view sentence);
+  void promote_warnings();
+
+  bool empty() const { return lines_.empty(); }
+  // Returns true if an error was recorded for exactly this path.
+  bool has_error_at(const std::string& path) const { return error_paths_.contains(path); }
+  // Returns one line per error, in file order. Errors beyond kMaxShown are only counted.
+  std::string text() const;
+  static constexpr std::size_t kMaxShown = 50;
+
+ private:
+  // Returns the position of the value at `path`, or of its nearest ancestor that appears in the file.
+  FilePosition find_position(std::string path) const;
+
+  std::string file_;
+  std::map<std::string, FilePosition> positions_;
+  struct Line {
+    FilePosition place;
+    std::string text;
+  };
+  Line format_line(FilePosition place, const std::string& path, std::string_view sentence) const;
+  void store_line(Line line);
+  std::vector<Line> lines_;  // the first kMaxShown errors, in file order
+  std::size_t omitted_ = 0;
+  std::vector<Line> warnings_;
+  std::set<std::string> error_paths_;
+};
+
+// Returns the known key with the smallest edit distance to `key`, or "" if no key is close.
+std::string_view closest_known_key(std::string_view key, std::span<const std::string_view> known);
+
+// Quotes `text` for an error message, truncating long text and replacing control characters.
+std::string in_quotes(std::string_view text);
+
+}  // namespace meridian::config

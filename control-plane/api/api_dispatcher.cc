@@ -1,0 +1,154 @@
+#include "control-plane/api/api_dispatcher.h"
+
+#include <utility>
+
+#include "control-plane/api/node_routes.h"
+#include "lib/http/bearer.h"
+
+namespace meridian::control {
+namespace {
+
+std::string_view query_of(std::string_view target) {
+  const std::size_t mark = target.find('?');
+  return mark == std::string_view::npos ? std::string_view() : target.substr(mark + 1);
+}
+
+}  // namespace
+
+void ApiDispatcher::begin_drain() {
+  for (RouteHandler* const handler : handlers_) {
+    if (handler != nullptr) handler->begin_drain();
+  }
+}
+
+void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed) {
+  const http::RequestHead& head = call->request();
+  const std::string_view path = head.path.substr(0, head.path.find('?'));
+  RouteMatch match = find_route(head.method, path);
+  if (match.route == nullptr) {
+    if (match.allowed.empty())
+      return call->respond(problem_response(404, "no-such-path", "The API has no such path."));
+    ApiResponse answer = problem_response(405, "method", "This path allows only " + match.allowed + ".");
+    http::append_field(answer.fields, "Allow", match.allowed);
+    return call->respond(answer);
+  }
+  // Without cluster state no caller can be authenticated. Return 503 rather than rate-limiting everyone as
+  // anonymous.
+  if (!match.route->access.is_public() && !log_.has_state())
+    return call->respond(problem_response(
+        503, "store-unavailable",
+        "This node cannot check tokens and certificates yet: " + std::string(unavailability_reason(log_)) +
+            ". Try again soon."));
+  ApiRequest request{call, {}, {}, std::string(query_of(head.path)), std::move(match.id)};
+  const AuthResult verdict =
+      match.route->access.is_public() ? AuthResult() : authorise(*match.route, request);
+  // Exempt health probes from rate limits: they may share an address with other clients, and a rejection
+  // would make the node look unhealthy.
+  const bool is_probe = match.route->id == RouteId::kHealth || match.route->id == RouteId::kReady;
+  if (!refreshed && !is_probe && !check_rate_limits(request)) return;
+  if (verdict.is_unknown && !refreshed) {
+    // Another node may have just created the token, so refresh the log. Concurrent requests share one
+    // refresh.
+    return log_.refresh([this, call] {
+      if (call->is_open()) handle(call, true);
+    });
+  }
+  // The refresh failed, so the token may exist without this node knowing it.
+  if (verdict.is_unknown && !log_.is_current())
+    return call->respond(
+        problem_response(503, "store-unavailable",
+                         "This node cannot check the token or certificate, because the store does not "
+                         "answer. Try again soon."));
+  if (verdict.refusal) return call->respond(*verdict.refusal);
+  call->read_body(match.route->max_body_bytes, [this, route = match.route, request = std::move(request)] {
+    dispatch_to_handler(*route, request);
+  });
+}
+
+bool ApiDispatcher::has_session_ended(const ApiCall& call) const {
+  return sessions_ != nullptr && call.session() && !sessions_->is_active(*call.session(), loop_.wall_ms());
+}
+
+bool ApiDispatcher::check_rate_limits(const ApiRequest& request) {
+  const std::int64_t now_ms = loop_.now_ms();
+  ApiRateLimiter::Decision verdict = request.token.id.empty()
+                                         ? rates_.charge_anonymous_request(request.call->peer(), now_ms)
+                                         : rates_.charge_request(request.token.id, now_ms);
+  request.call->add_response_headers(verdict.fields);
+  if (verdict.refusal) request.respond(*verdict.refusal);
+  return !verdict.refusal;
+}
+
+void ApiDispatcher::dispatch_to_handler(const Route& route, const ApiRequest& request) {
+  // The token or the edge may have been revoked while the body was being received.
+  const ClusterState& state = *log_.state();
+  const bool is_revoked = request.edge
+                              ? !is_edge_authorized(*request.edge, state.members(), loop_.wall_ms())
+                              : !request.token.id.empty() && state.token(request.token.id) == nullptr;
+  if (is_revoked)
+    return request.respond(
+        problem_response(401, "token", "The token or certificate of this request has been revoked."));
+  RouteHandler* const handler = handlers_[static_cast<std::size_t>(route.group)];
+  if (handler != nullptr) return handler->handle(route.id, request);
+  request.respond(problem_response(404, "no-such-path", "The API has no such path."));
+}
+
+// Authenticates an edge by its TLS client certificate.
+ApiDispatcher::AuthResult ApiDispatcher::authorise_edge(ApiRequest& request) const {
+  const TlsInfo& tls = *request.call->tls();
+  EdgePrincipal edge{std::string(tls.client_name), std::string(tls.client_serial), tls.client_until_ms};
+  const Membership& members = log_.state()->members();
+  if (!is_edge_authorized(edge, members, loop_.wall_ms()))
+    return {true, problem_response(403, "edge-unknown", edge_rejection_message(edge, members))};
+  request.token.id = "edge " + edge.name;
+  request.token.name = request.token.id;
+  request.token.role = Role::kPurger;
+  request.edge = std::move(edge);
+  return {};
+}
+
+ApiDispatcher::AuthResult ApiDispatcher::authenticate(ApiRequest& request) const {
+  constexpr std::string_view kNoToken = "This route needs a token: send Authorization: Bearer mer_...";
+  constexpr std::string_view kUnknown =
+      "The cluster does not know this token: it was revoked, or belongs to another cluster.";
+  const http::FieldList& fields = request.call->request().fields;
+  const std::string_view text = http::bearer_token(fields.value(http::FieldId::kAuthorization));
+  const auto session =
+      sessions_ == nullptr || !text.empty() ? std::nullopt : sessions_->find(fields, loop_.wall_ms());
+  const std::string_view id = session ? std::string_view(session->token) : token_id(text);
+  const ApiToken* const token = log_.state()->token(id);
+  if (token == nullptr && !id.empty()) return {true, problem_response(401, "token", kUnknown)};
+  if (token == nullptr || !(session || verify_token_text(*token, text)))
+    return {false, problem_response(401, "token", text.empty() ? kNoToken : kUnknown)};
+  request.token = session ? with_session_rights(*token) : *token;
+  request.session_until_ms = session ? session->until_ms : 0;
+  if (session) request.call->set_session(*session);
+  return {};
+}
+
+ApiDispatcher::AuthResult ApiDispatcher::authorise(const Route& route, ApiRequest& request) const {
+  const auto refuse = [](int status, std::string_view code, std::string_view detail) {
+    return AuthResult{false, problem_response(status, code, detail)};
+  };
+  const http::FieldList& fields = request.call->request().fields;
+  if (fields.count(http::FieldId::kAuthorization) > 1)
+    return refuse(400, "authorization", "The request has more than one Authorization field.");
+  const TlsInfo* const tls = request.call->tls();
+  const bool is_edge = tls != nullptr && tls->client_verified && !fields.has(http::FieldId::kAuthorization);
+  if (is_edge && route.access.edges) return authorise_edge(request);
+  if (is_edge) return refuse(403, "role", "An edge may not use this route.");
+  if (!route.access.role)
+    return refuse(401, "certificate", "This route needs the certificate of an edge, on a TLS connection.");
+  if (AuthResult unknown = authenticate(request); unknown.refusal) return unknown;
+  if (request.token.role < *route.access.role) {
+    return refuse(403, "role",
+                  "This route needs the role " + std::string(name_of(*route.access.role)) + "; the " +
+                      (request.session_until_ms > 0 ? "session" : "token") + " has the role " +
+                      std::string(name_of(request.token.role)) + ".");
+  }
+  if (request.token.is_site_scoped() && !route.access.site_tokens)
+    return refuse(403, "site", "This route concerns the whole fleet; the token is limited to some sites.");
+  return {};
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,204 @@
+#include "control-plane/api/fleet_problems.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <numeric>
+
+namespace meridian::control {
+namespace {
+
+using Kind = FleetProblem::Kind;
+using Presence = EdgeReports::Liveness;
+
+// Below this many requests per second, the error rate of a region or site is not significant.
+constexpr double kMinRequests = 1;
+constexpr double kMaxRegionErrors = 0.01;
+constexpr double kMaxSiteErrors = 0.05;
+constexpr double kMaxLoad = 0.9;
+
+struct ProblemLabels {
+  std::string_view name;
+  std::string_view runbook;  // section name in docs/runbooks
+};
+ProblemLabels problem_labels(const FleetProblem& finding) {
+  switch (finding.kind) {
+    case Kind::kRegionDead:
+      return {"region-dead", "MeridianRegionDead"};
+    case Kind::kRegionIll:
+      return {"region-ill", "MeridianRegionIll"};
+    case Kind::kEdgesUnreachable:
+      return {"edges-gone", "MeridianRegionLosesEdges"};
+    case Kind::kNoCommands:
+      return {"no-commands", "MeridianNoCommands"};
+    case Kind::kRegionErrors:
+      return {"region-errors", "MeridianEdgeFaults"};
+    case Kind::kSiteErrors:
+      return {"site-errors", finding.is_of_origin ? "MeridianSiteWithoutOrigin" : "MeridianEdgeFaults"};
+    case Kind::kEdgesLate:
+      return {"edges-late", "MeridianPurgesLate"};
+    case Kind::kEdgeBusy:
+      return {"edge-busy", "MeridianHitsSlow"};
+    case Kind::kRolloutHalted:
+      return {"rollout-halted", "MeridianRolloutStopped"};
+  }
+  return {};
+}
+
+// The time since which a region's unreachable edges have not reported.
+struct Silence {
+  std::int64_t since_ms = INT64_MAX;
+  bool has_unheard = false;  // at least one of these edges has never reported to this node
+};
+std::map<std::string, Silence> silences(const FleetView& view) {
+  std::map<std::string, Silence> found;
+  for (const auto& [name, edge] : view.state.members().edges()) {
+    if (view.reports.edge_liveness(edge, view.now_ms) != Presence::kUnreachable) continue;
+    Silence& silence = found[view.regions.contains(edge.region) ? edge.region : "other"];
+    const EdgeReports::EdgeStatus* const known = view.reports.find(name);
+    if (known == nullptr) {
+      silence.has_unheard = true;
+    } else {
+      silence.since_ms = std::min(silence.since_ms, known->received_wall_ms);
+    }
+  }
+  return found;
+}
+
+std::uint64_t joined_edges(const RegionTotals& sum) {
+  static_assert(static_cast<std::size_t>(Presence::kNotJoined) == 0);
+  return std::accumulate(sum.edges.begin() + 1, sum.edges.end(), std::uint64_t{0});
+}
+
+void check_region(const std::string& name, const RegionTotals& sum, const FleetView& view,
+                  std::vector<FleetProblem>& to) {
+  const auto edges = [&sum](Presence presence) { return sum.edges[static_cast<std::size_t>(presence)]; };
+  const std::uint64_t joined = joined_edges(sum);
+  const VerdictRecord* const kept = current_verdict(name, sum, view.state, view.has_health);
+  if (kept != nullptr && kept->verdict.state != wire::RegionState::kUp) {
+    const bool is_dead = kept->verdict.state == wire::RegionState::kDead;
+    to.push_back({.kind = is_dead ? Kind::kRegionDead : Kind::kRegionIll,
+                  .subject = name,
+                  .began_ms = kept->since_ms});
+  }
+  if (edges(Presence::kUnreachable) > 0)
+    to.push_back({.kind = Kind::kEdgesUnreachable,
+                  .subject = name,
+                  .edges = edges(Presence::kUnreachable),
+                  .of = joined});
+  if (edges(Presence::kLate) > 0)
+    to.push_back({.kind = Kind::kEdgesLate, .subject = name, .edges = edges(Presence::kLate), .of = joined});
+  const double errors = sum.requests_per_s >= kMinRequests ? sum.errors_per_s / sum.requests_per_s : 0;
+  if (errors >= kMaxRegionErrors)
+    to.push_back({.kind = Kind::kRegionErrors, .subject = name, .share = errors});
+  const double load = static_cast<double>(sum.highest_load_permille) / 1000;
+  if (load >= kMaxLoad) to.push_back({.kind = Kind::kEdgeBusy, .subject = name, .share = load});
+}
+
+// Returns the fraction of requests that failed at the edge or the origin. Client errors do not count.
+double error_rate(const wire::SiteCounts& counts) {
+  return counts.requests == 0 ? 0
+                              : static_cast<double>(counts.edge_errors + counts.origin_errors) /
+                                    static_cast<double>(counts.requests);
+}
+
+void check_sites(const SiteHistory& sites, std::vector<FleetProblem>& to) {
+  const double least = kMinRequests * static_cast<double>(sites.recent_window_ms()) / 1000;
+  sites.for_each_recent([&](const std::string& site, const wire::SiteCounts& counts) {
+    const double share = error_rate(counts);
+    if (static_cast<double>(counts.requests) < least || share < kMaxSiteErrors) return;
+    FleetProblem& finding =
+        to.emplace_back(FleetProblem{.kind = Kind::kSiteErrors, .subject = site, .share = share});
+    finding.is_of_origin = counts.origin_errors >= counts.edge_errors;
+    finding.began_ms = sites.condition_start_ms(
+        site, [](const wire::SiteCounts& step) { return error_rate(step) >= kMaxSiteErrors; });
+    finding.was_before = !finding.began_ms;
+  });
+}
+
+}  // namespace
+
+double problem_severity(const FleetProblem& finding) {
+  switch (finding.kind) {
+    case Kind::kRegionDead:
+      return 100;
+    case Kind::kRegionIll:
+      return 70;
+    case Kind::kEdgesUnreachable:
+      return 50 + 40 * static_cast<double>(finding.edges) /
+                      static_cast<double>(std::max<std::uint64_t>(finding.of, 1));
+    case Kind::kNoCommands:
+      return 65;
+    case Kind::kRegionErrors:
+      return 60 + 30 * finding.share;
+    case Kind::kSiteErrors:
+      return 55 + 30 * finding.share;
+    case Kind::kEdgesLate:
+      return 45;
+    case Kind::kEdgeBusy:
+      return 40;
+    case Kind::kRolloutHalted:
+      return 30;
+  }
+  return 0;
+}
+
+void write(const FleetProblem& finding, wire::JsonWriter& to) {
+  const ProblemLabels words = problem_labels(finding);
+  std::array<char, 32> share{};
+  std::snprintf(share.data(), share.size(), "%.4f", finding.share);
+  to.begin_object().key("kind").string(words.name).key("subject").string(finding.subject);
+  if (finding.of > 0) to.key("edges").number(finding.edges).key("of").number(finding.of);
+  if (finding.share > 0) to.key("share").raw(share.data());
+  if (finding.kind == Kind::kSiteErrors) to.key("by").string(finding.is_of_origin ? "origin" : "edge");
+  to.key("since_ms").integer(finding.since_ms).key("before").boolean(finding.was_before);
+  to.key("urgent")
+      .boolean(problem_severity(finding) >= kUrgent)
+      .key("runbook")
+      .string(words.runbook)
+      .end_object();
+}
+
+const VerdictRecord* current_verdict(const std::string& region, const RegionTotals& sum,
+                                     const ClusterState& state, bool has_health) {
+  return has_health && joined_edges(sum) > 0 ? state.verdicts().find(region) : nullptr;
+}
+
+std::vector<FleetProblem> detect_problems(const FleetView& view) {
+  std::vector<FleetProblem> found;
+  for (const auto& [name, sum] : view.regions) check_region(name, sum, view, found);
+  check_sites(view.sites, found);
+  if (!view.is_current) found.push_back({.kind = Kind::kNoCommands});
+  const wire::Rollout* const rollout = view.state.config().fleet().rollout();
+  if (rollout != nullptr && rollout->is_halted) found.push_back({.kind = Kind::kRolloutHalted});
+  const bool has_gone = std::any_of(found.begin(), found.end(), [](const FleetProblem& each) {
+    return each.kind == Kind::kEdgesUnreachable;
+  });
+  const auto silent = has_gone ? silences(view) : std::map<std::string, Silence>();
+  for (FleetProblem& finding : found) {
+    const auto silence = silent.find(finding.subject);
+    if (finding.kind == Kind::kEdgesUnreachable && silence != silent.end() && !silence->second.has_unheard)
+      finding.began_ms = silence->second.since_ms;
+  }
+  std::stable_sort(found.begin(), found.end(), [](const FleetProblem& a, const FleetProblem& b) {
+    return problem_severity(a) > problem_severity(b);
+  });
+  return found;
+}
+
+void ProblemStartTimes::assign_start_times(std::vector<FleetProblem>& findings, std::int64_t wall_ms) {
+  for (FleetProblem& finding : findings) {
+    const auto [at, is_new] = begins_.try_emplace({finding.kind, finding.subject});
+    StartTime& begin = at->second;
+    if (is_new) begin = {wall_ms, !has_checked_ || finding.was_before, wall_ms};
+    // A start time from the log or a report overrides this node's own observation.
+    if (finding.began_ms) begin = {*finding.began_ms, false, wall_ms};
+    begin.seen_ms = wall_ms;
+    finding.since_ms = begin.since_ms;
+    finding.was_before = begin.was_before;
+  }
+  std::erase_if(begins_, [wall_ms](const auto& each) { return each.second.seen_ms < wall_ms - kGapMs; });
+  has_checked_ = true;
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,57 @@
+#include "control-plane/api/purge_latency_tracker.h"
+
+namespace meridian::control {
+
+PurgeLatencyTracker::PurgeLatencyTracker(EventLoop& loop, ClusterLog& log, EdgeReports& reports,
+                                         stats::ThreadCounters& counters)
+    : loop_(loop), log_(log), reports_(reports), counters_(counters) {
+  log_.add_observer(*this);
+  reports_.add_observer(*this);
+}
+
+PurgeLatencyTracker::~PurgeLatencyTracker() {
+  reports_.remove_observer(*this);
+  log_.remove_observer(*this);
+}
+
+void PurgeLatencyTracker::on_entries(const std::shared_ptr<const ClusterState>&,
+                                     std::span<const LogEntry> entries) {
+  for (const LogEntry& entry : entries) {
+    if (entry.kind != "purge" || entry.node != log_.node() || waiting_.size() >= kMaxWaiting) continue;
+    if (slowest_edge_.empty() || reports_.has_stopped_reporting(slowest_edge_, loop_.now_ms()))
+      record_completed_purges();
+    // Do not measure while no edge is reporting, even if edges return later.
+    if (!slowest_edge_.empty()) waiting_.push_back({entry.seq, entry.time_ms});
+  }
+}
+
+void PurgeLatencyTracker::on_reset(const std::shared_ptr<const ClusterState>&) { waiting_.clear(); }
+
+void PurgeLatencyTracker::on_report(const std::string& edge) {
+  if (waiting_.empty()) return;
+  if (slowest_edge_.empty() || edge == slowest_edge_) return record_completed_purges();
+  if (!reports_.has_stopped_reporting(slowest_edge_, loop_.now_ms())) return;
+  // The slowest edge has stopped reporting, and the others' completion times are unknown: discard the
+  // measurements.
+  waiting_.clear();
+  slowest_edge_.clear();
+}
+
+void PurgeLatencyTracker::record_completed_purges() {
+  const std::int64_t now_ms = loop_.now_ms();
+  slowest_edge_.clear();
+  std::uint64_t least = 0;
+  for (const auto& [name, edge] : log_.state()->members().edges()) {
+    if (!edge.has_joined() || reports_.has_stopped_reporting(name, now_ms)) continue;
+    const std::uint64_t applied = reports_.find(name)->report.applied_seq;
+    if (!slowest_edge_.empty() && applied >= least) continue;
+    slowest_edge_ = name;
+    least = applied;
+  }
+  while (!waiting_.empty() && waiting_.front().seq <= least) {
+    counters_.observe(stats::kControlPurgeTime, (loop_.wall_ms() - waiting_.front().accepted_ms) * 1000);
+    waiting_.pop_front();
+  }
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,112 @@
+#include "control-plane/cli/doctor/probe_servers.h"
+
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "lib/http/date.h"
+#include "lib/net/connect_any.h"
+
+namespace meridian::doctor {
+namespace {
+
+constexpr std::size_t kMaxAtOnce = 100;
+constexpr std::size_t kMaxBytes = std::size_t{16} << 20U;
+
+// Runs the probe of one server, and calls `on_done` once when it has finished.
+class RunningProbe {
+ public:
+  RunningProbe(EventLoop& loop, Resolver& resolver, const ServerProbe& question,
+               std::function<void()> on_done)
+      : loop_(loop), resolver_(resolver), question_(question), on_done_(std::move(on_done)) {}
+
+  void begin() {
+    if (!question_.target.empty()) return ask();
+    // The resolver may call the callback synchronously.
+    lookup_ =
+        resolver_.resolve(question_.server.host, question_.server.port,
+                          [this](Result<std::vector<SocketAddress>> found) { connect(std::move(found)); });
+  }
+  ProbeResponse& answer() { return answer_; }
+
+ private:
+  void connect(Result<std::vector<SocketAddress>> found) {
+    if (!found) return end(found.error().context);
+    const http::ServerEndpoint& server = question_.server;
+    ConnectOptions options;
+    options.timeout_ms = kProbeTimeoutMs;
+    options.tls = server.tls;
+    options.server_name = server.server_name.empty() ? server.host : server.server_name;
+    connection_ = connect_any(loop_, *std::move(found), options, unanswered_,
+                              [this](Result<std::unique_ptr<Stream>> stream) {
+                                end(stream ? std::string() : stream.error().context);
+                              });
+  }
+
+  void ask() {
+    client_ = std::make_unique<http::Client>(loop_, resolver_, question_.server);
+    http::ClientRequest request;
+    request.target = question_.target;
+    request.timeout_ms = request.idle_timeout_ms = kProbeTimeoutMs;
+    http::Client::StreamHandlers handlers;
+    handlers.on_head = [this, sent_ms = loop_.clock().wall_ms()](const http::ResponseHead& head) {
+      answer_.status = head.status;
+      const std::int64_t now_ms = loop_.clock().wall_ms();
+      const auto date_s = http::parse_http_date(head.fields.value(http::FieldId::kDate), now_ms / 1000);
+      if (date_s) answer_.clock_offset = {*date_s * 1000 - now_ms, *date_s * 1000 + 1000 - sent_ms};
+    };
+    handlers.on_bytes = [this](std::string_view piece) {
+      answer_.body.append(piece.substr(0, kMaxBytes - answer_.body.size()));
+    };
+    handlers.on_end = [this](const Result<void>& result) {
+      end(result ? std::string() : result.error().context);
+    };
+    request_ = client_->send_streaming(std::move(request), std::move(handlers));
+  }
+
+  void end(std::string trouble) {
+    answer_.error = std::move(trouble);
+    on_done_();
+  }
+
+  EventLoop& loop_;
+  Resolver& resolver_;
+  const ServerProbe& question_;
+  const std::function<void()> on_done_;
+  ProbeResponse answer_;
+  UnresponsiveAddresses unanswered_;
+  std::unique_ptr<http::Client> client_;
+  std::unique_ptr<Operation> lookup_, connection_, request_;
+};
+
+}  // namespace
+
+Result<std::vector<ProbeResponse>> probe_servers(const std::vector<ServerProbe>& probes,
+                                                 const Resolver::Options& options) {
+  const auto loop = EventLoop::create();
+  if (!loop) return Failure(loop.error());
+  const std::unique_ptr<Resolver> resolver = Resolver::create(**loop, options);
+  std::vector<std::unique_ptr<RunningProbe>> conversations;
+  conversations.reserve(probes.size());
+  std::size_t begun = 0, running = 0;
+  // Stop the loop after each completion, so that no probe starts inside another probe's callback.
+  const auto on_done = [&] {
+    --running;
+    (*loop)->stop();
+  };
+  for (const ServerProbe& question : probes)
+    conversations.push_back(std::make_unique<RunningProbe>(**loop, *resolver, question, on_done));
+  while (begun < probes.size() || running > 0) {
+    while (begun < probes.size() && running < kMaxAtOnce) {
+      ++running;
+      conversations[begun++]->begin();
+    }
+    if (running > 0) (*loop)->run();
+  }
+  std::vector<ProbeResponse> answers;
+  answers.reserve(probes.size());
+  for (const auto& each : conversations) answers.push_back(std::move(each->answer()));
+  return answers;
+}
+
+}  // namespace meridian::doctor

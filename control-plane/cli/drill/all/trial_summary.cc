@@ -1,0 +1,156 @@
+#include "control-plane/cli/drill/all/trial_summary.h"
+
+#include <algorithm>
+
+#include "control-plane/cli/drill/number_format.h"
+
+namespace meridian::drill {
+namespace {
+
+std::string hurt_time_text(std::int64_t hurt_us, const FaultEvidence& seen) {
+  if (hurt_us == 0) return "-";
+  // A request sent in the last seconds of a fault can still succeed after the fault ends.
+  return seen.fault_us - hurt_us < std::min(3 * kSecondUs, seen.fault_us / 4) ? "whole fault"
+                                                                              : format_duration_us(hurt_us);
+}
+
+template <class Same>
+void add_advice(std::vector<CauseGroup>& all, const FailureCause& cause, const FailureTrial& trial,
+                Same is_same) {
+  const auto found = std::find_if(all.begin(), all.end(), is_same);
+  (found == all.end() ? all.emplace_back(CauseGroup{cause, {}}) : *found).trials.push_back(trial.name());
+}
+
+}  // namespace
+
+std::size_t TrialSummary::count(TrialGrade grade) const {
+  return static_cast<std::size_t>(std::count_if(
+      trials.begin(), trials.end(), [&](const FailureTrial& each) { return each.grade == grade; }));
+}
+
+std::array<std::string, kTrialColumns.size()> trial_row_cells(const FailureTrial& trial) {
+  const std::string result(name_of(trial.grade));
+  if (!trial.is_conclusive()) return {trial.name(), result, "?", "?", "?", "-", "-"};
+  const FaultEvidence& seen = trial.diagnosis.evidence;
+  const std::vector<FailureCause>& causes = trial.diagnosis.causes;
+  const bool is_unknown = !trial.fault && trial.grade == TrialGrade::kFailed && seen.hurt_share == 0;
+  return {trial.name(),
+          result,
+          is_unknown            ? "?"
+          : seen.hurt_share > 0 ? format_rounded(seen.hurt_share * 100) + " %"
+                                : "0 %",
+          seen.has_recovered ? hurt_time_text(seen.hurt_us, seen) : "whole fault",
+          hurt_time_text(seen.stale_hurt_us, seen),
+          causes.empty() ? "-" : causes.front().label,
+          causes.empty() ? "-" : causes.front().setting};
+}
+
+std::vector<CauseGroup> list_problems(const TrialSummary& overview) {
+  std::vector<CauseGroup> all;
+  for (const FailureTrial* trial : trials_by_severity(overview)) {
+    if (trial->grade != TrialGrade::kFailed && trial->grade != TrialGrade::kInconclusive) continue;
+    std::vector<FailureCause> causes;
+    if (trial->grade == TrialGrade::kFailed) {
+      const std::vector<FailureCause>& found = trial->diagnosis.causes;
+      std::copy_if(found.begin(), found.end(), std::back_inserter(causes),
+                   [&](const FailureCause& each) { return each.is_flaw || &each == &found.front(); });
+    }
+    if (causes.empty() || !causes.front().is_flaw) {
+      std::string reasons = trial->grade == TrialGrade::kFailed ? "Over budget" : "Reason";
+      for (std::size_t i = 0; i < trial->reasons.size(); ++i)
+        reasons.append(i == 0 ? ": " : "; ").append(trial->reasons[i]);
+      if (causes.empty()) causes.push_back({std::string(name_of(trial->grade)), "", "", ""});
+      std::string& why = causes.front().why;
+      why.insert(0, reasons.append(why.empty() ? "." : ". "));
+    }
+    for (const FailureCause& cause : causes)
+      add_advice(all, cause, *trial, [&](const CauseGroup& each) { return each.cause == cause; });
+  }
+  return all;
+}
+
+std::vector<CauseGroup> list_improvements(const TrialSummary& overview) {
+  std::vector<CauseGroup> all;
+  for (const FailureTrial& trial : overview.trials) {
+    if (trial.grade != TrialGrade::kPassed) continue;
+    for (const FailureCause& cause : trial.diagnosis.causes)
+      add_advice(all, cause, trial, [&](const CauseGroup& each) { return each.cause.label == cause.label; });
+  }
+  return all;
+}
+
+std::string summary_headline(const TrialSummary& overview) {
+  const std::size_t passed = overview.count(TrialGrade::kPassed);
+  std::string text = overview.source + " survives " + format_count(passed) + " of " +
+                     pluralize(overview.trials.size(), "single failure") + ".";
+  const auto add = [&](TrialGrade grade, const char* words) {
+    if (overview.count(grade) > 0)
+      text += std::string(" ") + words + format_count(overview.count(grade)) + ".";
+  };
+  add(TrialGrade::kFailed, "Over budget: ");
+  add(TrialGrade::kInconclusive, "Not judged: ");
+  add(TrialGrade::kNotRun, "Not run, because of an interrupt: ");
+  return text;
+}
+
+std::vector<std::string> summary_notes(const TrialSummary& overview) {
+  const LabDeployment& setup = overview.setup;
+  std::vector<std::string> notes;
+  if (overview.budget_file.empty()) {
+    notes.push_back(
+        "Default budget: clients that honour the TTL recover within " +
+        format_duration_us(recovery_limit_ms(setup, Fault::kKill, overview.timeout_ms) * 1000) +
+        " (detection, propagation, TTL and one request timeout). Brownouts, flaps and faults of a site or an "
+        "origin get longer. Clients that ignore the TTL are shown, but not judged.");
+  } else {
+    notes.push_back("Budget: " + overview.budget_file +
+                    ". Clients that honour the TTL must also recover while the fault lasts.");
+  }
+  notes.emplace_back(setup.has_capacities
+                         ? "`overload` and `link-cut` are computed from the configuration, without a lab."
+                         : "No region has a `capacity`, so spare capacity was not checked. `link-cut` is "
+                           "computed from the configuration, without a lab.");
+  if (setup.sites > 1) notes.push_back("Only the site " + setup.site + " was drilled; --site names another.");
+  notes.insert(notes.end(), setup.notes.begin(), setup.notes.end());
+  return notes;
+}
+
+std::string format_progress_line(const FailureTrial& trial) {
+  std::string line = trial.name() + " " + std::string(name_of(trial.grade));
+  for (std::size_t i = 0; i < trial.reasons.size(); ++i)
+    line.append(i == 0 ? ": " : "; ").append(trial.reasons[i]);
+  return line;
+}
+
+std::vector<const FailureTrial*> trials_by_severity(const TrialSummary& overview) {
+  std::vector<const FailureTrial*> sorted;
+  for (const TrialGrade grade :
+       {TrialGrade::kFailed, TrialGrade::kInconclusive, TrialGrade::kPassed, TrialGrade::kNotRun}) {
+    for (const FailureTrial& trial : overview.trials) {
+      if (trial.grade == grade) sorted.push_back(&trial);
+    }
+  }
+  return sorted;
+}
+
+std::string to_json(const TrialSummary& overview) {
+  std::string text;
+  wire::JsonWriter to(text);
+  to.begin_object().key("format").number(1).key("site").string(overview.setup.site);
+  to.key("summary").string(summary_headline(overview)).key("failures").begin_array();
+  for (const FailureTrial& trial : overview.trials) {
+    to.begin_object().key("name").string(trial.name()).key("kind").string(trial.kind);
+    to.key("region").string(trial.region).key("result").string(name_of(trial.grade));
+    to.key("measured").boolean(trial.fault.has_value()).key("reasons").begin_array();
+    for (const std::string& reason : trial.reasons) to.string(reason);
+    to.end_array();
+    if (trial.is_conclusive()) write(trial.diagnosis, to.key("diagnosis"));
+    to.end_object();
+  }
+  to.end_array().key("notes").begin_array();
+  for (const std::string& note : summary_notes(overview)) to.string(note);
+  to.end_array().end_object();
+  return text + "\n";
+}
+
+}  // namespace meridian::drill

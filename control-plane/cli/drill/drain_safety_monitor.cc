@@ -1,0 +1,52 @@
+#include "control-plane/cli/drill/drain_safety_monitor.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace meridian::drill {
+
+DrainSafetyMonitor::DrainSafetyMonitor(EventLoop& loop, std::string region, ControlPlaneClient& fleet,
+                                       const DrainLease& lease, Handlers handlers)
+    : loop_(loop),
+      region_(std::move(region)),
+      fleet_(fleet),
+      lease_(lease),
+      handlers_(std::move(handlers)),
+      answered_ms_(loop.now_ms()),
+      timer_(loop, [this] { poll_regions(); }) {
+  poll_regions();
+}
+
+void DrainSafetyMonitor::poll_regions() {
+  fleet_.run_async([](const ApiRequestFn& ask) { return fetch_region_views(ask); },
+                   [this](const Result<std::vector<RegionView>>& views) { on_region_views(views); });
+}
+
+void DrainSafetyMonitor::on_region_views(const Result<std::vector<RegionView>>& views) {
+  timer_.arm(kPollIntervalMs);
+  if (!views) {
+    if (loop_.now_ms() - answered_ms_ > kMaxSilentMs)
+      handlers_.on_danger("the control plane does not answer: " + views.error().context);
+    return;
+  }
+  answered_ms_ = loop_.now_ms();
+  handlers_.on_views(*views);
+  std::string danger = find_drain_hazard(*views, region_);
+  if (danger.empty()) danger = check_drain_ownership(*views);
+  if (!danger.empty()) handlers_.on_danger(danger);
+}
+
+std::string DrainSafetyMonitor::check_drain_ownership(const std::vector<RegionView>& views) {
+  const auto region =
+      std::find_if(views.begin(), views.end(), [&](const RegionView& each) { return each.name == region_; });
+  const std::uint64_t seq = region == views.end() ? 0 : region->drain_seq;
+  // Responses arrive in request order, so a newer entry cannot belong to this drill.
+  if (seq > lease_.seq())
+    return "somebody else has started a drain of " + region_ + " (" + region->drained_by + ")";
+  // Tolerate one poll without the drain: this node may lag behind the node that accepted it.
+  const bool is_gone = seq == 0 && lease_.seq() != 0;
+  without_drain_ = is_gone ? without_drain_ + 1 : 0;
+  return without_drain_ > 1 ? "somebody has ended the drain of " + region_ : "";
+}
+
+}  // namespace meridian::drill

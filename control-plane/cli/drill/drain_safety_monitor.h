@@ -1,0 +1,44 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "control-plane/cli/drill/control_plane_client.h"
+#include "control-plane/cli/drill/drain_lease.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian::drill {
+
+// Monitors a real fleet during a drill's drain, and reports when the drain should stop: another region is
+// down or draining, someone else has taken over the drain, or the control plane is unreachable. Runs on the
+// drill's event loop. The ControlPlaneClient and the lease must outlive it.
+class DrainSafetyMonitor {
+ public:
+  static constexpr std::int64_t kPollIntervalMs = 2000;
+  // The control plane counts as unreachable after this long without a response.
+  static constexpr std::int64_t kMaxSilentMs = 10'000;
+
+  struct Handlers {
+    std::function<void(const std::vector<RegionView>&)> on_views;
+    std::function<void(const std::string& why)> on_danger;  // may be called repeatedly
+  };
+  DrainSafetyMonitor(EventLoop& loop, std::string region, ControlPlaneClient& fleet, const DrainLease& lease,
+                     Handlers handlers);
+
+ private:
+  void poll_regions();
+  void on_region_views(const Result<std::vector<RegionView>>& views);
+  std::string check_drain_ownership(const std::vector<RegionView>& views);
+
+  EventLoop& loop_;
+  const std::string region_;
+  ControlPlaneClient& fleet_;
+  const DrainLease& lease_;
+  const Handlers handlers_;
+  std::int64_t answered_ms_;
+  int without_drain_ = 0;  // consecutive polls that did not find the drain
+  Timer timer_;
+};
+
+}  // namespace meridian::drill

@@ -1,0 +1,108 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "control-plane/cli/drill/record.h"
+
+// Statistics about a drill's impact on its clients. Does no I/O.
+namespace meridian::drill {
+
+// Latency percentiles of successful responses.
+struct LatencyPercentiles {
+  // Minimum sample counts for reporting the median and the 99th percentile.
+  static constexpr std::size_t kMinForP50 = 10;
+  static constexpr std::size_t kMinForP99 = 100;
+  std::size_t answers = 0;
+  std::optional<std::int64_t> p50_us;
+  std::optional<std::int64_t> p99_us;
+};
+
+// How many users had failed requests after the fault began, and for how long. A place's share of users is
+// split evenly among its clients. A client's outage lasts from the first to the last failure of a series,
+// even with successes in between, as when one of several edges is dead.
+struct UserImpact {
+  // Fraction of all users affected, from 0 to 1. Each client is weighted by the fraction of its requests that
+  // failed during its outages.
+  double users = 0;
+  // Median and maximum total outage time per user, among the users who had an outage.
+  std::int64_t median_us = 0;
+  std::int64_t worst_us = 0;
+};
+
+struct ImpactStats {
+  std::size_t clients = 0;
+  UserImpact harm;
+  std::uint64_t sent = 0;      // requests actually sent, without shared copies; the statistical sample size
+  std::uint64_t requests = 0;  // requests since the fault began
+  std::array<std::uint64_t, kRequestOutcomes.size()> outcome_counts{};  // request counts by outcome
+  // The longest time that any client went without a successful response after the fault began: from a failed
+  // request to the next success. The resolution is the request interval.
+  std::int64_t blackout_us = 0;
+  std::size_t longest = 0;  // index of the client with the longest blackout
+  std::array<LatencyPercentiles, kPhases> latency;
+  // Clients that moved to a region that had not served them before the fault. A move was needless if the
+  // faulty region had not served the client.
+  std::size_t moved = 0;
+  std::size_t moved_without_need = 0;
+
+  std::uint64_t failed() const { return requests - outcome_counts[0]; }
+  // Returns the number of requests on which failure_rate_text() is based.
+  std::uint64_t rate_denominator() const { return failed() == 0 ? sent : requests; }
+  // Formats the failure rate, such as "1.2 %". With no failures, gives the upper bound that the sample size
+  // supports.
+  std::string failure_rate_text() const;
+};
+
+// A client's move to another region after the fault began.
+struct ClientMove {
+  std::size_t client = 0;
+  std::uint16_t from = 0, to = 0;  // indexes into FaultInjector::regions
+  std::int64_t at_us = 0;          // time of the first response from the new region
+  bool was_needed = false;         // true if the client's previous region had the fault
+};
+
+// Cache hit ratio and origin load in each phase of a drill.
+struct CacheEffectiveness {
+  std::array<std::optional<double>, kPhases> hit_share;  // hit ratio of successful responses, per phase
+  std::array<std::optional<double>, kPhases> origin_requests_per_s;  // total for all origins, per phase
+  // Time from the fault until the hit ratio recovered for good. 0 if it never fell; nullopt if it did not
+  // recover or is unknown.
+  std::optional<std::int64_t> warm_after_us;
+  // Origin request rate during or after the fault, whichever is higher, as a multiple of the rate before it.
+  std::optional<double> origin_factor;
+};
+
+// Indexes a drill's samples by client, and computes statistics from them. The record must outlive it.
+class DrillAnalyzer {
+ public:
+  explicit DrillAnalyzer(const DrillRecord& record);
+
+  const DrillRecord& record() const { return record_; }
+  // Returns a client's samples in order of their scheduled time.
+  const std::vector<RequestSample>& client_samples(std::size_t client) const { return by_client_[client]; }
+  // Returns true if the faulty region served this client before the fault.
+  bool is_affected(std::size_t client) const;
+  // Computes the statistics of the clients for which `include` returns true.
+  ImpactStats impact_stats(const std::function<bool(std::size_t client)>& include) const;
+  UserImpact user_impact(const std::function<bool(std::size_t client)>& include) const;
+  CacheEffectiveness cache_effectiveness() const;
+  // Returns each client's first move to another region, ordered by client.
+  std::vector<ClientMove> client_moves() const;
+
+ private:
+  bool served_before_fault(std::size_t client, std::uint16_t region) const;
+  std::optional<ClientMove> first_move(std::size_t client) const;
+  std::int64_t longest_blackout_us(std::size_t client) const;
+  std::optional<std::int64_t> hit_ratio_recovery_us(double share_before) const;
+
+  const DrillRecord& record_;
+  std::vector<std::vector<RequestSample>> by_client_;
+  std::vector<std::vector<std::uint16_t>> homes_;  // per client, the regions that served it before the fault
+};
+
+}  // namespace meridian::drill

@@ -1,0 +1,22 @@
+#include "control-plane/cli/drill/parsed_cache_status.h"
+
+#include "lib/http/message.h"
+
+namespace meridian::drill {
+
+ParsedCacheStatus read_cache_status(std::string_view field) {
+  ParsedCacheStatus answer;
+  http::for_each_member(field, [&](std::string_view member) {
+    answer.edge = http::trim(member.substr(0, member.find(';')));
+    for (std::size_t at = member.find(';'); at != std::string_view::npos;) {
+      const std::size_t next = member.find(';', at + 1);
+      const std::size_t size = next == std::string_view::npos ? next : next - at - 1;
+      answer.is_hit = answer.is_hit || http::trim(member.substr(at + 1, size)) == "hit";
+      at = next;
+    }
+    return true;
+  });
+  return answer;
+}
+
+}  // namespace meridian::drill

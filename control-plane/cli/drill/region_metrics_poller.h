@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "control-plane/cli/drill/drill_topology.h"
+#include "control-plane/cli/drill/netns_thread.h"
+#include "control-plane/cli/drill/record.h"
+#include "lib/http/client.h"
+
+namespace meridian::drill {
+
+// Sums the samples of a metric in Prometheus text that have all the given labels.
+std::uint64_t sum_metric(std::string_view metrics, std::string_view name,
+                         std::initializer_list<std::string_view> labels);
+
+// Polls the metrics of one region's origins and edges. Reports the origins' load, the first failed probe of
+// the faulty region, and the first BGP takeover of its addresses. Used only on its event loop's thread.
+class RegionMetricsPoller final : public NetnsThread::HostedObject {
+ public:
+  static constexpr std::int64_t kPollIntervalMs = 500;
+
+  struct Handlers {
+    std::function<void(OriginCount)> count;  // receives an origin's request count; `at_us` is not set
+    // After expect_failure(), called for the first edge whose probes fail, and the first that announces more
+    // addresses.
+    std::function<void(const std::string&edge)> failure, announcement;
+  };
+  // `world` must outlive this object.
+  RegionMetricsPoller(EventLoop& loop, const DrillTopology& world, std::size_t region, std::size_t watched,
+                      Handlers handlers);
+
+  void expect_failure() { expects_failure_ = true; }
+
+ private:
+  // An edge's counters at the last poll.
+  struct EdgeCounts {
+    std::uint64_t failed = 0;     // failed probes of the faulty region
+    std::uint64_t announced = 0;  // addresses announced by BGP
+  };
+  struct ScrapeTarget {
+    std::unique_ptr<http::Client> client;
+    std::unique_ptr<Operation> running;
+    std::function<void(std::string_view metrics)> read;
+  };
+  void add_target(const std::string& admin, std::function<void(std::string_view)> read);
+  void report_changes(const std::string& edge, const EdgeCounts& before, const EdgeCounts& now);
+  void scrape_all();
+
+  EventLoop& loop_;
+  const std::unique_ptr<Resolver> resolver_;
+  const Handlers handlers_;
+  std::vector<std::unique_ptr<ScrapeTarget>> targets_;
+  bool expects_failure_ = false;
+  bool has_failure_ = false;
+  bool has_announcement_ = false;
+  Timer timer_;
+};
+
+}  // namespace meridian::drill

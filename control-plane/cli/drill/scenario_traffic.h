@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "control-plane/cli/drill/client_group.h"
+#include "control-plane/cli/drill/scenario.h"
+
+namespace meridian::drill {
+
+struct ScenarioTraffic {
+  TrafficSettings load;  // `began_ns` is not set yet
+  std::vector<Client> clients;
+  std::vector<std::string> notes;  // notes for the report
+};
+
+// Returns a scenario's clients, request targets and connection settings. The scenario must outlive the
+// result. Fails if the access log or the lab's CA cannot be read.
+[[nodiscard]] Result<ScenarioTraffic> make_scenario_traffic(const DrillScenario& scenario,
+                                                            const DrillOptions& plan);
+
+}  // namespace meridian::drill

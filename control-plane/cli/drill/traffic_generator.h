@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "control-plane/cli/drill/client_group.h"
+#include "control-plane/cli/drill/descriptor.h"
+#include "control-plane/cli/drill/dns_answer_poller.h"
+#include "control-plane/cli/drill/netns_thread.h"
+
+namespace meridian::drill {
+
+// Generates the traffic of all clients at one location. Requests are spread evenly over the interval,
+// starting at TrafficSettings::began_ns. A request that starts late because the thread was delayed is still
+// timed from its scheduled start. Used only on its event loop's thread.
+class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandler {
+ public:
+  struct Handlers {
+    // Receives new samples a few times per second.
+    std::function<void(std::vector<RequestSample>)> on_samples;
+    std::function<void()> on_end;  // called after finish(), once all requests have completed
+  };
+  // `clients` lists all clients of the drill; only those at `place` are used. Arguments passed by reference
+  // must outlive this object.
+  TrafficGenerator(EventLoop& loop, const TrafficSettings& load, const std::vector<Client>& clients,
+                   std::size_t place, Handlers handlers);
+
+  // Stops sending new requests.
+  void finish();
+
+ private:
+  static constexpr std::int64_t kFlushIntervalMs = 200;
+
+  void on_fd_ready(bool readable, bool writable) override;
+  void flush_samples();
+  const DnsAnswerHistory& dns_history_for(EventLoop& loop, const ClientResolver* resolver, bool is_ipv6,
+                                          std::size_t site);
+
+  const TrafficSettings& load_;
+  const Handlers handlers_;
+  // DNS channels by resolver; the key nullptr means the lab's own name servers.
+  std::map<const ClientResolver*, DnsAnswerPoller::Channels> channels_;
+  std::map<std::tuple<const ClientResolver*, bool, std::string>, DnsAnswerPoller>
+      pollers_;  // keyed by resolver, IPv6 flag and host name
+  std::vector<std::unique_ptr<ClientGroup>> callers_;
+  std::vector<RequestSample> samples_;
+  Timer flush_timer_;
+  std::int64_t first_us_ = 0;  // scheduled time of the first request
+  std::uint64_t calls_ = 0;
+  bool is_ending_ = false;
+  const Descriptor timer_fd_;
+  FdWatch watch_;
+};
+
+}  // namespace meridian::drill

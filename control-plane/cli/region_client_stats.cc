@@ -1,0 +1,47 @@
+#include "control-plane/cli/region_client_stats.h"
+
+#include <algorithm>
+
+#include "control-plane/cli/figures.h"
+
+namespace meridian::cli {
+
+using control::steering::SteeringModel;
+using steering::SteeringMap;
+using steering::SteeringShare;
+
+std::vector<RegionClientStats> client_stats_by_region(const SteeringMap& map, const SteeringModel& world,
+                                                      std::optional<SteeringMap::ClassId> only) {
+  std::vector<RegionClientStats> regions(world.regions().size());
+  for (std::size_t of = 0; of < world.classes().size(); ++of) {
+    for (std::size_t i = 0; i < world.area_count(); ++i) {
+      const geo::Area& area = geo::areas()[i];
+      for (const SteeringShare& share :
+           map.shares(static_cast<SteeringMap::ClassId>(of), static_cast<geo::AreaId>(i))) {
+        RegionClientStats& region = regions[share.region];
+        const double clients = world.classes()[of].demand[i] * share.parts;
+        region.load += clients;
+        if ((only && *only != of) || clients <= 0) continue;
+        region.clients += clients;
+        region.countries[area.country.text()] += clients;
+        if (const auto place = region_coordinates(*world.regions()[share.region]))
+          region.kilometres += geo::distance_km(*place, area.centre) * clients;
+      }
+    }
+  }
+  return regions;
+}
+
+std::string countries_text(const std::map<std::string, double>& countries) {
+  std::vector<std::pair<double, std::string>> sorted;
+  sorted.reserve(countries.size());
+  for (const auto& [name, clients] : countries)
+    sorted.emplace_back(-clients, name.empty() ? "unknown" : name);
+  std::sort(sorted.begin(), sorted.end());
+  std::vector<std::string> names;
+  names.reserve(sorted.size());
+  for (const auto& [clients, name] : sorted) names.push_back(name);
+  return abbreviated_list(names);
+}
+
+}  // namespace meridian::cli

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "lib/dns/ip_bytes.h"
+
+namespace meridian::name_server {
+
+// The answer index for client networks from `first` up to the next range. Networks are numbered in units of
+// /24 (IPv4) and /56 (IPv6), because resolvers never send longer prefixes.
+struct AnswerRange {
+  std::uint64_t first = 0;
+  std::uint16_t answer = 0;
+};
+inline constexpr unsigned kV4Bits = 24;
+inline constexpr unsigned kV6Bits = 56;
+
+// Returns the number of the /24 (IPv4) or /56 (IPv6) network that contains the address.
+std::uint64_t network_number(const dns::IpBytes& ip);
+
+// Maps a client address to an answer index, and to the widest network whose clients all get that answer.
+// These networks never overlap. An IPv4 lookup costs one or two memory reads; each /16 with mixed answers
+// uses two bytes per /24. Immutable.
+class ClientPrefixTable {
+ public:
+  static constexpr std::uint16_t kMaxAnswers = 2048;
+  struct LookupResult {
+    std::uint16_t answer = 0;
+    std::uint8_t scope = 0;  // prefix length of the network that gets this answer
+    bool operator==(const LookupResult&) const = default;
+  };
+
+  // The ranges must be ascending and start at 0. Answers must be below kMaxAnswers.
+  ClientPrefixTable(std::span<const AnswerRange> v4, std::span<const AnswerRange> v6);
+
+  LookupResult find(const dns::IpBytes& client) const;
+  // Returns the number of distinct network prefixes in the table.
+  std::size_t network_count() const { return v4_networks_ + v6_.size(); }
+  std::size_t memory_bytes() const;
+
+ private:
+  struct Network {
+    std::uint64_t first;
+    LookupResult found;
+  };
+  void add_v4(std::uint64_t first, unsigned prefix, std::uint16_t answer);
+  void index_v6();
+  LookupResult find_v6(std::uint64_t network) const;
+
+  // One entry per /16: either an answer with its scope, or the index of a block that has one entry per /24.
+  std::vector<std::uint32_t> v4_;
+  std::vector<std::uint16_t> v4_blocks_;
+  std::size_t v4_networks_ = 0;
+  std::vector<Network> v6_;  // IPv6 networks in ascending order, starting at 0
+  // Index in `v6_` of the first network of each /16, plus an end sentinel.
+  std::vector<std::uint32_t> v6_begin_;
+};
+
+}  // namespace meridian::name_server

@@ -1,0 +1,261 @@
+#include "control-plane/dns/fleet_event_stream.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lib/base/bounded_file.h"
+#include "lib/base/version.h"
+#include "lib/wire/region_drain.h"
+
+namespace meridian::name_server {
+namespace {
+
+constexpr std::int64_t kFirstPauseMs = 100;
+constexpr std::uint64_t kMaxDoublings = 20;
+
+wire::JsonLimits state_limits() {
+  wire::JsonLimits limits;
+  limits.bytes = wire::kMaxEventBytes;
+  limits.values = 4'000'000;
+  return limits;
+}
+
+Failure bad_event(std::string_view why) {
+  return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::string(why));
+}
+
+Result<std::string> token_of(const std::string& path) {
+  Result<std::string> line = read_first_line(path);
+  if (line ? !line->empty() : line.error().code == ErrorCode::kTooLarge) return line;
+  return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot read a token from the first line of " + path);
+}
+
+std::string fields_with(const std::string& token) {
+  std::string fields;
+  http::append_field(fields, "Authorization", "Bearer " + token);
+  http::append_field(fields, "User-Agent", user_agent("meridian-dns"));
+  return fields;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<FleetEventStream>> FleetEventStream::create(EventLoop& loop,
+                                                                   const config::DnsControlConfig& config,
+                                                                   Callbacks callbacks, Say say) {
+  std::unique_ptr<FleetEventStream> stream(
+      new FleetEventStream(loop, config, std::move(callbacks), std::move(say)));
+  if (Result<void> opened = stream->open(); !opened) return Failure(opened.error());
+  return stream;
+}
+
+FleetEventStream::FleetEventStream(EventLoop& loop, const config::DnsControlConfig& config,
+                                   Callbacks callbacks, Say say)
+    : loop_(loop),
+      config_(config),
+      callbacks_(std::move(callbacks)),
+      say_(std::move(say)),
+      resolver_(Resolver::create(loop, {})),
+      retry_(loop, [this] { connect(); }) {}
+
+Result<void> FleetEventStream::open() {
+  const Result<std::string> token = token_of(config_.token_file);
+  if (!token) return Failure(token.error());
+  fields_ = fields_with(*token);
+  TlsClientOptions options;
+  options.ca_file = config_.ca_file;
+  auto tls = TlsClientContext::create(options);
+  if (!tls) return Failure(tls.error());
+  for (const std::string& url : config_.servers) {
+    auto server = http::parse_server_url(url, url.starts_with("https://") ? *tls : nullptr);
+    if (!server) return Failure(server.error());
+    nodes_.push_back(std::make_unique<http::Client>(loop_, *resolver_, *std::move(server)));
+  }
+  // Start at a random control node, to spread the name servers across the nodes.
+  node_ = loop_.random().u64() % nodes_.size();
+  retry_.arm(1);
+  return {};
+}
+
+void FleetEventStream::connect() {
+  // Reread the token, which may have been rotated. If the file is unreadable, keep the previous token.
+  if (const Result<std::string> token = token_of(config_.token_file)) fields_ = fields_with(*token);
+  http::ClientRequest request;
+  request.target = "/v1/stream";
+  request.fields = fields_;
+  request.timeout_ms = config_.timeout_ms;
+  request.idle_timeout_ms = config_.silence_ms;
+  lines_ = std::make_unique<wire::EventStreamParser>();
+  has_position_ = false;
+  http::Client::StreamHandlers handlers;
+  handlers.on_head = [this](const http::ResponseHead& head) { on_response_head(head); };
+  handlers.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); };
+  handlers.on_end = [this](const Result<void>& end) {
+    disconnect_and_retry(end ? "the control plane ended the stream" : end.error().context);
+  };
+  stream_ = nodes_[node_]->send_streaming(std::move(request), std::move(handlers));
+}
+
+void FleetEventStream::on_response_head(const http::ResponseHead& head) {
+  if (head.status != 200)
+    disconnect_and_retry(config_.servers[node_] + " answered the request for the event stream with status " +
+                         std::to_string(head.status));
+}
+
+void FleetEventStream::on_bytes(std::string_view bytes) {
+  std::vector<wire::Event> events;
+  Result<void> taken = lines_->feed(bytes, events);
+  for (const wire::Event& event : events) {
+    if (taken) taken = handle_event(event);
+  }
+  if (!taken)
+    return disconnect_and_retry(config_.servers[node_] +
+                                " sent an event that cannot be used: " + taken.error().context);
+  if (!has_position_ || is_up_) return;
+  is_up_ = true;
+  tries_ = 0;
+  last_logged_error_.clear();
+  say_("following the log of " + config_.servers[node_]);
+}
+
+Result<void> FleetEventStream::handle_event(const wire::Event& event) {
+  // Snapshots do not carry the `is_current` flag; the next heartbeat does.
+  if (event.type != wire::Event::Type::kSnapshot) is_current_ = event.is_current;
+  if (event.type == wire::Event::Type::kSnapshot) return apply_snapshot(event);
+  if (!has_position_) return bad_event("the event came before a snapshot");
+  if (event.type == wire::Event::Type::kDelta) return apply_delta(event);
+  if (event.seq != seq_ || event.chain != chain_) return bad_event("an earlier event is missing");
+  return {};
+}
+
+Result<void> FleetEventStream::apply_snapshot(const wire::Event& snapshot) {
+  const Result<wire::Json> state = wire::Json::parse(snapshot.body, state_limits());
+  if (!state) return Failure(state.error());
+  fleet_ = wire::FleetConfig();
+  if (const wire::Json* const config = state->find("config")) {
+    Result<wire::FleetConfig> fleet = wire::FleetConfig::parse(*config);
+    if (!fleet) return Failure(fleet.error());
+    fleet_ = *std::move(fleet);
+  }
+  verdicts_.clear();
+  if (const wire::Json* const verdicts = state->find("verdicts")) {
+    for (const wire::Json& verdict : verdicts->items()) apply_verdict(verdict);
+  }
+  draining_ = steering::DrainingRegions();
+  edges_.clear();
+  if (const wire::Json* const edges = state->find("edges")) {
+    for (const wire::Json& edge : edges->items()) apply_edge_record(edge);
+  }
+  if (const wire::Json* const drains = state->find("drains")) {
+    for (const wire::Json& drain : drains->items()) draining_.apply_drain_record(drain);
+  }
+  map_ = wire::SteeringMapAssembler();
+  if (const wire::Json* const logged = state->find("map")) {
+    Result<wire::SteeringMapAssembler> map = wire::SteeringMapAssembler::parse(*logged);
+    if (!map) return Failure(map.error());
+    map_ = *std::move(map);
+  }
+  has_position_ = true;
+  seq_ = snapshot.seq;
+  chain_ = snapshot.chain;
+  notify_config();
+  notify_verdicts();
+  notify_edges();
+  notify_steering_map();
+  return {};
+}
+
+Result<void> FleetEventStream::apply_delta(const wire::Event& delta) {
+  const std::uint64_t chain =
+      wire::next_chain_checksum(chain_, delta.seq, delta.time_ms, delta.kind, delta.body);
+  if (delta.prev != seq_ || delta.chain != chain) return bad_event("an earlier event is missing");
+  seq_ = delta.seq;
+  chain_ = chain;
+  if (delta.kind == "purge") return {};
+  const Result<wire::Json> entry = wire::Json::parse(delta.body, state_limits());
+  if (!entry) return Failure(entry.error());
+  entry_time_ms_ = delta.time_ms;
+  apply_entry(delta.kind, *entry);
+  entry_time_ms_.reset();
+  return {};
+}
+
+// Applies a log entry. Entries of other kinds and entries that cannot be applied are ignored: they are
+// irrelevant here or come from a later release, and the next snapshot includes their effect.
+void FleetEventStream::apply_entry(std::string_view kind, const wire::Json& entry) {
+  if (kind == "verdict") {
+    apply_verdict(entry);
+    notify_verdicts();
+  } else if (kind == "edge") {
+    apply_edge_record(entry);
+    notify_edges();
+  } else if (kind == wire::kRegionDrainKind) {
+    draining_.apply_drain_record(entry);
+    notify_draining();
+  } else if (kind == wire::SteeringMapAssembler::kKind) {
+    if (map_.apply(entry)) notify_steering_map();
+  } else if (wire::FleetConfig::handles_entry_kind(kind)) {
+    if (fleet_.apply(kind, entry)) notify_config();
+  }
+}
+
+void FleetEventStream::apply_verdict(const wire::Json& json) {
+  if (Result<wire::Verdict> verdict = wire::parse_verdict(json))
+    verdicts_.insert_or_assign(verdict->region, *verdict);
+}
+
+void FleetEventStream::notify_verdicts() {
+  std::vector<wire::Verdict> all;
+  for (const auto& [region, verdict] : verdicts_) all.push_back(verdict);
+  callbacks_.verdicts(all);
+}
+
+void FleetEventStream::apply_edge_record(const wire::Json& record) {
+  const wire::EdgeRecordView edge = wire::parse_edge_record_view(record);
+  draining_.apply_edge_update(edge);
+  edges_.apply_edge_update(edge);
+}
+
+void FleetEventStream::notify_edges() {
+  notify_draining();
+  std::vector<probe::ObservedEdge> edges = edges_.participating_edges();
+  if (notified_edges_ == edges) return;
+  notified_edges_ = std::move(edges);
+  callbacks_.edges(*notified_edges_);
+}
+
+void FleetEventStream::notify_draining() {
+  std::vector<std::string> names = draining_.names();
+  if (drained_ == names) return;
+  drained_ = std::move(names);
+  callbacks_.draining(*drained_);
+}
+
+void FleetEventStream::notify_steering_map() {
+  if (has_notified_map_ && notified_map_ == map_.text()) return;
+  has_notified_map_ = true;
+  notified_map_ = map_.text();
+  callbacks_.map(notified_map_);
+}
+
+void FleetEventStream::notify_config() {
+  const wire::FleetConfigVersion* const document = fleet_.stable();
+  if (document == nullptr || document->digest == notified_config_digest_) return;
+  notified_config_digest_ = document->digest;
+  callbacks_.document(*document);
+}
+
+void FleetEventStream::disconnect_and_retry(const std::string& why) {
+  stream_.reset();
+  is_up_ = false;
+  // Log once per reason, not once per attempt.
+  if (why != last_logged_error_) say_("no event stream, so the last document stays in use: " + why);
+  last_logged_error_ = why;
+  node_ = (node_ + 1) % nodes_.size();
+  const std::uint64_t rounds = std::min<std::uint64_t>(tries_++ / nodes_.size(), kMaxDoublings);
+  const std::int64_t longest = std::min(config_.retry_ms, kFirstPauseMs << rounds);
+  // Add jitter, so that name servers that lost the same control node do not all reconnect at once.
+  retry_.arm(longest / 2 +
+             static_cast<std::int64_t>(loop_.random().u64() % static_cast<std::uint64_t>(longest)) / 2 + 1);
+}
+
+}  // namespace meridian::name_server

@@ -1,0 +1,108 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "config/dns_config.h"
+#include "lib/http/client.h"
+#include "lib/net/event_loop.h"
+#include "lib/probe/observed_edges.h"
+#include "lib/steering/draining_regions.h"
+#include "lib/wire/event_stream_parser.h"
+#include "lib/wire/fleet_config.h"
+#include "lib/wire/steering_map_assembler.h"
+#include "lib/wire/verdict.h"
+
+namespace meridian::name_server {
+
+// Subscribes to the control plane's event stream for the fleet configuration and region health (see
+// lib/wire/event.h). Fails over to the next control node on silence; until a node responds, the owner keeps
+// using the last state. Runs on one event loop.
+class FleetEventStream {
+ public:
+  struct Callbacks {
+    // Called for each configuration version that has been released to all edges.
+    std::function<void(const wire::FleetConfigVersion&)> document;
+    // Called with all current region health verdicts whenever one changes.
+    std::function<void(const std::vector<wire::Verdict>&)> verdicts;
+    // Called when the set of draining regions changes: those drained by an operator, or whose edges are all
+    // draining.
+    std::function<void(const std::vector<std::string>&)> draining;
+    // Called with the leader's serialized steering map (lib/steering) whenever it changes; nullptr if the log
+    // has no map.
+    std::function<void(const std::shared_ptr<const std::string>&)> map;
+    // Called with the edges that take part in health probing, whenever an edge changes.
+    std::function<void(const std::vector<probe::ObservedEdge>&)> edges;
+  };
+  using Say = std::function<void(const std::string&)>;
+  [[nodiscard]] static Result<std::unique_ptr<FleetEventStream>> create(
+      EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks, Say say);
+  FleetEventStream(const FleetEventStream&) = delete;
+  FleetEventStream& operator=(const FleetEventStream&) = delete;
+
+  // Returns true while a control node is sending events.
+  bool is_up() const { return is_up_; }
+  // Returns true if the connected control node also reaches its store. Otherwise there may be no leader, and
+  // the last events may be stale.
+  bool is_leader_reachable() const { return is_up_ && is_current_; }
+  // Returns the timestamp of the log entry being passed to the callbacks, which is the same on all nodes.
+  // Returns nullopt for a snapshot.
+  std::optional<std::int64_t> entry_time_ms() const { return entry_time_ms_; }
+
+ private:
+  FleetEventStream(EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks, Say say);
+  [[nodiscard]] Result<void> open();
+  void connect();
+  void on_response_head(const http::ResponseHead& head);
+  void on_bytes(std::string_view bytes);
+  [[nodiscard]] Result<void> handle_event(const wire::Event& event);
+  [[nodiscard]] Result<void> apply_snapshot(const wire::Event& snapshot);
+  [[nodiscard]] Result<void> apply_delta(const wire::Event& delta);
+  void apply_entry(std::string_view kind, const wire::Json& entry);
+  void apply_verdict(const wire::Json& json);
+  void notify_config();
+  void notify_verdicts();
+  void apply_edge_record(const wire::Json& record);
+  void notify_edges();
+  void notify_draining();
+  void notify_steering_map();
+  void disconnect_and_retry(const std::string& why);
+
+  EventLoop& loop_;
+  const config::DnsControlConfig config_;
+  const Callbacks callbacks_;
+  const Say say_;
+  std::string fields_;
+  std::unique_ptr<Resolver> resolver_;
+  std::vector<std::unique_ptr<http::Client>> nodes_;
+  std::size_t node_ = 0;     // index of the control node in use
+  std::uint64_t tries_ = 0;  // connection attempts since a control node last responded
+  std::string last_logged_error_;
+  bool is_up_ = false;
+  bool is_current_ = true;  // whether the control node last reported being up to date with its store
+  // Position in the log, and the state at that position. Every stream starts with a snapshot.
+  bool has_position_ = false;
+  std::uint64_t seq_ = 0;
+  std::uint64_t chain_ = 0;
+  std::optional<std::int64_t> entry_time_ms_;
+  wire::FleetConfig fleet_;
+  std::map<std::string, wire::Verdict> verdicts_;  // keyed by region name
+  steering::DrainingRegions draining_;
+  probe::ObservedEdges edges_;
+  std::optional<std::vector<probe::ObservedEdge>> notified_edges_;
+  std::optional<std::vector<std::string>> drained_;  // draining regions last passed to the callback
+  wire::SteeringMapAssembler map_;
+  std::shared_ptr<const std::string> notified_map_;  // steering map last passed to the callback
+  bool has_notified_map_ = false;
+  std::string notified_config_digest_;  // digest of the configuration last passed to the callback
+  std::unique_ptr<wire::EventStreamParser> lines_;
+  std::unique_ptr<Operation> stream_;
+  Timer retry_;
+};
+
+}  // namespace meridian::name_server

@@ -1,0 +1,259 @@
+#include "control-plane/dns/region_health_monitor.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <utility>
+
+#include "config/origin_addresses.h"
+#include "control-plane/dns/saved_state.h"
+#include "control-plane/observer/health_probe_settings.h"
+#include "control-plane/observer/node_observer_reports.h"
+#include "lib/base/aead.h"
+#include "lib/wire/fault_summary.h"
+#include "lib/wire/report.h"
+
+namespace meridian::name_server {
+namespace {
+
+std::string folder_of(const config::DnsConfig& config) {
+  if (config.observe && !config.observe->data_folder.empty()) return config.observe->data_folder;
+  return config.control ? config.control->data_folder : std::string();
+}
+
+// By default the name server counts as a separate region. As a member of a real region it could not vote on
+// that region, and so could not declare it dead when its edges and the control plane fail together.
+config::DnsObserveConfig default_observe_config() {
+  constexpr std::size_t kMaxHostBytes = 40;
+  config::DnsObserveConfig config;
+  const std::string host = config::observer_name(config).substr(0, kMaxHostBytes);
+  config.name = "ns-" + (wire::is_edge_name(host) ? host + "-" : "") + random_hex(3);
+  config.region = config.name;
+  return config;
+}
+
+// Returns one probe target per region, made from the region's service addresses. Without a control plane the
+// individual edges are unknown.
+std::vector<probe::ObservedEdge> region_probe_targets(const config::FleetConfig& fleet,
+                                                      const config::DnsObserveConfig& config) {
+  std::vector<probe::ObservedEdge> doors;
+  for (const config::FleetRegionConfig& region : fleet.regions) {
+    probe::ObservedEdge& door = doors.emplace_back(probe::ObservedEdge{region.name, region.name, {}});
+    for (SocketAddress address : region.addresses) {
+      address.set_port(static_cast<std::uint16_t>(config.port));
+      door.addresses.push_back((config.tls ? "https://" : "http://") + address.to_string());
+    }
+  }
+  return doors;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<RegionHealthMonitor>> RegionHealthMonitor::create(const config::DnsConfig& config,
+                                                                         Dependencies deps) {
+  std::unique_ptr<RegionHealthMonitor> votes(new RegionHealthMonitor(config, std::move(deps)));
+  RegionHealthMonitor* const self = votes.get();
+  const std::string& own_secret = self->config_.secret_file;
+  auto observer = control::create_node_observer(
+      "meridian-dns", self->config_, own_secret.empty() ? config.cookie_secret_file : own_secret,
+      /*trusts_regions=*/true,
+      {.loop = self->deps_.loop, .on_update = [self] { self->count_votes(); }, .say = self->deps_.say});
+  if (!observer) return Failure(observer.error());
+  self->observer_ = *std::move(observer);
+  if (Result<void> read = self->load_saved_state(); !read) return Failure(read.error());
+  if (config.observe) return votes;
+  auto discovery = NeighbourDiscovery::create(self->deps_.loop, config, *self->observer_, self->deps_.say);
+  if (!discovery) return Failure(discovery.error());
+  self->discovery_ = *std::move(discovery);
+  return votes;
+}
+
+Result<void> RegionHealthMonitor::load_saved_state() {
+  if (folder_.empty()) return {};
+  const Result<std::vector<wire::Verdict>> kept = read_local_verdicts(folder_);
+  if (!kept) return Failure(kept.error());
+  own_.import_verdicts(*kept, deps_.loop.clock().mono_ms());
+  if (!has_control_) return {};
+  Result<std::set<std::string>> reached = read_reached_regions(folder_);
+  if (!reached) return Failure(reached.error());
+  expected_ = *std::move(reached);
+  return {};
+}
+
+RegionHealthMonitor::RegionHealthMonitor(const config::DnsConfig& config, Dependencies deps)
+    : config_(config.observe ? *config.observe : default_observe_config()),
+      has_control_(config.control.has_value()),
+      folder_(folder_of(config)),
+      reach_(config::origin_address_rules(config.listen.front().address, config_.allow_origins)),
+      deps_(std::move(deps)),
+      timer_(deps_.loop, [this] { count_votes(); }) {}
+
+void RegionHealthMonitor::set_fleet_config(const config::FleetConfig& fleet) {
+  std::optional<control::HealthProbeSettings> orders = control::health_probe_settings(fleet);
+  regions_.clear();
+  addresses_.clear();
+  timer_.cancel();
+  if (discovery_ != nullptr) discovery_->set_fleet_config(fleet);
+  if (!orders) {
+    startup_ = {};
+    if (discovery_ == nullptr)
+      deps_.say(
+          "the fleet's document has no `health`, so `observe` has no effect; add `health: {}` to the "
+          "document");
+    return observer_->configure(std::nullopt, {});
+  }
+  for (const config::FleetRegionConfig& region : fleet.regions) {
+    regions_.push_back(region.name);
+    for (const SocketAddress& address : region.addresses) addresses_[region.name].push_back(address.ip());
+  }
+  if (!has_control_) {
+    expected_.clear();
+    for (const config::FleetRegionConfig& region : fleet.regions) {
+      if (!region.addresses.empty()) expected_.insert(region.name);
+    }
+    orders->region_addresses.clear();
+    observer_->set_edges(region_probe_targets(fleet, config_));
+  }
+  control::configure_observer(orders, reach_, *observer_);
+  own_.set_probe_interval(orders->rules.interval_ms);
+  if (!has_started_) startup_ = health::StartupCheck(expected_, orders->rules, deps_.loop.clock().mono_ms());
+  timer_.arm(kTickMs);
+}
+
+void RegionHealthMonitor::wait_for_first_probes() {
+  has_started_ = true;
+  if (startup_.may_answer_queries()) return;
+  Timer limit(deps_.loop, [this] { deps_.loop.stop(); });
+  limit.arm(health::StartupCheck::kMaxWaitMs + kTickMs);
+  is_waiting_ = true;
+  deps_.loop.run();
+  is_waiting_ = false;
+}
+
+void RegionHealthMonitor::set_leader_verdicts(std::vector<wire::Verdict> verdicts) {
+  // Every new event stream repeats all verdicts. Only changed verdicts override what this node has found
+  // since.
+  std::vector<wire::Verdict> changed_verdicts;
+  std::copy_if(verdicts.begin(), verdicts.end(), std::back_inserter(changed_verdicts),
+               [this](const wire::Verdict& each) {
+                 return std::find(leader_verdicts_.begin(), leader_verdicts_.end(), each) ==
+                        leader_verdicts_.end();
+               });
+  leader_verdicts_ = std::move(verdicts);
+  own_.import_verdicts(changed_verdicts, deps_.loop.clock().mono_ms());
+  publish_verdicts();
+}
+
+void RegionHealthMonitor::count_votes() {
+  if (regions_.empty()) return;
+  timer_.arm(kTickMs);
+  const std::int64_t now_ms = deps_.loop.clock().mono_ms();
+  const bool is_leader_reachable = deps_.is_leader_reachable();
+  if (has_control_) persist_reached_regions();
+  // While the leader is reachable, the edges' votes cover the regions that this node has not reached.
+  observer_->set_expected_regions(is_leader_reachable ? std::set<std::string>() : expected_);
+  const std::vector<control::ObserverReport> witnesses = control::collect_node_reports(*observer_);
+  is_alone_ = witnesses.size() < 2;
+  own_.count_votes(witnesses, regions_, now_ms);
+  if (is_leader_reachable) {
+    own_.apply_leader_verdicts(leader_verdicts_);
+    startup_ = {};
+  }
+  for (const wire::Verdict& verdict : own_.local_verdicts()) {
+    if (verdict.state != wire::RegionState::kDead && verdict.faults.empty())
+      decided_.erase(verdict.region);
+    else if (!defers_to_leader())
+      decided_.insert(verdict.region);
+  }
+  std::vector<wire::Observation> observations;
+  for (const control::ObserverReport& witness : witnesses)
+    observations.insert(observations.end(), witness.observations.begin(), witness.observations.end());
+  startup_.update(observations, counted_verdicts(), now_ms);
+  publish_verdicts();
+  if (startup_.may_answer_queries() && std::exchange(is_waiting_, false)) deps_.loop.stop();
+}
+
+void RegionHealthMonitor::persist_reached_regions() {
+  std::set<std::string> reached = observer_->reached_regions();
+  for (const std::string& region : regions_) {
+    if (expected_.contains(region)) reached.insert(region);
+  }
+  if (reached == expected_) return;
+  expected_ = std::move(reached);
+  if (const Result<void> kept = save_reached_regions(folder_, expected_); !kept)
+    deps_.say("cannot save the list of reachable regions for the next start: " + kept.error().context);
+}
+
+// Returns true if the leader's verdicts take precedence. By default a lone name server does not overrule the
+// edges' votes, provided that at least two regions are alive, as edges vote only on other regions.
+bool RegionHealthMonitor::defers_to_leader() const {
+  const auto dead = static_cast<std::size_t>(
+      std::count_if(leader_verdicts_.begin(), leader_verdicts_.end(), [this](const wire::Verdict& each) {
+        return each.state == wire::RegionState::kDead && addresses_.contains(each.region);
+      }));
+  return regions_.size() > dead + 1 && discovery_ != nullptr && is_alone_ && deps_.is_leader_reachable() &&
+         discovery_->is_control_plane_reachable();
+}
+
+std::vector<wire::Verdict> RegionHealthMonitor::counted_verdicts() const {
+  std::vector<wire::Verdict> verdicts =
+      own_.merged_with_leader(leader_verdicts_, deps_.is_leader_reachable());
+  if (!defers_to_leader()) return verdicts;
+  std::erase_if(verdicts, [this](const wire::Verdict& each) { return !decided_.contains(each.region); });
+  std::copy_if(leader_verdicts_.begin(), leader_verdicts_.end(), std::back_inserter(verdicts),
+               [this](const wire::Verdict& each) { return !decided_.contains(each.region); });
+  return verdicts;
+}
+
+std::vector<wire::Verdict> RegionHealthMonitor::verdicts() const {
+  std::vector<wire::Verdict> verdicts = counted_verdicts();
+  control::prefer_local_address_faults(verdicts, own_.local_verdicts(), addresses_);
+  for (const std::string& region : startup_.excluded_regions()) {
+    std::erase_if(verdicts, [&](const wire::Verdict& each) { return each.region == region; });
+    verdicts.push_back({region, wire::RegionState::kDead, {}, 0, {}});
+  }
+  return verdicts;
+}
+
+// Publishes the effective verdicts if they changed, and logs and saves changes of this node's own verdicts.
+void RegionHealthMonitor::publish_verdicts() {
+  std::vector<wire::Verdict> verdicts = this->verdicts();
+  if (verdicts != published_verdicts_) {
+    published_verdicts_ = std::move(verdicts);
+    deps_.changed(published_verdicts_);
+  }
+  std::vector<wire::Verdict> own = own_.local_verdicts();
+  if (own == saved_verdicts_) return;
+  for (const wire::Verdict& verdict : own) {
+    if (std::find(saved_verdicts_.begin(), saved_verdicts_.end(), verdict) != saved_verdicts_.end()) continue;
+    std::string why;
+    for (const wire::Vote& vote : verdict.votes) {
+      if (!vote.why.empty()) why.append(why.empty() ? ": " : "; ").append(vote.why);
+    }
+    deps_.say("observers find region " + verdict.region + " " +
+              (verdict.state == wire::RegionState::kDead ? "dead" + why : "alive") +
+              (verdict.faults.empty() ? "" : ", but " + wire::describe(verdict.faults)));
+  }
+  saved_verdicts_ = std::move(own);
+  if (folder_.empty()) return;
+  if (const Result<void> kept = save_local_verdicts(folder_, saved_verdicts_); !kept)
+    deps_.say("cannot save the list of dead regions for the next start: " + kept.error().context);
+}
+
+void RegionHealthMonitor::report_metrics(stats::MetricSink& scrape) const {
+  using stats::SourcedMetric;
+  for (const std::string& region : regions_) {
+    const auto verdict = std::find_if(published_verdicts_.begin(), published_verdicts_.end(),
+                                      [&](const wire::Verdict& each) { return each.region == region; });
+    const bool is_dead = verdict != published_verdicts_.end() && verdict->state == wire::RegionState::kDead;
+    scrape.set(SourcedMetric::kDnsRegionDead, is_dead ? 1 : 0, {region});
+    for (const auto& [kind, count] : wire::count_by_kind(
+             verdict != published_verdicts_.end() ? verdict->faults : std::vector<wire::AddressFault>()))
+      scrape.set(SourcedMetric::kDnsAddressFaults, static_cast<double>(count), {region, kind});
+  }
+  if (observer_->neighbours() == nullptr) return;
+  for (const auto& [address, is_heard] : observer_->neighbours()->liveness_by_address())
+    scrape.set(SourcedMetric::kDnsNeighbours, is_heard ? 1 : 0, {address});
+}
+
+}  // namespace meridian::name_server

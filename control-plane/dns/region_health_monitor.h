@@ -1,0 +1,86 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "config/dns_config.h"
+#include "control-plane/dns/neighbour_discovery.h"
+#include "control-plane/health/fault_arbiter.h"
+#include "control-plane/health/local_health_verdicts.h"
+#include "lib/health/startup_check.h"
+#include "lib/net/event_loop.h"
+#include "lib/probe/node_observer.h"
+#include "lib/stats/registry.h"
+
+namespace meridian::name_server {
+
+// Probes the regions together with neighbouring name servers, and detects dead regions without the control
+// plane's leader. Runs on the main loop. If the configuration has no `observe`, the neighbours are discovered
+// through the control plane.
+class RegionHealthMonitor {
+ public:
+  static constexpr std::int64_t kTickMs = 200;
+
+  struct Dependencies {
+    EventLoop& loop;
+    std::function<bool()> is_leader_reachable;
+    // Called with the effective health verdicts whenever they change.
+    std::function<void(std::vector<wire::Verdict>)> changed;
+    std::function<void(const std::string&)> say;
+  };
+  [[nodiscard]] static Result<std::unique_ptr<RegionHealthMonitor>> create(const config::DnsConfig& config,
+                                                                           Dependencies deps);
+  RegionHealthMonitor(const RegionHealthMonitor&) = delete;
+  RegionHealthMonitor& operator=(const RegionHealthMonitor&) = delete;
+
+  void set_fleet_config(const config::FleetConfig& fleet);
+  void set_edges(std::vector<probe::ObservedEdge> edges) { observer_->set_edges(std::move(edges)); }
+  void set_leader_verdicts(std::vector<wire::Verdict> verdicts);
+  // Returns the effective health verdicts.
+  std::vector<wire::Verdict> verdicts() const;
+  // Runs the event loop until the first probes show which regions respond, for at most
+  // StartupCheck::kMaxWaitMs.
+  void wait_for_first_probes();
+  void report_metrics(stats::MetricSink& scrape) const;
+
+ private:
+  RegionHealthMonitor(const config::DnsConfig& config, Dependencies deps);
+  [[nodiscard]] Result<void> load_saved_state();
+  void count_votes();
+  void persist_reached_regions();
+  bool defers_to_leader() const;
+  std::vector<wire::Verdict> counted_verdicts() const;
+  void publish_verdicts();
+
+  const config::DnsObserveConfig config_;
+  const bool has_control_;
+  const std::string folder_;  // directory for saved state; empty means that nothing is saved
+  const std::shared_ptr<const OutboundAddressRules> reach_;
+  const Dependencies deps_;
+  std::unique_ptr<probe::NodeObserver> observer_;
+  std::unique_ptr<NeighbourDiscovery> discovery_;  // nullptr if `observe` lists the neighbours statically
+  // Region names from the fleet configuration; empty if it has no `health`.
+  std::vector<std::string> regions_;
+  control::RegionAddresses addresses_;
+  std::vector<wire::Verdict> leader_verdicts_;
+  control::LocalHealthVerdicts own_;
+  // Regions expected to respond to this node's probes: with `control`, those that ever have; otherwise all
+  // that have addresses.
+  std::set<std::string> expected_;
+  health::StartupCheck startup_;
+  bool has_started_ = false;
+  bool is_waiting_ = false;  // true while wait_for_first_probes() runs the loop
+  bool is_alone_ = true;     // true if no neighbour took part in the last vote count
+  // Regions for which this node's own verdict has taken effect. That verdict stays in effect when the leader
+  // becomes reachable again.
+  std::set<std::string> decided_;
+  std::vector<wire::Verdict> published_verdicts_;
+  std::vector<wire::Verdict> saved_verdicts_;
+  Timer timer_;
+};
+
+}  // namespace meridian::name_server

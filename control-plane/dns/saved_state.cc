@@ -1,0 +1,144 @@
+#include "control-plane/dns/saved_state.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "lib/base/private_file.h"
+#include "lib/wire/fleet_config.h"
+
+namespace meridian::name_server {
+namespace {
+
+constexpr std::string_view kDocument = "/fleet.yaml";
+constexpr std::string_view kVerdicts = "/verdicts.json";         // one verdict per line
+constexpr std::string_view kOwnVerdicts = "/own-verdicts.json";  // one verdict per line
+constexpr std::string_view kDraining = "/draining";              // one region per line
+constexpr std::string_view kEdges = "/edges.json";               // one edge per line
+constexpr std::string_view kReached = "/reached";                // one region per line
+constexpr std::string_view kObserverGroup = "/observers.json";
+constexpr std::string_view kMap = "/map.json";
+constexpr std::size_t kMaxLinesBytes = 16 * 1024 * 1024;
+
+// Returns the lines of a file, or an empty vector if the file does not exist.
+Result<std::vector<std::string>> read_lines(const std::string& file) {
+  const Result<std::optional<std::string>> text = read_private_file(file, kMaxLinesBytes);
+  if (!text) return Failure(text.error());
+  std::vector<std::string> lines;
+  std::string_view rest = *text ? std::string_view(**text) : std::string_view();
+  while (!rest.empty()) {
+    lines.emplace_back(rest.substr(0, rest.find('\n')));
+    rest.remove_prefix(std::min(lines.back().size() + 1, rest.size()));
+  }
+  return lines;
+}
+
+Result<std::vector<wire::Verdict>> read_verdicts(const std::string& file) {
+  const Result<std::vector<std::string>> lines = read_lines(file);
+  if (!lines) return Failure(lines.error());
+  std::vector<wire::Verdict> verdicts;
+  for (const std::string& line : *lines) {
+    // Skip a corrupt line; its region counts as healthy until the next verdict arrives.
+    const Result<wire::Json> json = wire::Json::parse(line);
+    if (!json) continue;
+    if (Result<wire::Verdict> verdict = wire::parse_verdict(*json)) verdicts.push_back(*std::move(verdict));
+  }
+  return verdicts;
+}
+
+Result<void> write_verdicts(const std::string& file, const std::vector<wire::Verdict>& verdicts) {
+  std::string lines;
+  for (const wire::Verdict& verdict : verdicts) lines += wire::serialize(verdict) + "\n";
+  return write_private_file(file, lines);
+}
+
+}  // namespace
+
+Result<SavedState> read_saved_state(const std::string& folder) {
+  SavedState saved;
+  Result<std::optional<std::string>> document =
+      read_private_file(folder + std::string(kDocument), wire::kMaxDocumentBytes);
+  if (!document) return Failure(document.error());
+  saved.document = std::move(*document).value_or("");
+  Result<std::vector<wire::Verdict>> verdicts = read_verdicts(folder + std::string(kVerdicts));
+  if (!verdicts) return Failure(verdicts.error());
+  saved.verdicts = *std::move(verdicts);
+  Result<std::vector<std::string>> draining = read_lines(folder + std::string(kDraining));
+  if (!draining) return Failure(draining.error());
+  saved.draining = *std::move(draining);
+  Result<std::optional<std::string>> map = read_private_file(folder + std::string(kMap), kMaxLinesBytes);
+  if (!map) return Failure(map.error());
+  saved.map = std::move(*map).value_or("");
+  const Result<std::vector<std::string>> edges = read_lines(folder + std::string(kEdges));
+  if (!edges) return Failure(edges.error());
+  for (const std::string& line : *edges) {
+    const Result<wire::Json> json = wire::Json::parse(line);
+    if (!json) continue;
+    wire::EdgeRecordView edge = wire::parse_edge_record_view(*json);
+    saved.edges.push_back(
+        {std::move(edge.name), std::move(edge.region), std::move(edge.addresses), edge.is_draining});
+  }
+  return saved;
+}
+
+Result<void> save_fleet_config(const std::string& folder, std::string_view text) {
+  return write_private_file(folder + std::string(kDocument), text);
+}
+
+Result<void> save_verdicts(const std::string& folder, const std::vector<wire::Verdict>& verdicts) {
+  return write_verdicts(folder + std::string(kVerdicts), verdicts);
+}
+
+Result<std::vector<wire::Verdict>> read_local_verdicts(const std::string& folder) {
+  return read_verdicts(folder + std::string(kOwnVerdicts));
+}
+
+Result<void> save_local_verdicts(const std::string& folder, const std::vector<wire::Verdict>& verdicts) {
+  return write_verdicts(folder + std::string(kOwnVerdicts), verdicts);
+}
+
+Result<std::set<std::string>> read_reached_regions(const std::string& folder) {
+  const Result<std::vector<std::string>> lines = read_lines(folder + std::string(kReached));
+  if (!lines) return Failure(lines.error());
+  return std::set<std::string>(lines->begin(), lines->end());
+}
+
+Result<void> save_reached_regions(const std::string& folder, const std::set<std::string>& regions) {
+  std::string lines;
+  for (const std::string& region : regions) lines += region + "\n";
+  return write_private_file(folder + std::string(kReached), lines);
+}
+
+Result<std::string> read_observer_group(const std::string& folder) {
+  const Result<std::optional<std::string>> text = read_private_file(folder + std::string(kObserverGroup));
+  if (!text) return Failure(text.error());
+  return text->value_or("");
+}
+
+Result<void> save_observer_group(const std::string& folder, std::string_view text) {
+  return write_private_file(folder + std::string(kObserverGroup), text);
+}
+
+Result<void> save_draining_regions(const std::string& folder, const std::vector<std::string>& regions) {
+  std::string lines;
+  for (const std::string& region : regions) lines += region + "\n";
+  return write_private_file(folder + std::string(kDraining), lines);
+}
+
+Result<void> save_steering_map(const std::string& folder, std::string_view text) {
+  return write_private_file(folder + std::string(kMap), text);
+}
+
+Result<void> save_observed_edges(const std::string& folder, const std::vector<probe::ObservedEdge>& edges) {
+  std::string lines;
+  for (const probe::ObservedEdge& edge : edges) {
+    wire::JsonWriter writer(lines);
+    writer.begin_object().key("name").string(edge.name).key("region").string(edge.region);
+    writer.key("draining").boolean(edge.is_draining).key("addresses").begin_array();
+    for (const std::string& address : edge.addresses) writer.string(address);
+    writer.end_array().end_object();
+    lines += '\n';
+  }
+  return write_private_file(folder + std::string(kEdges), lines);
+}
+
+}  // namespace meridian::name_server

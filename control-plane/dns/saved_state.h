@@ -1,0 +1,44 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lib/base/result.h"
+#include "lib/probe/observed_edges.h"
+#include "lib/wire/verdict.h"
+
+// The last state received from the control plane. Saved in `control.data`, so that the name server can start
+// while the control plane is unreachable.
+namespace meridian::name_server {
+
+struct SavedState {
+  std::string document;  // fleet configuration text; empty if none was saved
+  std::vector<wire::Verdict> verdicts;
+  std::vector<std::string> draining;  // names of the draining regions
+  std::string map;                    // the leader's serialized steering map; empty if there is none
+  std::vector<probe::ObservedEdge> edges;
+};
+[[nodiscard]] Result<SavedState> read_saved_state(const std::string& folder);
+[[nodiscard]] Result<void> save_fleet_config(const std::string& folder, std::string_view text);
+[[nodiscard]] Result<void> save_verdicts(const std::string& folder,
+                                         const std::vector<wire::Verdict>& verdicts);
+// Reads the saved health verdicts that this name server reached without the leader (region_health_monitor.h).
+[[nodiscard]] Result<std::vector<wire::Verdict>> read_local_verdicts(const std::string& folder);
+[[nodiscard]] Result<void> save_local_verdicts(const std::string& folder,
+                                               const std::vector<wire::Verdict>& verdicts);
+// Reads the names of the regions that have ever responded to this node's probes.
+[[nodiscard]] Result<std::set<std::string>> read_reached_regions(const std::string& folder);
+[[nodiscard]] Result<void> save_reached_regions(const std::string& folder,
+                                                const std::set<std::string>& regions);
+// Reads the serialized probe::ObserverGroup. Returns an empty string if none was saved.
+[[nodiscard]] Result<std::string> read_observer_group(const std::string& folder);
+[[nodiscard]] Result<void> save_observer_group(const std::string& folder, std::string_view text);
+[[nodiscard]] Result<void> save_draining_regions(const std::string& folder,
+                                                 const std::vector<std::string>& regions);
+[[nodiscard]] Result<void> save_steering_map(const std::string& folder, std::string_view text);
+[[nodiscard]] Result<void> save_observed_edges(const std::string& folder,
+                                               const std::vector<probe::ObservedEdge>& edges);
+
+}  // namespace meridian::name_server

@@ -1,0 +1,156 @@
+#include "control-plane/dns/zone_updater.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "control-plane/dns/fleet_zone.h"
+#include "control-plane/steering/fleet/fleet_snapshot.h"
+#include "control-plane/steering/next_map.h"
+#include "control-plane/steering/region_events.h"
+
+namespace meridian::name_server {
+namespace {
+
+using control::steering::Region;
+using control::steering::SteeringSnapshot;
+using steering::SteeringMap;
+
+std::vector<wire::AddressFault> faults_of(const std::vector<wire::Verdict>& verdicts) {
+  std::vector<wire::AddressFault> faults;
+  for (const wire::Verdict& verdict : verdicts)
+    faults.insert(faults.end(), verdict.faults.begin(), verdict.faults.end());
+  return faults;
+}
+
+void widen_scopes_of(const Zone& zone) {
+  for (const SteeredAddresses& steered : zone.steered_addresses()) {
+    steered.v4.clients->widen_ecs_scopes();
+    steered.v6.clients->widen_ecs_scopes();
+  }
+}
+
+}  // namespace
+
+ZoneUpdater::ZoneUpdater(EventLoop& loop, ZoneCallback on_zone, BuildMode place)
+    : loop_(loop),
+      on_zone_(std::move(on_zone)),
+      step_(loop, [this] { schedule_rebuild(); }),
+      thread_(place == BuildMode::kThread ? std::make_unique<BlockingThread>(loop) : nullptr),
+      geo_thread_(place == BuildMode::kThread ? std::make_unique<BlockingThread>(loop) : nullptr) {}
+
+void ZoneUpdater::update_input(std::shared_ptr<const config::FleetZoneConfig> document) {
+  sources_.document = std::move(document);
+  sources_.has_changed = true;
+  schedule_rebuild();
+}
+
+void ZoneUpdater::update_input(std::shared_ptr<const geo::Locator> locator) {
+  new_locator_ = std::move(locator);
+  if (has_begun_) run_geo_work();
+}
+
+void ZoneUpdater::update_input(std::vector<wire::Verdict> verdicts) {
+  // Address faults change the answers even if the map stays the same.
+  sources_.has_changed = sources_.has_changed || faults_of(verdicts) != faults_of(sources_.verdicts);
+  sources_.verdicts = std::move(verdicts);
+  schedule_rebuild();
+}
+
+void ZoneUpdater::set_draining_regions(std::vector<std::string> regions) {
+  if (regions == sources_.draining) return;
+  sources_.draining = std::move(regions);
+  sources_.has_changed = true;
+  schedule_rebuild();
+}
+
+void ZoneUpdater::set_leader_map(std::shared_ptr<const SteeringMap> leaders_map) {
+  sources_.leaders_map = std::move(leaders_map);
+  schedule_rebuild();
+}
+
+void ZoneUpdater::build_first_zone() {
+  has_begun_ = true;
+  sources_.areas = std::make_shared<const ClientAreaIndex>(*std::exchange(new_locator_, nullptr));
+  if (sources_.document == nullptr) return;
+  BuildResult made = build_zone(sources_, loop_.wall_ms());
+  widen_scopes_of(*made.zone);
+  sources_.has_changed = false;
+  on_zone_built(std::move(made));
+}
+
+void ZoneUpdater::schedule_rebuild() {
+  if (!has_begun_ || sources_.document == nullptr) return;
+  if (is_building_) {
+    rebuild_pending_ = true;
+    return;
+  }
+  is_building_ = true;
+  const auto work = [sources = sources_, now_ms = loop_.wall_ms()] { return build_zone(sources, now_ms); };
+  const auto done = [this](BuildResult made) {
+    is_building_ = false;
+    on_zone_built(std::move(made));
+    if (std::exchange(rebuild_pending_, false)) schedule_rebuild();
+  };
+  sources_.has_changed = false;
+  if (thread_ == nullptr) return done(work());
+  thread_->submit_job(work, done);
+}
+
+void ZoneUpdater::on_zone_built(BuildResult made) {
+  sources_.map = std::move(made.sources.map);
+  if (!made.is_settled) step_.arm(kStepMs);
+  if (made.zone == nullptr) return;
+  narrow_zone_ = made.zone;
+  on_zone_(std::move(made.zone));
+  run_geo_work();
+}
+
+// Starts pending work on the GeoIP thread. New GeoIP data has priority over widening scopes, because it leads
+// to a new zone anyway.
+void ZoneUpdater::run_geo_work() {
+  if (is_geo_thread_busy_ || (!new_locator_ && !narrow_zone_)) return;
+  is_geo_thread_busy_ = true;
+  std::shared_ptr<const Zone> zone = new_locator_ ? nullptr : std::exchange(narrow_zone_, nullptr);
+  auto work = [locator = std::exchange(new_locator_, nullptr), zone = std::move(zone)] {
+    if (zone) widen_scopes_of(*zone);
+    return locator ? std::make_shared<const ClientAreaIndex>(*locator) : nullptr;
+  };
+  const auto done = [this](std::shared_ptr<const ClientAreaIndex> areas) {
+    is_geo_thread_busy_ = false;
+    if (areas) {
+      sources_.areas = std::move(areas);
+      sources_.has_changed = true;
+      schedule_rebuild();
+    }
+    run_geo_work();
+  };
+  if (geo_thread_ == nullptr) return done(work());
+  geo_thread_->submit_job(std::move(work), done);
+}
+
+ZoneUpdater::BuildResult ZoneUpdater::build_zone(BuildInputs sources, std::int64_t now_ms) {
+  SteeringSnapshot snapshot = control::steering::make_steering_snapshot(sources.document->fleet);
+  snapshot.now_ms = now_ms;
+  if (sources.document->fleet.health) {
+    for (const wire::Verdict& verdict : sources.verdicts)
+      control::steering::apply_health_verdict(verdict, snapshot);
+  }
+  control::steering::set_draining(sources.draining, snapshot);
+  const SteeringMap before = sources.map ? *sources.map : SteeringMap();
+  // Remove dead regions from the leader's map: a verdict may arrive before the next map, or the leader may
+  // fail before sending that map.
+  sources.map = std::make_shared<const SteeringMap>(
+      sources.leaders_map ? control::steering::remove_dead_regions(*sources.leaders_map, snapshot)
+                          : control::steering::next_steering_map(before, snapshot));
+  BuildResult made{std::move(sources), nullptr, false};
+  const SteeringMap& map = *made.sources.map;
+  made.is_settled =
+      made.sources.leaders_map != nullptr || control::steering::has_converged(before, map, snapshot);
+  if (!made.sources.has_changed && control::steering::have_same_routing(map, before)) return made;
+  const config::FleetZoneConfig& document = *made.sources.document;
+  made.zone = std::make_shared<const Zone>(
+      build_zone_contents(document, made.sources.map, snapshot, made.sources.areas));
+  return made;
+}
+
+}  // namespace meridian::name_server

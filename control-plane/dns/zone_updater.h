@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "config/dns_config.h"
+#include "control-plane/dns/client_area_index.h"
+#include "control-plane/dns/zone.h"
+#include "lib/geo/locator.h"
+#include "lib/net/blocking_thread.h"
+#include "lib/net/event_loop.h"
+#include "lib/steering/map.h"
+#include "lib/wire/verdict.h"
+
+namespace meridian::name_server {
+
+// Rebuilds the DNS zone when the fleet configuration, region health or GeoIP data changes. Work that scales
+// with the GeoIP data runs on a second thread, so that it never delays a steering map change. Used from one
+// event loop.
+class ZoneUpdater {
+ public:
+  // Rebuild interval while the steering map changes over time: while traffic is being shifted, or regions are
+  // degraded or recovering.
+  static constexpr std::int64_t kStepMs = 1000;
+
+  // Selects where zones are built, which can be slow. kLoop blocks the event loop during a build.
+  enum class BuildMode : std::uint8_t { kThread, kLoop };
+
+  using ZoneCallback = std::function<void(std::shared_ptr<const Zone>)>;
+  ZoneUpdater(EventLoop& loop, ZoneCallback on_zone, BuildMode place = BuildMode::kThread);
+  ZoneUpdater(const ZoneUpdater&) = delete;
+  ZoneUpdater& operator=(const ZoneUpdater&) = delete;
+
+  void update_input(std::shared_ptr<const config::FleetZoneConfig> document);
+  void update_input(std::shared_ptr<const geo::Locator> locator);
+  // Sets the regions' health verdicts. Regions without a verdict count as healthy.
+  void update_input(std::vector<wire::Verdict> verdicts);
+  // Sets the regions from which clients are gradually moved away.
+  void set_draining_regions(std::vector<std::string> regions);
+  // Sets the steering map from the control plane's leader. With nullptr, the map is computed locally.
+  void set_leader_map(std::shared_ptr<const steering::SteeringMap> leaders_map);
+  // Call once at startup, after the GeoIP locator is set. If there is a fleet configuration, builds and
+  // publishes the first zone before returning.
+  void build_first_zone();
+  // Returns true if the last zone reflects all inputs so far.
+  bool is_idle() const { return !new_locator_ && !is_geo_thread_busy_ && !is_building_; }
+
+ private:
+  // The inputs of a zone build. They include the previous steering map, so that as few clients as possible
+  // are moved.
+  struct BuildInputs {
+    std::shared_ptr<const config::FleetZoneConfig> document;
+    std::shared_ptr<const ClientAreaIndex> areas;
+    std::vector<wire::Verdict> verdicts;
+    std::vector<std::string> draining;
+    std::shared_ptr<const steering::SteeringMap> leaders_map;
+    std::shared_ptr<const steering::SteeringMap> map;  // the steering map most recently in use
+    bool has_changed = true;  // an input other than the time and the region states has changed
+  };
+  struct BuildResult {
+    BuildInputs sources;
+    std::shared_ptr<const Zone> zone;  // nullptr if the zone is unchanged
+    bool is_settled = false;           // true if the steering map no longer changes over time
+  };
+  static BuildResult build_zone(BuildInputs sources, std::int64_t now_ms);
+  void schedule_rebuild();
+  void on_zone_built(BuildResult made);
+  void run_geo_work();
+
+  EventLoop& loop_;
+  const ZoneCallback on_zone_;
+  BuildInputs sources_;
+  bool has_begun_ = false;
+  bool is_building_ = false;
+  bool rebuild_pending_ = false;  // an input changed during the current build, so another build must follow
+  Timer step_;
+  std::unique_ptr<BlockingThread> thread_;  // nullptr if zones are built on the event loop
+  // Pending work for the GeoIP thread. Newer work replaces older work of the same kind.
+  std::shared_ptr<const geo::Locator> new_locator_;
+  std::shared_ptr<const Zone> narrow_zone_;  // zone whose ECS scopes have not been widened yet
+  bool is_geo_thread_busy_ = false;
+  std::unique_ptr<BlockingThread> geo_thread_;
+};
+
+}  // namespace meridian::name_server

@@ -1,0 +1,44 @@
+#include "control-plane/health/fault_hysteresis.h"
+
+#include <algorithm>
+
+namespace meridian::control {
+
+void FaultHysteresis::update_histories(const std::vector<wire::AddressFault>& in_force, std::int64_t now_ms) {
+  std::erase_if(histories_, [&](const auto& each) { return now_ms - each.second.in_force_ms > kRelapseMs; });
+  std::map<std::pair<std::string, std::string>, History> before = histories_;
+  for (auto& [key, history] : histories_) history.is_in_force = false;
+  for (const wire::AddressFault& fault : in_force) {
+    const auto [found, is_new] = histories_.try_emplace({fault.site, fault.address});
+    History& history = found->second;
+    if (is_new || !before[found->first].is_in_force) {
+      const bool is_relapse = !is_new && fault.state != wire::AddressState::kDraining;
+      history.hold_ms = is_relapse ? std::clamp(2 * history.hold_ms, kFirstHoldMs, kMaxHoldMs) : 0;
+      history.voted_ms = now_ms;
+    }
+    history.is_in_force = true;
+    history.in_force_ms = now_ms;
+  }
+}
+
+std::vector<wire::AddressFault> FaultHysteresis::update_faults(
+    const std::vector<wire::AddressFault>& in_force, const std::optional<AddressVoteResult>& count,
+    std::int64_t settle_ms, std::int64_t now_ms) {
+  update_histories(in_force, now_ms);
+  std::vector<wire::AddressFault> faults = count ? count->faults : std::vector<wire::AddressFault>();
+  for (const wire::AddressFault& fault : in_force) {
+    History& history = histories_[{fault.site, fault.address}];
+    const bool is_voted = std::any_of(faults.begin(), faults.end(), [&](const wire::AddressFault& each) {
+      return each.address == fault.address && each.site == fault.site && each.state >= fault.state;
+    });
+    const bool is_undecided =
+        !count || std::binary_search(count->undecided.begin(), count->undecided.end(), fault.address);
+    if (is_voted || is_undecided) history.voted_ms = now_ms;
+    if (!is_voted && now_ms - history.voted_ms < std::max(settle_ms, history.hold_ms))
+      faults.push_back(fault);
+  }
+  sort_and_dedup_faults(faults);
+  return faults;
+}
+
+}  // namespace meridian::control

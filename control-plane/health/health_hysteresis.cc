@@ -1,0 +1,79 @@
+#include "control-plane/health/health_hysteresis.h"
+
+#include <algorithm>
+
+namespace meridian::control {
+namespace {
+
+// Returns a key that identifies the change that the votes call for, or "" if there is none. A state change
+// keeps its key while `unreachable_from` fluctuates.
+std::string pending_change_key(const wire::Verdict& in_force, const VoteTally& count) {
+  std::string text(name_of(count.state));
+  if (count.state != in_force.state) return text;
+  if (count.unreachable_from == in_force.unreachable_from) return {};
+  for (const std::string& from : count.unreachable_from) text.append(" ").append(from);
+  return text;
+}
+
+// Returns true if `to` is worse than `from` in any respect. A change of `unreachable_from` can be both better
+// and worse.
+template <class From, class To>
+bool is_worse_anywhere(const From& from, const To& to) {
+  if (from.state != to.state) return to.state > from.state;
+  return !std::includes(from.unreachable_from.begin(), from.unreachable_from.end(),
+                        to.unreachable_from.begin(), to.unreachable_from.end());
+}
+
+}  // namespace
+
+std::int64_t HealthHysteresis::hold_time_ms(const wire::Verdict& in_force, const VoteTally& count) const {
+  if (count.state > in_force.state) return count.is_conclusive ? 0 : settle_ms_;
+  const bool is_better = is_worse_anywhere(count, in_force);
+  if (!is_better || in_force.relapses == 0) return settle_ms_;
+  const std::uint64_t doublings = std::min<std::uint64_t>(in_force.relapses - 1, 5);
+  return std::max(settle_ms_, std::min(kFirstHoldMs << doublings, kMaxHoldMs));
+}
+
+std::optional<wire::Verdict> HealthHysteresis::next_verdict(const std::string& region,
+                                                            const wire::Verdict* in_force,
+                                                            std::int64_t age_ms, const VoteTally& count,
+                                                            std::int64_t now_ms) {
+  std::optional<wire::Verdict> changed = next_state_verdict(region, in_force, age_ms, count, now_ms);
+  if (now_ms - warmup_start_ms_.value_or(now_ms) < warmup_ms_) return changed;
+  const wire::Verdict before = in_force != nullptr ? *in_force : wire::Verdict{region, {}, {}, 0, {}};
+  wire::Verdict verdict = changed.value_or(before);
+  verdict.faults = faults_[region].update_faults(before.faults, count.addresses, settle_ms_, now_ms);
+  if (verdict.state == wire::RegionState::kDead) verdict.faults.clear();
+  if (!changed && wire::are_same_faults(verdict.faults, before.faults)) return std::nullopt;
+  return verdict;
+}
+
+std::optional<wire::Verdict> HealthHysteresis::next_state_verdict(const std::string& region,
+                                                                  const wire::Verdict* in_force,
+                                                                  std::int64_t age_ms, const VoteTally& count,
+                                                                  std::int64_t now_ms) {
+  static const wire::Verdict kNever;
+  const wire::Verdict& now = in_force == nullptr ? kNever : *in_force;
+  const auto [found, is_new] = regions_.try_emplace(region);
+  Region& known = found->second;
+  if (is_new || known.state != now.state || known.unreachable_from != now.unreachable_from) {
+    const bool has_improved = is_new ? now.is_healthy() : is_worse_anywhere(now, known);
+    known = {now.state, now.unreachable_from, has_improved, {}, 0};
+  }
+  if (!warmup_start_ms_) warmup_start_ms_ = now_ms;
+  if (now_ms - *warmup_start_ms_ < warmup_ms_) return std::nullopt;
+  const std::string other = count.is_inconclusive ? std::string() : pending_change_key(now, count);
+  if (other != known.other) {
+    known.other = other;
+    known.other_since_ms = now_ms;
+  }
+  if (other.empty() || now_ms - known.other_since_ms < hold_time_ms(now, count)) return std::nullopt;
+  wire::Verdict verdict{region, count.state, count.unreachable_from, now.relapses, count.votes};
+  if (known.has_improved && is_worse_anywhere(now, count)) {
+    const bool is_relapse = in_force != nullptr && age_ms < kRelapseMs;
+    verdict.relapses = is_relapse ? now.relapses + 1 : 0;
+  }
+  return verdict;
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "control-plane/health/fault_hysteresis.h"
+#include "control-plane/health/health_vote_counter.h"
+#include "lib/wire/verdict.h"
+
+namespace meridian::control {
+
+// Applies hysteresis to vote tallies to produce region health verdicts. A region is declared down at once. A
+// recovery, or a change that affects only some locations, must persist for a hold time that grows with each
+// relapse, so that a flapping region stays out. The current verdicts live in the log; this class only tracks
+// since when the votes have differed from them. The caller supplies monotonic time.
+class HealthHysteresis {
+ public:
+  // A region whose health worsens within this time after improving counts as flapping (a relapse), whatever
+  // its state.
+  static constexpr std::int64_t kRelapseMs = 600'000;
+  // Hold time before a recovery is accepted after the first relapse. Doubles with each further relapse.
+  static constexpr std::int64_t kFirstHoldMs = 10'000;
+  static constexpr std::int64_t kMaxHoldMs = 320'000;
+
+  // `interval_ms` is the observers' probe interval. `listen_ms` is the warm-up period after startup during
+  // which no verdict changes, because the first votes to arrive may not represent the majority.
+  HealthHysteresis(std::int64_t interval_ms, std::int64_t listen_ms)
+      : settle_ms_(2 * interval_ms), warmup_ms_(listen_ms) {}
+  void set_probe_interval(std::int64_t interval_ms) { settle_ms_ = 2 * interval_ms; }
+  // Restarts the warm-up period, during which no verdict changes. Call after this node was partitioned.
+  void restart_warmup() { warmup_start_ms_.reset(); }
+
+  // Returns the region's new verdict, or nullopt if it is unchanged. `in_force` is the current verdict, or
+  // nullptr if the region has never had one. `age_ms` is its age according to the log, as this node may have
+  // started since. Call regularly, even when no verdict will be written.
+  std::optional<wire::Verdict> next_verdict(const std::string& region, const wire::Verdict* in_force,
+                                            std::int64_t age_ms, const VoteTally& count, std::int64_t now_ms);
+  // Erases the state of all regions that are not in `regions`.
+  template <class Regions>
+  void retain_regions(const Regions& regions) {
+    std::erase_if(regions_, [&](const auto& each) { return !regions.contains(each.first); });
+    std::erase_if(faults_, [&](const auto& each) { return !regions.contains(each.first); });
+  }
+
+ private:
+  struct Region {
+    wire::RegionState state = wire::RegionState::kUp;  // state in the current verdict
+    std::vector<std::string> unreachable_from;
+    bool has_improved = false;  // the last change was an improvement
+    std::string other;  // description of the pending change that the votes call for; empty if there is none
+    std::int64_t other_since_ms = 0;
+  };
+  std::optional<wire::Verdict> next_state_verdict(const std::string& region, const wire::Verdict* in_force,
+                                                  std::int64_t age_ms, const VoteTally& count,
+                                                  std::int64_t now_ms);
+  std::int64_t hold_time_ms(const wire::Verdict& in_force, const VoteTally& count) const;
+
+  std::int64_t settle_ms_;
+  std::int64_t warmup_ms_;
+  std::optional<std::int64_t> warmup_start_ms_;
+  std::map<std::string, Region> regions_;
+  std::map<std::string, FaultHysteresis> faults_;  // keyed by region name
+};
+
+}  // namespace meridian::control

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "control-plane/health/address_votes.h"
+#include "control-plane/health/observer_report.h"
+#include "lib/wire/verdict.h"
+
+namespace meridian::control {
+
+// The tally of the health votes on one region.
+struct VoteTally {
+  // True if the vote is inconclusive, so the previous verdict stands: no region voted, or only one that may
+  // not decide alone.
+  bool is_inconclusive = true;
+  // True if no further votes are needed: several regions voted, or the region in question has stopped
+  // reporting.
+  bool is_conclusive = false;
+  wire::RegionState state = wire::RegionState::kUp;
+  std::vector<std::string> unreachable_from;  // regions that cannot reach this region; empty while it is dead
+  std::vector<wire::Vote> votes;              // one vote per voting region
+  std::vector<std::string> abstain;           // observers that abstain because their own connectivity is poor
+  std::optional<AddressVoteResult> addresses;  // nullopt if no observer reaches the region
+};
+
+// Tallies the observers' probe results. Each region has one vote, decided by the majority of its observers. A
+// region is down if a majority of at least two votes agrees.
+//
+// A single vote, as in a two-region fleet, does not decide while the voter's edges fail to reach anything
+// outside the two regions. It does decide if they have not tried, as in an idle standby region; a region
+// without edges must have reached something.
+//
+// An observer that reaches fewer than half of the other regions known to be alive is isolated, and abstains.
+// An "ill" or "dead" vote from a region that is itself dead counts only if no other region votes, because
+// after a partition its observers need time to find the others alive.
+//
+// Must not outlive the observer reports passed to it.
+class HealthVoteCounter {
+ public:
+  using Regions = std::set<std::string, std::less<>>;
+
+  // `dead` lists the regions that are dead according to the current verdicts.
+  explicit HealthVoteCounter(std::span<const ObserverReport> witnesses, Regions dead = {});
+  VoteTally tally_region(std::string_view region) const;
+
+ private:
+  using Observations = std::vector<AttributedObservation>;
+
+  const Observations& observations_of_region(std::string_view region) const;
+  bool has_voter_in_live_region(std::string_view region) const;
+  bool is_known_reachable(std::string_view region, wire::RegionState as, std::string_view without) const;
+  bool is_observer_isolated(const ObserverReport& witness, std::string_view accused,
+                            wire::RegionState as) const;
+  Observations internal_observations(std::string_view region) const;
+  bool reports_other_dead(std::string_view region, std::string_view other) const;
+  void evaluate_single_vote(std::string_view region, bool sees_outside, VoteTally& count) const;
+
+  const Regions dead_;
+  std::map<std::string, Observations, std::less<>> about_;
+  // Observer reports, keyed by the observer's region.
+  std::map<std::string, std::vector<const ObserverReport*>, std::less<>> witnesses_;
+};
+
+}  // namespace meridian::control

@@ -1,0 +1,153 @@
+#include "control-plane/health/local_health_verdicts.h"
+
+#include <algorithm>
+#include <set>
+
+#include "control-plane/health/health_vote_counter.h"
+
+namespace meridian::control {
+namespace {
+
+using wire::RegionState;
+
+// Reduces a tally to dead or alive. A degraded or partly unreachable region can still serve, so it counts as
+// up.
+VoteTally reduce_to_dead_or_alive(VoteTally count) {
+  if (count.state == RegionState::kIll) count.state = RegionState::kUp;
+  count.unreachable_from.clear();
+  return count;
+}
+
+// Merges local faults into `in_force`. They include the faults imported from the leader, and replace the
+// leader's while it is unreachable.
+void merge_faults(const wire::Verdict& own, bool is_leader_reachable,
+                  std::map<std::string, wire::Verdict, std::less<>>& in_force) {
+  if (own.faults.empty() && !in_force.contains(own.region)) return;
+  wire::Verdict& verdict = in_force[own.region];
+  verdict.region = own.region;
+  if (verdict.state == RegionState::kDead) return;
+  if (!is_leader_reachable) verdict.faults.clear();
+  verdict.faults.insert(verdict.faults.end(), own.faults.begin(), own.faults.end());
+  sort_and_dedup_faults(verdict.faults);
+}
+
+}  // namespace
+
+LocalHealthVerdicts::LocalHealthVerdicts() : hysteresis_(1000, kWarmupMs) {}
+
+void LocalHealthVerdicts::import_faults(const wire::Verdict& verdict) {
+  if (verdict.faults.empty()) return;
+  wire::Verdict& own = known_[verdict.region].verdict;
+  own.region = verdict.region;
+  if (own.state == RegionState::kDead) return;
+  own.faults.insert(own.faults.end(), verdict.faults.begin(), verdict.faults.end());
+  sort_and_dedup_faults(own.faults);
+}
+
+// Drops the faults that no name server can vote on, and that the leader does not have.
+void LocalHealthVerdicts::drop_unconfirmed_faults(std::span<const wire::Verdict> leaders,
+                                                  RegionRecord& known) {
+  const auto leader = std::find_if(leaders.begin(), leaders.end(), [&](const wire::Verdict& each) {
+    return each.region == known.verdict.region;
+  });
+  std::erase_if(known.verdict.faults, [&](const wire::AddressFault& fault) {
+    const auto is_same = [&](const wire::AddressFault& each) {
+      return each.address == fault.address && each.site == fault.site;
+    };
+    const bool has_votes = known.undecided && !std::binary_search(known.undecided->begin(),
+                                                                  known.undecided->end(), fault.address);
+    return !has_votes && (leader == leaders.end() || std::ranges::none_of(leader->faults, is_same));
+  });
+}
+
+void LocalHealthVerdicts::import_verdicts(std::span<const wire::Verdict> verdicts, std::int64_t now_ms) {
+  for (const wire::Verdict& verdict : verdicts) {
+    import_faults(verdict);
+    if (verdict.state != RegionState::kDead) continue;
+    RegionRecord& known = known_[verdict.region];
+    known.is_overruled = false;
+    if (known.verdict.state != RegionState::kDead) known = {verdict, now_ms, known.has_votes};
+  }
+}
+
+void LocalHealthVerdicts::apply_leader_verdicts(std::span<const wire::Verdict> leaders) {
+  for (auto& [region, known] : known_) {
+    drop_unconfirmed_faults(leaders, known);
+    if (known.has_votes || known.verdict.state != RegionState::kDead) continue;
+    known.is_overruled =
+        std::none_of(leaders.begin(), leaders.end(), [&name = region](const wire::Verdict& each) {
+          return each.region == name && each.state == RegionState::kDead;
+        });
+  }
+}
+
+bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> witnesses,
+                                      std::span<const std::string> regions, std::int64_t now_ms) {
+  const std::set<std::string, std::less<>> names(regions.begin(), regions.end());
+  hysteresis_.retain_regions(names);
+  bool has_changed = std::erase_if(known_, [&](const auto& each) { return !names.contains(each.first); }) > 0;
+  HealthVoteCounter::Regions dead;
+  for (const auto& [region, known] : known_) {
+    if (known.verdict.state == RegionState::kDead && !known.is_overruled) dead.insert(region);
+  }
+  const HealthVoteCounter poll(witnesses, std::move(dead));
+  for (const std::string& region : names) {
+    const VoteTally count = reduce_to_dead_or_alive(poll.tally_region(region));
+    const auto known = known_.find(region);
+    const bool is_known = known != known_.end();
+    if (is_known && known->second.has_votes == count.is_inconclusive) {
+      RegionRecord& own = known->second;
+      own.has_votes = !count.is_inconclusive;
+      // Accept the leader's view that the region is up, now that new votes agree with it.
+      if (own.is_overruled && own.has_votes && count.state != RegionState::kDead)
+        own = {{region, RegionState::kUp, {}, own.verdict.relapses, count.votes}, now_ms, true};
+      own.is_overruled = false;
+      has_changed = true;
+    }
+    const auto verdict =
+        hysteresis_.next_verdict(region, is_known ? &known->second.verdict : nullptr,
+                                 is_known ? now_ms - known->second.since_ms : 0, count, now_ms);
+    if (!verdict && !is_known) continue;
+    RegionRecord& own = known_[region];
+    own.undecided = count.addresses ? std::optional(count.addresses->undecided) : std::nullopt;
+    if (!verdict) continue;
+    if (!verdict->only_changes_faults(own.verdict)) {
+      own.since_ms = now_ms;
+      own.has_votes = true;
+      own.is_overruled = false;
+    }
+    own.verdict = *verdict;
+    has_changed = true;
+  }
+  return has_changed;
+}
+
+std::vector<wire::Verdict> LocalHealthVerdicts::local_verdicts() const {
+  std::vector<wire::Verdict> all;
+  for (const auto& [region, known] : known_) {
+    if (!known.is_overruled) all.push_back(known.verdict);
+  }
+  return all;
+}
+
+std::vector<wire::Verdict> LocalHealthVerdicts::merged_with_leader(std::span<const wire::Verdict> leaders,
+                                                                   bool is_leader_reachable) const {
+  std::map<std::string, wire::Verdict, std::less<>> in_force;
+  for (const wire::Verdict& verdict : leaders) {
+    if (verdict.state != RegionState::kDead || is_leader_reachable) in_force.emplace(verdict.region, verdict);
+  }
+  for (const auto& [region, known] : known_) {
+    if (known.verdict.state != RegionState::kDead) {
+      merge_faults(known.verdict, is_leader_reachable, in_force);
+      continue;
+    }
+    if (known.has_votes || (!is_leader_reachable && !known.is_overruled))
+      in_force.insert_or_assign(region, known.verdict);
+  }
+  std::vector<wire::Verdict> all;
+  all.reserve(in_force.size());
+  for (auto& [region, verdict] : in_force) all.push_back(std::move(verdict));
+  return all;
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,52 @@
+#include "control-plane/leader/admin_token_bootstrap.h"
+
+#include <cstdio>
+#include <utility>
+
+#include "lib/base/private_file.h"
+
+namespace meridian::control {
+
+AdminTokenBootstrap::AdminTokenBootstrap(EventLoop& loop, ClusterLog& log, LeaderElection& leadership,
+                                         std::string token_file)
+    : log_(log),
+      leadership_(leadership),
+      token_file_(std::move(token_file)),
+      new_token_(make_token("first-admin", Role::kAdmin, {})),
+      retry_(loop, [this] { create_token_if_needed(); }) {
+  log_.add_observer(*this);
+}
+
+AdminTokenBootstrap::~AdminTokenBootstrap() { log_.remove_observer(*this); }
+
+void AdminTokenBootstrap::create_token_if_needed() {
+  const bool is_due = leadership_.is_leader() && log_.state()->epoch() == leadership_.epoch() &&
+                      !log_.state()->has_admin() && !running_ && !retry_.armed();
+  if (!is_due) return;
+  if (const auto written = write_private_file(token_file_, new_token_.text + "\n"); !written)
+    return schedule_retry(written.error().context);
+  running_ = true;
+  LogCommand command;
+  command.kind = "token";
+  command.payload = serialize(new_token_.token);
+  command.author = log_.node();
+  command.key = "first-admin:" + new_token_.token.id;
+  command.epoch = leadership_.epoch();
+  log_.append(std::move(command), [this](const Result<AppendReceipt>& receipt) {
+    running_ = false;
+    // Keep the token file, because the append may have succeeded despite the error.
+    if (!receipt) return schedule_retry(receipt.error().context);
+    std::fprintf(stderr, "meridian-control: the first administrator's token is in %s\n", token_file_.c_str());
+  });
+}
+
+void AdminTokenBootstrap::schedule_retry(const std::string& why) {
+  // Retry by timer: without a token no client can send a command, so no log entry would trigger a retry.
+  retry_.arm(kRetryMs);
+  if (!std::exchange(has_logged_error_, true))
+    std::fprintf(stderr,
+                 "meridian-control: cannot make the first administrator's token, and keeps trying: %s\n",
+                 why.c_str());
+}
+
+}  // namespace meridian::control

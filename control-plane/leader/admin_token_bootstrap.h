@@ -1,0 +1,41 @@
+#pragma once
+
+#include <string>
+
+#include "control-plane/cluster/cluster_log.h"
+#include "control-plane/leader/leader_election.h"
+
+namespace meridian::control {
+
+// Creates the first admin token if the log has none. The leader writes the token to a file readable only by
+// its owner and then appends it to the log, retrying until that succeeds. The plaintext token is stored
+// nowhere else. Runs on the log's event loop.
+class AdminTokenBootstrap final : private LogObserver {
+ public:
+  // Delay between attempts.
+  static constexpr std::int64_t kRetryMs = 1000;
+
+  AdminTokenBootstrap(EventLoop& loop, ClusterLog& log, LeaderElection& leadership, std::string token_file);
+  ~AdminTokenBootstrap();
+  AdminTokenBootstrap(const AdminTokenBootstrap&) = delete;
+  AdminTokenBootstrap& operator=(const AdminTokenBootstrap&) = delete;
+
+ private:
+  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
+    create_token_if_needed();
+  }
+  void on_reset(const std::shared_ptr<const ClusterState>&) override { create_token_if_needed(); }
+  void create_token_if_needed();
+  void schedule_retry(const std::string& why);
+
+  ClusterLog& log_;
+  LeaderElection& leadership_;
+  const std::string token_file_;
+  // Every attempt uses the same token, because an attempt whose response was lost may have succeeded.
+  const NewToken new_token_;
+  bool running_ = false;
+  bool has_logged_error_ = false;
+  Timer retry_;
+};
+
+}  // namespace meridian::control

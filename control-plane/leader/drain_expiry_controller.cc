@@ -1,0 +1,48 @@
+#include "control-plane/leader/drain_expiry_controller.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+namespace meridian::control {
+
+DrainExpiryController::DrainExpiryController(EventLoop& loop, ClusterLog& log,
+                                             const LeaderElection& leadership)
+    : loop_(loop),
+      log_(log),
+      leadership_(leadership),
+      timer_(loop, [this] { check_expired_drains(*log_.state()); }) {
+  log_.add_observer(*this);
+}
+
+DrainExpiryController::~DrainExpiryController() { log_.remove_observer(*this); }
+
+void DrainExpiryController::check_expired_drains(const ClusterState& state) {
+  const DrainRecord* next = nullptr;
+  for (const auto& [region, kept] : state.steering().drains()) {
+    if (kept.drain.until_ms && (next == nullptr || *kept.drain.until_ms < *next->drain.until_ms))
+      next = &kept;
+  }
+  if (next == nullptr) return timer_.cancel();
+  const std::int64_t rest_ms = *next->drain.until_ms - loop_.wall_ms();
+  if (rest_ms <= 0 && !is_writing_ && leadership_.may_write()) end_drain(next->drain);
+  timer_.arm(rest_ms <= 0 ? kCheckIntervalMs : std::min(rest_ms, kCheckIntervalMs));
+}
+
+void DrainExpiryController::end_drain(wire::RegionDrain drain) {
+  LogCommand command;
+  command.kind = wire::kRegionDrainKind;
+  drain.draining = false;
+  command.payload = serialize(drain);
+  command.author = log_.node();
+  command.epoch = leadership_.epoch();
+  is_writing_ = true;
+  log_.append(std::move(command), [this, region = drain.region](const Result<AppendReceipt>& receipt) {
+    is_writing_ = false;
+    if (receipt)
+      std::fprintf(stderr, "meridian-control: the drain of region %s has ended, and its clients return\n",
+                   region.c_str());
+  });
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,116 @@
+#include "control-plane/leader/fleet_certificate_controller.h"
+
+#include <utility>
+
+#include "lib/net/certificates.h"
+
+namespace meridian::control {
+namespace {
+
+// Polling interval for leadership, because no log entry announces the end of a lease.
+constexpr std::int64_t kLeaseCheckMs = 1000;
+
+}  // namespace
+
+FleetCertificateController::FleetCertificateController(Dependencies deps)
+    : deps_(std::move(deps)),
+      soon_(deps_.loop, [this] { reconcile(); }),
+      timer_(deps_.loop, [this] { reconcile(); }) {
+  deps_.log.add_observer(*this);
+}
+
+FleetCertificateController::~FleetCertificateController() { deps_.log.remove_observer(*this); }
+
+void FleetCertificateController::set_settings(std::shared_ptr<const acme::Settings> settings) {
+  settings_ = std::move(settings);
+  if (settings_ == nullptr || (acme_controller_ != nullptr && !acme_controller_->update_settings(settings_)))
+    acme_controller_.reset();
+  revision_ = 0;
+  soon_.schedule();
+}
+
+void FleetCertificateController::reconcile() {
+  if (settings_ == nullptr) return;
+  timer_.arm(kLeaseCheckMs);
+  if (deps_.leadership.epoch() != epoch_) acme_controller_.reset();
+  // Only when this node may write does its state include everything that earlier leaders wrote.
+  if (!deps_.leadership.may_write()) return;
+  epoch_ = deps_.leadership.epoch();
+  const Result<void> done = deps_.log.state()->certificates().thumbprint().empty() ? create_acme_account()
+                                                                                   : sync_records_from_log();
+  const std::string trouble = done ? "" : done.error().context;
+  if (std::exchange(last_logged_error_, trouble) != trouble && !done)
+    deps_.say("cannot order certificates: " + trouble);
+}
+
+Result<void> FleetCertificateController::create_acme_account() {
+  // Older nodes cannot apply the account entry, so wait for the first requested host: an edge requests one
+  // only after it has seen that no node is older.
+  if (makes_account_ || deps_.log.state()->certificates().records_by_name().empty()) return {};
+  const Result<std::string> pem = make_private_key();
+  const Result<acme::AccountKey> key = pem ? acme::AccountKey::from_pem(*pem) : Failure(pem.error());
+  if (!key) return Failure(key.error());
+  const std::string thumbprint = acme::jwk_thumbprint(*key);
+  makes_account_ = true;
+  append_entry(
+      CertificateState::kAccountKind,
+      CertificateState::account_payload(thumbprint, deps_.secrets.encrypt_account_key(*pem, thumbprint)),
+      [this](const Result<void>&) { makes_account_ = false; });
+  return {};
+}
+
+Result<void> FleetCertificateController::sync_records_from_log() {
+  const CertificateState& kept = deps_.log.state()->certificates();
+  if (acme_controller_ == nullptr) {
+    const Result<std::string> pem = deps_.secrets.decrypt_account_key(kept);
+    const Result<acme::AccountKey> key = pem ? acme::AccountKey::from_pem(*pem) : Failure(pem.error());
+    if (!key) return Failure(key.error());
+    acme_controller_ = std::make_unique<acme::RenewalController>(
+        acme::RenewalController::Environment{deps_.loop, deps_.resolver, *this, counts_, deps_.say},
+        settings_, *key);
+    revision_ = 0;
+  }
+  while (const CertificateState::VersionedRecord* const next = kept.next_after_revision(revision_)) {
+    revision_ = next->revision;
+    if (acme_controller_->has_host(next->record.name)) continue;
+    Result<acme::Record> record = deps_.secrets.decrypt_keys(next->record);
+    if (!record) return Failure(record.error());
+    acme_controller_->add_record(*std::move(record));
+  }
+  return {};
+}
+
+void FleetCertificateController::save(const acme::Record& record, Done done) {
+  const Result<acme::Record> sealed = deps_.secrets.encrypt_keys(record);
+  if (!sealed) return done(Failure(sealed.error()));
+  append_entry(CertificateState::kRecordKind, wire::to_json_object(*sealed), std::move(done));
+}
+
+void FleetCertificateController::remove(const std::string& name) {
+  append_entry(CertificateState::kRemovedKind, CertificateState::removed_payload(name),
+               [this](const Result<void>& removed) {
+                 // On failure, rescan the log so that the record is added again if it still exists.
+                 if (!removed) revision_ = 0;
+               });
+}
+
+bool FleetCertificateController::has_propagated(const acme::Record& record) const {
+  const ClusterState& state = *deps_.log.state();
+  const auto* const kept =
+      record.order.challenge.empty() ? nullptr : state.certificates().records_by_name().find(record.name);
+  return deps_.edges.all_edges_synced(state, kept == nullptr ? 0 : kept->second->revision,
+                                      deps_.loop.now_ms());
+}
+
+void FleetCertificateController::append_entry(std::string_view kind, std::string payload, Done done) {
+  LogCommand command;
+  command.kind = kind;
+  command.payload = std::move(payload);
+  command.author = deps_.log.node();
+  command.epoch = epoch_;
+  deps_.log.append(std::move(command), [done = std::move(done)](const Result<AppendReceipt>& receipt) {
+    done(receipt ? Result<void>() : Failure(receipt.error()));
+  });
+}
+
+}  // namespace meridian::control

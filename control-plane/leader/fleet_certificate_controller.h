@@ -1,0 +1,63 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "control-plane/cluster/certificate_secrets.h"
+#include "control-plane/cluster/certificate_sync_tracker.h"
+#include "control-plane/cluster/cluster_log.h"
+#include "control-plane/leader/leader_election.h"
+#include "lib/acme/renewal_controller.h"
+
+namespace meridian::control {
+
+// Manages the certificates of the fleet's hosts while this node is the leader: creates the ACME account and
+// runs an acme::RenewalController backed by the log. Every step that a later leader needs is logged under
+// this leader's epoch, so a deposed leader cannot start an order. Runs on the log's event loop.
+class FleetCertificateController final : private LogObserver, private acme::RecordStore {
+ public:
+  struct Dependencies {
+    EventLoop& loop;
+    Resolver& resolver;
+    ClusterLog& log;
+    LeaderElection& leadership;
+    const CertificateSecrets& secrets;
+    const CertificateSyncTracker& edges;
+    std::function<void(const std::string&)> say;
+  };
+  explicit FleetCertificateController(Dependencies deps);
+  ~FleetCertificateController();
+  FleetCertificateController(const FleetCertificateController&) = delete;
+  FleetCertificateController& operator=(const FleetCertificateController&) = delete;
+
+  // Sets the ACME settings; nullptr if the fleet configuration has no `acme`.
+  void set_settings(std::shared_ptr<const acme::Settings> settings);
+  const acme::OrderCounts& counts() const { return counts_; }
+
+ private:
+  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
+    soon_.schedule();
+  }
+  void on_reset(const std::shared_ptr<const ClusterState>&) override { soon_.schedule(); }
+  void save(const acme::Record& record, Done done) override;
+  void remove(const std::string& name) override;
+  bool has_propagated(const acme::Record& record) const override;
+  void reconcile();
+  [[nodiscard]] Result<void> create_acme_account();
+  [[nodiscard]] Result<void> sync_records_from_log();
+  void append_entry(std::string_view kind, std::string payload, Done done);
+
+  const Dependencies deps_;
+  std::shared_ptr<const acme::Settings> settings_;
+  acme::OrderCounts counts_;
+  std::unique_ptr<acme::RenewalController> acme_controller_;
+  std::uint64_t epoch_ = 0;     // leader epoch in which `acme_controller_` runs
+  std::uint64_t revision_ = 0;  // revision of the last record passed to `acme_controller_`
+  bool makes_account_ = false;
+  std::string last_logged_error_;
+  DeferredCall soon_;
+  Timer timer_;
+};
+
+}  // namespace meridian::control

@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "control-plane/cluster/cluster_log.h"
+#include "lib/net/blocking_thread.h"
+
+namespace meridian::control {
+
+// Runs leader election on the store's lease, and records each change of leader in the log. The leader's
+// entries carry its epoch, and the store rejects them once a later epoch exists; this fencing, not a clock,
+// prevents two active leaders. A leader that cannot renew its lease in time steps down.
+//
+// The leader also compacts the log: a window of recent entries is retained, and a snapshot replaces the older
+// entries. RolloutController, CaRotationController and Bootstrap query this class for leadership. Runs on the
+// log's event loop; owns neither the log nor the store.
+class LeaderElection final : private LogObserver {
+ public:
+  struct Options {
+    BlockingThread* thread = nullptr;  // runs long computations; nullptr runs them on the event loop
+    std::function<void(const std::string&)> on_compaction_error =
+        nullptr;  // called with the reason when compaction fails
+  };
+  // How much of the log is retained by compaction; the smaller limit applies. Under a stable leader, the log
+  // holds between one and two such windows.
+  struct RetentionWindow {
+    std::uint64_t entries = 100'000;
+    std::uint64_t bytes = std::uint64_t{128} * 1024 * 1024;  // total payload size
+  };
+  LeaderElection(EventLoop& loop, LogStore& store, ClusterLog& log, const RetentionWindow& window,
+                 Options options);
+  LeaderElection(EventLoop& loop, LogStore& store, ClusterLog& log, std::uint64_t entries)
+      : LeaderElection(loop, store, log, RetentionWindow{.entries = entries}, Options()) {}
+  ~LeaderElection();
+  LeaderElection(const LeaderElection&) = delete;
+  LeaderElection& operator=(const LeaderElection&) = delete;
+
+  void start();
+  // Releases the lease, so that another node need not wait for it to expire. Calls `done` once.
+  void resign(std::function<void()> done);
+
+  bool is_leader() const { return lease_.has_value(); }
+  // Whether the log accepts leader-only entries from this node, as far as this node knows.
+  bool may_write() const { return is_leader() && log_.is_current() && log_.state()->epoch() == epoch(); }
+  // Returns the epoch of this node's lease, or 0 if it is not the leader.
+  std::uint64_t epoch() const { return lease_ ? lease_->epoch : 0; }
+  std::uint64_t compactions() const { return compactions_; }
+  std::uint64_t failed_compactions() const { return failed_compactions_; }
+  std::uint64_t term_count() const { return term_count_; }  // number of times this node became the leader
+
+ private:
+  void try_acquire_lease();
+  void on_lease(Result<Lease> lease);
+  void announce_leadership();
+  void renew_lease();
+  void step_down();
+  void on_timer();
+
+  void on_entries(const std::shared_ptr<const ClusterState>& state,
+                  std::span<const LogEntry> entries) override;
+  void on_reset(const std::shared_ptr<const ClusterState>& state) override;
+  void compact_log();
+  void on_compacted(const Result<void>& done);
+
+  EventLoop& loop_;
+  LogStore& store_;
+  ClusterLog& log_;
+  const RetentionWindow window_;
+  const Options options_;
+  std::optional<Lease> lease_;
+  std::int64_t renewed_ms_ = 0;  // send time of the last successful lease renewal
+  bool resigned_ = false;
+  bool announced_ = false;  // the log records this node as the leader
+  bool announcing_ = false;
+  std::uint64_t term_count_ = 0;
+  std::uint64_t compactions_ = 0;
+  std::uint64_t failed_compactions_ = 0;
+  std::int64_t retry_ms_ = 0;  // current compaction backoff; 0 if the last compaction succeeded
+  bool compacting_ = false;
+  // State to store as the next snapshot; nullptr once it is stored.
+  std::shared_ptr<const ClusterState> pending_snapshot_;
+  std::shared_ptr<const ClusterState>
+      checkpoint_;           // state that becomes the snapshot after `pending_snapshot_`
+  std::uint64_t bytes_ = 0;  // payload bytes appended since `checkpoint_`
+  Timer timer_;
+  Timer retry_;  // retries a failed compaction
+};
+
+}  // namespace meridian::control

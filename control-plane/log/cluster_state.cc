@@ -1,0 +1,211 @@
+#include "control-plane/log/cluster_state.h"
+
+#include <algorithm>
+#include <array>
+
+#include "lib/base/hash.h"
+#include "lib/wire/event.h"
+#include "lib/wire/json_object_reader.h"
+#include "lib/wire/purge.h"
+
+namespace meridian::control {
+
+namespace {
+
+// Returns the entry's time in microseconds, a unit fine enough that one era's sequence numbers end before the
+// next era's begin.
+std::uint64_t began_at(const LogEntry& entry) { return static_cast<std::uint64_t>(entry.time_ms) * 1000; }
+
+}  // namespace
+
+// One row of the table of log entry kinds.
+struct ClusterState::EntryKind {
+  std::string_view name;
+  bool is_for_edges;
+  bool (ClusterState::*apply)(const LogEntry&);
+};
+
+const ClusterState::EntryKind* ClusterState::find_entry_kind(std::string_view name) {
+  static constexpr auto kKinds = std::to_array<EntryKind>({
+      {"purge", true, &ClusterState::apply_purge},
+      {"token", false, &ClusterState::apply_token},
+      {"token-revoked", false, &ClusterState::apply_token_revoked},
+      {"leader", false, &ClusterState::apply_leader},
+      {"era", true, &ClusterState::apply_era},
+      {"config", true, &ClusterState::apply_config},
+      {"config-part", true, &ClusterState::apply_config},
+      {"rollout", true, &ClusterState::apply_config},
+      {"edge", true, &ClusterState::apply_member},
+      {"edge-added", false, &ClusterState::apply_member},
+      {"edge-token", false, &ClusterState::apply_member},
+      {"authority-key", false, &ClusterState::apply_member},
+      {"authority", true, &ClusterState::apply_member},
+      {"dead-letter", false, &ClusterState::apply_member},
+      {"verdict", true, &ClusterState::apply_verdict},
+      {wire::SteeringMapAssembler::kKind, true, &ClusterState::apply_map},
+      {wire::kRegionDrainKind, true, &ClusterState::apply_drain},
+      {SteeringState::kLoadKind, false, &ClusterState::apply_load},
+      {CertificateState::kAccountKind, false, &ClusterState::apply_certificate},
+      {CertificateState::kWantedKind, false, &ClusterState::apply_certificate},
+      {CertificateState::kRecordKind, false, &ClusterState::apply_certificate},
+      {CertificateState::kRemovedKind, false, &ClusterState::apply_certificate},
+  });
+  const auto* const found =
+      std::find_if(kKinds.begin(), kKinds.end(), [&](const EntryKind& kind) { return kind.name == name; });
+  return found == kKinds.end() ? nullptr : found;
+}
+
+std::string_view name_of(ApplyError reason) {
+  constexpr std::array<std::string_view, 5> kNames = {"duplicate", "gap", "old-epoch", "unknown-kind",
+                                                      "broken"};
+  return kNames[static_cast<std::size_t>(reason)];
+}
+
+ClusterState::ClusterState()
+    : tokens_(std::make_shared<const Tokens>()), config_(std::make_shared<const ConfigHistory>()) {}
+
+bool ClusterState::is_sent_to_edges(std::string_view kind) {
+  const EntryKind* const known = find_entry_kind(kind);
+  return known != nullptr && known->is_for_edges;
+}
+
+std::uint64_t ClusterState::command_digest(std::string_view kind, std::string_view payload) {
+  return wire::next_chain_checksum(0, 0, 0, kind, payload);
+}
+
+const ApiToken* ClusterState::token(std::string_view id) const {
+  const auto found = tokens_->find(id);
+  return found == tokens_->end() ? nullptr : &found->second;
+}
+
+std::size_t ClusterState::admin_token_count() const {
+  return static_cast<std::size_t>(std::count_if(
+      tokens_->begin(), tokens_->end(), [](const auto& token) { return token.second.role == Role::kAdmin; }));
+}
+
+bool ClusterState::is_last_admin(std::string_view id) const {
+  const ApiToken* const found = token(id);
+  return found != nullptr && found->role == Role::kAdmin && admin_token_count() == 1;
+}
+
+bool ClusterState::has_token_named(std::string_view name) const {
+  return std::any_of(tokens_->begin(), tokens_->end(),
+                     [&](const auto& token) { return token.second.name == name; });
+}
+
+bool ClusterState::can_add_token(const ApiToken& token) const {
+  return tokens_->size() < kMaxTokens && token_bytes_ + serialize(token).size() <= kMaxTokenBytes;
+}
+
+std::optional<ApplyError> ClusterState::apply(const LogEntry& entry) {
+  if (entry.seq <= seq_) return ApplyError::kDuplicate;
+  if (entry.prev != seq_) return ApplyError::kGap;
+  if (entry.epoch < epoch_) return ApplyError::kOldEpoch;
+  const EntryKind* const kind = find_entry_kind(entry.kind);
+  if (kind == nullptr) return ApplyError::kUnknownKind;
+  if (!(this->*kind->apply)(entry)) return ApplyError::kInvalidPayload;
+  if (seq_ == 0) era_ = began_at(entry);
+  seq_ = entry.seq;
+  epoch_ = entry.epoch;
+  if (!entry.key.empty())
+    idempotency_keys_.add(entry.key, {entry.seq, command_digest(entry.kind, entry.payload)});
+  if (kind->is_for_edges) {
+    edge_seq_ = entry.seq;
+    chain_checksum_ =
+        wire::next_chain_checksum(chain_checksum_, entry.seq, entry.time_ms, entry.kind, entry.payload);
+  }
+  return std::nullopt;
+}
+
+bool ClusterState::apply_purge(const LogEntry& entry) {
+  const Result<wire::Purge> purge = wire::parse_purge(entry.payload);
+  if (!purge) return false;
+  retention_.append(purges_, {entry.seq, entry.time_ms, entry.payload, wire::purge_target_sites(*purge)});
+  return true;
+}
+
+const wire::RetainedPurge* ClusterState::find_purge(std::uint64_t seq) const {
+  std::size_t low = 0;
+  for (std::size_t high = purges_.size(); low < high;) {
+    const std::size_t middle = low + (high - low) / 2;
+    if (purges_[middle]->seq < seq) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low < purges_.size() && purges_[low]->seq == seq ? purges_[low].get() : nullptr;
+}
+
+bool ClusterState::apply_token(const LogEntry& entry) {
+  const Result<wire::Json> json = wire::Json::parse(entry.payload);
+  Result<ApiToken> token = json ? parse_token(*json) : Failure(json.error());
+  if (!token || this->token(token->id) != nullptr) return false;
+  // Check here as well as in the API, which cannot see commands that are still queued for the store.
+  if (has_token_named(token->name) || !can_add_token(*token)) return false;
+  token->seq = entry.seq;
+  token_bytes_ += serialize(*token).size();
+  auto tokens = std::make_shared<Tokens>(*tokens_);
+  tokens->emplace(token->id, *token);
+  tokens_ = std::move(tokens);
+  return true;
+}
+
+bool ClusterState::apply_token_revoked(const LogEntry& entry) {
+  const Result<wire::Json> json = wire::Json::parse(entry.payload);
+  if (!json) return false;
+  wire::JsonObjectReader fields(*json, "");
+  const std::string id = fields.text("id", 1, kMaxNameBytes);
+  if (!fields.finish() || is_last_admin(id)) return false;
+  if (const ApiToken* const revoked = token(id)) token_bytes_ -= serialize(*revoked).size();
+  auto tokens = std::make_shared<Tokens>(*tokens_);
+  tokens->erase(id);
+  tokens_ = std::move(tokens);
+  return true;
+}
+
+bool ClusterState::apply_member(const LogEntry& entry) {
+  const Result<wire::Json> json = wire::Json::parse(entry.payload);
+  return json && members_.apply(entry.kind, *json, entry.seq, entry.time_ms);
+}
+
+bool ClusterState::apply_leader(const LogEntry& entry) {
+  const Result<wire::Json> json = wire::Json::parse(entry.payload);
+  if (!json) return false;
+  wire::JsonObjectReader fields(*json, "");
+  const std::string node = fields.text("node", 1, kMaxNameBytes);
+  if (!fields.finish()) return false;
+  leader_ = node;
+  return true;
+}
+
+std::string ClusterState::new_era_payload(std::uint64_t was, std::uint64_t seen, std::uint64_t seq) {
+  std::string payload;
+  wire::JsonWriter writer(payload);
+  writer.begin_object().key("was").number(was).key("seen").number(seen).key("seq").number(seq).end_object();
+  return payload;
+}
+
+bool ClusterState::apply_era(const LogEntry& entry) {
+  // Minimum increase of the era, in case the clock has gone back. Larger than any plausible number of lost
+  // entries.
+  constexpr std::uint64_t kMinStep = 1'000'000'000;
+  const Result<wire::Json> json = wire::Json::parse(entry.payload);
+  if (!json) return false;
+  wire::JsonObjectReader fields(*json, "");
+  const std::uint64_t was = fields.number("was");
+  const std::uint64_t seen = fields.number("seen");
+  (void)fields.number("seq");
+  if (!fields.finish() || was != era_) return false;
+  era_ = std::max(began_at(entry), std::max(was, seen) + entry.seq + kMinStep);
+  return true;
+}
+
+bool ClusterState::apply_config(const LogEntry& entry) {
+  auto config = std::make_shared<ConfigHistory>(*config_);
+  if (!config->apply(entry)) return false;
+  config_ = std::move(config);
+  return true;
+}
+
+}  // namespace meridian::control

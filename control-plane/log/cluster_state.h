@@ -1,0 +1,157 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "control-plane/log/certificate_state.h"
+#include "control-plane/log/config_history.h"
+#include "control-plane/log/cow_list.h"
+#include "control-plane/log/idempotency_key_cache.h"
+#include "control-plane/log/log_entry.h"
+#include "control-plane/log/membership.h"
+#include "control-plane/log/region_verdicts.h"
+#include "control-plane/log/steering_state.h"
+#include "control-plane/log/tokens.h"
+#include "lib/base/result.h"
+#include "lib/wire/purge_retention.h"
+
+namespace meridian::control {
+
+// The reason why a log entry could not be applied to the state.
+enum class ApplyError : std::uint8_t {
+  kDuplicate,       // the entry was already applied; this is not an error
+  kGap,             // earlier entries are missing
+  kOldEpoch,        // the entry's writer was no longer the leader
+  kUnknownKind,     // the entry was written by a later version of the program
+  kInvalidPayload,  // the payload is malformed, or contradicts the state
+};
+std::string_view name_of(ApplyError reason);
+
+// The cluster state after applying all log entries up to `seq`. Deterministic: all nodes that have read the
+// same entries have the same state. Copies share the large parts. One copy is made per batch of entries and
+// then published as shared_ptr<const ClusterState> for any thread to read.
+//
+// The limits are constants rather than parameters, because nodes that evicted differently would diverge.
+class ClusterState {
+ public:
+  // Limits on the count and size of purges retained for edges that have not applied them.
+  // wire::PurgeRetention decides which to discard. An edge that missed a purge at or below purge_floor() must
+  // revalidate everything that it cached earlier.
+  static constexpr std::size_t kMaxPurges = 50'000;
+  static constexpr std::size_t kMaxPurgeBytes = 16 * 1024 * 1024;
+
+  std::uint64_t seq() const { return seq_; }
+  std::uint64_t epoch() const { return epoch_; }
+  // Returns the node that acquired the lease for this epoch. The lease may have expired since.
+  const std::string& leader() const { return leader_; }
+
+  const std::map<std::string, ApiToken, std::less<>>& tokens() const { return *tokens_; }
+  // Returns nullptr if there is no such token, or it was revoked.
+  const ApiToken* token(std::string_view id) const;
+  bool has_admin() const { return admin_token_count() > 0; }
+  // Returns true if this is the only admin token, which cannot be revoked.
+  bool is_last_admin(std::string_view id) const;
+  // Returns true if a token has this name. Names must be unique, because the log identifies authors by name.
+  bool has_token_named(std::string_view name) const;
+  // Returns true if the token can be added without exceeding kMaxTokens or kMaxTokenBytes.
+  bool can_add_token(const ApiToken& token) const;
+
+  // edge_seq() is the sequence number of the last entry sent to edges; chain_checksum() is the running
+  // checksum of all such entries (wire::next_chain_checksum).
+  std::uint64_t edge_seq() const { return edge_seq_; }
+  std::uint64_t chain_checksum() const { return chain_checksum_; }
+  const CowList<wire::PurgeRetention::Item>& purges() const { return purges_; }
+  // Returns the log's generation number: the Unix time in microseconds, by the writer's clock, at which the
+  // log started or resumed after losing entries. Edges add it to sequence numbers, so that everything cached
+  // earlier is older than any later purge.
+  std::uint64_t era() const { return era_; }
+  // Returns the sequence number above which every purge is in purges(), either itself or covered by a
+  // summary.
+  std::uint64_t purge_floor() const { return retention_.discarded_through_seq(); }
+  // Returns nullptr if the entry is not a purge, or is no longer retained.
+  const wire::RetainedPurge* find_purge(std::uint64_t seq) const;
+
+  // Returns the fleet configuration, with its version history and rollout state.
+  const ConfigHistory& config() const { return *config_; }
+  // Returns the edges, the CAs that sign their certificates, and the purges that edges had to widen.
+  const Membership& members() const { return members_; }
+
+  // Returns the current health verdicts: which regions are degraded, dead or partly unreachable.
+  const RegionVerdicts& verdicts() const { return verdicts_; }
+  // Returns the leader's steering map and the draining regions.
+  const SteeringState& steering() const { return steering_; }
+  // Returns the ACME account and the host certificates.
+  const CertificateState& certificates() const { return certificates_; }
+
+  const IdempotencyKeyCache& idempotency_keys() const { return idempotency_keys_; }
+
+  // Applies the next log entry. Returns nullopt on success; otherwise returns the reason and leaves the state
+  // unchanged. kDuplicate is not an error.
+  [[nodiscard]] std::optional<ApplyError> apply(const LogEntry& entry);
+  // Builds the payload of an "era" entry, which starts a new log generation after era `was`. Needed when an
+  // edge has read era `seen`, possibly a later one, up to an entry `seq` that this log lacks. Only the first
+  // such entry for a given `was` is applied.
+  static std::string new_era_payload(std::uint64_t was, std::uint64_t seen, std::uint64_t seq);
+  // Returns the hash of a command's kind and payload that is stored with its idempotency key.
+  static std::uint64_t command_digest(std::string_view kind, std::string_view payload);
+  // Returns true if entries of this kind are sent to edges.
+  static bool is_sent_to_edges(std::string_view kind);
+
+  // Serializes the whole state as the store's snapshot.
+  std::string to_text() const;
+  [[nodiscard]] static Result<ClusterState> parse(std::string_view text);
+  // Returns a JSON summary for the API, without token digests and with only the lengths of long lists. A
+  // site-scoped `caller` sees only its own token.
+  std::string summary_json(const ApiToken& caller = {}) const;
+  // Returns the JSON snapshot for edges:
+  // {"purges":{"era":E,"floor":F,"kept":[{"seq":N,"time_ms":T,"purge":{...}},...]},"config":{...},
+  // "edges":[...],"authority":{...},"verdicts":[...],"map":{...},"drains":[...]}. "config" (written by
+  // wire::FleetConfig) and "verdicts" appear only once they exist; SteeringState writes the last two. If some
+  // purges are summarized, "purges" also has "older", with its own floor and list.
+  std::string snapshot_for_edges() const;
+
+  ClusterState();
+
+ private:
+  using Tokens = std::map<std::string, ApiToken, std::less<>>;
+  std::size_t admin_token_count() const;
+  // Each entry kind has one apply function, which returns false if the payload is malformed or contradicts
+  // the state.
+  struct EntryKind;
+  static const EntryKind* find_entry_kind(std::string_view name);
+  bool apply_purge(const LogEntry& entry);
+  bool apply_token(const LogEntry& entry);
+  bool apply_token_revoked(const LogEntry& entry);
+  bool apply_leader(const LogEntry& entry);
+  bool apply_era(const LogEntry& entry);
+  bool apply_config(const LogEntry& entry);
+  bool apply_member(const LogEntry& entry);
+  bool apply_verdict(const LogEntry& entry) { return verdicts_.apply(entry); }
+  bool apply_map(const LogEntry& entry) { return steering_.apply_map(entry); }
+  bool apply_drain(const LogEntry& entry) { return steering_.apply_drain(entry); }
+  bool apply_load(const LogEntry& entry) { return steering_.apply_load(entry); }
+  bool apply_certificate(const LogEntry& entry) { return certificates_.apply(entry); }
+
+  std::uint64_t seq_ = 0;
+  std::uint64_t epoch_ = 0;
+  std::uint64_t edge_seq_ = 0;
+  std::uint64_t chain_checksum_ = 0;
+  wire::PurgeRetention retention_{kMaxPurges, kMaxPurgeBytes};
+  std::size_t token_bytes_ = 0;
+  std::string leader_;
+  std::shared_ptr<const Tokens> tokens_;
+  CowList<wire::PurgeRetention::Item> purges_;
+  std::shared_ptr<const ConfigHistory> config_;
+  Membership members_;
+  RegionVerdicts verdicts_;
+  SteeringState steering_;
+  CertificateState certificates_;
+  IdempotencyKeyCache idempotency_keys_;
+  std::uint64_t era_ = 0;
+};
+
+}  // namespace meridian::control

@@ -1,0 +1,188 @@
+#include "control-plane/log/cluster_state.h"
+#include "lib/wire/event.h"
+#include "lib/wire/json_object_reader.h"
+#include "lib/wire/purge.h"
+
+// JSON serialization of ClusterState: the full snapshot for the store, and the partial views for the API and
+// for edges.
+namespace meridian::control {
+namespace {
+
+constexpr std::uint64_t kFormat = 1;
+constexpr std::size_t kMaxKeysRead = IdempotencyKeyCache::kOld * (IdempotencyKeyCache::kMaxOld + 1);
+
+wire::JsonLimits state_limits() {
+  wire::JsonLimits limits;
+  limits.bytes = 256 * 1024 * 1024;
+  limits.values = 8'000'000;
+  return limits;
+}
+
+// Returns a JSON array whose rows each have `columns` values, or nullptr if it is malformed. Rows in
+// snapshots of earlier versions may have up to `less` values fewer.
+const wire::Json* rows(wire::JsonObjectReader& fields, std::string_view name, std::size_t most,
+                       std::size_t columns, std::size_t less = 0) {
+  const wire::Json* const array = fields.array(name, most);
+  if (array == nullptr) return nullptr;
+  for (const wire::Json& row : array->items()) {
+    const std::size_t has = row.is(wire::Json::Kind::kArray) ? row.items().size() : 0;
+    if (has <= columns && has + less >= columns) continue;
+    fields.report_invalid(name, "has a malformed row");
+    return nullptr;
+  }
+  return array;
+}
+
+}  // namespace
+
+std::string ClusterState::to_text() const {
+  std::string text;
+  wire::JsonWriter writer(text);
+  writer.begin_object().key("format").number(kFormat).key("seq").number(seq_).key("epoch").number(epoch_);
+  writer.key("leader").string(leader_).key("edge_seq").number(edge_seq_);
+  writer.key("chain").string(wire::format_chain_checksum(chain_checksum_)).key("era").number(era_);
+  writer.key("purge_floor").number(purge_floor());
+  writer.key("tokens").begin_array();
+  for (const auto& [id, token] : *tokens_)
+    writer.begin_array().number(token.seq).raw(serialize(token)).end_array();
+  writer.end_array();
+  members_.write(writer);
+  writer.key("purges").begin_array();
+  for (std::size_t i = 0; i < purges_.size(); ++i) {
+    const wire::RetainedPurge& purge = *purges_[i];
+    writer.begin_array().number(purge.seq).raw(purge.payload).integer(purge.time_ms).end_array();
+  }
+  writer.end_array().key("keys").begin_array();
+  for (const auto& [key, use] : idempotency_keys_.all())
+    writer.begin_array()
+        .string(key)
+        .number(use.seq)
+        .string(wire::format_chain_checksum(use.digest))
+        .end_array();
+  writer.end_array();
+  if (config_->fleet().has_entries()) {
+    writer.key("config");
+    config_->write(writer);
+  }
+  if (!verdicts_.empty()) verdicts_.write(writer.key("verdicts"));
+  steering_.write(writer, false);
+  certificates_.write(writer);
+  writer.end_object();
+  return text;
+}
+
+Result<ClusterState> ClusterState::parse(std::string_view text) {
+  const Result<wire::Json> json = wire::Json::parse(text, state_limits());
+  if (!json) return Failure(json.error());
+  wire::JsonObjectReader fields(*json, "");
+  if (fields.number("format") != kFormat)
+    fields.report_invalid("format", "belongs to another version of meridian-control");
+  ClusterState state;
+  state.seq_ = fields.number("seq");
+  state.epoch_ = fields.number("epoch");
+  state.leader_ = fields.text("leader", 0, kMaxNameBytes);
+  state.edge_seq_ = fields.number("edge_seq");
+  state.era_ = fields.number_or("era", 0);
+  state.retention_.set_discarded_through_seq(fields.number("purge_floor"));
+  const Result<std::uint64_t> chain = wire::parse_chain_checksum(fields.text("chain", 16, 16));
+  if (chain) state.chain_checksum_ = *chain;
+  auto tokens = std::make_shared<Tokens>();
+  if (const wire::Json* const all = rows(fields, "tokens", kMaxTokens, 2)) {
+    for (const wire::Json& row : all->items()) {
+      Result<ApiToken> token = parse_token(row.items()[1]);
+      if (!token) return Failure(token.error());
+      token->seq = row.items()[0].number().value_or(0);
+      state.token_bytes_ += serialize(*token).size();
+      tokens->emplace(token->id, *token);
+    }
+  }
+  state.tokens_ = std::move(tokens);
+  state.members_.read(fields);
+  if (const wire::Json* const all = rows(fields, "purges", kMaxPurges, 3, 1)) {
+    for (const wire::Json& row : all->items()) {
+      const Result<wire::Purge> purge = wire::parse_purge(row.items()[1]);
+      if (!purge) return Failure(purge.error());
+      const std::uint64_t time_ms = row.items().size() == 3 ? row.items()[2].number().value_or(0) : 0;
+      state.retention_.append(state.purges_,
+                              {row.items()[0].number().value_or(0), static_cast<std::int64_t>(time_ms),
+                               row.items()[1].to_text(), wire::purge_target_sites(*purge)});
+    }
+  }
+  if (const wire::Json* const all = rows(fields, "keys", kMaxKeysRead, 3)) {
+    for (const wire::Json& row : all->items()) {
+      const Result<std::uint64_t> digest = wire::parse_chain_checksum(row.items()[2].text());
+      state.idempotency_keys_.add(row.items()[0].text(),
+                                  {row.items()[1].number().value_or(0), digest.value_or(0)});
+    }
+  }
+  if (const wire::Json* const config = fields.has("config") ? fields.object("config") : nullptr) {
+    Result<ConfigHistory> history = ConfigHistory::parse(*config);
+    if (!history) return Failure(history.error());
+    state.config_ = std::make_shared<const ConfigHistory>(*std::move(history));
+  }
+  if (fields.has("verdicts")) state.verdicts_.read("verdicts", fields);
+  state.steering_.read(fields);
+  state.certificates_.read(fields);
+  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  return state;
+}
+
+std::string ClusterState::summary_json(const ApiToken& caller) const {
+  std::string text;
+  wire::JsonWriter writer(text);
+  writer.begin_object().key("seq").number(seq_).key("epoch").number(epoch_);
+  writer.key("leader").string(leader_).key("edge_seq").number(edge_seq_);
+  writer.key("chain").string(wire::format_chain_checksum(chain_checksum_));
+  writer.key("purges").begin_object().key("kept").number(purges_.size());
+  writer.key("floor").number(purge_floor()).end_object();
+  const wire::FleetConfig& fleet = config_->fleet();
+  writer.key("config").begin_object().key("version").number(fleet.version());
+  if (fleet.stable() != nullptr) writer.key("stable").number(fleet.stable()->version);
+  if (fleet.rollout() != nullptr) writer.key("rolling_out").number(fleet.rollout()->document.version);
+  writer.end_object().key("idempotency_keys").number(idempotency_keys_.size()).key("tokens").begin_array();
+  for (const auto& [id, token] : *tokens_) {
+    if (caller.is_site_scoped() && id != caller.id) continue;
+    writer.begin_object();
+    write_members(token, writer);
+    writer.key("seq").number(token.seq).end_object();
+  }
+  writer.end_array();
+  members_.write_summary(writer);
+  writer.end_object();
+  return text;
+}
+
+std::string ClusterState::snapshot_for_edges() const {
+  std::string text;
+  wire::JsonWriter writer(text);
+  writer.begin_object().key("purges").begin_object().key("era").number(era_);
+  const auto write_purges = [&](std::uint64_t floor, std::uint64_t up_to) {
+    writer.key("floor").number(floor).key("kept").begin_array();
+    for (std::size_t i = 0; i < purges_.size(); ++i) {
+      const wire::RetainedPurge& purge = *purges_[i];
+      if (purge.seq <= floor || purge.seq > up_to) continue;
+      writer.begin_object().key("seq").number(purge.seq).key("time_ms").integer(purge.time_ms);
+      writer.key("purge").raw(purge.payload).end_object();
+    }
+    writer.end_array();
+  };
+  // Edges of earlier releases ignore "older", and expect every purge above "floor" unchanged.
+  write_purges(retention_.complete_after_seq(), UINT64_MAX);
+  if (retention_.complete_after_seq() > purge_floor()) {
+    writer.key("older").begin_object();
+    write_purges(purge_floor(), retention_.complete_after_seq());
+    writer.end_object();
+  }
+  writer.end_object();
+  if (config_->fleet().has_entries()) {
+    writer.key("config");
+    config_->fleet().write(writer);
+  }
+  members_.write_for_edges(writer);
+  if (!verdicts_.empty()) verdicts_.write(writer.key("verdicts"));
+  steering_.write(writer, true);
+  writer.end_object();
+  return text;
+}
+
+}  // namespace meridian::control

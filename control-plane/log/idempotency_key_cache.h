@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace meridian::control {
+
+// The command that an idempotency key was used for.
+struct IdempotencyRecord {
+  std::uint64_t seq = 0;
+  // Hash of the command's kind and payload, to detect reuse of the key for another command.
+  std::uint64_t digest = 0;
+  bool operator==(const IdempotencyRecord&) const = default;
+};
+
+// The most recent idempotency keys, in generations of maps that copies share: a young map, cloned on first
+// write; a middle map, which absorbs each full young map; and old maps, of which the oldest is dropped whole.
+// Eviction is thus deterministic: two instances given the same keys in the same order retain the same keys.
+// Copy only an instance that no longer changes; see CowList.
+class IdempotencyKeyCache {
+ public:
+  static constexpr std::size_t kYoung = 512;
+  static constexpr std::size_t kOld = 32 * kYoung;
+  // With this many old maps, at least the newest 98,000 keys are retained.
+  static constexpr std::size_t kMaxOld = 6;
+
+  IdempotencyKeyCache() = default;
+  IdempotencyKeyCache(const IdempotencyKeyCache& other)
+      : young_(other.young_), middle_(other.middle_), old_(other.old_) {}
+  IdempotencyKeyCache& operator=(const IdempotencyKeyCache& other) {
+    return *this = IdempotencyKeyCache(other);
+  }
+  IdempotencyKeyCache(IdempotencyKeyCache&&) noexcept = default;
+  IdempotencyKeyCache& operator=(IdempotencyKeyCache&&) noexcept = default;
+
+  std::size_t size() const;
+  std::optional<IdempotencyRecord> find(std::string_view key) const;
+  // Adds a key unless it is already present.
+  void add(const std::string& key, IdempotencyRecord use);
+  // Returns all keys, oldest first.
+  std::vector<std::pair<std::string, IdempotencyRecord>> all() const;
+
+ private:
+  using Map = std::unordered_map<std::string, IdempotencyRecord>;
+  void promote_young_keys();
+
+  std::shared_ptr<Map> young_;
+  std::shared_ptr<const Map> middle_;
+  std::vector<std::shared_ptr<const Map>> old_;  // each map holds kOld keys
+  bool owns_young_ = false;
+};
+
+}  // namespace meridian::control

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "config/control_config.h"
+#include "control-plane/cluster/cluster_log.h"
+#include "control-plane/observer/health_probe_settings.h"
+#include "control-plane/observer/node_observer_reports.h"
+#include "lib/stats/registry.h"
+
+namespace meridian::control {
+
+// Runs this control node's health probes of regions, and exchanges observations with other control nodes and
+// name servers. Runs on the log's event loop.
+class NodeHealthObserver final : private LogObserver {
+ public:
+  struct Dependencies {
+    EventLoop& loop;
+    ClusterLog& log;
+    std::shared_ptr<const OutboundAddressRules> reach;  // the addresses that edges are allowed to have
+    std::function<void()> on_update;
+    std::function<void(const std::string&)> say;
+  };
+  // Creates the observer. Requires `config.observe` to be set.
+  [[nodiscard]] static Result<std::unique_ptr<NodeHealthObserver>> create(const config::ControlConfig& config,
+                                                                          Dependencies parts);
+  ~NodeHealthObserver();
+  NodeHealthObserver(const NodeHealthObserver&) = delete;
+  NodeHealthObserver& operator=(const NodeHealthObserver&) = delete;
+
+  void set_health_settings(const std::optional<HealthProbeSettings>& orders) {
+    control::configure_observer(orders, parts_.reach, *observer_);
+  }
+  // Reports the observations of this node and its neighbours.
+  void report(stats::MetricSink& scrape) const;
+  std::vector<ObserverReport> witnesses() { return collect_node_reports(*observer_); }
+
+ private:
+  explicit NodeHealthObserver(Dependencies parts);
+  void on_entries(const std::shared_ptr<const ClusterState>& state,
+                  std::span<const LogEntry> entries) override;
+  void on_reset(const std::shared_ptr<const ClusterState>& state) override { update_probed_edges(*state); }
+  void update_probed_edges(const ClusterState& state);
+
+  const Dependencies parts_;
+  std::unique_ptr<probe::NodeObserver> observer_;
+};
+
+}  // namespace meridian::control

@@ -1,0 +1,43 @@
+#include "control-plane/observer/health_probe_settings.h"
+
+#include <set>
+
+#include "config/health_rules.h"
+#include "config/probed_sites.h"
+
+namespace meridian::control {
+namespace {
+
+// Enough origins to detect whether this node is cut off from the network.
+constexpr std::size_t kMaxOrigins = 16;
+
+std::vector<std::string> some_origins(const config::FleetConfig& fleet) {
+  std::set<std::string> urls;
+  for (const config::SiteConfig& site : fleet.sites) {
+    for (const config::OriginConfig& origin : site.origins) {
+      if (urls.size() < kMaxOrigins) urls.insert(origin.url);
+    }
+  }
+  return {urls.begin(), urls.end()};
+}
+
+}  // namespace
+
+std::optional<HealthProbeSettings> health_probe_settings(const config::FleetConfig& fleet) {
+  if (!fleet.health) return std::nullopt;
+  return HealthProbeSettings{config::health_rules(*fleet.health), config::probed_region_addresses(fleet),
+                             some_origins(fleet), config::region_host_names(fleet),
+                             config::probed_sites(fleet)};
+}
+
+void configure_observer(const std::optional<HealthProbeSettings>& settings,
+                        const std::shared_ptr<const OutboundAddressRules>& address_rules,
+                        probe::NodeObserver& observer) {
+  if (!settings) return observer.configure(std::nullopt, {});
+  observer.configure(
+      probe::ObserverThread::Settings{settings->rules, address_rules, settings->region_addresses,
+                                      settings->region_host_names, settings->sites},
+      settings->origins);
+}
+
+}  // namespace meridian::control

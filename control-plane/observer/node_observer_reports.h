@@ -1,0 +1,23 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "config/observe_config.h"
+#include "control-plane/health/observer_report.h"
+#include "lib/probe/node_observer.h"
+
+// Region probing code shared by meridian-control and meridian-dns.
+namespace meridian::control {
+
+// Creates the health observer of a node. `program` is the program's name. `secret_file` holds the secret
+// shared with the neighbours, if any are configured. For `trusts_regions`, see NodeObserver::Options.
+[[nodiscard]] Result<std::unique_ptr<probe::NodeObserver>> create_node_observer(
+    std::string program, const config::ObserveConfig& config, const std::string& secret_file,
+    bool trusts_regions, probe::NodeObserver::Dependencies parts);
+
+// Returns the probe results of this node, first, and of the neighbours that have reported recently.
+std::vector<ObserverReport> collect_node_reports(probe::NodeObserver& observer);
+
+}  // namespace meridian::control

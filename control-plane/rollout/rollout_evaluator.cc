@@ -1,0 +1,161 @@
+#include "control-plane/rollout/rollout_evaluator.h"
+
+#include <algorithm>
+
+namespace meridian::control {
+namespace {
+
+using DecisionKind = RolloutDecision::Kind;
+
+std::string percent(std::uint64_t ppm) {
+  const std::string digits = std::to_string(ppm % 10'000 / 100);
+  return std::to_string(ppm / 10'000) + "." + std::string(2 - digits.size(), '0') + digits + " %";
+}
+
+std::string names_of(const StageProgress& progress) {
+  std::string text;
+  for (const std::string& name : progress.waiting_for) text.append(text.empty() ? "" : ", ").append(name);
+  return text;
+}
+
+}  // namespace
+
+bool is_included_by_stage(const wire::RolloutPlan& plan, std::uint64_t stage, const ObservedEdge& edge) {
+  for (std::size_t i = 0; i <= stage && i < plan.stages.size(); ++i) {
+    if (plan.stages[i].includes_edge(edge.region, edge.labels)) return true;
+  }
+  return false;
+}
+
+void RolloutEvaluator::record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges) {
+  if (!warmup_start_ms_) warmup_start_ms_ = now_ms;
+  rates_.record_reports(now_ms, edges);
+}
+
+std::optional<std::uint64_t> RolloutEvaluator::baseline_error_ppm(std::span<const ObservedEdge> edges,
+                                                                  std::uint64_t min_requests) const {
+  ErrorCounts counts;
+  for (const ObservedEdge& edge : edges) counts += rates_.recent_counts(edge.name);
+  if (counts.requests < std::max<std::uint64_t>(min_requests, 1)) return std::nullopt;
+  return counts.error_rate_ppm();
+}
+
+StageProgress RolloutEvaluator::progress(std::int64_t now_ms, const wire::Rollout& rollout,
+                                         std::span<const ObservedEdge> edges) const {
+  StageProgress progress;
+  ErrorCounts others;
+  const std::uint64_t version = rollout.document.version;
+  for (const ObservedEdge& edge : edges) {
+    if (!is_included_by_stage(rollout.plan, rollout.stage, edge)) {
+      others += rates_.recent_counts(edge.name);
+      continue;
+    }
+    ++progress.edges;
+    const bool has_it = edge.report && edge.report->config_version == version;
+    if (has_it) {
+      progress.errors += rates_.current_version_counts(edge.name);
+      const std::uint64_t crashes = rates_.current_version_crashes(edge.name);
+      progress.crashes += crashes;
+      if (crashes > progress.max_crashes)
+        progress.max_crashes = crashes, progress.max_crashes_edge = edge.name;
+    }
+    if (edge.report && edge.report->refused && edge.report->refused->version == version && !has_it) {
+      progress.refused_by = edge.name;
+      progress.refusal = edge.report->refused->why;
+    }
+    const bool is_away = has_stopped_reporting(now_ms, edge);
+    progress.silent += is_away ? 1 : 0;
+    progress.running += has_it && !is_away ? 1 : 0;
+    if (must_wait_for_edge(now_ms, edge, version) && progress.waiting_for.size() < StageProgress::kMaxNamed)
+      progress.waiting_for.push_back(edge.name);
+  }
+  progress.compared_ppm = rollout.baseline_ppm;
+  if (others.requests >= std::max<std::uint64_t>(rollout.plan.min_requests, 1))
+    progress.compared_ppm = std::max(others.error_rate_ppm(), progress.compared_ppm.value_or(0));
+  return progress;
+}
+
+// Returns true if the stage must wait for the edge. An edge that was already silent when the stage began is
+// skipped; it gets the version when it returns. An edge that went silent later may have failed because of the
+// version, so the stage waits for it, unless it was draining.
+bool RolloutEvaluator::must_wait_for_edge(std::int64_t now_ms, const ObservedEdge& edge,
+                                          std::uint64_t version) const {
+  if (!edge.report) return false;
+  if (!has_stopped_reporting(now_ms, edge)) return edge.report->config_version != version;
+  return edge.last_report_ms + silent_ms_ >= began_ms_ && !edge.report->draining;
+}
+
+bool RolloutEvaluator::is_warmed_up(std::int64_t now_ms, std::span<const ObservedEdge> edges) const {
+  const auto was_heard = [](const ObservedEdge& edge) { return edge.report.has_value(); };
+  return std::all_of(edges.begin(), edges.end(), was_heard) ||
+         now_ms - warmup_start_ms_.value_or(now_ms) >= silent_ms_;
+}
+
+RolloutDecision RolloutEvaluator::next_stage(const wire::Rollout& rollout,
+                                             std::span<const ObservedEdge> edges) const {
+  if (rollout.stage + 1 == rollout.plan.stages.size()) return {DecisionKind::kFinish, "", {}};
+  ErrorCounts joining;
+  for (const ObservedEdge& edge : edges) {
+    const bool joins = !is_included_by_stage(rollout.plan, rollout.stage, edge) &&
+                       is_included_by_stage(rollout.plan, rollout.stage + 1, edge);
+    if (joins) joining += rates_.recent_counts(edge.name);
+  }
+  RolloutDecision decision{DecisionKind::kStage, "", {}};
+  if (joining.requests >= std::max<std::uint64_t>(rollout.plan.min_requests, 1))
+    decision.baseline_ppm = std::max(joining.error_rate_ppm(), rollout.baseline_ppm.value_or(0));
+  return decision;
+}
+
+RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms, const wire::FleetConfig& fleet,
+                                                   std::span<const ObservedEdge> edges) {
+  const wire::Rollout* const rollout = fleet.rollout();
+  if (rollout == nullptr) {
+    version_ = 0;
+    good_since_ms_.reset();
+    return {};
+  }
+  const bool is_other = rollout->document.version != version_ || rollout->stage != stage_;
+  if (is_other || rollout->is_halted != was_halted_) {
+    version_ = rollout->document.version, stage_ = rollout->stage, was_halted_ = rollout->is_halted;
+    began_ms_ = now_ms;
+    good_since_ms_.reset();
+  }
+  if (rollout->is_halted) return {};
+  const StageProgress progress = this->progress(now_ms, *rollout, edges);
+  const DecisionKind on_failure = fleet.stable() == nullptr ? DecisionKind::kHalt : DecisionKind::kRollBack;
+  if (!progress.refused_by.empty())
+    return {on_failure, progress.refused_by + " has refused the version: " + progress.refusal, {}};
+  if (progress.max_crashes >= kMaxCrashes) {
+    return {on_failure,
+            progress.max_crashes_edge + " has crashed " + std::to_string(progress.max_crashes) +
+                " times with the version",
+            {}};
+  }
+  const std::uint64_t rate = progress.errors.error_rate_ppm();
+  const bool is_judged = progress.compared_ppm && progress.errors.requests >= rollout->plan.min_requests;
+  if (is_judged && rate > *progress.compared_ppm + rollout->plan.error_budget_ppm) {
+    return {on_failure,
+            percent(rate) + " of " + std::to_string(progress.errors.requests) +
+                " requests are errors, compared with " + percent(*progress.compared_ppm) +
+                " before or on other edges",
+            {}};
+  }
+  if (!is_warmed_up(now_ms, edges)) return {};
+  const bool is_complete = progress.waiting_for.empty() && (progress.edges == 0 || progress.running > 0);
+  if (!is_complete) {
+    good_since_ms_.reset();
+    if (now_ms - began_ms_ < rollout->plan.apply_timeout_ms) return {};
+    const std::string names = names_of(progress);
+    return {DecisionKind::kHalt,
+            names.empty() ? "no edge of the stage has reported" : "not applied in time by " + names,
+            {}};
+  }
+  // A crash restarts the stage's waiting period.
+  if (!good_since_ms_ || progress.crashes != crashes_) good_since_ms_ = now_ms;
+  crashes_ = progress.crashes;
+  const bool is_empty = progress.edges == 0;
+  if (!is_empty && now_ms - *good_since_ms_ < rollout->plan.stages[rollout->stage].wait_ms) return {};
+  return next_stage(*rollout, edges);
+}
+
+}  // namespace meridian::control

@@ -1,0 +1,100 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "control-plane/rollout/error_rates.h"
+#include "control-plane/rollout/observed_edge.h"
+#include "lib/wire/fleet_config.h"
+
+namespace meridian::control {
+
+// The leader's next step in the rollout of a configuration version.
+struct RolloutDecision {
+  enum class Kind : std::uint8_t {
+    kNone,
+    kStage,     // start the next stage
+    kFinish,    // all edges run the version, so finish the rollout
+    kHalt,      // pause until an operator resumes the rollout
+    kRollBack,  // restore the previous version
+  };
+  Kind kind = Kind::kNone;
+  std::string why;  // reason for kHalt and kRollBack
+  // For kStage: current error rate of the edges that the stage adds.
+  std::optional<std::uint64_t> baseline_ppm;
+};
+
+// The progress of the current rollout stage.
+struct StageProgress {
+  std::size_t edges = 0;                 // edges in this stage or an earlier stage
+  std::size_t silent = 0;                // how many of `edges` have no recent report
+  std::size_t running = 0;               // how many of `edges` run the new version
+  std::vector<std::string> waiting_for;  // names of the edges that the stage waits for, at most kMaxNamed
+  static constexpr std::size_t kMaxNamed = 20;
+  std::string refused_by;  // an edge that rejected the version, or ""; `refusal` holds its reason
+  std::string refusal;
+  std::uint64_t crashes = 0;     // total crashes of the edges that run the new version
+  std::string max_crashes_edge;  // name of the edge with the most crashes
+  std::uint64_t max_crashes = 0;
+  ErrorCounts errors;                         // totals over the edges that run the new version
+  std::optional<std::uint64_t> compared_ppm;  // baseline error rate to compare with; nullopt if unknown
+};
+
+// Decides the next step of a configuration rollout from only the log, the edges' reports and the time. The
+// caller supplies monotonic time, so wall clock jumps have no effect. Counters and stage start times are
+// local to each node, not in the log: every node tracks them continuously, and a new leader restarts the
+// stage's waiting period.
+class RolloutEvaluator {
+ public:
+  // A version is considered faulty once a single edge has crashed this many times with it.
+  static constexpr std::uint64_t kMaxCrashes = 3;
+
+  // An edge counts as silent after `silent_ms` without a report. A node that has just started does not know
+  // which edges to wait for until all have reported or `silent_ms` has passed.
+  explicit RolloutEvaluator(std::int64_t silent_ms) : silent_ms_(silent_ms) {}
+  bool has_stopped_reporting(std::int64_t now_ms, const ObservedEdge& edge) const {
+    return !edge.report || now_ms - edge.last_report_ms > silent_ms_;
+  }
+
+  // Records the edges' latest reports. Call regularly on every node, even when no rollout is active.
+  void record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges);
+  // Returns the leader's next step. Call after record_reports(), with the same edges.
+  RolloutDecision decide_next_step(std::int64_t now_ms, const wire::FleetConfig& fleet,
+                                   std::span<const ObservedEdge> edges);
+  // Returns the progress of the current stage, which is also shown to operators.
+  StageProgress progress(std::int64_t now_ms, const wire::Rollout& rollout,
+                         std::span<const ObservedEdge> edges) const;
+  // Returns the fleet's recent error rate, as the baseline for a rollout that starts now. Returns nullopt if
+  // there were too few requests.
+  std::optional<std::uint64_t> baseline_error_ppm(std::span<const ObservedEdge> edges,
+                                                  std::uint64_t min_requests) const;
+  // Returns how long all edges of the stage have run the version without problems, or 0 if they have not.
+  std::int64_t healthy_duration_ms(std::int64_t now_ms) const {
+    return good_since_ms_ ? now_ms - *good_since_ms_ : 0;
+  }
+
+ private:
+  RolloutDecision next_stage(const wire::Rollout& rollout, std::span<const ObservedEdge> edges) const;
+
+  bool is_warmed_up(std::int64_t now_ms, std::span<const ObservedEdge> edges) const;
+  bool must_wait_for_edge(std::int64_t now_ms, const ObservedEdge& edge, std::uint64_t version) const;
+
+  const std::int64_t silent_ms_;
+  ErrorRates rates_;
+  std::optional<std::int64_t> warmup_start_ms_;
+  // State of the most recently evaluated stage.
+  std::uint64_t version_ = 0;
+  std::uint64_t stage_ = 0;
+  bool was_halted_ = false;
+  std::int64_t began_ms_ = 0;
+  std::optional<std::int64_t> good_since_ms_;  // time since which all edges of the stage have run the version
+  std::uint64_t crashes_ = 0;
+};
+
+// Returns true if the edge belongs to `stage` or an earlier stage.
+bool is_included_by_stage(const wire::RolloutPlan& plan, std::uint64_t stage, const ObservedEdge& edge);
+
+}  // namespace meridian::control

@@ -1,0 +1,160 @@
+#include "control-plane/steering/next_map.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "control-plane/steering/steering_model.h"
+#include "control-plane/steering/traffic_assignment.h"
+
+namespace meridian::control::steering {
+namespace {
+
+// Returns how long a recovered region waits for its first clients: one TTL, doubled for each relapse.
+std::int64_t wait_ms(const Region& region, std::int64_t ttl_ms) {
+  constexpr std::uint64_t kMaxDoublings = 4;
+  return ttl_ms << std::min(region.relapses, kMaxDoublings);
+}
+// Percentage of its clients that a recovered region regains per TTL.
+constexpr std::int64_t kRampStep = 10;
+
+// Returns the per-region state to carry into the next map.
+std::vector<SteeringMap::Region> carry_over_regions(const SteeringMap& before, const SteeringModel& world,
+                                                    const SteeringSnapshot& now) {
+  std::vector<SteeringMap::Region> regions;
+  for (const Region* region : world.regions()) {
+    const auto known = before.find_region_index(region->name);
+    SteeringMap::Region next = known ? before.regions()[*known] : SteeringMap::Region{region->name};
+    const bool is_out = region->health != RegionState::kUp;
+    const std::int64_t back_ms = now.now_ms + wait_ms(*region, now.ttl_ms);
+    // Cap `back_ms`, so that a clock set backwards cannot keep the region out forever.
+    next.back_ms = next.is_out && !is_out ? back_ms : std::min(next.back_ms, back_ms);
+    next.is_out = is_out;
+    regions.push_back(std::move(next));
+  }
+  return regions;
+}
+
+std::vector<unsigned> ramps(const std::vector<SteeringMap::Region>& regions, const SteeringSnapshot& now) {
+  std::vector<unsigned> percents;
+  for (const SteeringMap::Region& region : regions) {
+    const std::int64_t since_ms = now.now_ms - region.back_ms;
+    const std::int64_t percent = region.back_ms == 0 ? 100
+                                 : since_ms < 0      ? 0
+                                                     : kRampStep * (1 + since_ms / now.ttl_ms);
+    percents.push_back(static_cast<unsigned>(std::min<std::int64_t>(percent, 100)));
+  }
+  return percents;
+}
+
+// Returns true if a recovered region is still ramping up to its full share of clients.
+bool has_ramp(const SteeringMap& map, const SteeringSnapshot& now) {
+  return std::any_of(map.regions().begin(), map.regions().end(), [&](const SteeringMap::Region& region) {
+    return region.back_ms + 100 / kRampStep * now.ttl_ms > now.now_ms;
+  });
+}
+
+// Returns true if the next gradual traffic shift is due: one TTL has passed, or the clock was set backwards.
+bool is_time_to_step(const SteeringMap& before, const SteeringSnapshot& now) {
+  return now.now_ms < before.last_rebalance_ms() || now.now_ms - before.last_rebalance_ms() >= now.ttl_ms;
+}
+
+std::vector<RegionConstraint> region_constraints(const SteeringModel& world) {
+  std::vector<RegionConstraint> all;
+  for (const SteeringModel::SiteClassInfo& each : world.classes()) all.push_back(each.fence);
+  return all;
+}
+
+std::string rounded(double requests) { return std::to_string(std::llround(requests)); }
+
+}  // namespace
+
+SteeringMap next_steering_map(const SteeringMap& before, const SteeringSnapshot& now) {
+  if (now.regions.empty()) return {};
+  const SteeringModel world(now);
+  std::vector<SteeringMap::Region> regions = carry_over_regions(before, world, now);
+  TrafficAssignment plan(world, before, ramps(regions, now));
+  plan.assign_unassigned_clients();
+  std::int64_t stepped_ms = before.last_rebalance_ms();
+  if (is_time_to_step(before, now) && plan.shift_traffic_once()) stepped_ms = now.now_ms;
+  return SteeringMap(std::move(regions), region_constraints(world), plan.shares(), stepped_ms);
+}
+
+SteeringMap converged_map(SteeringMap map, SteeringSnapshot& now) {
+  constexpr int kMaxSteps = 1000;
+  for (int i = 0; i < kMaxSteps; ++i) {
+    SteeringSnapshot later = now;
+    later.now_ms += now.ttl_ms;
+    SteeringMap after = next_steering_map(map, later);
+    if (after.has_same_routing(map) && !has_ramp(after, later)) break;
+    map = std::move(after);
+    now.now_ms = later.now_ms;
+  }
+  return map;
+}
+
+bool has_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now) {
+  const bool is_any_out = std::any_of(after.regions().begin(), after.regions().end(),
+                                      [](const SteeringMap::Region& region) { return region.is_out; });
+  return after == before && is_time_to_step(before, now) && !is_any_out && !has_ramp(after, now);
+}
+
+bool have_same_routing(const SteeringMap& a, const SteeringMap& b) {
+  return a.has_same_routing(b) &&
+         std::equal(a.regions().begin(), a.regions().end(), b.regions().begin(),
+                    [](const SteeringMap::Region& region, const SteeringMap::Region& other) {
+                      return region.is_out == other.is_out;
+                    });
+}
+
+SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapshot& now) {
+  if (now.regions.empty()) return {};
+  const SteeringModel world(now);
+  std::vector<SteeringMap::Region> regions;
+  for (const Region* region : world.regions()) {
+    const auto known = before.find_region_index(region->name);
+    SteeringMap::Region& made =
+        regions.emplace_back(known ? before.regions()[*known] : SteeringMap::Region{region->name});
+    made.is_out = made.is_out || region->health == RegionState::kDead;
+  }
+  TrafficAssignment plan(world, before, ramps(regions, now));
+  plan.assign_unassigned_clients();
+  return SteeringMap(std::move(regions), region_constraints(world), plan.shares(),
+                     before.last_rebalance_ms());
+}
+
+const Region* find_pinned_region(const SteeringSnapshot& now, const RegionConstraint& constraint,
+                                 std::string_view name) {
+  const auto found = std::find_if(now.regions.begin(), now.regions.end(),
+                                  [&](const Region& region) { return region.name == name; });
+  const bool serves = found != now.regions.end() && found->health == RegionState::kUp && !found->draining &&
+                      constraint.allows(found->name, found->country);
+  return serves ? &*found : nullptr;
+}
+
+Result<void> check_drain_capacity(const SteeringMap& map, const SteeringSnapshot& now,
+                                  std::string_view region) {
+  const SteeringModel world(now);
+  const auto id = world.find_region(region);
+  if (!id) {
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
+                "there is no region '" + std::string(region) + "'");
+  }
+  TrafficAssignment plan(world, map, ramps(carry_over_regions(map, world, now), now));
+  const double served = plan.region_load(*id);
+  for (const SteeringModel::SiteClassInfo& each : world.classes()) {
+    const auto others = std::count(each.allows.begin(), each.allows.end(), true) - (each.allows[*id] ? 1 : 0);
+    if (others == 0) {
+      return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
+                  "no other region may serve the sites that " + std::string(region) + " serves");
+    }
+  }
+  const double rest = plan.drain_region(*id);
+  constexpr double kNoticed = 0.5;
+  if (rest < kNoticed) return {};
+  return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
+              std::string(region) + " serves " + rounded(served) +
+                  " requests/s, and the other regions have room for " + rounded(served - rest) +
+                  " of them: " + rounded(rest) + " are too many");
+}
+
+}  // namespace meridian::control::steering

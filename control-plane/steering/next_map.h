@@ -1,0 +1,52 @@
+#pragma once
+
+#include <string_view>
+
+#include "control-plane/steering/snapshot.h"
+#include "lib/base/result.h"
+#include "lib/steering/map.h"
+
+// Computes the steering map, which assigns clients to regions. These functions are pure: the same input gives
+// the same map on every node, regardless of the order of the snapshot's lists.
+namespace meridian::control::steering {
+
+// Returns the steering map that succeeds `before`, which is empty if there is no map yet. Clients go to the
+// nearest region with free capacity, and stay there as long as possible:
+//
+// - Clients leave at once if their region is dead, may no longer serve them, or is unreachable for them.
+// - Clients leave a degraded, draining or overloaded region, or one whose weight was lowered, as far as other
+//   regions have capacity. They return to a much nearer region that has capacity again. At most
+//   kMaxPartsPerStep parts of an area move per TTL, because the effect shows only after that time.
+// - If no region is healthy, all are used.
+//
+// Idempotent: calling it again with its own result changes nothing.
+SteeringMap next_steering_map(const SteeringMap& before, const SteeringSnapshot& now);
+inline constexpr unsigned kMaxPartsPerStep = 25;
+
+// Returns the final map after all clients have moved, assuming that nothing else changes. Advances the
+// snapshot's time.
+SteeringMap converged_map(SteeringMap map, SteeringSnapshot& now);
+
+// Returns true if the map no longer changes over time, given that next_steering_map() just computed `after`
+// from `before`: all clients have moved, and no region is out of service or still ramping up.
+bool has_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now);
+
+// Returns true if both maps send every client to the same region, including clients pinned to a region that
+// is out of service.
+bool have_same_routing(const SteeringMap& a, const SteeringMap& b);
+
+// Returns `before` with clients moved only off dead regions. For nodes that use the leader's map, which may
+// lack the latest health verdicts or the regions and site classes of a new configuration.
+SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapshot& now);
+
+// Returns the region to which an operator has pinned some clients (geo::Place::region). Returns nullptr,
+// leaving the choice to the map, if that region does not exist, is excluded by the region constraint, is
+// unhealthy or is draining.
+const Region* find_pinned_region(const SteeringSnapshot& now, const RegionConstraint& constraint,
+                                 std::string_view name);
+
+// Returns an error, with the figures, if the other regions lack the capacity for this region's clients.
+[[nodiscard]] Result<void> check_drain_capacity(const SteeringMap& map, const SteeringSnapshot& now,
+                                                std::string_view region);
+
+}  // namespace meridian::control::steering

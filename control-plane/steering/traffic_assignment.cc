@@ -1,0 +1,340 @@
+#include "control-plane/steering/traffic_assignment.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+
+#include "control-plane/steering/next_map.h"
+
+namespace meridian::control::steering {
+namespace {
+
+// Hysteresis: a region sheds clients only above kOverloaded times its capacity, and regains clients only
+// below kRefillUtilization times its capacity, so that fluctuating demand does not move clients back and
+// forth.
+constexpr double kOverloaded = 1.05;
+constexpr double kRefillUtilization = 0.9;
+// Minimum RTT improvement, relative and absolute, for which clients move to a nearer region.
+constexpr double kMinGain = 0.2;
+constexpr double kMinGainMs = 5;
+// Parts of an area that return to a nearer region per TTL.
+constexpr unsigned kReturnStep = 10;
+constexpr double kAllOfThem = -std::numeric_limits<double>::infinity();
+
+unsigned parts_at(const std::vector<SteeringShare>& at, SteeringModel::RegionId region) {
+  for (const SteeringShare& share : at) {
+    if (share.region == region) return share.parts;
+  }
+  return 0;
+}
+
+}  // namespace
+
+TrafficAssignment::TrafficAssignment(const SteeringModel& world, const SteeringMap& before,
+                                     const std::vector<unsigned>& ramps)
+    : world_(world), loads_(world.regions().size()) {
+  for (const SteeringModel::SiteClassInfo& each : world.classes())
+    rules_.push_back(make_region_limits(each, ramps));
+  cells_.resize(world.classes().size() * world.area_count());
+  import_previous_map(before);
+}
+
+TrafficAssignment::RegionLimits TrafficAssignment::make_region_limits(
+    const SteeringModel::SiteClassInfo& of, const std::vector<unsigned>& ramps) const {
+  const std::vector<const Region*>& regions = world_.regions();
+  RegionLimits rules{of.allows, std::vector<unsigned>(regions.size()), std::vector<unsigned>(regions.size())};
+  for (std::size_t i = 0; i < regions.size(); ++i)
+    rules.is_open[i] = of.allows[i] && regions[i]->health != RegionState::kDead;
+  rules.all_dead = std::find(rules.is_open.begin(), rules.is_open.end(), true) == rules.is_open.end();
+  if (rules.all_dead) rules.is_open = of.allows;
+  bool is_any_well = false;
+  for (std::size_t i = 0; i < regions.size(); ++i) {
+    if (!rules.is_open[i] || regions[i]->health != RegionState::kUp || regions[i]->draining) continue;
+    rules.retain_limit[i] = std::min(regions[i]->weight, SteeringMap::kParts);
+    rules.accept_limit[i] = rules.retain_limit[i] * ramps[i] / 100;
+    is_any_well = is_any_well || rules.accept_limit[i] > 0;
+  }
+  for (std::size_t i = 0; i < regions.size() && !is_any_well; ++i) {
+    if (rules.is_open[i]) rules.accept_limit[i] = rules.retain_limit[i] = SteeringMap::kParts;
+  }
+  return rules;
+}
+
+void TrafficAssignment::import_previous_map(const SteeringMap& before) {
+  std::vector<RegionId> ids;
+  for (const SteeringMap::Region& region : before.regions())
+    ids.push_back(world_.find_region(region.name).value_or(kNowhere));
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    Cell& cell = cells_[i];
+    if (!ids.empty()) {
+      // Sites with a new region constraint start from the assignment of the unconstrained sites.
+      const SteeringMap::ClassId of =
+          before.find_site_class(world_.classes()[i / world_.area_count()].fence).value_or(0);
+      for (const SteeringShare& share : before.shares(of, area_of(i)))
+        cell.previous.push_back({ids[share.region], share.parts});
+    }
+    if (rules_of(i).all_dead) {
+      serve_from_nearest(i);
+      continue;
+    }
+    cell.unassigned = SteeringMap::kParts;
+    for (const SteeringShare& share : cell.previous) {
+      if (share.region == kNowhere || !may_serve(i, share.region)) continue;
+      assign_parts(i, share.region, share.parts);
+      cell.unassigned -= share.parts;
+    }
+  }
+}
+
+void TrafficAssignment::serve_from_nearest(std::size_t cell) {
+  for (const RegionId region : world_.regions_by_cost(area_of(cell))) {
+    if (rules_of(cell).is_open[region]) return assign_parts(cell, region, SteeringMap::kParts);
+  }
+}
+
+bool TrafficAssignment::may_serve(std::size_t cell, RegionId region) const {
+  const std::vector<bool>& is_open = rules_of(cell).is_open;
+  if (!is_open[region]) return false;
+  if (world_.is_reachable_from(region, area_of(cell))) return true;
+  // If no allowed region appears reachable from the area, moving its clients gains nothing.
+  for (std::size_t i = 0; i < is_open.size(); ++i) {
+    if (is_open[i] && world_.is_reachable_from(static_cast<RegionId>(i), area_of(cell))) return false;
+  }
+  return true;
+}
+
+unsigned TrafficAssignment::acceptable_parts(std::size_t cell, RegionId region,
+                                             const SearchCriteria& search) const {
+  if (!may_serve(cell, region)) return 0;
+  const unsigned takes = rules_of(cell).accept_limit[region];
+  if (search.among == Candidates::kHealthy && takes == 0) return 0;
+  const unsigned here = parts_at(cells_[cell].current, region);
+  const unsigned most = search.among == Candidates::kWithinWeight ? takes : SteeringMap::kParts;
+  const unsigned parts = most - std::min(most, here);
+  const double capacity = world_.regions()[region]->capacity, demand = demand_of(cell);
+  if (capacity <= 0 || demand <= 0) return parts;
+  constexpr double kRounding = 1e-6;
+  const double fitting =
+      std::floor((capacity * search.max_utilization - loads_[region]) / demand + kRounding);
+  return fitting <= 0 ? 0 : fitting >= parts ? parts : static_cast<unsigned>(fitting);
+}
+
+std::optional<TrafficAssignment::RegionId> TrafficAssignment::nearest_available_region(
+    std::size_t cell, RegionId except, const SearchCriteria& search) const {
+  const geo::AreaId area = area_of(cell);
+  for (const RegionId region : world_.regions_by_cost(area)) {
+    if (world_.cost_ms(region, area) >= search.nearer_than) break;
+    if (region != except && acceptable_parts(cell, region, search) > 0) return region;
+  }
+  return std::nullopt;
+}
+
+void TrafficAssignment::assign_parts(std::size_t cell, RegionId region, unsigned parts) {
+  loads_[region] += demand_of(cell) * parts;
+  for (SteeringShare& share : cells_[cell].current) {
+    if (share.region != region) continue;
+    share.parts = static_cast<std::uint16_t>(share.parts + parts);
+    return;
+  }
+  cells_[cell].current.push_back({region, static_cast<std::uint16_t>(parts)});
+}
+
+unsigned TrafficAssignment::move_parts(std::size_t cell, RegionId from, unsigned parts,
+                                       const SearchCriteria& search) {
+  unsigned sent = 0;
+  while (sent < parts) {
+    const std::optional<RegionId> to = nearest_available_region(cell, from, search);
+    if (!to) break;
+    const unsigned now = std::min(parts - sent, acceptable_parts(cell, *to, search));
+    assign_parts(cell, *to, now);
+    sent += now;
+  }
+  if (from == kNowhere) {
+    cells_[cell].unassigned -= sent;
+    return sent;
+  }
+  loads_[from] -= demand_of(cell) * sent;
+  std::vector<SteeringShare>& at = cells_[cell].current;
+  const auto old =
+      std::find_if(at.begin(), at.end(), [&](const SteeringShare& each) { return each.region == from; });
+  old->parts = static_cast<std::uint16_t>(old->parts - sent);
+  if (old->parts == 0) at.erase(old);
+  return sent;
+}
+
+// Returns the cells with unassigned clients, starting with those that would lose most by not getting their
+// nearest region.
+std::vector<std::size_t> TrafficAssignment::unassigned_cells(const SearchCriteria& search) const {
+  std::vector<std::pair<double, std::size_t>> found;
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    if (cells_[i].unassigned == 0) continue;
+    const geo::AreaId area = area_of(i);
+    const auto first = nearest_available_region(i, kNowhere, search);
+    if (!first) continue;
+    const auto second = nearest_available_region(i, *first, search);
+    // Cells with only one candidate region come first.
+    const double other = second ? world_.cost_ms(*second, area) : std::numeric_limits<double>::infinity();
+    found.emplace_back(world_.cost_ms(*first, area) - other, i);
+  }
+  std::sort(found.begin(), found.end());
+  std::vector<std::size_t> cells;
+  cells.reserve(found.size());
+  for (const auto& [loss, cell] : found) cells.push_back(cell);
+  return cells;
+}
+
+void TrafficAssignment::assign_unassigned_clients() {
+  for (const Candidates among : {Candidates::kWithinWeight, Candidates::kHealthy, Candidates::kAll}) {
+    const SearchCriteria search{.among = among};
+    for (const std::size_t cell : unassigned_cells(search))
+      move_parts(cell, kNowhere, cells_[cell].unassigned, search);
+  }
+  for (std::size_t i = 0; i < cells_.size(); ++i) spread_overload(i);
+}
+
+// Assigns clients for which no region has capacity. Overloads the regions in proportion to their capacity, so
+// that none fails before the others.
+void TrafficAssignment::spread_overload(std::size_t cell) {
+  constexpr unsigned kAtOnce = 10;
+  const std::vector<unsigned>& takes = rules_of(cell).accept_limit;
+  const bool is_any_well =
+      nearest_available_region(
+          cell, kNowhere,
+          {.among = Candidates::kHealthy, .max_utilization = std::numeric_limits<double>::infinity()})
+          .has_value();
+  while (cells_[cell].unassigned > 0) {
+    RegionId to = kNowhere;
+    double least = 0;
+    for (const RegionId region : world_.regions_by_cost(area_of(cell))) {
+      if (!may_serve(cell, region) || (is_any_well && takes[region] == 0)) continue;
+      const double use = loads_[region] / world_.regions()[region]->capacity;
+      if (to == kNowhere || use < least) to = region, least = use;
+    }
+    const unsigned parts = std::min(cells_[cell].unassigned, kAtOnce);
+    assign_parts(cell, to, parts);
+    cells_[cell].unassigned -= parts;
+  }
+}
+
+bool TrafficAssignment::shift_traffic_once() {
+  bool moved = enforce_share_limits();
+  for (std::size_t i = 0; i < loads_.size(); ++i) moved = shed_overload(static_cast<RegionId>(i)) || moved;
+  return return_to_nearer_regions() || moved;
+}
+
+void TrafficAssignment::add_candidate_move(std::vector<CandidateMove>& candidates, std::size_t cell,
+                                           const SteeringShare& from, const SearchCriteria& search) const {
+  const std::optional<RegionId> to = nearest_available_region(cell, from.region, search);
+  if (!to) return;
+  const geo::AreaId area = area_of(cell);
+  candidates.push_back({world_.cost_ms(*to, area) - world_.cost_ms(from.region, area), cell, from, search});
+}
+
+bool TrafficAssignment::apply_moves(std::vector<CandidateMove> candidates, double down_to) {
+  std::sort(candidates.begin(), candidates.end(), [](const CandidateMove& a, const CandidateMove& b) {
+    return a.loss != b.loss   ? a.loss < b.loss
+           : a.cell != b.cell ? a.cell < b.cell
+                              : a.from.region < b.from.region;
+  });
+  bool moved = false;
+  for (const CandidateMove& candidate : candidates) {
+    Cell& cell = cells_[candidate.cell];
+    const double excess = std::ceil((loads_[candidate.from.region] - down_to) / demand_of(candidate.cell));
+    if (excess <= 0) break;
+    unsigned parts = std::min<unsigned>(candidate.from.parts, kMaxPartsPerStep - cell.moved);
+    if (excess < parts) parts = static_cast<unsigned>(excess);
+    const unsigned sent = move_parts(candidate.cell, candidate.from.region, parts, candidate.search);
+    cell.moved += sent;
+    moved = moved || sent > 0;
+  }
+  return moved;
+}
+
+// Moves clients off regions that hold more than their allowed share.
+bool TrafficAssignment::enforce_share_limits() {
+  std::vector<CandidateMove> candidates;
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    if (rules_of(i).all_dead) continue;
+    for (const SteeringShare& share : cells_[i].current) {
+      const unsigned stay = std::min<unsigned>(share.parts, rules_of(i).retain_limit[share.region]);
+      if (stay < share.parts)
+        add_candidate_move(candidates, i, {share.region, static_cast<std::uint16_t>(share.parts - stay)}, {});
+    }
+  }
+  return apply_moves(std::move(candidates), kAllOfThem);
+}
+
+bool TrafficAssignment::shed_overload(RegionId region) {
+  const double capacity = world_.regions()[region]->capacity;
+  if (capacity <= 0 || loads_[region] <= capacity * kOverloaded) return false;
+  std::vector<CandidateMove> candidates;
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    const unsigned parts = parts_at(cells_[i].current, region);
+    if (parts == 0 || demand_of(i) <= 0 || rules_of(i).all_dead) continue;
+    add_candidate_move(candidates, i, {region, static_cast<std::uint16_t>(parts)}, {});
+  }
+  return apply_moves(std::move(candidates), capacity);
+}
+
+// Moves clients back to a nearer region that was previously full or unavailable.
+bool TrafficAssignment::return_to_nearer_regions() {
+  std::vector<CandidateMove> candidates;
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    if (rules_of(i).all_dead) continue;
+    for (const SteeringShare& share : cells_[i].current) {
+      const double cost = world_.cost_ms(share.region, area_of(i));
+      const double gain = std::max(kMinGainMs, std::abs(cost) * kMinGain);
+      const auto parts = std::min<std::uint16_t>(share.parts, kReturnStep);
+      add_candidate_move(candidates, i, {share.region, parts},
+                         {.max_utilization = kRefillUtilization, .nearer_than = cost - gain});
+    }
+  }
+  return apply_moves(std::move(candidates), kAllOfThem);
+}
+
+double TrafficAssignment::drain_region(RegionId region) {
+  double rest = 0;
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    for (const Candidates among : {Candidates::kWithinWeight, Candidates::kHealthy}) {
+      const unsigned parts = parts_at(cells_[i].current, region);
+      if (parts > 0) move_parts(i, region, parts, {.among = among});
+    }
+    rest += parts_at(cells_[i].current, region) * demand_of(i);
+  }
+  return rest;
+}
+
+std::vector<std::vector<SteeringShare>> TrafficAssignment::shares() const {
+  std::vector<std::vector<SteeringShare>> all;
+  all.reserve(cells_.size());
+  for (const Cell& cell : cells_) {
+    if (cell.current.size() == 1) {
+      all.push_back(cell.current);
+      continue;
+    }
+    std::vector<SteeringShare> wanted = cell.current;
+    std::sort(wanted.begin(), wanted.end(),
+              [](const SteeringShare& a, const SteeringShare& b) { return a.region < b.region; });
+    std::array<RegionId, SteeringMap::kParts> places;
+    places.fill(kNowhere);
+    std::size_t place = 0;
+    for (const SteeringShare& old : cell.previous) {
+      const auto now = std::find_if(wanted.begin(), wanted.end(),
+                                    [&](const SteeringShare& each) { return each.region == old.region; });
+      for (unsigned i = 0; i < old.parts; ++i, ++place) {
+        if (now != wanted.end() && now->parts > 0) places[place] = old.region, --now->parts;
+      }
+    }
+    auto next = wanted.begin();
+    std::vector<SteeringShare>& shares = all.emplace_back();
+    for (RegionId& region : places) {
+      while (region == kNowhere && next->parts == 0) ++next;
+      if (region == kNowhere) region = next->region, --next->parts;
+      if (shares.empty() || shares.back().region != region) shares.push_back({region, 0});
+      ++shares.back().parts;
+    }
+  }
+  return all;
+}
+
+}  // namespace meridian::control::steering

@@ -1,0 +1,108 @@
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <vector>
+
+#include "control-plane/steering/steering_model.h"
+#include "lib/steering/map.h"
+
+namespace meridian::control::steering {
+
+// The working assignment of each area's clients to regions, while the next steering map is computed. The
+// World must outlive this object.
+class TrafficAssignment {
+ public:
+  using RegionId = SteeringModel::RegionId;
+
+  // Keeps clients in their previous region if it may still serve them; the others stay unassigned until
+  // assign_unassigned_clients(). `ramps` gives each region's slow-start percentage, where 100 means its full
+  // share of clients.
+  TrafficAssignment(const SteeringModel& world, const SteeringMap& before,
+                    const std::vector<unsigned>& ramps);
+
+  // Assigns a region to all clients that have none.
+  void assign_unassigned_clients();
+  // Performs one gradual traffic shift of at most kMaxPartsPerStep parts per area. Returns false if no
+  // clients moved.
+  bool shift_traffic_once();
+  // Moves a region's clients away, as far as other regions have capacity. Returns the requests/s that remain.
+  double drain_region(RegionId region);
+
+  double region_load(RegionId region) const { return loads_[region]; }
+  // Returns the assignment in the steering map's format, keeping as many clients as possible in their
+  // previous positions.
+  std::vector<std::vector<SteeringShare>> shares() const;
+
+ private:
+  // Per-region limits for serving one class of sites.
+  struct RegionLimits {
+    std::vector<bool> is_open;
+    std::vector<unsigned> accept_limit;  // per region: maximum parts of an area that it accepts
+    std::vector<unsigned> retain_limit;  // per region: maximum parts of an area that may stay once assigned
+    bool all_dead = false;               // true if all allowed regions are dead
+  };
+  // The assignment of one area's clients for one class of sites.
+  struct Cell {
+    // Previous shares in their old order; kNowhere marks a removed region.
+    std::vector<SteeringShare> previous;
+    std::vector<SteeringShare> current;  // current shares, one per region, unordered
+    unsigned unassigned = 0;
+    unsigned moved = 0;  // parts moved in the current step
+  };
+  // Selects which regions are candidates for receiving clients.
+  enum class Candidates : std::uint8_t { kWithinWeight, kHealthy, kAll };
+  struct SearchCriteria {
+    Candidates among = Candidates::kWithinWeight;
+    double max_utilization = 1;  // fraction of its capacity up to which a region accepts clients
+    double nearer_than = std::numeric_limits<double>::infinity();
+  };
+  // Clients that should move to another region.
+  struct CandidateMove {
+    double loss = 0;  // added RTT at the other region; moves with the smallest increase go first
+    std::size_t cell = 0;
+    SteeringShare from;
+    SearchCriteria search;
+  };
+  static constexpr RegionId kNowhere = UINT16_MAX;
+
+  RegionLimits make_region_limits(const SteeringModel::SiteClassInfo& of,
+                                  const std::vector<unsigned>& ramps) const;
+  void import_previous_map(const SteeringMap& before);
+  void serve_from_nearest(std::size_t cell);
+
+  geo::AreaId area_of(std::size_t cell) const { return static_cast<geo::AreaId>(cell % world_.area_count()); }
+  const RegionLimits& rules_of(std::size_t cell) const { return rules_[cell / world_.area_count()]; }
+  double demand_of(std::size_t cell) const {
+    return world_.classes()[cell / world_.area_count()].demand[area_of(cell)];
+  }
+  bool may_serve(std::size_t cell, RegionId region) const;
+  // Returns how many more parts of the cell the region can accept.
+  unsigned acceptable_parts(std::size_t cell, RegionId region, const SearchCriteria& search) const;
+  std::optional<RegionId> nearest_available_region(std::size_t cell, RegionId except,
+                                                   const SearchCriteria& search) const;
+
+  void assign_parts(std::size_t cell, RegionId region, unsigned parts);
+  // Moves up to `parts` parts to the nearest regions that accept them. Returns the number of parts moved.
+  unsigned move_parts(std::size_t cell, RegionId from, unsigned parts, const SearchCriteria& search);
+  void spread_overload(std::size_t cell);
+
+  std::vector<std::size_t> unassigned_cells(const SearchCriteria& search) const;
+  bool enforce_share_limits();
+  bool shed_overload(RegionId region);
+  bool return_to_nearer_regions();
+  // Adds a candidate move, if any region would accept these clients.
+  void add_candidate_move(std::vector<CandidateMove>& candidates, std::size_t cell, const SteeringShare& from,
+                          const SearchCriteria& search) const;
+  // Performs the moves, stopping when the source region's load has fallen to `down_to`. Returns true if any
+  // clients moved.
+  bool apply_moves(std::vector<CandidateMove> candidates, double down_to);
+
+  const SteeringModel& world_;
+  std::vector<RegionLimits> rules_;
+  std::vector<Cell> cells_;  // indexed by site class, then by area
+  std::vector<double> loads_;
+};
+
+}  // namespace meridian::control::steering

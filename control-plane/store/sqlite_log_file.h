@@ -1,0 +1,92 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "control-plane/log/log_store.h"
+#include "control-plane/store/sqlite_copy.h"
+
+struct sqlite3;
+
+namespace meridian::control {
+
+struct SqliteOptions {
+  std::string vfs = {};         // name of an SQLite VFS; empty means the default
+  bool may_create = true;       // whether to create a missing file
+  int checkpoint_pages = 1000;  // write-ahead log size that triggers a checkpoint
+  // Opens an unused copy read-only, without modifying it and ignoring any write-ahead log next to it.
+  bool is_copy = false;
+};
+
+// Stores the log in one SQLite database (WAL, synchronous=FULL). Acknowledged appends survive a crash or
+// power loss. Only one process can open the file. Each entry has a checksum, verified on every read. Blocks;
+// use from one thread at a time.
+//
+// On a full disk an append fails without changing anything, and appends work again once there is free space.
+// After any other failed write or fsync the disk contents are unknown, so every call fails with that error
+// until the file is reopened.
+class SqliteLogFile {
+ public:
+  // Opens the log. A missing file is created readable only by its owner; its directory must exist. An
+  // existing file is fully checked, with SQLite's integrity check and for missing entries.
+  [[nodiscard]] static Result<std::unique_ptr<SqliteLogFile>> open(const std::string& path,
+                                                                   const SqliteOptions& options = {});
+  ~SqliteLogFile();
+  SqliteLogFile(const SqliteLogFile&) = delete;
+  SqliteLogFile& operator=(const SqliteLogFile&) = delete;
+
+  // Blocking equivalents of the functions of LogStore.
+  AppendResult append(const LogHead& after, const std::vector<LogEntry>& entries);
+  [[nodiscard]] Result<std::vector<LogEntry>> read(std::uint64_t after, std::size_t most);
+  [[nodiscard]] Result<LogHead> head() const;
+  [[nodiscard]] Result<void> compact(const LogSnapshot& base);
+  [[nodiscard]] Result<std::optional<LogSnapshot>> load_snapshot();
+  [[nodiscard]] Result<LogHead> restore(const std::optional<LogSnapshot>& base, std::uint64_t epoch);
+  // Increments the leader epoch and returns it. No other process can have the file open, so the lease is
+  // always free.
+  [[nodiscard]] Result<std::uint64_t> increment_epoch();
+
+  // Returns true if this file replaced another log, whose sequence numbers it would reuse
+  // (sqlite_replaced.h), and no new era has started yet.
+  bool is_replaced() const { return is_replaced_; }
+  void on_new_era();
+  // Starts an online copy to `path`. This object must outlive the copy operation.
+  [[nodiscard]] Result<std::unique_ptr<SqliteCopy>> begin_copy(const std::string& path);
+
+ private:
+  class Statement;
+  class Transaction;
+  struct Close {
+    void operator()(sqlite3* database) const;
+  };
+
+  SqliteLogFile(std::string path, SqliteOptions options)
+      : path_(std::move(path)), options_(std::move(options)) {}
+  Result<void> open_database();
+  Result<void> configure_pragmas();
+  Result<void> verify_or_create_schema();
+  Result<void> load_head();
+  Result<void> execute_sql(std::string_view sql);
+  Result<std::string> query_single_value(std::string_view sql);
+  Result<void> store_head(const LogHead& head);
+  Result<void> store_snapshot(const LogSnapshot& base);
+  // Checkpoints the write-ahead log into the database file. Returns false if it was not fully checkpointed.
+  bool checkpoint();
+  // Converts SQLite's last error into a Failure. Marks the file as unusable if the error is fatal.
+  Failure record_sqlite_error(std::string_view doing);
+  Result<void> check_usable() const;
+
+  const std::string path_;
+  const SqliteOptions options_;
+  int wal_pages_ = 0;  // size of the write-ahead log at the last commit
+  std::unique_ptr<sqlite3, Close> database_;
+  LogHead head_;
+  bool is_replaced_ = false;
+  bool is_full_ = false;     // the last failure was caused by a full disk
+  std::string fatal_error_;  // the fatal error that made the file unusable; otherwise empty
+};
+
+}  // namespace meridian::control

@@ -1,0 +1,277 @@
+#include "deploy/lab/fault_injector.h"
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <iterator>
+
+#include "deploy/lab/server_check.h"
+#include "deploy/lab/words.h"
+
+namespace meridian::lab {
+namespace {
+
+std::string fault_choices() {
+  std::string text;
+  for (const std::string_view name : kFaultNames) text.append(name).append(", ");
+  return text + "and a region";
+}
+
+// Returns the error-only servers for a region's brownout, one per address family.
+std::vector<Service> error_servers(const LabLayout& layout, std::size_t region) {
+  const std::string name = layout.names[region] + "-errors";
+  return {{ServiceRole::kErrors, name + "-v4", region, 1, "v4"},
+          {ServiceRole::kErrors, name + "-v6", region, 1, "v6"}};
+}
+
+}  // namespace
+
+DirectedLinks FaultInjector::region_links(std::size_t region) const {
+  DirectedLinks links;
+  for (std::size_t other = 0; other < layout_.names.size(); ++other) {
+    if (other != region) links.insert(links.end(), {{region, other}, {other, region}});
+  }
+  return links;
+}
+
+std::size_t FaultInjector::find_region_index(std::string_view name) const {
+  const auto end = layout_.names.begin() + static_cast<std::ptrdiff_t>(layout_.world.regions.size());
+  return static_cast<std::size_t>(std::find(layout_.names.begin(), end, name) - layout_.names.begin());
+}
+
+Result<std::string> FaultInjector::run_command(std::string_view line, int client) {
+  std::string_view rest = line;
+  const std::string_view verb = consume_word(rest);
+  if (verb == "fault") return inject_fault(rest, client);
+  if (verb == "heal") {
+    const std::size_t region = find_region_index(consume_word(rest));
+    if (region < layout_.world.regions.size() && consume_word(rest).empty()) {
+      const Result<void> healed = heal_region(region);
+      return healed ? Result<std::string>("") : Failure(healed.error());
+    }
+  }
+  if (verb != "link" && verb != "cut" && verb != "heal" && verb != "show")
+    return unexpected_word_error(verb, "fault, heal, link, cut or show");
+  return router_.run_command(line);
+}
+
+bool FaultInjector::has_fault(FaultKind kind, std::size_t region) const {
+  return std::any_of(faults_.begin(), faults_.end(),
+                     [&](const Fault& each) { return each.kind == kind && each.region == region; });
+}
+
+Result<std::string> FaultInjector::inject_fault(std::string_view line, int client) {
+  const std::string word(consume_word(line));
+  const std::string name(consume_word(line));
+  const std::optional<FaultKind> parsed = parse_fault_kind(word);
+  if (!parsed) return unexpected_word_error(word, "one of " + fault_choices());
+  const FaultKind kind = *parsed;
+  const std::size_t region = find_region_index(name);
+  if (region == layout_.world.regions.size()) return unexpected_word_error(name, "the name of a region");
+  if (const std::string_view more = consume_word(line); !more.empty())
+    return unexpected_word_error(more, "the end of the line");
+  if (const std::string_view obstacle = fault_unavailable_reason(layout_, kind, region); !obstacle.empty()) {
+    return fail(ErrorCode::kRefused, ErrorSource::kOperator,
+                word + " is not possible: " + name + " " + std::string(obstacle));
+  }
+  if (has_fault(kind, region)) {
+    return fail(ErrorCode::kRefused, ErrorSource::kOperator,
+                name + " has a fault already of the kind " + word + "; `heal " + name + "` ends it");
+  }
+  // A DNS restart completes at once and can be repeated, so it is not recorded as an active fault.
+  if (kind != FaultKind::kDnsRestart) faults_.push_back({kind, region, client});
+  Result<void> done = set_fault_effect(kind, region, true);
+  if (done) done = services_.write_world_json();
+  if (done) return "";
+  if (kind != FaultKind::kDnsRestart) faults_.pop_back();
+  // Undo the failed fault, except for a rejected drain, which changed nothing.
+  if (kind != FaultKind::kEdgeDrain) {
+    [[maybe_unused]] const Result<void> undone = set_fault_effect(kind, region, false);
+  }
+  return Failure(done.error());
+}
+
+Result<void> FaultInjector::set_fault_effect(FaultKind kind, std::size_t region, bool on) {
+  switch (kind) {
+    case FaultKind::kKill:
+    case FaultKind::kEdgeKill:
+    case FaultKind::kControlKill:
+      return update_programs(region);
+    case FaultKind::kPartition:
+      update_partitions(region);
+      break;
+    case FaultKind::kBrownout:
+      return set_brownout(region, on);
+    case FaultKind::kEdgeHang:
+      services_.send_signal(first_edge(region), on ? SIGSTOP : SIGCONT);
+      break;
+    case FaultKind::kEdgeDrain:
+      return set_drain(region, on);
+    case FaultKind::kIpv4Loss:
+    case FaultKind::kIpv6Loss:
+      router_.set_family_outage(
+          region, {has_fault(FaultKind::kIpv4Loss, region), has_fault(FaultKind::kIpv6Loss, region)});
+      break;
+    case FaultKind::kObserverIpv6Loss:
+      return set_ipv6_unreachable(region, on);
+    case FaultKind::kOriginCut:
+    case FaultKind::kErrors:
+    case FaultKind::kOrigin503:
+      update_origins();
+      break;
+    case FaultKind::kExpiredCertificate:
+      return set_certificate_expired(region, on);
+    case FaultKind::kDnsRestart:
+      if (on) return restart_name_servers();
+      break;
+  }
+  return {};
+}
+
+Result<void> FaultInjector::update_programs(std::size_t region) {
+  const Service& edge = first_edge(region);
+  std::vector<const Service*> down;
+  for (const Service& service : layout_.services) {
+    if (service.network_index != region) continue;
+    if (has_fault(FaultKind::kKill, region) ||
+        (&service == &edge && has_fault(FaultKind::kEdgeKill, region)) ||
+        (service.service_role == ServiceRole::kControl && has_fault(FaultKind::kControlKill, region))) {
+      down.push_back(&service);
+    } else if (!services_.is_running(service)) {
+      if (auto started = services_.start(service); !started) return started;
+    }
+  }
+  services_.kill(down);
+  if (has_fault(FaultKind::kEdgeHang, region)) services_.send_signal(edge, SIGSTOP);
+  return {};
+}
+
+void FaultInjector::update_partitions(std::size_t healed) {
+  // The link between two partitioned regions must stay cut while either of them is partitioned.
+  DirectedLinks open = region_links(healed);
+  std::erase_if(open, [&](const auto& link) {
+    return has_fault(FaultKind::kPartition, link.first) || has_fault(FaultKind::kPartition, link.second);
+  });
+  router_.set_link_cut(open, false);
+  if (has_fault(FaultKind::kPartition, healed)) router_.set_link_cut(region_links(healed), true);
+}
+
+void FaultInjector::update_origins() {
+  OriginFaults faults;
+  for (const Fault& each : faults_) {
+    if (each.kind == FaultKind::kOriginCut) faults.cut.insert(each.region);
+    if (each.kind == FaultKind::kErrors) faults.errors.insert(each.region);
+  }
+  for (const Service* origin : layout_.find_services(ServiceRole::kOrigin)) {
+    faults.is_unavailable = has_fault(FaultKind::kOrigin503, origin->network_index);
+    services_.set_faults(*origin, faults);
+  }
+}
+
+Result<void> FaultInjector::set_brownout(std::size_t region, bool on) {
+  if (!on) router_.set_brownout(region, false);
+  for (const Service& server : error_servers(layout_, region)) {
+    if (!on) {
+      services_.kill({&server});
+      continue;
+    }
+    if (auto started = services_.start(server); !started) return started;
+    const std::string ip = server.kind == "v4" ? server.ipv4() : server.ipv6();
+    const auto listens = [&] {
+      return accepts_connections(services_.network_of(server), ip, BrownoutInjector::kErrorServerPort);
+    };
+    if (auto ready = services_.wait_until_ready(server, listens); !ready) return ready;
+  }
+  router_.set_brownout(region, on);
+  return {};
+}
+
+Result<void> FaultInjector::set_drain(std::size_t region, bool on) {
+  const std::vector<const Service*> nodes = layout_.find_services(ServiceRole::kControl);
+  const auto node = std::find_if(nodes.begin(), nodes.end(), [&](const Service* each) {
+    return services_.is_running(*each) && !has_fault(FaultKind::kPartition, each->network_index);
+  });
+  const Service& beside = node == nodes.end() ? *nodes.front() : **node;
+  if (!services_.is_running(beside)) {
+    return fail(ErrorCode::kUnavailable, ErrorSource::kOperator,
+                "no control node runs, so the drain of " + first_edge(region).name + " cannot be changed");
+  }
+  const std::vector<std::string> words = {"edge", on ? "drain" : "undrain", first_edge(region).name};
+  if (!on) {
+    // Retry, because the same `heal_region` may have just restarted the control node.
+    return services_.wait_until_ready(
+        beside, [&] { return services_.run_cli_commands(beside, {words}).has_value(); });
+  }
+  const auto done = services_.run_cli_commands(beside, {words});
+  return done ? Result<void>() : Result<void>(Failure(done.error()));
+}
+
+// Makes IPv6 connect() fail with ENETUNREACH, as on a machine without an IPv6 route. Replies to clients'
+// ephemeral ports and BGP (port 179) still work. Local addresses stay reachable, because their routing rule
+// comes first.
+Result<void> FaultInjector::set_ipv6_unreachable(std::size_t region, bool on) {
+  for (const char* const ports : {"1-178", "180-32767"}) {
+    auto done = services_.run_ip_command(
+        region, {"-6", "rule", on ? "add" : "delete", "ipproto", "6", "dport", ports, "unreachable"});
+    if (!done) return done;
+  }
+  return {};
+}
+
+Result<void> FaultInjector::set_certificate_expired(std::size_t region, bool on) {
+  if (auto installed = certificates_.install(region, on); !installed) return installed;
+  for (const Service* edge : layout_.find_services(ServiceRole::kEdge, region)) {
+    // Wait until the edge is up: SIGHUP would kill an edge that has not installed its signal handler yet.
+    const auto listens = [&] {
+      return !services_.is_running(*edge) ||
+             accepts_connections(services_.network_of(*edge), edge->ipv4(), kEdgeAdminPort) ||
+             (edge == &first_edge(region) && has_fault(FaultKind::kEdgeHang, region));
+    };
+    if (auto ready = services_.wait_until_ready(*edge, listens); !ready) return ready;
+    services_.send_signal(*edge, SIGHUP);
+  }
+  return {};
+}
+
+Result<void> FaultInjector::restart_name_servers() {
+  std::vector<const Service*> servers = layout_.find_services(ServiceRole::kNameServer);
+  std::erase_if(servers,
+                [&](const Service* each) { return has_fault(FaultKind::kKill, each->network_index); });
+  services_.kill(servers);
+  for (const Service* server : servers) {
+    if (auto started = services_.start(*server); !started) return started;
+  }
+  return {};
+}
+
+Result<void> FaultInjector::end_faults(const std::function<bool(const Fault&)>& matches) {
+  std::vector<Fault> ended;
+  std::copy_if(faults_.begin(), faults_.end(), std::back_inserter(ended), matches);
+  if (ended.empty()) return {};
+  std::erase_if(faults_, matches);
+  // Drains end last, because that needs a reachable control node.
+  std::stable_partition(ended.begin(), ended.end(),
+                        [](const Fault& each) { return each.kind != FaultKind::kEdgeDrain; });
+  Result<void> result;
+  for (const Fault& each : ended) {
+    if (Result<void> done = set_fault_effect(each.kind, each.region, false); result) result = std::move(done);
+  }
+  const Result<void> published = services_.write_world_json();
+  return result ? published : result;
+}
+
+Result<void> FaultInjector::heal_region(std::size_t region) {
+  // Healing also undoes `cut` and restarts programs that exited on their own.
+  Result<void> ended = end_faults([&](const Fault& each) { return each.region == region; });
+  update_partitions(region);
+  if (auto updated = update_programs(region); !updated) return updated;
+  if (!ended) return ended;
+  return services_.write_world_json();
+}
+
+void FaultInjector::on_client_disconnected(int client) {
+  const Result<void> ended = end_faults([&](const Fault& each) { return each.client == client; });
+  if (!ended) std::fprintf(stderr, "meridian-lab: %s\n", ended.error().context.c_str());
+}
+
+}  // namespace meridian::lab

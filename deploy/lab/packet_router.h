@@ -1,0 +1,66 @@
+#pragma once
+
+#include <deque>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+#include "deploy/lab/address_family_outage.h"
+#include "deploy/lab/brownout_injector.h"
+#include "deploy/lab/emulated_link.h"
+#include "deploy/lab/learned_routes.h"
+#include "deploy/lab/network.h"
+#include "lib/base/mutex.h"
+
+namespace meridian::lab {
+
+// Forwards packets between the lab's networks on its own thread, applying each link's delay, loss and
+// bandwidth. Packets for addresses outside all networks follow the routes that BIRD learned in the sender's
+// network. All functions except the constructor are thread-safe.
+class PacketRouter {
+ public:
+  // The networks must outlive the router. The caller must already have blocked the signals that it handles
+  // itself. Brownouts affect `client_port`.
+  explicit PacketRouter(const std::vector<LabNetwork>& networks,
+                        std::uint16_t client_port = BrownoutInjector::kHttpPort);
+  ~PacketRouter();
+  PacketRouter(const PacketRouter&) = delete;
+  PacketRouter& operator=(const PacketRouter&) = delete;
+
+  // Runs one of the commands `link WAYS SHAPE`, `cut WAYS`, `heal WAYS` and `format_link_stats`. Returns the
+  // output of `format_link_stats`, otherwise "".
+  [[nodiscard]] Result<std::string> run_command(std::string_view line) EXCLUDES(mutex_);
+  void set_link_shape(const DirectedLinks& links, const LinkShape& shape) EXCLUDES(mutex_);
+  void set_link_cut(const DirectedLinks& links, bool cut) EXCLUDES(mutex_);
+  void set_brownout(std::size_t place, bool on) EXCLUDES(mutex_);
+  void set_family_outage(std::size_t place, AddressFamilyOutage loss) EXCLUDES(mutex_);
+
+ private:
+  void run();
+  void read_packets(std::size_t from, std::int64_t now_ns) REQUIRES(mutex_);
+  // Returns the index of the packet's destination network, or the number of networks if there is no route.
+  std::size_t route_packet(std::size_t from, std::string_view packet) const;
+  void enqueue_packet(std::size_t from, std::string_view packet, std::int64_t now_ns) REQUIRES(mutex_);
+  // Delivers the packets that are due. Returns the time at which the next packet is due.
+  std::int64_t deliver_due_packets(std::int64_t now_ns) REQUIRES(mutex_);
+  std::int64_t release_delayed_packets(std::int64_t now_ns) REQUIRES(mutex_);
+  std::string format_link_stats() const REQUIRES(mutex_);
+
+  const std::vector<LabNetwork>& networks_;
+  std::vector<std::string> names_;
+  std::deque<LearnedRoutes> learned_;  // one per network; accessed only by the router thread
+  // Guards the links that packets pass through. Held for one event loop iteration: up to a few hundred
+  // packets per network.
+  Mutex mutex_;
+  std::vector<EmulatedLink> links_
+      GUARDED_BY(mutex_);  // one directed link per (from, to) pair; links from a network to itself are unused
+  // Indexes into `links_` of the links with packets in flight.
+  std::vector<std::size_t> busy_ GUARDED_BY(mutex_);
+  std::vector<BrownoutInjector> brownouts_ GUARDED_BY(mutex_);  // one entry per network
+  std::vector<AddressFamilyOutage> losses_ GUARDED_BY(mutex_);  // one entry per network
+  int end_fd_;
+  std::thread thread_;
+};
+
+}  // namespace meridian::lab

@@ -1,0 +1,288 @@
+#include "edge/access/credential_checker.h"
+
+#include <algorithm>
+
+#include "edge/access/query_and_cookies.h"
+#include "lib/base/check.h"
+#include "lib/base/digest.h"
+#include "lib/http/bearer.h"
+#include "lib/signing/akamai.h"
+#include "lib/signing/cloudfront.h"
+#include "lib/signing/encodings.h"
+#include "lib/signing/jwt.h"
+
+namespace meridian::edge {
+namespace {
+
+using Verification = Expected<VerifiedCredential, AccessRefusal>;
+using Denial = Unexpected<AccessRefusal>;
+
+// A CloudFront or Akamai signature, as received in the query or cookies.
+struct SentSignature {
+  signing::CloudFrontParamValues parts = {};
+  std::string_view token = {};
+  bool has_repetition = false;
+
+  bool is_cloudfront() const { return !parts[signing::kSignature].empty(); }
+  bool is_present() const { return is_cloudfront() || !token.empty(); }
+  // Keeps the first of duplicate values, because browsers send the cookie with the longest path first.
+  void add_parameter(std::string_view name, std::string_view value, std::string_view prefix,
+                     std::string_view token_name) {
+    std::string_view* to = name == token_name ? &token : nullptr;
+    for (std::size_t i = 0; i < parts.size() && name.starts_with(prefix); ++i) {
+      if (name.substr(prefix.size()) == signing::kCloudFrontNames[i]) to = &parts[i];
+    }
+    if (to == nullptr) return;
+    has_repetition = has_repetition || !to->empty();
+    if (to->empty()) *to = value;
+  }
+  // Returns false for a signature with URL patterns, which is verified once for all matching URLs.
+  bool is_for_one_url() const {
+    return is_cloudfront() ? parts[signing::kPolicy].empty() : !signing::has_acl(token);
+  }
+  // Appends the cache key. A line feed is a safe separator, because no part of a request can contain it.
+  void append_cache_key(const signing::Url& url, std::string& to) const {
+    for (const std::string_view part : parts) to.append(part) += '\n';
+    to.append(token);
+    if (is_for_one_url())
+      to.append("\n").append(url.scheme).append("\n").append(url.authority).append("\n").append(url.target);
+  }
+  Verification verify(const signing::Url& url, const signing::Keys& keys) const {
+    auto grant = is_cloudfront() ? signing::verify_cloudfront(parts, url, keys)
+                                 : signing::verify_akamai(token, url.target, keys);
+    if (grant) return VerifiedCredential{*std::move(grant)};
+    return Denial(grant.error() == signing::SignatureError::kMismatch ? AccessRefusal::kSignatureWrong
+                                                                      : AccessRefusal::kSignatureMalformed);
+  }
+};
+
+Verification verify_token(std::string_view token, KeySource& source, const signing::Keys& keys) {
+  auto read = signing::verify_jwt(token, keys);
+  if (read) {
+    return VerifiedCredential{{.begins_s = read->begins_s, .expires_s = read->expires_s},
+                              std::make_shared<const wire::Json>(std::move(read->claims))};
+  }
+  switch (read.error()) {
+    case signing::JwtError::kMalformed:
+      return Denial(AccessRefusal::kTokenMalformed);
+    case signing::JwtError::kAlgorithm:
+      return Denial(AccessRefusal::kTokenAlgorithm);
+    case signing::JwtError::kBadSignature:
+      return Denial(AccessRefusal::kTokenWrong);
+    case signing::JwtError::kUnknownKey:
+      break;
+  }
+  source.request_refresh();
+  return Denial(AccessRefusal::kTokenUnknownKey);
+}
+
+CredentialChecker::Refusal validate_claims(const config::RequireJwtConfig& jwt,
+                                           const VerifiedCredential& token, std::int64_t now_s) {
+  const wire::Json& claims = *token.claims;
+  if (now_s >= token.grant.expires_s + jwt.leeway_s) return AccessRefusal::kTokenExpired;
+  if (now_s < token.grant.begins_s - jwt.leeway_s) return AccessRefusal::kTokenEarly;
+  const wire::Json* const issuer = claims.find("iss");
+  if (issuer == nullptr || issuer->text() != jwt.issuer) return AccessRefusal::kTokenIssuer;
+  if (!signing::claim_contains(claims.find("aud"), jwt.audience)) return AccessRefusal::kTokenAudience;
+  const auto holds = [&](const std::string& condition) { return signing::claims_satisfy(claims, condition); };
+  if (!std::all_of(jwt.claims.begin(), jwt.claims.end(), holds)) return AccessRefusal::kTokenClaim;
+  return std::nullopt;
+}
+
+// Detects a second, different token, which the origin application could mistake for the verified token.
+bool has_other_token(const config::RequireJwtConfig& jwt, const http::RequestHead& head,
+                     std::string_view token) {
+  bool has_other = false;
+  const auto compare_named = [&](std::string_view wanted) {
+    return [&has_other, token, wanted](std::string_view name, std::string_view value, std::string_view) {
+      has_other = has_other || (value != token && signing::percent_decoded(name) == wanted);
+    };
+  };
+  if (!jwt.query.empty()) for_each_query_parameter(head.path, compare_named(jwt.query));
+  if (!jwt.cookie.empty()) for_each_cookie(head.fields, compare_named(jwt.cookie));
+  return has_other;
+}
+
+}  // namespace
+
+void AdmittedRequest::clear() {
+  parameters.clear();
+  cookies.clear();
+  has_cloudfront_cookies = has_authorization = is_personal = false;
+  claims.reset();
+  headers.clear();
+}
+
+void CredentialChecker::begin_cache_key(const KeySource& source, char format) {
+  version_ = source.version();
+  cache_key_.assign(reinterpret_cast<const char*>(&version_), sizeof(version_)) += format;
+}
+
+const VerifiedCredential& CredentialChecker::cache_verified(VerifiedCredential verified,
+                                                            const AccessCheckInput& input) {
+  const VerifiedCredential& kept = cache_.add(cache_key_, std::move(verified), input.max_cache_bytes);
+  counters_.add_n(stats::kLimits, cache_.take_eviction_count(), stats::Limit::kAccessRemember);
+  return kept;
+}
+
+// If the keys change between begin_cache_key() and this call, the result is cached under an obsolete version
+// and never used.
+template <class Verify>
+Expected<const VerifiedCredential*, AccessRefusal> CredentialChecker::find_or_verify(
+    const KeySource& source, stats::Credential credential, const AccessCheckInput& input,
+    const Verify& verify) {
+  if (version_ == 0) return Denial(AccessRefusal::kKeysUnavailable);
+  if (const VerifiedCredential* const known = cache_.find(cache_key_, input.max_cache_bytes)) {
+    counters_.add(stats::kAccessChecks, credential, stats::CredentialCheck::kRemembered);
+    return known;
+  }
+  const std::shared_ptr<const KeySource::Content> content = source.content();
+  if (!content) return Denial(AccessRefusal::kKeysUnavailable);
+  counters_.add(stats::kAccessChecks, credential, stats::CredentialCheck::kComputed);
+  Verification verified = verify(content->keys);
+  if (!verified) return Denial(verified.error());
+  return &cache_verified(*std::move(verified), input);
+}
+
+CredentialChecker::Refusal CredentialChecker::check_signature(const AccessRequirement& requirement,
+                                                              const AccessCheckInput& input,
+                                                              std::optional<Cidr>& network) {
+  const std::string_view token_name = requirement.config.signature->token_name;
+  signing::Url url{input.scheme, input.authority, input.head.path};
+  SentSignature sent;
+  for_each_query_parameter(
+      url.target, [&](auto name, auto value, auto) { sent.add_parameter(name, value, "", token_name); });
+  if (sent.is_present()) {
+    if (sent.has_repetition) return AccessRefusal::kSignatureMalformed;
+    std::vector<std::string_view>& names = admitted_request_.parameters;
+    const std::size_t others = names.size();
+    if (sent.is_cloudfront())
+      names.insert(names.end(), signing::kCloudFrontNames.begin(), signing::kCloudFrontNames.end());
+    else
+      names.push_back(token_name);
+    write_without_parameters(url.target, std::span(names).subspan(others), target_);
+    url.target = target_;
+  } else {
+    sent = {};
+    for_each_cookie(input.head.fields, [&](auto name, auto value, auto) {
+      sent.add_parameter(name, value, signing::kCloudFrontCookie, token_name);
+    });
+    if (!sent.is_present()) return AccessRefusal::kSignatureMissing;
+  }
+  admitted_request_.has_cloudfront_cookies = true;
+  admitted_request_.cookies.push_back(token_name);
+  begin_cache_key(*requirement.signature_keys, 's');
+  sent.append_cache_key(url, cache_key_);
+  const auto verified = find_or_verify(*requirement.signature_keys, stats::Credential::kSignature, input,
+                                       [&](const signing::Keys& keys) { return sent.verify(url, keys); });
+  if (!verified) return verified.error();
+  const signing::AccessGrant& grant = (*verified)->grant;
+  if (input.now_s >= grant.expires_s) return AccessRefusal::kSignatureExpired;
+  if (input.now_s < grant.begins_s) return AccessRefusal::kSignatureEarly;
+  const auto has_url = [&](const signing::UrlPattern& pattern) { return pattern.matches(url); };
+  if (grant.urls.empty() ? !sent.is_for_one_url()
+                         : std::none_of(grant.urls.begin(), grant.urls.end(), has_url))
+    return AccessRefusal::kSignatureOtherUrl;
+  network = grant.network;
+  return std::nullopt;
+}
+
+// Extracts the JWT. All configured token locations are marked as consumed, even those that were not used.
+std::string_view CredentialChecker::extract_token(const config::RequireJwtConfig& jwt,
+                                                  const http::RequestHead& head) {
+  std::string_view token = http::bearer_token(head.fields.value(http::FieldId::kAuthorization));
+  if (!token.empty() && !jwt.passes_token) admitted_request_.has_authorization = true;
+  const auto first_named = [&token](std::string_view wanted) {
+    return [&token, wanted](std::string_view name, std::string_view value, std::string_view) {
+      if (token.empty() && name == wanted) token = value;
+    };
+  };
+  if (!jwt.query.empty()) for_each_query_parameter(head.path, first_named(jwt.query));
+  if (!jwt.cookie.empty()) for_each_cookie(head.fields, first_named(jwt.cookie));
+  if (!jwt.query.empty() && !jwt.passes_token) admitted_request_.parameters.emplace_back(jwt.query);
+  if (!jwt.cookie.empty() && !jwt.passes_token) admitted_request_.cookies.emplace_back(jwt.cookie);
+  return token;
+}
+
+CredentialChecker::Refusal CredentialChecker::check_token(const AccessRequirement& requirement,
+                                                          const AccessCheckInput& input) {
+  const config::RequireJwtConfig& jwt = *requirement.config.jwt;
+  // Reject duplicate Authorization headers, because the origin might use a different header than the edge
+  // verified.
+  if (input.head.fields.count(http::FieldId::kAuthorization) > 1) return AccessRefusal::kTokenMalformed;
+  const std::string_view token = extract_token(jwt, input.head);
+  if (token.empty()) return AccessRefusal::kTokenMissing;
+  if (jwt.passes_token && has_other_token(jwt, input.head, token)) return AccessRefusal::kTokenMalformed;
+  KeySource& source = *requirement.token_keys;
+  begin_cache_key(source, 't');
+  cache_key_.append(token);
+  const auto verified =
+      find_or_verify(source, stats::Credential::kJwt, input,
+                     [&](const signing::Keys& keys) { return verify_token(token, source, keys); });
+  if (!verified) return verified.error();
+  if (const Refusal refusal = validate_claims(jwt, **verified, input.now_s)) return refusal;
+  const std::shared_ptr<const wire::Json>& claims = (*verified)->claims;
+  if (!admitted_request_.claims) admitted_request_.claims = claims;
+  for (const config::HeaderValue& header : jwt.headers)
+    add_header(header.name, signing::find_claim(*claims, header.value));
+  admitted_request_.is_personal = admitted_request_.is_personal || jwt.passes_token;
+  return std::nullopt;
+}
+
+CredentialChecker::Refusal CredentialChecker::check_login(
+    const AccessRequirement& requirement, const AccessCheckInput& input,
+    std::optional<PasswordChecker::CheckRequest>& pending_check) {
+  constexpr std::string_view kScheme = "Basic ";
+  constexpr std::size_t kMaxBytes = 1024;
+  const std::string_view field = input.head.fields.value(http::FieldId::kAuthorization);
+  if (!http::equals_ignoring_case(field.substr(0, kScheme.size()), kScheme))
+    return AccessRefusal::kLoginMissing;
+  // Hash the credentials, so that the cache holds no plaintext password.
+  begin_cache_key(*requirement.users, 'l');
+  cache_key_.append(sha256(field));
+  if (version_ == 0) return AccessRefusal::kKeysUnavailable;
+  if (const VerifiedCredential* const known = cache_.find(cache_key_, input.max_cache_bytes)) {
+    counters_.add(stats::kAccessChecks, stats::Credential::kLogin, stats::CredentialCheck::kRemembered);
+    admit_user(requirement, *known);
+    return std::nullopt;
+  }
+  const std::string pair = from_base64(http::trim(field.substr(kScheme.size()))).value_or("");
+  const std::size_t colon = pair.find(':');
+  if (colon == std::string::npos || pair.size() > kMaxBytes) return AccessRefusal::kLoginWrong;
+  const std::shared_ptr<const KeySource::Content> content = requirement.users->content();
+  if (!content) return AccessRefusal::kKeysUnavailable;
+  user_ = pair.substr(0, colon);
+  const HtpasswdUsers::Entry entry = content->users.find(user_);
+  if (entry.hash.empty()) return AccessRefusal::kLoginWrong;
+  counters_.add(stats::kAccessChecks, stats::Credential::kLogin, stats::CredentialCheck::kComputed);
+  pending_check = PasswordChecker::CheckRequest{cache_key_, std::string(entry.hash), pair.substr(colon + 1),
+                                                entry.is_user};
+  return std::nullopt;
+}
+
+void CredentialChecker::accept_login(const AccessRequirement& requirement, const AccessCheckInput& input) {
+  std::string text;
+  wire::JsonWriter json(text);
+  json.begin_object().key("sub").string(user_).end_object();
+  Result<wire::Json> claims = wire::Json::parse(text);
+  CHECK(claims.has_value());
+  admit_user(requirement,
+             cache_verified({.claims = std::make_shared<const wire::Json>(*std::move(claims))}, input));
+}
+
+void CredentialChecker::admit_user(const AccessRequirement& requirement, const VerifiedCredential& verified) {
+  admitted_request_.has_authorization = true;
+  if (!admitted_request_.claims) admitted_request_.claims = verified.claims;
+  const std::string& header = requirement.config.login->user_header;
+  if (!header.empty()) add_header(header, verified.claims->find("sub"));
+}
+
+void CredentialChecker::add_header(std::string_view name, const wire::Json* claim) {
+  admitted_request_.is_personal = true;
+  if (claim == nullptr) return;
+  std::erase_if(admitted_request_.headers,
+                [name](const auto& each) { return http::equals_ignoring_case(each.first, name); });
+  admitted_request_.headers.emplace_back(name, signing::claim_to_header_value(*claim));
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,91 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "edge/access/credential_cache.h"
+#include "edge/access/password_checker.h"
+#include "edge/access/refusal.h"
+#include "edge/access/requirement.h"
+#include "lib/http/message.h"
+#include "lib/net/address.h"
+#include "lib/stats/metrics.h"
+
+namespace meridian::edge {
+
+// The request data that credential checks need.
+struct AccessCheckInput {
+  const http::RequestHead& head;
+  std::string_view scheme;
+  std::string_view authority;
+  std::int64_t now_s = 0;
+  std::uint64_t max_cache_bytes = 0;
+};
+
+// The result of checking a request's credentials, used by later request stages. The names point into the
+// configuration.
+struct AdmittedRequest {
+  // Consumed credentials, which are removed from the cache key and from the origin request.
+  std::vector<std::string_view> parameters;
+  std::vector<std::string_view> cookies;
+  bool has_cloudfront_cookies = false;
+  bool has_authorization = false;
+
+  std::shared_ptr<const wire::Json> claims;  // claims of the first token, or {"sub": name} for a login
+  std::vector<std::pair<std::string_view, std::string>> headers;  // headers to add to the origin request
+  bool is_personal = false;                                       // the origin request identifies the user
+
+  // Resets all fields but keeps the allocated capacity.
+  void clear();
+};
+
+// Verifies the URL signature, JWT and password of successive requests on one event loop. Each check returns
+// nullopt if the request satisfies the requirement.
+class CredentialChecker {
+ public:
+  using Refusal = std::optional<AccessRefusal>;
+  CredentialChecker(CredentialCache& memory, stats::ThreadCounters& counters)
+      : cache_(memory), counters_(counters) {}
+
+  // Verifies a signed URL or cookie. Sets `network` if the signature is restricted to a client network.
+  Refusal check_signature(const AccessRequirement& requirement, const AccessCheckInput& input,
+                          std::optional<Cidr>& network);
+  Refusal check_token(const AccessRequirement& requirement, const AccessCheckInput& input);
+  // Checks Basic credentials. Sets `pending_check` if the password is not cached; call accept_login() once it
+  // has been verified.
+  Refusal check_login(const AccessRequirement& requirement, const AccessCheckInput& input,
+                      std::optional<PasswordChecker::CheckRequest>& pending_check);
+  void accept_login(const AccessRequirement& requirement, const AccessCheckInput& input);
+
+  AdmittedRequest& admitted_request() { return admitted_request_; }
+
+ private:
+  // Starts the cache key of a credential with the key source's version and the credential format.
+  void begin_cache_key(const KeySource& source, char format);
+  // Returns the cached result for the current cache key, or calls `verify` with the source's keys and caches
+  // the result.
+  template <class Verify>
+  Expected<const VerifiedCredential*, AccessRefusal> find_or_verify(const KeySource& source,
+                                                                    stats::Credential credential,
+                                                                    const AccessCheckInput& input,
+                                                                    const Verify& verify);
+  const VerifiedCredential& cache_verified(VerifiedCredential verified, const AccessCheckInput& input);
+  std::string_view extract_token(const config::RequireJwtConfig& jwt, const http::RequestHead& head);
+  void admit_user(const AccessRequirement& requirement, const VerifiedCredential& verified);
+  void add_header(std::string_view name, const wire::Json* claim);
+
+  CredentialCache& cache_;
+  stats::ThreadCounters& counters_;
+  AdmittedRequest admitted_request_;
+  std::string cache_key_;
+  std::uint64_t version_ = 0;  // key source version in the current cache key
+  std::string target_;         // request target without the signature parameters
+  std::string user_;           // the user whose password is being checked
+};
+
+}  // namespace meridian::edge

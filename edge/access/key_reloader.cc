@@ -1,0 +1,86 @@
+#include "edge/access/key_reloader.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+
+#include "config/resolver_options.h"
+#include "edge/access/key_source_watcher.h"
+
+namespace meridian::edge {
+
+// The watchers of all key sources. Used on the reloader's event loop.
+class KeyReloader::WatcherSet {
+ public:
+  WatcherSet(EventLoop& loop, const config::ResolverConfig& config, KeySourceRegistry& registry,
+             const Say& say)
+      : loop_(loop),
+        registry_(registry),
+        say_(say),
+        resolver_(Resolver::create(loop, config::resolver_options(config))),
+        timer_(loop, [this] { poll_sources(); }) {}
+
+  void store_in(std::string folder) {
+    stored_ = StoredKeySets(std::move(folder), KeyFetchSchedule::kMaxKeyAgeMs);
+  }
+
+  void poll_sources() {
+    constexpr std::int64_t kEveryMs = 250;
+    const std::vector<std::shared_ptr<KeySource>> sources = registry_.sources_in_use();
+    std::erase_if(watches_, [](const auto& each) { return !each.second.is_in_use(); });
+    for (const std::shared_ptr<KeySource>& source : sources) {
+      KeySourceWatcher& watch =
+          watches_.try_emplace(source.get(), loop_, *resolver_, stored_, source).first->second;
+      if (const std::string message = watch.refresh_if_due(); !message.empty()) say_(message);
+    }
+    timer_.arm(kEveryMs);
+  }
+
+ private:
+  EventLoop& loop_;
+  KeySourceRegistry& registry_;
+  const Say& say_;
+  std::unique_ptr<Resolver> resolver_;
+  StoredKeySets stored_{"", KeyFetchSchedule::kMaxKeyAgeMs};
+  std::map<const KeySource*, KeySourceWatcher> watches_;
+  Timer timer_;
+};
+
+KeyReloader::KeyReloader(Say say) : say_(std::move(say)) {}
+
+KeyReloader::~KeyReloader() {
+  if (!thread_.joinable()) return;
+  loop_->stop();
+  thread_.join();
+}
+
+void KeyReloader::apply_config(const config::EdgeConfig& config) {
+  if (!thread_.joinable()) {
+    if (key_registry_.sources_in_use().empty()) return;
+    auto loop = EventLoop::create();
+    if (!loop) return say_("cannot keep keys and users up to date: " + loop.error().context);
+    loop_ = *std::move(loop);
+    watches_ = std::make_unique<WatcherSet>(*loop_, config.resolver, key_registry_, say_);
+    thread_ = std::thread([this] { loop_->run(); });
+  }
+  std::string folder = config.access.data_folder;
+  if (folder.empty() && config.control) folder = config.control->data_folder;
+  loop_->post([this, folder = std::move(folder)] {
+    watches_->store_in(folder);
+    watches_->poll_sources();
+  });
+}
+
+void KeyReloader::await_first_fetches() {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(3);
+  for (const std::shared_ptr<KeySource>& source : key_registry_.sources_in_use())
+    source->await_first_attempt(end);
+}
+
+std::size_t KeyReloader::failing_source_count() {
+  const std::vector<std::shared_ptr<KeySource>> sources = key_registry_.sources_in_use();
+  return static_cast<std::size_t>(std::count_if(
+      sources.begin(), sources.end(), [](const auto& source) { return !source->last_error().empty(); }));
+}
+
+}  // namespace meridian::edge

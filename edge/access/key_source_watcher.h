@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "edge/access/key_source.h"
+#include "edge/access/stored_key_sets.h"
+#include "lib/http/client.h"
+#include "lib/net/connect.h"
+#include "lib/net/event_loop.h"
+#include "lib/probe/filtering_resolver.h"
+
+namespace meridian::edge {
+
+// Decides when to fetch a key set. Times are on the event loop's clock.
+class KeyFetchSchedule {
+ public:
+  // Minimum interval between fetches triggered by tokens with unknown keys.
+  static constexpr std::int64_t kMinRefetchIntervalMs = 60'000;
+  // How long keys stay valid while their issuer is unreachable. Bounded so that a revoked key eventually
+  // expires.
+  static constexpr std::int64_t kMaxKeyAgeMs = 86'400'000;
+
+  explicit KeyFetchSchedule(std::int64_t refresh_ms) : refresh_ms_(refresh_ms) {}
+
+  // Returns true if a fetch should start now. `is_wanted` is true if a token has named an unknown key since
+  // the last call.
+  bool should_fetch(std::int64_t now_ms, bool is_wanted);
+  void record_result(std::int64_t now_ms, bool has_succeeded);
+  // Sets the expiry of keys restored from an earlier process.
+  void set_key_expiry(std::int64_t end_ms) { keep_until_ms_ = end_ms; }
+  bool may_keep_old_keys(std::int64_t now_ms) const { return now_ms < keep_until_ms_; }
+
+ private:
+  static constexpr std::int64_t kInitialBackoffMs = 1000;
+
+  const std::int64_t refresh_ms_;
+  std::int64_t next_ms_ = INT64_MIN;
+  std::int64_t next_wanted_ms_ = INT64_MIN;
+  std::int64_t keep_until_ms_ = INT64_MIN;
+  std::int64_t backoff_ms_ = kInitialBackoffMs;  // backoff after the next failure
+  bool is_wanted_ = false;
+};
+
+// Keeps one key source up to date. Runs on an event loop that may block on file I/O.
+class KeySourceWatcher {
+ public:
+  KeySourceWatcher(EventLoop& loop, Resolver& resolver, const StoredKeySets& stored,
+                   const std::shared_ptr<KeySource>& source)
+      : loop_(loop),
+        resolver_(resolver),
+        stored_(stored),
+        allowed_(resolver, source->location().allowed_addresses),
+        source_(source),
+        schedule_(source->location().refresh_ms) {
+    if (source->location().kind == KeySource::Kind::kUrl) restore(*source);
+  }
+
+  // Returns false if no site uses the source any more.
+  bool is_in_use() const { return !source_.expired(); }
+  // Rereads the file or starts a fetch, if due. Returns a message to log, or "" if nothing has changed.
+  std::string refresh_if_due();
+
+ private:
+  void reload_file_if_changed(KeySource& source);
+  [[nodiscard]] Result<void> fetch(const KeySource::Location& place);
+  void on_fetch_done(const Result<std::string>& text);
+  void restore(KeySource& source);
+  void store(const KeySource& source, const std::string& text);
+
+  EventLoop& loop_;
+  Resolver& resolver_;
+  const StoredKeySets& stored_;
+  probe::FilteringResolver allowed_;
+  const std::weak_ptr<KeySource> source_;
+  std::optional<FileStamp> seen_;
+  KeyFetchSchedule schedule_;
+  std::unique_ptr<http::Client> client_;
+  std::unique_ptr<Operation> fetch_;
+  std::string logged_error_;
+  std::uint64_t stored_version_ = 0;  // version of the content last written to disk
+  std::int64_t store_again_ms_ = 0;
+  std::string store_error_;  // error of the last write to disk, until it is logged
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,156 @@
+#include "edge/access/path_interpretations.h"
+
+#include <algorithm>
+
+#include "lib/http/chars.h"
+#include "lib/http/pattern.h"
+
+namespace meridian::edge {
+namespace {
+
+// Returns true if every server interprets the path literally.
+bool is_unambiguous_path(std::string_view path) {
+  char before = '\0';
+  for (const char c : path) {
+    const bool is_simple = (c >= 'a' && c <= 'z') || http::is_digit(c) || c == '-' || c == '_';
+    if (!is_simple && ((c != '/' && c != '.') || before == '/' || before == '.')) return false;
+    before = c;
+  }
+  return before != '.' && (before != '/' || path.size() == 1);
+}
+
+// Percent-decodes once, converts to lower case, and replaces "\" with "/".
+void fold_path(std::string_view text, std::string& to) {
+  to.clear();
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    char c = text[i];
+    if (c == '%' && i + 2 < text.size() && http::hex_value(text[i + 1]) >= 0 &&
+        http::hex_value(text[i + 2]) >= 0) {
+      c = static_cast<char>(http::hex_value(text[i + 1]) * 16 + http::hex_value(text[i + 2]));
+      i += 2;
+    }
+    to += c == '\\' ? '/' : http::to_lower(c);
+  }
+}
+
+// Removes ";parameters" from each path segment.
+const std::string& strip_parameters(std::string_view text, std::string& to) {
+  to.clear();
+  while (!text.empty()) {
+    const std::size_t mark = std::min(text.find(';'), text.size());
+    to.append(text.substr(0, mark));
+    text.remove_prefix(std::min(text.find('/', mark), text.size()));
+  }
+  return to;
+}
+
+bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' '; }
+
+// Strips an NTFS default stream suffix such as "::$data", which names the same file. `segment` must be in
+// lower case.
+std::string_view without_default_stream(std::string_view segment) {
+  if (segment.find('$') == std::string_view::npos) return segment;
+  const std::string_view name = segment.substr(0, segment.find_last_not_of(". ") + 1);
+  for (const std::string_view stream : {"::$data", "::$index_allocation", ":$i30:$index_allocation"}) {
+    if (name.size() > stream.size() && name.ends_with(stream))
+      return name.substr(0, name.size() - stream.size());
+  }
+  return segment;
+}
+
+// Removes empty segments, spaces around segments, and trailing stream names and dots. Returns false for a dot
+// segment or a NUL.
+bool tidy_path(std::string_view text, std::string& to) {
+  to.clear();
+  bool is_clear = text.find('\0') == std::string_view::npos;
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t end = std::min(text.find('/', at), text.size());
+    std::string_view segment = text.substr(at, end - at);
+    while (!segment.empty() && is_space_or_control(segment.front())) segment.remove_prefix(1);
+    while (!segment.empty() && is_space_or_control(segment.back())) segment.remove_suffix(1);
+    segment = without_default_stream(segment);
+    is_clear = is_clear && segment != "." && segment != "..";
+    while (!segment.empty() && (segment.back() == '.' || segment.back() == ' ')) segment.remove_suffix(1);
+    if (!segment.empty()) to.append(at == 0 ? "" : "/").append(segment);
+    at = end + 1;
+  }
+  if (to.empty()) to = "/";
+  return is_clear;
+}
+
+}  // namespace
+
+bool PathInterpretations::add_normalized(std::string_view folded) {
+  std::string& text = texts_[count_];
+  const bool is_clear = tidy_path(folded, text);
+  if (text != readings_[0]) readings_[count_++] = text;
+  return is_clear;
+}
+
+bool PathInterpretations::interpret(std::string_view path) {
+  count_ = 1;
+  readings_[0] = path;
+  if (is_unambiguous_path(path)) return true;
+  fold_path(path, texts_[0]);
+  const std::string_view once = readings_[0] = texts_[0];
+  if (!add_normalized(once)) return false;
+  if (once.find(';') != std::string_view::npos) {
+    // Tomcat strips path parameters before percent-decoding; other servers strip them afterwards.
+    fold_path(strip_parameters(path, stripped_), folded_);
+    if (!add_normalized(folded_) || !add_normalized(strip_parameters(once, stripped_))) return false;
+  }
+  if (once.find('%') == std::string_view::npos) return true;
+  // Decode a second time, because a proxy in front of the application may also decode the path.
+  fold_path(once, folded_);
+  return add_normalized(folded_) && add_normalized(strip_parameters(folded_, stripped_));
+}
+
+std::string_view PathInterpretations::shortest() const {
+  std::string_view shortest = readings_[0];
+  for (const std::string_view reading : all()) {
+    if (reading.size() < shortest.size()) shortest = reading;
+  }
+  return shortest;
+}
+
+bool dot_segments_are_unambiguous(std::string_view path) {
+  return path.find_first_of("%;\\") == std::string_view::npos && path.find("//") == std::string_view::npos &&
+         path.find("...") == std::string_view::npos;
+}
+
+std::string_view without_path_info(std::string_view reading, std::span<const std::string> patterns) {
+  // A pattern such as "*.php" also matches path info, so it does not count as a match of the whole path.
+  const auto names_whole = [&](const std::string& pattern) {
+    return pattern.ends_with('*') ? http::matches_pattern(pattern, reading) : pattern == reading;
+  };
+  if (std::any_of(patterns.begin(), patterns.end(), names_whole)) return reading;
+  // Bounds the work for a path of thousands of segments.
+  constexpr int kMaxSegments = 32;
+  std::size_t end = reading.find('/', 1);
+  for (int i = 0; i < kMaxSegments && end != std::string_view::npos; ++i, end = reading.find('/', end + 1)) {
+    const std::string_view part = reading.substr(0, end);
+    const auto names_part = [&](const std::string& pattern) { return http::matches_pattern(pattern, part); };
+    if (std::any_of(patterns.begin(), patterns.end(), names_part)) return part;
+  }
+  return reading;
+}
+
+std::vector<std::string> normalized_patterns(std::string_view pattern) {
+  std::string folded;
+  std::string tidied;
+  fold_path(pattern, folded);
+  tidy_path(folded, tidied);
+  std::vector<std::string> patterns = {tidied};
+  if (folded != tidied) patterns.push_back(folded);
+  if (tidied.size() > 2 && tidied.ends_with("/*")) patterns.push_back(tidied.substr(0, tidied.size() - 2));
+  return patterns;
+}
+
+std::vector<std::string> patterns_with_subpaths(std::string_view pattern) {
+  std::vector<std::string> patterns = normalized_patterns(pattern);
+  if (patterns.front() != "/" && !patterns.front().ends_with('*'))
+    patterns.push_back(patterns.front() + "/*");
+  return patterns;
+}
+
+}  // namespace meridian::edge

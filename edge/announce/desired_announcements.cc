@@ -1,0 +1,75 @@
+#include "edge/announce/desired_announcements.h"
+
+#include <algorithm>
+
+#include "lib/http/authority.h"
+
+namespace meridian::edge {
+namespace {
+
+using config::RoutePreference;
+
+bool url_has_address(std::string_view url, const SocketAddress& address) {
+  const std::size_t mark = url.find("://");
+  if (mark == std::string_view::npos) return false;
+  std::string_view authority = url.substr(mark + 3), host, port;
+  if (authority.ends_with('/')) authority.remove_suffix(1);
+  if (!http::split_authority(authority, host, port)) return false;
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const auto ip = SocketAddress::from_ip(host, 0);
+  return ip && *ip == address;
+}
+
+// Returns the reason why this edge must not announce a dead region's address, or "" if it may.
+std::string takeover_refusal_reason(const config::EdgeConfig& config, const FleetAnnounceState& fleet,
+                                    const std::string& region, const SocketAddress& address) {
+  const std::string ip = address.ip();
+  const auto& networks = config.announce->networks;
+  if (std::none_of(networks.begin(), networks.end(),
+                   [&](const Cidr& each) { return each.contains(address); }))
+    return ip + " is in none of `announce.networks`";
+  const bool has_listener = std::any_of(config.listen.begin(), config.listen.end(), [&](const auto& listen) {
+    return listen.address.is_any() && listen.address.family() == address.family();
+  });
+  if (!has_listener)
+    return "this edge has no listener for " + ip + "; `listen` needs an address such as " +
+           (address.family() == AF_INET6 ? "\"[::]:443\"" : "\":443\"");
+  // Do not take over a probed address: this edge would answer the health probes meant for the dead region.
+  const auto probed = fleet.probed.find(region);
+  if (probed != fleet.probed.end() &&
+      std::any_of(probed->second.begin(), probed->second.end(),
+                  [&](const std::string& url) { return url_has_address(url, address); }))
+    return "the region's edges are probed at " + ip +
+           "; give them addresses of their own by `meridian edge set EDGE --address URL`";
+  return {};
+}
+
+}  // namespace
+
+DesiredAnnouncements compute_announcements(const config::EdgeConfig& config,
+                                           const FleetAnnounceState& fleet) {
+  DesiredAnnouncements desired;
+  if (!config.announce) return desired;
+  const RoutePreference own =
+      fleet.is_drained || fleet.region_drains ? RoutePreference::kLow : RoutePreference::kNormal;
+  for (const SocketAddress& address : config.announce->addresses) desired.all.push_back({address, own});
+  // Without `health`, old verdicts are ignored. A drained edge leaves the takeover to the other edges of its
+  // region, unless the whole region is draining.
+  if (!config.health || fleet.is_drained) return desired;
+  for (const auto& [region, addresses] : config.stands_in_for) {
+    if (!fleet.dead.contains(region)) continue;
+    for (const SocketAddress& address : addresses) {
+      const auto is_it = [&](const DesiredAnnouncement& entry) { return entry.address == address; };
+      if (std::any_of(desired.all.begin(), desired.all.end(), is_it)) continue;
+      if (const std::string why = takeover_refusal_reason(config, fleet, region, address); !why.empty()) {
+        desired.refused.emplace_back("cannot stand in for region ").append(region).append(": ").append(why);
+        continue;
+      }
+      // Use a low preference, so that routers prefer the region itself if it is alive after all.
+      desired.all.push_back({address, RoutePreference::kLow});
+    }
+  }
+  return desired;
+}
+
+}  // namespace meridian::edge

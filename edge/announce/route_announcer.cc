@@ -1,0 +1,212 @@
+#include "edge/announce/route_announcer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace meridian::edge {
+
+using config::RoutePreference;
+
+namespace {
+
+constexpr std::array kPreferences = {RoutePreference::kNone, RoutePreference::kLow, RoutePreference::kNormal};
+
+std::size_t index_of(RoutePreference preference) { return static_cast<std::size_t>(preference); }
+
+}  // namespace
+
+const RouteAnnouncer::AddressState* RouteAnnouncer::find_address_state(
+    const SocketAddress& address, const std::vector<AddressState>& among) const {
+  const auto found = std::find_if(among.begin(), among.end(),
+                                  [&](const AddressState& state) { return state.address == address; });
+  return found == among.end() ? nullptr : &*found;
+}
+
+Result<void> RouteAnnouncer::add_local_addresses(const std::optional<config::AnnounceConfig>& next) {
+  if (!next || is_ending_) return {};
+  if (address_states_.empty() && !devices_[0]) config_ = *next;
+  // Let new addresses expire, so that nothing remains if the configuration is rejected later.
+  const std::int64_t until_ms = max_preference_ == RoutePreference::kNone
+                                    ? 0
+                                    : loop_.clock().mono_ms() + std::max<std::int64_t>(config_.settle_ms, 1);
+  for (const SocketAddress& address : next->addresses) {
+    if (find_address_state(address, address_states_) == nullptr)
+      address_states_.push_back({address, RoutePreference::kNone, until_ms});
+  }
+  if (until_ms != 0 && !timer_.armed()) timer_.arm(config_.settle_ms + 1);
+  if (auto opened = open_devices(); !opened) return opened;
+  return sync_device_addresses(false);
+}
+
+Result<void> RouteAnnouncer::announce(const std::optional<config::AnnounceConfig>& config,
+                                      DesiredAnnouncements desired) {
+  if (is_ending_ || (!config && address_states_.empty())) return {};
+  if (config) {
+    const std::string device = devices_[0] ? config_.device : config->device;
+    config_ = *config;
+    config_.device = device;
+  }
+  for (const std::string& why : desired.refused) {
+    if (std::find(desired_.refused.begin(), desired_.refused.end(), why) == desired_.refused.end()) say_(why);
+  }
+  desired_ = std::move(desired);
+  max_preference_ = RoutePreference::kNormal;
+  return reconcile_addresses();
+}
+
+// Moves every address to the device that matches its desired preference.
+Result<void> RouteAnnouncer::reconcile_addresses() {
+  const std::int64_t now_ms = loop_.clock().mono_ms();
+  std::vector<AddressState> next;
+  for (const DesiredAnnouncement& entry : desired_.all)
+    next.push_back({entry.address, std::min(entry.preference, max_preference_), 0});
+  for (const AddressState& old : address_states_) {
+    if (find_address_state(old.address, next) != nullptr) continue;
+    // Keep the address local, because clients still arrive until all routers have seen the withdrawal.
+    const std::int64_t until_ms = old.until_ms == 0 ? now_ms + config_.settle_ms : old.until_ms;
+    if (until_ms > now_ms) next.push_back({old.address, RoutePreference::kNone, until_ms});
+  }
+  const std::vector<AddressState> before = std::exchange(address_states_, std::move(next));
+  auto done = open_devices();
+  if (done) done = sync_device_addresses(true);
+  last_error_ = done ? "" : done.error().context;
+  if (done) log_changes(before);
+
+  std::int64_t wake_ms = on_withdrawn_ ? changed_ms_ + config_.settle_ms : INT64_MAX;
+  for (const AddressState& state : address_states_) {
+    if (state.until_ms != 0) wake_ms = std::min(wake_ms, state.until_ms);
+  }
+  timer_.cancel();
+  if (wake_ms != INT64_MAX) timer_.arm(std::max<std::int64_t>(wake_ms - now_ms, 1));
+  return done;
+}
+
+// Also opens the devices needed for shutdown, because no file descriptor may be left then. A new process that
+// is not serving yet does not open the announced devices, so that they disappear if the old process dies.
+Result<void> RouteAnnouncer::open_devices() {
+  for (const RoutePreference preference : kPreferences) {
+    std::optional<TunDevice>& device = devices_[index_of(preference)];
+    if (device || preference > max_preference_) continue;
+    auto opened = TunDevice::open(config::device_for_preference(config_, preference), sharing_);
+    if (!opened) return Failure(opened.error());
+    device = *std::move(opened);
+  }
+  return {};
+}
+
+Result<void> RouteAnnouncer::sync_device_addresses(bool removes_others) {
+  std::array<std::vector<DeviceAddress>, kPreferences.size()> wanted;
+  for (const AddressState& state : address_states_) {
+    const DeviceAddress address{state.address,
+                                config::announced_network(config_, state.address).prefix_length()};
+    // The unannounced device holds every address permanently, so that connections survive an expired lease.
+    wanted[index_of(RoutePreference::kNone)].push_back(address);
+    if (state.preference != RoutePreference::kNone) wanted[index_of(state.preference)].push_back(address);
+  }
+  update_lease(wanted);
+  for (std::size_t i = 0; i < devices_.size(); ++i) {
+    if (!devices_[i]) continue;
+    if (auto added = devices_[i]->add_addresses(wanted[i]); !added) return added;
+  }
+  for (std::size_t i = 0; removes_others && i < devices_.size(); ++i) {
+    if (!devices_[i]) continue;
+    if (auto kept = devices_[i]->remove_other_addresses(wanted[i]); !kept) return kept;
+  }
+  return {};
+}
+
+void RouteAnnouncer::update_lease(std::span<const std::vector<DeviceAddress>> by_preference) {
+  if (workers_.empty()) return;
+  std::vector<AddressLease::LeasedAddresses> leased;
+  for (const RoutePreference preference : {RoutePreference::kLow, RoutePreference::kNormal}) {
+    std::optional<TunDevice>& device = devices_[index_of(preference)];
+    if (!device) continue;
+    device->set_lifetime(AddressLease::kLifetimeS);
+    leased.push_back({device->index(), by_preference[index_of(preference)]});
+  }
+  if (lease_ == nullptr && !leased.empty()) lease_ = std::make_unique<AddressLease>(workers_, say_);
+  if (lease_ != nullptr) lease_->set_addresses(std::move(leased));
+}
+
+void RouteAnnouncer::stop_watching() {
+  lease_.reset();
+  workers_.clear();
+}
+
+void RouteAnnouncer::log_changes(const std::vector<AddressState>& before) {
+  std::array<std::string, kPreferences.size()> changed;
+  const auto note = [&](const SocketAddress& address, RoutePreference preference) {
+    std::string& list = changed[index_of(preference)];
+    list += (list.empty() ? "" : ", ") + address.ip();
+  };
+  for (const AddressState& state : address_states_) {
+    const AddressState* const old = find_address_state(state.address, before);
+    const RoutePreference was = old == nullptr ? RoutePreference::kNone : old->preference;
+    if (state.preference != was) note(state.address, state.preference);
+  }
+  if (!changed[0].empty()) say_("no longer announces " + changed[0]);
+  if (!changed[1].empty()) say_("announces with a lower preference: " + changed[1]);
+  if (!changed[2].empty()) say_("announces " + changed[2]);
+  const bool has_changed =
+      std::any_of(changed.begin(), changed.end(), [](const std::string& list) { return !list.empty(); });
+  if (has_changed) changed_ms_ = loop_.clock().mono_ms();
+}
+
+void RouteAnnouncer::withdraw_gracefully(std::function<void()> done) {
+  is_ending_ = true;
+  const bool is_announced =
+      std::any_of(address_states_.begin(), address_states_.end(),
+                  [](const AddressState& state) { return state.preference != RoutePreference::kNone; });
+  if (!is_announced) return done();
+  on_withdrawn_ = std::move(done);
+  max_preference_ = RoutePreference::kLow;
+  if (auto lowered = reconcile_addresses(); !lowered) say_(lowered.error().context);
+}
+
+void RouteAnnouncer::on_timer() {
+  if (on_withdrawn_ && loop_.clock().mono_ms() >= changed_ms_ + config_.settle_ms) {
+    if (max_preference_ == RoutePreference::kNone) return std::exchange(on_withdrawn_, nullptr)();
+    max_preference_ = RoutePreference::kNone;
+  }
+  if (auto arranged = reconcile_addresses(); !arranged) say_(arranged.error().context);
+}
+
+void RouteAnnouncer::hand_over_devices() {
+  is_ending_ = true;
+  timer_.cancel();
+  if (lease_ != nullptr) lease_->make_permanent();
+  stop_watching();
+  address_states_.clear();
+  for (std::optional<TunDevice>& device : devices_) device.reset();
+  // The addresses now lead to the new process, so there is no need to wait for routers to converge.
+  if (on_withdrawn_) std::exchange(on_withdrawn_, nullptr)();
+}
+
+std::vector<RouteAnnouncer::AnnouncedAddress> RouteAnnouncer::announced_addresses() const {
+  std::array<std::vector<DeviceAddress>, kPreferences.size()> held;
+  for (std::size_t i = 0; i < devices_.size(); ++i) {
+    if (devices_[i]) held[i] = devices_[i]->addresses();
+  }
+  std::vector<AnnouncedAddress> all;
+  for (const AddressState& state : address_states_) {
+    if (state.until_ms != 0) continue;
+    AnnouncedAddress& result = all.emplace_back(AnnouncedAddress{
+        state.address, config::announced_network(config_, state.address), RoutePreference::kNone});
+    for (const RoutePreference preference : kPreferences) {
+      const auto& there = held[index_of(preference)];
+      const auto is_it = [&](const DeviceAddress& each) { return each.address == state.address; };
+      if (std::any_of(there.begin(), there.end(), is_it)) result.preference = preference;
+    }
+  }
+  return all;
+}
+
+void RouteAnnouncer::report_metrics(stats::MetricSink& to) const {
+  for (const AnnouncedAddress& each : announced_addresses()) {
+    for (const RoutePreference preference : kPreferences)
+      to.set(stats::SourcedMetric::kAnnounced, each.preference == preference ? 1 : 0,
+             {each.address.ip(), each.network.to_string(), names_of(preference)[index_of(preference)]});
+  }
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,95 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "config/announced.h"
+#include "edge/announce/address_lease.h"
+#include "edge/announce/desired_announcements.h"
+#include "edge/announce/tun_device.h"
+#include "lib/base/result.h"
+#include "lib/net/event_loop.h"
+#include "lib/stats/registry.h"
+
+namespace meridian::edge {
+
+// Assigns an edge's service addresses to network devices, which determines how BIRD announces them
+// (config/announced.h). An address is added to its new device before it is removed from the old device, and
+// stays local until routers stop sending clients to it. Main thread only; does nothing unless configured.
+class RouteAnnouncer {
+ public:
+  using Say = std::function<void(const std::string&)>;
+  RouteAnnouncer(EventLoop& loop, Say say)
+      : loop_(loop), say_(std::move(say)), timer_(loop, [this] { on_timer(); }) {}
+  RouteAnnouncer(const RouteAnnouncer&) = delete;
+  RouteAnnouncer& operator=(const RouteAnnouncer&) = delete;
+
+  // Shares the devices with the old process, which serves until this process is ready.
+  void share_with_predecessor() { sharing_ = TunDevice::Sharing::kWithPredecessor; }
+  // Sets the workers whose liveness keeps the announced addresses from expiring (see AddressLease). Call
+  // before announce().
+  void watch_workers(std::vector<AddressLease::Worker> workers) { workers_ = std::move(workers); }
+  // Stops renewing the addresses. Call before the workers stop.
+  void stop_watching();
+  // Makes the addresses local, so that listeners can bind to them, without announcing any new address.
+  [[nodiscard]] Result<void> add_local_addresses(const std::optional<config::AnnounceConfig>& next);
+  // Announces the addresses. Call when the edge starts serving and after every change. Undoes changes that
+  // other programs made to the devices. The device name cannot change after the first call.
+  [[nodiscard]] Result<void> announce(const std::optional<config::AnnounceConfig>& config,
+                                      DesiredAnnouncements desired);
+  // Lowers the route preference, then withdraws the routes, and calls `done` once routers have had time to
+  // converge, or immediately if nothing is announced. Call before closing listeners.
+  void withdraw_gracefully(std::function<void()> done);
+  // Hands the devices over to the new process. Completes a pending withdraw_gracefully() immediately.
+  void hand_over_devices();
+
+  struct AnnouncedAddress {
+    SocketAddress address;
+    Cidr network;
+    config::RoutePreference preference;  // derived from the kernel's current address lists
+  };
+  std::vector<AnnouncedAddress> announced_addresses() const;
+  // Returns the error of the last change, or "" if it succeeded.
+  const std::string& last_error() const { return last_error_; }
+  void report_metrics(stats::MetricSink& to) const;
+
+ private:
+  struct AddressState {
+    SocketAddress address;
+    config::RoutePreference preference = config::RoutePreference::kNone;
+    std::int64_t until_ms = 0;  // removal time of a withdrawn address; 0 if the address stays
+  };
+  const AddressState* find_address_state(const SocketAddress& address,
+                                         const std::vector<AddressState>& among) const;
+  [[nodiscard]] Result<void> reconcile_addresses();
+  [[nodiscard]] Result<void> open_devices();
+  [[nodiscard]] Result<void> sync_device_addresses(bool removes_others);
+  void update_lease(std::span<const std::vector<DeviceAddress>> by_preference);
+  void on_timer();
+  void log_changes(const std::vector<AddressState>& before);
+
+  EventLoop& loop_;
+  const Say say_;
+  TunDevice::Sharing sharing_ = TunDevice::Sharing::kAlone;
+  config::AnnounceConfig config_;  // the most recent announce configuration
+  DesiredAnnouncements desired_;
+  // Highest preference currently allowed for any address.
+  config::RoutePreference max_preference_ = config::RoutePreference::kNone;
+  std::vector<AddressState> address_states_;
+  std::array<std::optional<TunDevice>, 3> devices_;  // indexed by preference
+  std::int64_t changed_ms_ = 0;                      // time of the last change to the announcements
+  std::vector<AddressLease::Worker> workers_;
+  std::unique_ptr<AddressLease> lease_;  // nullptr until something is announced
+  std::string last_error_;
+  bool is_ending_ = false;
+  std::function<void()> on_withdrawn_;
+  Timer timer_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,99 @@
+#include "edge/body/replacement_source_finder.h"
+
+#include <utility>
+
+namespace meridian::edge {
+namespace {
+
+constexpr std::int64_t kRestRetryMs = 1000;
+// A shared fetch starts at a multiple of this, so that clients at similar offsets find the same fetch.
+constexpr std::uint64_t kRestAlignmentBytes = std::uint64_t{4} << 20U;
+
+}  // namespace
+
+ReplacementSourceFinder::ReplacementSourceFinder(const BodySourceContext& context)
+    : context_(context), retry_timer_(context.loop.loop(), [this] { context_.listener.on_body_ready(); }) {}
+
+ReplacementSourceFinder::FindResult ReplacementSourceFinder::find(const BodyIdentity& identity,
+                                                                  const ReadRequest& wanted) {
+  if (phase_ == Phase::kIdle) {
+    if (wanted.is_poll() || retry_timer_.armed()) return {};
+    context_.rest.restart_lookup();
+    phase_ = Phase::kLookup;
+  }
+  if (phase_ == Phase::kLookup) {
+    std::optional<Ref<const Object>> stored = context_.rest.find_stored();
+    if (!stored) return {};
+    bool is_partial = false;
+    if (*stored && identity.matches(**stored, context_.loop.name(), context_.loop.now_s()) &&
+        is_readable(**stored, is_partial)) {
+      phase_ = Phase::kIdle;
+      return {FindResult::Kind::kObject, *std::move(stored), is_partial};
+    }
+    fetch(identity, wanted.offset);
+  }
+  return check_fetch(identity, wanted.offset);
+}
+
+bool ReplacementSourceFinder::is_readable(const Object& object, bool& is_partial) const {
+  if (object.detached_body() == nullptr) return true;
+  const Store& store = context_.loop.store();
+  is_partial = !store.has_body(object);
+  return is_partial ? context_.slices.can_fetch(object) : !store.is_disk_stalled();
+}
+
+void ReplacementSourceFinder::fetch(const BodyIdentity& identity, std::uint64_t offset) {
+  if (retry_until_ms_ == 0) {
+    const std::optional<config::SsdConfig>& ssd = context_.rest.config().cache.ssd;
+    retry_until_ms_ = context_.loop.loop().now_ms() + (ssd ? *ssd : config::SsdConfig()).stall_timeout_ms;
+  }
+  RemainderSupplier::FetchParams fetch;
+  fetch.validator = identity.validator();
+  fetch.is_range = identity.allows_ranges();
+  fetch.is_shared = !must_fetch_alone_ && context_.rest.may_share_fetch();
+  if (fetch.is_range) {
+    fetch.skip = fetch.is_shared ? offset % kRestAlignmentBytes : 0;
+    fetch.begin = offset - fetch.skip;
+  }
+  fetch_begin_ = fetch.begin;
+  phase_ = Phase::kFetch;
+  context_.rest.subscribe(fetch);
+}
+
+ReplacementSourceFinder::FindResult ReplacementSourceFinder::check_fetch(const BodyIdentity& identity,
+                                                                         std::uint64_t offset) {
+  FillSubscription& fill = context_.fill;
+  const Fill::Result result = fill.view().result;
+  if (result == Fill::Result::kPending) return {};
+  if (result == Fill::Result::kPrivate && !fill.is_leader()) {
+    fill.leave();
+    must_fetch_alone_ = true;
+    fetch(identity, offset);
+    return check_fetch(identity, offset);
+  }
+  phase_ = Phase::kIdle;
+  if (result == Fill::Result::kFailed)
+    return {schedule_retry() ? FindResult::Kind::kPending : FindResult::Kind::kFailed};
+  const auto base = identity.match_refetched_head(fill.fill().head(), fetch_begin_, context_.loop.now_s());
+  if (!base) return {FindResult::Kind::kFailed};
+  retry_until_ms_ = 0;
+  return {FindResult::Kind::kFill, {}, false, *base};
+}
+
+// Retries after a temporary failure, because an origin connection may soon be free and this client has
+// already waited.
+bool ReplacementSourceFinder::schedule_retry() {
+  const ErrorCode code = context_.fill.fill().error().code;
+  const bool is_temporary = code == ErrorCode::kRefused || code == ErrorCode::kUnavailable;
+  if (!is_temporary || context_.loop.loop().now_ms() >= retry_until_ms_) return false;
+  context_.fill.leave();
+  retry_timer_.arm(kRestRetryMs);
+  return true;
+}
+
+std::string ReplacementSourceFinder::error() const {
+  const Fill& fill = context_.fill.fill();
+  return fill.view().result == Fill::Result::kFailed ? fill.error().context : std::string(kMismatch);
+}
+
+}  // namespace meridian::edge

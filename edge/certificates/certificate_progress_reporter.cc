@@ -1,0 +1,90 @@
+#include "edge/certificates/certificate_progress_reporter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lib/acme/messages.h"
+#include "lib/wire/json.h"
+
+namespace meridian::edge {
+namespace {
+
+constexpr std::int64_t kReportsPerRoll = 5;
+
+}  // namespace
+
+CertificateProgressReporter::CertificateProgressReporter(Dependencies parts)
+    : deps_(std::move(parts)),
+      again_ms_(kReportsPerRoll * deps_.link.report_interval_ms),
+      nodes_(deps_.servers.size()),
+      timer_(deps_.loop, [this] {
+        timer_.arm(again_ms_);
+        for (std::size_t i = 0; i < nodes_.size(); ++i) send_report(i);
+      }) {
+  schedule_report();
+}
+
+bool CertificateProgressReporter::nodes_support_acme() const {
+  return !deps_.holding.thumbprint.empty() ||
+         std::all_of(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.understands; });
+}
+
+std::string CertificateProgressReporter::blocking_reason() const {
+  if (nodes_support_acme()) return {};
+  const auto found =
+      std::find_if(nodes_.begin(), nodes_.end(), [](const Node& node) { return !node.obstacle.empty(); });
+  return found == nodes_.end() ? "" : acme::sanitize_text(found->obstacle);
+}
+
+void CertificateProgressReporter::send_report(std::size_t index) {
+  Node& node = nodes_[index];
+  node.wants_more = node.running != nullptr;
+  if (node.wants_more) return;
+  http::ClientRequest request;
+  request.method = "POST";
+  request.target = kRoute;
+  request.fields = deps_.servers.request_headers();
+  http::append_field(request.fields, "Content-Type", "application/json");
+  request.timeout_ms = deps_.link.timeout_ms;
+  const StreamPosition& holding = deps_.holding;
+  wire::JsonWriter writer(request.body);
+  writer.begin_object().key("has").begin_object().key("era").number(holding.era);
+  writer.key("revision").number(holding.revision).key("thumbprint").string(holding.thumbprint);
+  writer.key("waits_for")
+      .string(blocking_reason())
+      .key("again_ms")
+      .integer(again_ms_)
+      .end_object()
+      .end_object();
+  node.running = deps_.servers.client_at(index).send(
+      std::move(request),
+      [this, index](const Result<http::ClientResponse>& answer) { on_response(index, answer); });
+}
+
+// An unreachable node keeps its last known state.
+void CertificateProgressReporter::on_response(std::size_t index, const Result<http::ClientResponse>& answer) {
+  const std::string before = blocking_reason();
+  const bool could_ask = nodes_support_acme();
+  Node& node = nodes_[index];
+  node.running.reset();
+  const std::string name = "the control node " + deps_.servers.url(index);
+  if (answer && answer->status == 200) {
+    node.understands = true;
+    node.obstacle.clear();
+  } else if (answer && answer->status == 404) {
+    node.understands = false;
+    node.obstacle = name + " runs a release that does not support `acme`; upgrade it";
+  } else if (!node.understands && node.obstacle.empty()) {
+    node.obstacle = name +
+                    " has not confirmed that it supports `acme`; start it with the cluster key, or remove it "
+                    "from `control.servers`";
+  }
+  if (const std::string now = blocking_reason(); now != before) {
+    if (!now.empty()) deps_.say("the fleet orders no certificates yet: " + now);
+    schedule_report();
+  }
+  if (node.wants_more) send_report(index);
+  if (!could_ask && nodes_support_acme()) deps_.opened();
+}
+
+}  // namespace meridian::edge

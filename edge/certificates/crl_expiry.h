@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "config/edge_config.h"
+#include "lib/net/certificates.h"
+#include "lib/stats/registry.h"
+
+namespace meridian::edge {
+
+// Expiry times of the CRLs for client certificates, read when a configuration is applied. An expired CRL
+// locks out all clients of its CA.
+class CrlExpiry {
+ public:
+  CrlExpiry() = default;
+  explicit CrlExpiry(const config::EdgeConfig& config);
+
+  // Both functions report only CRLs that expire soon (config::certificate_validity_warning()), because many
+  // CRLs have a shorter lifetime than the certificate alert threshold.
+  std::vector<std::string> warnings(std::int64_t now_ms) const;
+  void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
+
+ private:
+  std::map<std::string, ValidityPeriod> by_file_;
+};
+
+}  // namespace meridian::edge

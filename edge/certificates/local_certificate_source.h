@@ -1,0 +1,44 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "edge/certificates/certificate_source.h"
+#include "lib/acme/renewal_controller.h"
+
+namespace meridian::edge {
+
+// Obtains the certificates of an edge without a control plane. The process that holds the directory lock
+// places the orders; any other process serves the stored certificates, and continues the orders when it gets
+// the lock.
+class LocalCertificateSource final : public CertificateSource, private acme::RecordStore {
+ public:
+  // Loads and serves the certificates in the directory. Fails if the account key can be neither read nor
+  // created.
+  [[nodiscard]] static Result<std::unique_ptr<LocalCertificateSource>> open(Parts parts,
+                                                                            acme::OrderCounts& counts);
+
+  void apply_settings(std::shared_ptr<const acme::Settings> settings, bool prefers_tls) override;
+  void order_on_demand(const std::string& host, std::function<void()> refused) override;
+  void release_folder() override;
+
+ private:
+  LocalCertificateSource(Parts parts, acme::OrderCounts& counts);
+  void save(const acme::Record& record, Done done) override;
+  void remove(const std::string& name) override;
+  [[nodiscard]] Result<void> read_folder();
+  void watch_folder();
+  void sync_orders();
+  void add_host(const std::string& name, bool is_on_demand);
+
+  const Parts deps_;
+  acme::OrderCounts& counts_;
+  std::optional<acme::AccountKey> key_;  // nullopt until the lock holder has created the account key
+  std::shared_ptr<const acme::Settings> settings_;
+  bool prefers_tls_ = false;
+  std::unique_ptr<acme::RenewalController> controller_;  // nullptr if this process does not place orders
+  Timer watch_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,133 @@
+#include "edge/control/edge_status_reporter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lib/http/message.h"
+#include "lib/wire/json.h"
+#include "lib/wire/parameters.h"
+
+namespace meridian::edge {
+
+EdgeStatusReporter::EdgeStatusReporter(EventLoop& loop, ControlServers& servers, ControlState& state,
+                                       const Options& options,
+                                       std::function<void(wire::EdgeStatusReport&)> fill,
+                                       std::function<void(const std::string&)> say,
+                                       std::function<void(std::size_t)> reached, AcceptedCallback on_accepted)
+    : loop_(loop),
+      servers_(servers),
+      state_(state),
+      options_(options),
+      fill_(std::move(fill)),
+      say_(std::move(say)),
+      reached_(std::move(reached)),
+      on_accepted_(std::move(on_accepted)),
+      nodes_(servers.size()),
+      site_counts_(servers.size(), PendingSiteCounts(loop.now_ms())),
+      regular_(loop,
+               [this] {
+                 send_all();
+                 regular_.arm(options_.interval_ms);
+               }),
+      coalesce_timer_(loop, [this] { send_all(); }) {}
+
+EdgeStatusReporter::~EdgeStatusReporter() = default;
+
+void EdgeStatusReporter::start() {
+  is_started_ = true;
+  for (Node& node : nodes_) node = Node();
+  schedule_report();
+  regular_.arm(options_.interval_ms);
+}
+
+void EdgeStatusReporter::schedule_report() {
+  if (is_started_ && !coalesce_timer_.armed()) coalesce_timer_.arm(kCoalesceMs);
+}
+
+void EdgeStatusReporter::send_all() {
+  // Only the process that writes the journal reports. During an upgrade, the other process may not have
+  // applied the same events.
+  if (!state_.owns_journal()) return;
+  for (std::size_t i = 0; i < nodes_.size(); ++i) send(i);
+}
+
+std::string EdgeStatusReporter::build_report_json(std::size_t index) {
+  wire::EdgeStatusReport report;
+  fill_(report);
+  report.applied_seq = state_.durable_position().seq;
+  report.chain = state_.durable_position().chain;
+  report.epoch = state_.epoch();
+  report.era = state_.follower().era();
+  report.widened = state_.widened_purges();
+  if (report.health_view) {
+    report.health_view->next_report_within_ms = static_cast<std::uint64_t>(options_.interval_ms);
+    report.health_view->nodes = static_cast<std::uint64_t>(
+        std::count_if(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.accepted_last; }));
+  }
+  site_counts_[index].add_to_report(report, options_.count_sites, loop_.now_ms());
+  report.older_node = older_node(index);
+  return serialize(report);
+}
+
+std::optional<wire::OutdatedControlNode> EdgeStatusReporter::older_node(std::size_t reader) const {
+  std::optional<wire::OutdatedControlNode> oldest;
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    const std::uint64_t format = nodes_[i].log_format.value_or(wire::kLogFormat);
+    if (i != reader && format < (oldest ? oldest->log_format : wire::kLogFormat))
+      oldest = wire::OutdatedControlNode{servers_.url(i), format};
+  }
+  return oldest;
+}
+
+void EdgeStatusReporter::send(std::size_t index) {
+  Node& node = nodes_[index];
+  node.wants_more = node.running != nullptr;
+  if (node.wants_more || loop_.now_ms() < node.not_before_ms) return;
+  http::ClientRequest request;
+  request.method = "POST";
+  request.target = "/v1/edges/self/report";
+  request.fields = servers_.request_headers();
+  http::append_field(request.fields, "Content-Type", "application/json");
+  request.timeout_ms = options_.timeout_ms;
+  request.body = build_report_json(index);
+  node.widened_up_to = state_.widened_purges().empty() ? 0 : state_.widened_purges().back().seq;
+  node.running = servers_.client_at(index).send(
+      std::move(request),
+      [this, index](const Result<http::ClientResponse>& answer) { on_response(index, answer); });
+}
+
+void EdgeStatusReporter::on_response(std::size_t index, const Result<http::ClientResponse>& answer) {
+  Node& node = nodes_[index];
+  node.running.reset();
+  const bool had_taken = std::exchange(node.accepted_last, answer && answer->status / 100 == 2);
+  if (node.accepted_last) {
+    ++counts_.sent;
+    logged_rejection_.clear();
+    node.log_format = wire::parse_number(answer->log_format).value_or(wire::kFirstLogFormat);
+    state_.erase_widened_purges(node.widened_up_to);
+    site_counts_[index].on_report_accepted();
+    if (!had_taken) reached_(index);
+    if (on_accepted_) on_accepted_(index, answer->body);
+  } else {
+    ++counts_.failures;
+    // An unreachable node keeps its last reported log format.
+    if (!node.log_format) node.log_format = 0;
+    if (answer && answer->status == 403) log_rejection(*answer);
+    // Back off after a 4xx, except for 429, which is transient.
+    const bool is_refused = answer && answer->status / 100 == 4 && answer->status != 429;
+    node.not_before_ms = loop_.now_ms() + (is_refused ? kRefusedPauseMs : options_.interval_ms);
+  }
+  if (std::exchange(node.wants_more, false)) schedule_report();
+}
+
+// Logs each distinct rejection reason once, not for every node and report.
+void EdgeStatusReporter::log_rejection(const http::ClientResponse& answer) {
+  const Result<wire::Json> problem = wire::Json::parse(answer.body);
+  const wire::Json* const type = problem ? problem->find("type") : nullptr;
+  const wire::Json* const detail = problem ? problem->find("detail") : nullptr;
+  if (type == nullptr || detail == nullptr || !type->text().ends_with(":edge-unknown")) return;
+  if (std::exchange(logged_rejection_, detail->text()) == detail->text()) return;
+  say_("this edge keeps serving, but gets no purges and configurations any more: " + detail->text());
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "edge/control/control_servers.h"
+#include "edge/control/control_state.h"
+#include "edge/control/pending_site_counts.h"
+#include "lib/net/event_loop.h"
+#include "lib/wire/report.h"
+
+namespace meridian::edge {
+
+// Reports this edge's state to every control node (`POST /v1/edges/self/report`), periodically and soon after
+// applying events, because purge acknowledgements depend on it. Sends one report at a time per node, and
+// backs off from a node that rejects reports. Used on one event loop.
+class EdgeStatusReporter {
+ public:
+  struct Options {
+    std::int64_t interval_ms = 1000;
+    std::int64_t timeout_ms = 5000;
+    PendingSiteCounts::CountFunction count_sites = nullptr;
+  };
+  struct Counts {
+    std::uint64_t sent = 0;
+    std::uint64_t failures = 0;  // reports that got no response or a non-2xx response
+  };
+  // Changes within this time are sent in one report.
+  static constexpr std::int64_t kCoalesceMs = 20;
+  // Backoff after a node rejects a report.
+  static constexpr std::int64_t kRefusedPauseMs = 30'000;
+
+  // Called with the node's index and the body of its 2xx response.
+  using AcceptedCallback = std::function<void(std::size_t server, std::string_view body)>;
+
+  // `fill` adds the data that does not come from the control state: name, region, version, load, counts and
+  // configuration. `say` logs why the cluster no longer accepts this edge. `reached` is called with the index
+  // of a node that starts accepting reports again.
+  EdgeStatusReporter(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
+                     std::function<void(wire::EdgeStatusReport&)> fill,
+                     std::function<void(const std::string&)> say, std::function<void(std::size_t)> reached,
+                     AcceptedCallback on_accepted = nullptr);
+  ~EdgeStatusReporter();
+  EdgeStatusReporter(const EdgeStatusReporter&) = delete;
+  EdgeStatusReporter& operator=(const EdgeStatusReporter&) = delete;
+
+  // Starts reporting. When called again, also retries nodes that have refused this edge.
+  void start();
+  // Schedules an early report. Call after a change that others are waiting for.
+  void schedule_report();
+  const Counts& counts() const { return counts_; }
+
+ private:
+  struct Node {
+    std::unique_ptr<Operation> running;
+    std::int64_t not_before_ms = 0;
+    std::uint64_t widened_up_to = 0;  // sequence number of the last widened purge in the report in flight
+    bool wants_more = false;          // something changed since the report in flight was built
+    bool accepted_last = false;       // the node accepted the last report
+    // The node's log format; see wire::OutdatedControlNode. Unset while the first report is in flight.
+    std::optional<std::uint64_t> log_format;
+  };
+  void send_all();
+  void send(std::size_t index);
+  void on_response(std::size_t index, const Result<http::ClientResponse>& answer);
+  std::string build_report_json(std::size_t index);
+  std::optional<wire::OutdatedControlNode> older_node(std::size_t reader) const;
+  void log_rejection(const http::ClientResponse& answer);
+
+  EventLoop& loop_;
+  ControlServers& servers_;
+  ControlState& state_;
+  const Options options_;
+  const std::function<void(wire::EdgeStatusReport&)> fill_;
+  const std::function<void(const std::string&)> say_;
+  const std::function<void(std::size_t)> reached_;
+  const AcceptedCallback on_accepted_;
+  std::string logged_rejection_;
+  std::vector<Node> nodes_;
+  std::vector<PendingSiteCounts> site_counts_;  // unreported site counts, indexed by node
+  bool is_started_ = false;
+  Counts counts_;
+  Timer regular_;
+  Timer coalesce_timer_;
+};
+
+}  // namespace meridian::edge

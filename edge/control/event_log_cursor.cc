@@ -1,0 +1,122 @@
+#include "edge/control/event_log_cursor.h"
+
+#include <algorithm>
+#include <array>
+
+#include "lib/base/hash.h"
+
+namespace meridian::edge {
+
+std::string_view name_of(EventRelation follows) {
+  constexpr std::array<std::string_view, 8> kNames = {"next", "known",       "snapshot", "other-history",
+                                                      "gap",  "wrong-chain", "behind",   "broken"};
+  return kNames[static_cast<std::size_t>(follows)];
+}
+
+std::uint64_t EventLogCursor::max_global_seq() const {
+  return std::max(to_global_seq(position_.seq), purge_floor_ > 0 ? purge_floor_ - 1 : 0);
+}
+
+// Returns true if the snapshot has the same purges as this edge in the range that both retain, up to the
+// current position.
+bool EventLogCursor::has_same_purges(const StreamSnapshot& snapshot) const {
+  if (era_ != 0 && snapshot.era != era_) return false;
+  const std::uint64_t from = std::max({snapshot.floor, snapshot.summarized, dropped_up_to_seq_});
+  auto ours = std::upper_bound(purges_.begin(), purges_.end(), from,
+                               [](std::uint64_t seq, const PurgeDigest& known) { return seq < known.seq; });
+  auto theirs = std::upper_bound(
+      snapshot.kept.begin(), snapshot.kept.end(), from,
+      [](std::uint64_t seq, const StreamSnapshot::RetainedPurge& kept) { return seq < kept.seq; });
+  for (; theirs != snapshot.kept.end() && theirs->seq <= position_.seq; ++theirs, ++ours) {
+    if (ours == purges_.end() || ours->seq != theirs->seq || ours->digest != hash_bytes(theirs->payload))
+      return false;
+  }
+  // A damaged journal may contain purges beyond its position.
+  return ours == purges_.end() || ours->seq > position_.seq;
+}
+
+EventRelation EventLogCursor::classify_event(const wire::Event& event, const StreamSnapshot* snapshot,
+                                             bool is_answer) const {
+  const LogPosition at{event.seq, event.chain};
+  const bool is_old_leader = event.epoch < epoch_;
+  switch (event.type) {
+    case wire::Event::Type::kHeartbeat:
+      if (is_old_leader || event.seq < position_.seq) return EventRelation::kBehind;
+      if (event.seq > position_.seq) return EventRelation::kGap;
+      return at == position_ ? EventRelation::kKnown : EventRelation::kWrongChain;
+    case wire::Event::Type::kDelta:
+      if (event.seq < position_.seq || at == position_) return EventRelation::kKnown;
+      if (is_old_leader) return EventRelation::kBehind;
+      if (event.prev > position_.seq) return EventRelation::kGap;
+      if (event.prev < position_.seq ||
+          event.chain !=
+              wire::next_chain_checksum(position_.chain, event.seq, event.time_ms, event.kind, event.body))
+        return EventRelation::kWrongChain;
+      return EventRelation::kNext;
+    case wire::Event::Type::kSnapshot:
+      break;
+  }
+  if (snapshot == nullptr) return EventRelation::kBroken;
+  const bool is_further = event.seq > position_.seq || at == position_;
+  if (is_further && !is_old_leader)
+    return has_same_purges(*snapshot) ? EventRelation::kSnapshot : EventRelation::kOtherHistory;
+  // Do not roll back for a lagging node. Only a direct response to this edge's position can prove a different
+  // history.
+  return is_answer ? EventRelation::kOtherHistory : EventRelation::kBehind;
+}
+
+void EventLogCursor::record_purge(std::uint64_t seq, std::string_view payload) {
+  purges_.push_back({seq, hash_bytes(payload)});
+  if (purges_.size() <= kMaxPurges) return;
+  dropped_up_to_seq_ = std::max(dropped_up_to_seq_, purges_.front().seq);
+  purges_.pop_front();
+}
+
+void EventLogCursor::apply_delta(const wire::Event& delta) {
+  epoch_ = delta.epoch;
+  position_ = {delta.seq, delta.chain};
+  if (delta.kind == "purge") record_purge(delta.seq, delta.body);
+}
+
+void EventLogCursor::apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot,
+                                    bool is_other_history) {
+  const std::uint64_t before = max_global_seq();
+  era_ = snapshot.era;
+  if (is_other_history) {
+    // Raise the floor above every object cached so far; higher numbers belong to the new history.
+    purge_floor_ = std::max(before + 1, to_global_seq(snapshot.floor));
+    purges_.clear();
+    dropped_up_to_seq_ = snapshot.floor;
+  } else {
+    if (position_.seq < snapshot.floor) {
+      raise_floor(to_global_seq(snapshot.floor));
+      dropped_up_to_seq_ = std::max(dropped_up_to_seq_, snapshot.floor);
+    }
+    while (!purges_.empty() && purges_.back().seq > snapshot.floor) purges_.pop_back();
+  }
+  dropped_up_to_seq_ = std::max(dropped_up_to_seq_, snapshot.summarized);
+  for (const StreamSnapshot::RetainedPurge& kept : snapshot.kept) record_purge(kept.seq, kept.payload);
+  epoch_ = event.epoch;
+  position_ = {event.seq, event.chain};
+}
+
+void EventLogCursor::apply_heartbeat(const wire::Event& heartbeat) {
+  epoch_ = std::max(epoch_, heartbeat.epoch);
+}
+
+void EventLogCursor::restore(std::uint64_t epoch, const LogPosition& position) {
+  epoch_ = epoch;
+  position_ = position;
+}
+
+void EventLogCursor::restore_floor(std::uint64_t era, std::uint64_t floor, std::uint64_t forgotten) {
+  era_ = era;
+  purge_floor_ = floor;
+  dropped_up_to_seq_ = forgotten;
+}
+
+void EventLogCursor::restore_purge(std::uint64_t seq, std::string_view payload) {
+  record_purge(seq, payload);
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,94 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <deque>
+#include <string_view>
+
+#include "edge/control/stream_snapshot.h"
+#include "lib/wire/event.h"
+
+namespace meridian::edge {
+
+// A position in the control plane's event log: sequence number and hash chain. See lib/wire/event.h.
+struct LogPosition {
+  std::uint64_t seq = 0;
+  std::uint64_t chain = 0;
+  bool operator==(const LogPosition&) const = default;
+};
+
+// How a received event relates to the edge's current log position.
+enum class EventRelation : std::uint8_t {
+  kNext,      // the next delta in sequence
+  kKnown,     // an event that is already known
+  kSnapshot,  // a later snapshot of the same history
+  // A snapshot of a different history: objects cached under the old history cannot be trusted.
+  kOtherHistory,
+  kGap,         // earlier events are missing; request them from the current position
+  kWrongChain,  // the event's hash chain does not match; request a snapshot
+  kBehind,      // the node is behind this edge, or follows a former leader
+  kBroken,      // the event cannot be parsed
+};
+std::string_view name_of(EventRelation follows);
+
+// Tracks an edge's position in the control plane's event log. Events may be duplicated, late, reordered or
+// missing, or come from another history or an old epoch; the state always reflects them in log order. No I/O,
+// clock or threads: classify_event() classifies an event, and apply_delta(), apply_snapshot() and
+// apply_heartbeat() apply it. ControlState handles the journal, purge index and requests.
+//
+// Histories are distinguished by their hash chain where possible. Otherwise, a snapshot belongs to another
+// history if its era differs, or if its purges differ in the range that both sides retain.
+class EventLogCursor {
+ public:
+  // Maximum number of retained purge digests. Must be at least the number in a snapshot, so that all can be
+  // compared.
+  static constexpr std::size_t kMaxPurges = 50'000;
+
+  const LogPosition& position() const { return position_; }
+  std::uint64_t epoch() const { return epoch_; }
+  // Adds the era to a sequence number, making it comparable with cached objects and purges of any history.
+  std::uint64_t to_global_seq(std::uint64_t seq) const { return era_ + seq; }
+  std::uint64_t era() const { return era_; }
+  // Returns the purge floor. Some purges up to this number are unknown, so older objects must be revalidated.
+  std::uint64_t purge_floor() const { return purge_floor_; }
+  void raise_floor(std::uint64_t number) { purge_floor_ = std::max(purge_floor_, number); }
+  // Returns the sequence number up to which purges are no longer retained for comparing histories.
+  std::uint64_t dropped_up_to_seq() const { return dropped_up_to_seq_; }
+  // Returns the largest purge number that any cached object can carry, from this history or an earlier
+  // history.
+  std::uint64_t max_global_seq() const;
+  // Classifies a delta, heartbeat or snapshot; `snapshot` is the result of parse_snapshot(). `is_answer` is
+  // true if the event begins a node's response to this edge's position, so the node has read at least that
+  // far or reached the end of its log.
+  EventRelation classify_event(const wire::Event& event, const StreamSnapshot* snapshot,
+                               bool is_answer) const;
+
+  // Applies a delta classified as kNext.
+  void apply_delta(const wire::Event& delta);
+  // Applies a snapshot classified as kSnapshot or kOtherHistory.
+  void apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot, bool is_other_history);
+  // Applies the epoch of a heartbeat at the current position.
+  void apply_heartbeat(const wire::Event& heartbeat);
+
+  // These functions restore the state from the journal at startup.
+  void restore(std::uint64_t epoch, const LogPosition& position);
+  void restore_floor(std::uint64_t era, std::uint64_t floor, std::uint64_t forgotten);
+  void restore_purge(std::uint64_t seq, std::string_view payload);
+
+ private:
+  struct PurgeDigest {
+    std::uint64_t seq;
+    std::uint64_t digest;
+  };
+  bool has_same_purges(const StreamSnapshot& snapshot) const;
+  void record_purge(std::uint64_t seq, std::string_view payload);
+
+  std::uint64_t epoch_ = 0;
+  LogPosition position_;
+  std::uint64_t era_ = 0;
+  std::uint64_t purge_floor_ = 0;
+  std::deque<PurgeDigest> purges_;       // purge digests, ordered by sequence number
+  std::uint64_t dropped_up_to_seq_ = 0;  // purges up to this sequence number are not in `purges_`
+};
+
+}  // namespace meridian::edge

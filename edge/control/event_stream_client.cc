@@ -1,0 +1,173 @@
+#include "edge/control/event_stream_client.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace meridian::edge {
+namespace {
+
+// A stream that stays up this long resets the reconnect backoff.
+constexpr std::int64_t kLastingMs = 5000;
+// Snapshot requests for shrinking the journal are jittered over this period, because all edges need the large
+// snapshot at the same time.
+constexpr std::uint64_t kShortenWithinMs = 10 * 60 * 1000;
+
+bool is_stream(const http::ResponseHead& head) {
+  return head.status == 200 &&
+         head.fields.value(http::FieldId::kContentType).starts_with("application/x-ndjson");
+}
+
+}  // namespace
+
+EventStreamClient::EventStreamClient(EventLoop& loop, ControlServers& servers, ControlState& state,
+                                     const Options& options, std::function<void()> on_events_applied,
+                                     std::function<void(const std::string&)> say,
+                                     std::function<void()> on_refused)
+    : loop_(loop),
+      servers_(servers),
+      state_(state),
+      options_(options),
+      on_events_applied_(std::move(on_events_applied)),
+      on_refused_(std::move(on_refused)),
+      say_(std::move(say)),
+      deferred_apply_(loop, [this] { apply_pending_events(); }),
+      retry_(loop, [this] { connect(); }),
+      stable_timer_(loop, [this] { tries_ = 0; }),
+      snapshot_timer_(loop, [this] {
+        if (!is_up_ || !state_.wants_snapshot()) return;
+        // Request the snapshot only once. If neighbors deliver newer events first, the stream continues
+        // without it.
+        wants_snapshot_ = true;
+        reopen_stream();
+      }) {}
+
+EventStreamClient::~EventStreamClient() = default;
+
+void EventStreamClient::connect() {
+  http::ClientRequest request;
+  const std::string query = state_.stream_query(std::exchange(wants_snapshot_, false));
+  request.target = "/v1/stream" + query;
+  request.fields = servers_.request_headers();
+  request.timeout_ms = options_.timeout_ms;
+  request.idle_timeout_ms = options_.silence_ms;
+  lines_ = std::make_unique<wire::EventStreamParser>();
+  pending_.clear();
+  is_answered_ = false;
+  asked_from_ = query.empty() ? std::nullopt : std::optional(state_.follower().position());
+  http::Client::StreamHandlers handlers;
+  handlers.on_head = [this](const http::ResponseHead& head) { on_head(head); };
+  handlers.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); };
+  handlers.on_end = [this](const Result<void>& end) {
+    // A TLS failure may mean that the nodes now belong to another cluster.
+    if (!end && end.error().code == ErrorCode::kTls && on_refused_) on_refused_();
+    close_and_reconnect(end ? server() + " ended the stream" : end.error().context, true);
+  };
+  stream_ = client().send_streaming(std::move(request), std::move(handlers));
+}
+
+void EventStreamClient::on_head(const http::ResponseHead& head) {
+  if ((head.status == 401 || head.status == 403) && on_refused_) on_refused_();
+  if (!is_stream(head))
+    return close_and_reconnect(
+        server() + " answered the request for the event stream with status " + std::to_string(head.status),
+        true);
+  is_answered_ = true;
+  ++counts_.connects;
+}
+
+void EventStreamClient::on_bytes(std::string_view bytes) {
+  if (auto taken = lines_->feed(bytes, pending_); !taken) {
+    ++counts_.broken;
+    return close_and_reconnect(server() + " sent a line that is not an event: " + taken.error().context,
+                               true);
+  }
+  if (!pending_.empty()) deferred_apply_.schedule();
+}
+
+void EventStreamClient::apply_pending_events() {
+  if (pending_.empty()) return;
+  const std::vector<wire::Event> taken_now = std::exchange(pending_, {});
+  std::span<const wire::Event> events = taken_now;
+  last_event_ms_ = loop_.now_ms();
+  for (const wire::Event& event : events) highest_seq_seen_ = std::max(highest_seq_seen_, event.seq);
+  // If neighbors advanced the position in the meantime, an older event does not indicate a different history.
+  const std::optional<LogPosition> asked_from = std::exchange(asked_from_, std::nullopt);
+  const bool is_answer = asked_from == state_.follower().position();
+  // Skip an outdated initial heartbeat, so that the node is not considered to be behind.
+  if (asked_from && !is_answer && events.front().type == wire::Event::Type::kHeartbeat)
+    events = events.subspan(1);
+  if (events.empty()) return;
+  const ControlState::ApplyResult taken = state_.apply_events(events, is_answer);
+  counts_.events += taken.applied;
+  // The stream is up only once it reaches this edge's position, which verifies the events received from
+  // neighbors.
+  if (taken.all_applied && !is_up_ && events.back().seq == state_.follower().position().seq) {
+    is_up_ = true;
+    down_reason_.clear();
+    logged_reason_.clear();
+    say_("following the log of " + server() + " from entry " +
+         std::to_string(state_.follower().position().seq));
+    stable_timer_.arm(kLastingMs);
+  }
+  if (!taken.all_applied) {
+    switch (taken.follows) {
+      case EventRelation::kGap:
+        ++counts_.gaps;
+        close_and_reconnect(server() + " skipped an event", false);
+        break;
+      case EventRelation::kWrongChain:
+        ++counts_.gaps;
+        wants_snapshot_ = true;
+        close_and_reconnect(server() + " sent an event that does not follow the earlier ones", false);
+        break;
+      case EventRelation::kBehind:
+        close_and_reconnect(server() + " is behind this edge", true);
+        break;
+      default:
+        ++counts_.broken;
+        close_and_reconnect(server() + " sent a malformed snapshot", true);
+    }
+  }
+  on_events_applied_();
+  if (state_.wants_snapshot() && !snapshot_timer_.armed())
+    snapshot_timer_.arm(static_cast<std::int64_t>(loop_.random().u64() % kShortenWithinMs));
+}
+
+void EventStreamClient::reopen_stream() {
+  stream_.reset();
+  if (std::exchange(is_up_, false)) down_reason_ = server() + " is being asked for the stream again";
+  deferred_apply_.cancel();
+  retry_.arm(1);
+}
+
+void EventStreamClient::reopen_stream(std::size_t server) {
+  const bool is_same = server % servers_.size() == server_ % servers_.size();
+  if (is_same && stream_ != nullptr && !is_up_) return;
+  server_ = server;
+  reopen_stream();
+}
+
+void EventStreamClient::close_and_reconnect(std::string why, bool for_next) {
+  // Complete events that arrived before the end are still applied.
+  if (deferred_apply_.scheduled()) {
+    deferred_apply_.cancel();
+    apply_pending_events();
+    if (stream_ == nullptr) return;
+  }
+  stream_.reset();
+  ++(is_answered_ ? counts_.ends : counts_.failures);
+  is_up_ = false;
+  stable_timer_.cancel();
+  // Log each distinct reason once, not on every retry.
+  if (why != logged_reason_) say_("no event stream: " + why);
+  logged_reason_ = why;
+  down_reason_ = std::move(why);
+  ++tries_;
+  // After a gap, try the same node once more before moving to the next node.
+  if (for_next || tries_ > 1) ++server_;
+  retry_.arm(std::max<std::int64_t>(
+      1, reconnect_backoff_ms(tries_, servers_.size(), options_.max_backoff_ms, loop_.random().u64())));
+}
+
+}  // namespace meridian::edge

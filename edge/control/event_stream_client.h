@@ -1,0 +1,105 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "edge/control/control_servers.h"
+#include "edge/control/control_state.h"
+#include "lib/net/event_loop.h"
+#include "lib/wire/event_stream_parser.h"
+
+namespace meridian::edge {
+
+// Follows the event stream of one control node (`GET /v1/stream`), and switches to the next node when the
+// stream ends, goes silent, or sends invalid data. Events that arrive in one event loop iteration are applied
+// together with one journal append; more events accumulate during that write.
+//
+// Used on one event loop.
+class EventStreamClient {
+ public:
+  struct Options {
+    std::int64_t timeout_ms = 5000;
+    std::int64_t silence_ms = 15'000;
+    std::int64_t max_backoff_ms = 10'000;
+  };
+  struct Counts {
+    std::uint64_t connects = 0;  // streams established
+    std::uint64_t ends = 0;      // established streams that ended
+    std::uint64_t failures = 0;  // failed connection attempts
+    std::uint64_t gaps = 0;      // streams closed because an event was missing or out of sequence
+    std::uint64_t broken = 0;    // streams closed because of malformed data
+    std::uint64_t events = 0;    // events applied, excluding heartbeats
+  };
+  // `on_events_applied` is called after events were applied, `say` with messages for the operator.
+  EventStreamClient(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
+                    std::function<void()> on_events_applied, std::function<void(const std::string&)> say,
+                    std::function<void()> on_refused = nullptr);
+  ~EventStreamClient();
+  EventStreamClient(const EventStreamClient&) = delete;
+  EventStreamClient& operator=(const EventStreamClient&) = delete;
+
+  // Reopens the stream from the current position. Call when the state was reset to the end of its journal, or
+  // when the edge has a new certificate.
+  void reopen_stream();
+  // Reopens the stream at the given node, unless such a request is already running.
+  void reopen_stream(std::size_t server);
+
+  // Cuts the reconnect backoff short, because `server` is reachable again.
+  void skip_backoff(std::size_t server) {
+    if (stream_ == nullptr && retry_.armed()) reopen_stream(server);
+  }
+
+  // Returns true if the stream is open and has delivered an event at this edge's position.
+  bool is_up() const { return is_up_; }
+  // Returns the URL of the node that the edge follows, or followed last.
+  const std::string& server() const { return servers_.url(server_); }
+  std::size_t server_index() const { return server_; }
+  http::Client& client() { return servers_.client_at(server_); }
+  // Returns the reason why the last stream ended, or "" while the stream is up.
+  const std::string& down_reason() const { return down_reason_; }
+  // On the event loop's clock; 0 if no event has arrived.
+  std::int64_t last_event_ms() const { return last_event_ms_; }
+  // Returns the highest sequence number that any node has sent.
+  std::uint64_t highest_seq_seen() const { return highest_seq_seen_; }
+  const Counts& counts() const { return counts_; }
+
+ private:
+  void connect();
+  void on_head(const http::ResponseHead& head);
+  void on_bytes(std::string_view bytes);
+  void apply_pending_events();
+  void close_and_reconnect(std::string why, bool for_next);
+
+  EventLoop& loop_;
+  ControlServers& servers_;
+  ControlState& state_;
+  const Options options_;
+  const std::function<void()> on_events_applied_;
+  // Called when a node rejects this edge's certificate, or the edge rejects the node's.
+  const std::function<void()> on_refused_;
+  const std::function<void(const std::string&)> say_;
+  std::size_t server_ = 0;
+  std::unique_ptr<Operation> stream_;
+  std::unique_ptr<wire::EventStreamParser> lines_;
+  std::vector<wire::Event> pending_;
+  bool is_answered_ = false;
+  std::optional<LogPosition> asked_from_;  // log position sent in the request, until the first event arrives
+  bool is_up_ = false;
+  bool wants_snapshot_ = false;
+  std::uint64_t tries_ = 0;  // attempts since the last stable stream
+  std::string down_reason_ = "no node has been asked yet";
+  std::string logged_reason_;
+  std::int64_t last_event_ms_ = 0;
+  std::uint64_t highest_seq_seen_ = 0;
+  Counts counts_;
+  DeferredCall deferred_apply_;
+  Timer retry_;
+  Timer stable_timer_;
+  Timer snapshot_timer_;  // requests a snapshot to shrink the journal
+};
+
+}  // namespace meridian::edge

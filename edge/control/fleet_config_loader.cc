@@ -1,0 +1,213 @@
+#include "edge/control/fleet_config_loader.h"
+
+#include <cstdio>
+#include <cstring>
+
+#include "config/check.h"
+#include "config/fleet_access.h"
+#include "config/warnings.h"
+#include "lib/base/digest.h"
+#include "lib/wire/json_object_reader.h"
+
+namespace meridian::edge {
+namespace {
+
+constexpr std::size_t kMaxFileBytes = 64 * 1024 * 1024;
+
+std::string name_of_version(const FleetConfigOverlay& overlay) {
+  return "version " + std::to_string(overlay.document.version);
+}
+
+std::string text_of(const FleetConfigOverlay& overlay) {
+  std::string text;
+  wire::JsonWriter writer(text);
+  writer.begin_object().key("version").number(overlay.document.version);
+  writer.key("digest").string(overlay.document.digest).key("self").string(overlay.self);
+  writer.key("region").string(overlay.region).key("members").begin_array();
+  for (const config::FleetMember& member : overlay.members) {
+    // Omit departing members; recent joins and departures are restored from the journal at each start.
+    if (member.until_ms != 0) continue;
+    writer.begin_object().key("name").string(member.name).key("region").string(member.region);
+    writer.key("address").string(member.address.valid() ? member.address.to_string() : "");
+    writer.key("weight").number(member.weight).key("joined").boolean(member.has_joined).end_object();
+  }
+  writer.end_array().key("document").string(*overlay.document.text).end_object();
+  return text;
+}
+
+Result<FleetConfigOverlay> parse_overlay(std::string_view text) {
+  wire::JsonLimits limits;
+  limits.bytes = kMaxFileBytes;
+  const Result<wire::Json> json = wire::Json::parse(text, limits);
+  if (!json) return Failure(json.error());
+  wire::JsonObjectReader fields(*json, "");
+  FleetConfigOverlay overlay;
+  overlay.document.version = fields.number("version");
+  overlay.document.digest = fields.text("digest", 1, 128);
+  overlay.document.text =
+      std::make_shared<const std::string>(fields.text("document", 1, wire::kMaxDocumentBytes));
+  overlay.self = fields.text("self", 0, wire::kMaxEdgeNameBytes);
+  overlay.region = fields.text("region", 0, wire::kMaxRegionBytes);
+  const wire::Json* const members = fields.array("members", 100'000);
+  for (std::size_t i = 0; members != nullptr && i < members->items().size(); ++i) {
+    wire::JsonObjectReader inner(members->items()[i], "members[" + std::to_string(i) + "]");
+    config::FleetMember& member = overlay.members.emplace_back();
+    member.name = inner.text("name", 1, wire::kMaxEdgeNameBytes);
+    member.region = inner.text("region", 0, wire::kMaxRegionBytes);
+    if (auto address = SocketAddress::parse(inner.text("address", 0, 255))) member.address = *address;
+    member.weight = static_cast<unsigned>(inner.number("weight", 1000));
+    member.has_joined = inner.boolean("joined");
+    if (const auto finished = inner.finish(); !finished) return Failure(finished.error());
+  }
+  if (fields.ok() && sha256_hex(*overlay.document.text) != overlay.document.digest)
+    fields.report_invalid("document", "does not match its digest");
+  if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
+  return overlay;
+}
+
+Failure io_error(const std::string& path, int error) {
+  return fail(ErrorCode::kIo, ErrorSource::kOperator, path + ": " + std::strerror(error));
+}
+
+std::optional<std::string> content_of(ssd::Disk& disk, const std::string& path) {
+  const auto file = disk.open(path, {});
+  if (!file) return std::nullopt;
+  std::string text;
+  std::string piece(64 * 1024, '\0');
+  for (;;) {
+    const ssd::ReadResult read = (*file)->read(text.size(), piece.data(), piece.size());
+    if (read.error != 0 || text.size() > kMaxFileBytes) return std::nullopt;
+    text.append(piece, 0, read.bytes);
+    if (read.bytes == 0) return text;
+  }
+}
+
+}  // namespace
+
+Result<config::EdgeConfig> FleetConfigLoader::merge_with_local(const config::EdgeConfig& own,
+                                                               const FleetConfigOverlay& overlay,
+                                                               std::vector<std::string>* warnings) const {
+  config::EdgeConfig local = own;
+  local.region = overlay.region;
+  Result<config::EdgeConfig> config = config::effective_config(
+      local, *overlay.document.text, name_of_version(overlay), overlay.self, overlay.members, warnings);
+  if (config) config->version = own.version + "+" + std::to_string(overlay.document.version);
+  return config;
+}
+
+Result<config::EdgeConfig> FleetConfigLoader::load() {
+  Result<config::EdgeConfig> own = load_local_();
+  if (!own || !config::has_control_plane(*own)) return own;
+  if (!was_read_) restore_from_disk(*own);
+  awaits_first_config_ = current_ == nullptr && own->sites.empty();
+  if (current_ != nullptr)
+    own = merge_with_local(*own, *current_);
+  else if (own->peers && own->peers->members.empty())
+    config::remove_peer_config(*own);
+  if (own) add_refused_requirements(*own);
+  return own;
+}
+
+bool FleetConfigLoader::add_refused_requirements(config::EdgeConfig& to) const {
+  return refused_ != nullptr && config::add_access_requirements(*refused_->document.text, to);
+}
+
+// Returns nullptr if the file is missing, empty or damaged.
+std::shared_ptr<const FleetConfigOverlay> FleetConfigLoader::read_overlay_file(const std::string& path) {
+  const auto text = content_of(disk_, path);
+  if (!text || text->empty()) return nullptr;
+  Result<FleetConfigOverlay> overlay = parse_overlay(*text);
+  return overlay ? std::make_shared<const FleetConfigOverlay>(*std::move(overlay)) : nullptr;
+}
+
+void FleetConfigLoader::restore_from_disk(const config::EdgeConfig& own) {
+  was_read_ = true;
+  path_ = own.control->data_folder + "/fleet.json";
+  refused_path_ = own.control->data_folder + "/fleet-refused.json";
+  refused_ = read_overlay_file(refused_path_);
+  std::shared_ptr<const FleetConfigOverlay> stored = read_overlay_file(path_);
+  // Ignore a stored version that is damaged or conflicts with the local file; the control plane will send a
+  // new version.
+  if (stored == nullptr) return;
+  if (merge_with_local(own, *stored)) {
+    current_ = std::move(stored);
+    publish_status(std::nullopt);
+  } else if (refused_ == nullptr) {
+    refused_ = std::move(stored);
+  }
+}
+
+Result<void> FleetConfigLoader::write_overlay_file(const std::string& path,
+                                                   const FleetConfigOverlay* overlay) {
+  const std::string text = overlay == nullptr ? "" : text_of(*overlay);
+  const std::string fresh = path + ".new";
+  const auto file = disk_.open(fresh, {.truncate = true});
+  if (!file) return Failure(file.error());
+  if (const int error = (*file)->write(0, text.data(), text.size()); error != 0)
+    return io_error(fresh, error);
+  if (const int error = (*file)->sync(); error != 0) return io_error(fresh, error);
+  if (const int error = disk_.rename(fresh, path); error != 0) return io_error(path, error);
+  return {};
+}
+
+Result<void> FleetConfigLoader::try_version(const std::shared_ptr<const FleetConfigOverlay>& overlay,
+                                            const std::function<Result<void>()>& swap) {
+  const Result<config::EdgeConfig> own = load_local_();
+  if (!own) return Failure(own.error());
+  config::Warnings warnings;
+  const Result<config::EdgeConfig> checked =
+      merge_with_local(*own, *overlay, is_trying_ ? &warnings : nullptr);
+  if (!checked) return Failure(checked.error());
+  for (const std::string& warning : warnings) std::fprintf(stderr, "meridian-edge: %s\n", warning.c_str());
+  if (is_trying_) {
+    if (auto found = config::check_access_files(*checked, *overlay->document.text, name_of_version(*overlay));
+        !found)
+      return found;
+  }
+  if (auto written = write_overlay_file(path_, overlay.get()); !written) return written;
+  const std::shared_ptr<const FleetConfigOverlay> before = std::exchange(current_, overlay);
+  Result<void> swapped = swap();
+  if (swapped) return {};
+  current_ = before;
+  // Restore the file, because the new version did not take effect.
+  if (auto written = write_overlay_file(path_, before.get()); !written) return written;
+  return swapped;
+}
+
+Result<void> FleetConfigLoader::apply(const std::shared_ptr<const FleetConfigOverlay>& overlay,
+                                      const std::function<Result<void>()>& swap) {
+  const std::shared_ptr<const FleetConfigOverlay> refused_before = refused_;
+  const std::uint64_t version = overlay->document.version;
+  is_trying_ = current_ == nullptr || current_->document.digest != overlay->document.digest;
+  // Keep a newer rejected version, which the journal may lack after a crash. A rollback would have a new
+  // version number.
+  const bool is_behind = !is_trying_ && current_->document.version == version && refused_ != nullptr &&
+                         refused_->document.version > version;
+  if (!is_behind) refused_ = nullptr;
+  Result<void> tried = try_version(overlay, swap);
+  is_trying_ = false;
+  if (!tried && !is_behind) refused_ = overlay;
+  // Ignore a write error: the next start then has wrong access requirements only until it has read the
+  // journal.
+  if (refused_ != refused_before) static_cast<void>(write_overlay_file(refused_path_, refused_.get()));
+  if (tried) {
+    publish_status(std::nullopt);
+  } else {
+    publish_status(wire::RefusedConfig{version, tried.error().context.substr(0, wire::kMaxReasonBytes)});
+  }
+  return tried;
+}
+
+void FleetConfigLoader::publish_status(std::optional<wire::RefusedConfig> refused) {
+  MutexLock lock(mutex_);
+  status_.version = current_ == nullptr ? 0 : current_->document.version;
+  status_.digest = current_ == nullptr ? "" : current_->document.digest;
+  status_.refused = std::move(refused);
+}
+
+FleetConfigStatus FleetConfigLoader::status() const {
+  MutexLock lock(mutex_);
+  return status_;
+}
+
+}  // namespace meridian::edge

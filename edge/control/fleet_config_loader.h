@@ -1,0 +1,76 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "config/edge_config.h"
+#include "edge/control/fleet_config_tracker.h"
+#include "edge/tiers/ssd/disk.h"
+#include "lib/base/mutex.h"
+#include "lib/wire/report.h"
+
+namespace meridian::edge {
+
+// The fleet configuration version that is active at this edge, for reports.
+struct FleetConfigStatus {
+  std::uint64_t version = 0;
+  std::string digest;
+  std::optional<wire::RefusedConfig> refused;
+};
+
+// Builds the configuration of an edge that follows a control plane, by combining its local file with the
+// fleet configuration. The last valid version is persisted before it takes effect, so that the edge can start
+// while the control plane is down. Main thread only, except for status().
+class FleetConfigLoader {
+ public:
+  using Load = std::function<Result<config::EdgeConfig>()>;
+  // `own` loads the edge's local configuration file.
+  FleetConfigLoader(ssd::Disk& disk, Load own) : disk_(disk), load_local_(std::move(own)) {}
+
+  // Returns the current configuration. The first call reads the last valid version from its file.
+  [[nodiscard]] Result<config::EdgeConfig> load();
+  // Validates a new version against the local file, persists it, and activates it with `swap`. If it is
+  // rejected or `swap` fails, the previous version stays active, but load() adds the rejected version's
+  // access requirements, so that a newly protected path never stays open.
+  [[nodiscard]] Result<void> apply(const std::shared_ptr<const FleetConfigOverlay>& overlay,
+                                   const std::function<Result<void>()>& swap) EXCLUDES(mutex_);
+  // Adds the rejected version's access requirements to a loaded configuration. Returns true if any were
+  // missing.
+  bool add_refused_requirements(config::EdgeConfig& to) const;
+  // Returns true if the result of load() must be applied even if its key or user files are unreadable,
+  // because there is no safe fallback.
+  bool must_apply_config() const { return (current_ != nullptr || refused_ != nullptr) && !is_trying_; }
+  // Returns true if the edge follows a control plane that has not sent any configuration yet.
+  bool awaits_first_config() const { return awaits_first_config_; }
+  // Returns the active and rejected versions. Thread-safe.
+  FleetConfigStatus status() const EXCLUDES(mutex_);
+
+ private:
+  [[nodiscard]] Result<config::EdgeConfig> merge_with_local(
+      const config::EdgeConfig& own, const FleetConfigOverlay& overlay,
+      std::vector<std::string>* warnings = nullptr) const;
+  void restore_from_disk(const config::EdgeConfig& own);
+  [[nodiscard]] Result<void> try_version(const std::shared_ptr<const FleetConfigOverlay>& overlay,
+                                         const std::function<Result<void>()>& swap);
+  std::shared_ptr<const FleetConfigOverlay> read_overlay_file(const std::string& path);
+  [[nodiscard]] Result<void> write_overlay_file(const std::string& path, const FleetConfigOverlay* overlay);
+  void publish_status(std::optional<wire::RefusedConfig> refused) EXCLUDES(mutex_);
+
+  ssd::Disk& disk_;
+  const Load load_local_;
+  std::string path_;  // file of the last valid version; empty until the first load
+  std::string refused_path_;
+  bool was_read_ = false;
+  bool is_trying_ = false;  // a new version is being validated
+  bool awaits_first_config_ = false;
+  std::shared_ptr<const FleetConfigOverlay> current_;
+  // The version rejected since the last successful apply, if any.
+  std::shared_ptr<const FleetConfigOverlay> refused_;
+  // Guards the active version's status, which reports read. Held while it is copied.
+  mutable Mutex mutex_;
+  FleetConfigStatus status_ GUARDED_BY(mutex_);
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,95 @@
+#include "edge/control/fleet_config_tracker.h"
+
+#include <utility>
+
+#include "lib/wire/edge_record_view.h"
+
+namespace meridian::edge {
+
+bool is_same_overlay(const FleetConfigOverlay& a, const FleetConfigOverlay& b) {
+  return a.document.version == b.document.version && a.document.digest == b.document.digest &&
+         a.self == b.self && a.region == b.region && a.members == b.members;
+}
+
+void FleetConfigTracker::on_snapshot(std::uint64_t, const SnapshotSections& members, bool is_other_history) {
+  if (is_other_history) last_overlay_ = nullptr;
+  fleet_ = wire::FleetConfig();
+  edges_.clear();
+  for (const auto& [name, text] : members) {
+    if (name != "config" && name != "edges") continue;
+    const Result<wire::Json> json = wire::Json::parse(text, snapshot_json_limits());
+    if (!json) continue;
+    if (name == "edges") {
+      for (const wire::Json& edge : json->items()) apply_edge_record(edge, 0);
+    } else if (Result<wire::FleetConfig> fleet = wire::FleetConfig::parse(*json)) {
+      fleet_ = *std::move(fleet);
+    }
+  }
+  recompute_overlay();
+}
+
+void FleetConfigTracker::on_delta(const wire::Event& delta) {
+  const bool is_config = wire::FleetConfig::handles_entry_kind(delta.kind);
+  if (!is_config && delta.kind != "edge") return;
+  const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
+  if (!json) return;
+  // Skip entries that cannot be applied. They come from a newer control plane, and the next snapshot contains
+  // their effect.
+  if (is_config && !fleet_.apply(delta.kind, *json)) return;
+  if (!is_config) apply_edge_record(*json, delta.time_ms);
+  if (delta.kind != "config-part") recompute_overlay();
+}
+
+void FleetConfigTracker::apply_edge_record(const wire::Json& json, std::int64_t time_ms) {
+  wire::EdgeRecordView followed = wire::parse_edge_record_view(json);
+  if (followed.name.empty()) return;
+  if (followed.is_removed) {
+    edges_.erase(followed.name);
+    return;
+  }
+  Edge& edge = edges_[followed.name];
+  const bool took_keys = std::exchange(edge.takes_keys, followed.can_own_keys());
+  const bool is_new = edge.takes_keys && followed.has_just_joined;
+  if (is_new || edge.takes_keys != took_keys || followed.since_ms != 0) {
+    std::int64_t& changed_ms = edge.takes_keys ? edge.member.since_ms : edge.member.until_ms;
+    changed_ms = followed.since_ms != 0 ? followed.since_ms : time_ms;
+  }
+  // A revoked edge must not receive any peer requests.
+  if (edge.takes_keys || !followed.has_joined) edge.member.until_ms = 0;
+  edge.member.name = std::move(followed.name);
+  edge.member.region = std::move(followed.region);
+  edge.member.address = SocketAddress::parse(followed.peer).value_or(SocketAddress());
+  edge.member.weight = followed.weight;
+  edge.member.has_joined = followed.has_joined;
+  edge.draining = followed.is_draining;
+  edge.labels = std::move(followed.labels);
+}
+
+void FleetConfigTracker::recompute_overlay() {
+  auto overlay = std::make_shared<FleetConfigOverlay>();
+  const auto self = edges_.find(self_);
+  overlay->self = self_;
+  overlay->region =
+      self == edges_.end() || self->second.member.region.empty() ? region_ : self->second.member.region;
+  const std::vector<wire::Label> labels =
+      self == edges_.end() ? std::vector<wire::Label>() : self->second.labels;
+  if (const wire::FleetConfigVersion* const wanted = fleet_.version_for_edge(overlay->region, labels))
+    overlay->document = *wanted;
+  const bool is_leaving = self != edges_.end() && self->second.draining;
+  for (const auto& [name, edge] : edges_) {
+    config::FleetMember member = edge.member;
+    // A draining edge hands its cache keys to the others. In its own view it remains a member, and does not
+    // take over the keys of other draining edges.
+    if (name == self_) member.until_ms = 0;
+    if (name != self_ && edge.draining && (is_leaving || member.until_ms == 0)) continue;
+    overlay->members.push_back(std::move(member));
+  }
+  // Never go back to an older version, which happens when events are replayed from the start.
+  if (last_overlay_ != nullptr && overlay->document.version < last_overlay_->document.version)
+    overlay->document = last_overlay_->document;
+  if (last_overlay_ != nullptr && is_same_overlay(*last_overlay_, *overlay)) return;
+  last_overlay_ = overlay;
+  changed_(std::move(overlay));
+}
+
+}  // namespace meridian::edge

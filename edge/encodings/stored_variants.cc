@@ -1,0 +1,150 @@
+#include "edge/encodings/stored_variants.h"
+
+#include <utility>
+
+#include "edge/store/purge_check.h"
+#include "edge/store/stored_head.h"
+#include "lib/base/hash.h"
+
+namespace meridian::edge {
+namespace {
+
+// A compressed variant must save at least 1/N of the size.
+constexpr std::size_t kMinSavedShare = 20;
+
+std::vector<SharedBytes> pieces_of(const Object& object) {
+  std::vector<SharedBytes> pieces;
+  pieces.reserve(object.piece_count());
+  for (std::size_t i = 0; i < object.piece_count(); ++i) pieces.push_back(object.piece(i));
+  return pieces;
+}
+
+}  // namespace
+
+// Purges match the primary key, which precedes the first line feed; see also part_key().
+void encoded_variant_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
+                         std::string& to) {
+  to.assign(response.key()).append("\n\nform ").append(coding::name_of(name.coding));
+  to.append(body.data(), body.size());
+  if (name.coding == coding::Coding::kDelta) to.append(name.dictionary.data(), name.dictionary.size());
+}
+
+Ref<const Object> VariantWriter::create_variant(const EncodingJob& job) {
+  const std::optional<BodyEncodingInfo> known = body_encoding_info(*job.response);
+  // Requests find a delta through the response's BodyEncodingInfo, which is added with the first compressed
+  // variant.
+  if (!known && job.name.coding == coding::Coding::kDelta)
+    create_variant({job.response, {coding::Coding::kBrotli}});
+  std::optional<std::string> plain;
+  if (!known) plain = decoded_body(*job.response);
+  if (!known && !plain) return {};
+  BodyEncodingInfo note = known ? *known : BodyEncodingInfo{coding::digest_of(*plain)};
+  if (const Ref<const Object> found = find_existing_variant(job, note.digest))
+    return store_variant(job, body_encoding_info(*found).value_or(note), pieces_of(*found));
+
+  if (!plain) plain = decoded_body(*job.response);
+  if (!plain) return {};
+  const std::optional<std::string> coded = encode(job, *plain);
+  if (!coded) return {};
+  count_(job.name.coding, job.effort);
+  const bool stays_plain = !known && coded->size() > plain->size() - plain->size() / kMinSavedShare;
+  note.plain_bytes = static_cast<std::uint32_t>(plain->size());
+  note.coding = stays_plain ? coding::Coding::kPlain : job.name.coding;
+  note.effort = job.effort;
+  note.stored_hash = hash_bytes(stays_plain ? *plain : *coded);
+  return store_variant(job, note, stays_plain ? pieces_of(*job.response) : to_stored_body(*coded));
+}
+
+std::optional<std::string> VariantWriter::decoded_body(const Object& response) {
+  std::string held;
+  held.reserve(response.body_size());
+  for (std::size_t i = 0; i < response.piece_count(); ++i) held.append(response.piece(i).view());
+  const std::optional<BodyEncodingInfo> note = body_encoding_info(response);
+  if (!note || note->coding == coding::Coding::kPlain) return held;
+  std::optional<std::string> plain = coder_.decode(note->coding, held, note->plain_bytes);
+  return plain && coding::digest_of(*plain) == note->digest ? std::move(plain) : std::nullopt;
+}
+
+std::optional<std::string> VariantWriter::encode(const EncodingJob& job, const std::string& plain) {
+  if (job.name.coding == coding::Coding::kPlain) return plain;
+  if (job.name.coding != coding::Coding::kDelta) return coder_.encode(job.name.coding, job.effort, plain);
+  const std::optional<std::string> dictionary = decoded_body(*job.dictionary_source);
+  if (!dictionary || coding::digest_of(*dictionary) != job.name.dictionary) return std::nullopt;
+  return coder_.encode_delta(job.effort, plain, *dictionary);
+}
+
+// Another job may have created the variant since this job was submitted.
+Ref<const Object> VariantWriter::find_existing_variant(const EncodingJob& job, const coding::Digest& body) {
+  const auto is_it = [&](const Ref<const Object>& object) {
+    const std::optional<BodyEncodingInfo> note = object ? body_encoding_info(*object) : std::nullopt;
+    return note && note->digest == body && note->coding == job.name.coding && note->effort >= job.effort &&
+           object->detached_body() == nullptr;
+  };
+  const Object& response = *job.response;
+  if (!ram_.holds_instance(response)) {
+    if (Ref<const Object> now = ram_.find(response.key_hash(), response.key()); is_it(now)) return now;
+  }
+  std::string key;
+  encoded_variant_key(response, body, job.name, key);
+  const std::uint64_t hash = hash_of_key(key);
+  Ref<const Object> variant = ram_.has(hash, key) ? ram_.find(hash, key) : Ref<const Object>();
+  return is_it(variant) ? variant : Ref<const Object>();
+}
+
+// The variant becomes the response's body only if the cache still holds this exact object, so that a purge, a
+// 304 or a newer response that arrived meanwhile is not undone.
+Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const BodyEncodingInfo& note,
+                                               std::vector<SharedBytes> body) {
+  const Object& response = *job.response;
+  const std::optional<BodyEncodingInfo> known = body_encoding_info(response);
+  std::string key;
+  encoded_variant_key(response, note.digest, {note.coding, job.name.dictionary}, key);
+  ObjectMeta meta = response.meta();
+  std::string head(response.head());
+  set_body_encoding_info(note, head, meta);
+  if (job.name.coding != coding::Coding::kDelta && (!known || known->coding == note.coding)) {
+    Ref<Object> packed = Object::from_fill(response.key(), meta, head, body);
+    if (packed && response.is_hot_copy()) packed->mark_hot_copy();
+    if (ram_.replace(response, packed)) {
+      ram_.remove(key);
+      return packed;
+    }
+    // RAM now holds another object under the key, which may already contain this variant.
+    const Ref<const Object> now = ram_.find(response.key_hash(), response.key());
+    const std::optional<BodyEncodingInfo> its = now ? body_encoding_info(*now) : std::nullopt;
+    if (note.coding != job.name.coding || (its && its->stored_hash == note.stored_hash)) return packed;
+  }
+  // Like a slice, a separate variant has no status code. Purges match it as they match the response, and so
+  // free its memory.
+  ObjectMeta own;
+  own.fill_seq = meta.fill_seq;
+  own.site = meta.site;
+  EdgeOnlyFields tags = parse_edge_only_fields(response).copy();
+  tags.lines.clear();
+  head.clear();
+  append_edge_only_fields(tags, head);
+  set_body_encoding_info(note, head, own);
+  Ref<Object> variant = Object::from_fill(key, own, head, body);
+  if (!variant) return variant;
+  // Mark the variant as a hot copy to keep it out of the cold tiers: recreating it is cheaper than storing it
+  // there.
+  variant->mark_hot_copy();
+  ram_.put_if(variant, [&] {
+    // A purge that has since been evicted from the index may have removed the response during encoding.
+    const PurgeStatus verdict = check_purges(purges_, response).status;
+    return verdict != PurgeStatus::kHardPurged &&
+           (verdict != PurgeStatus::kUnknown || ram_.holds_instance(response));
+  });
+  return variant;
+}
+
+std::vector<SharedBytes> VariantWriter::to_stored_body(std::string_view bytes) const {
+  SharedBytes rest = SharedBytes::copy_of(bytes);
+  if (!pages_ || bytes.size() <= Object::kInlineBody) return {rest};
+  std::vector<SharedBytes> body;
+  PageWriter writer(pages_, bytes.size());
+  while (rest.size > 0) body.push_back(writer.consume_prefix(rest));
+  return body;
+}
+
+}  // namespace meridian::edge

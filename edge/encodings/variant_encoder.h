@@ -1,0 +1,70 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <memory>
+#include <thread>
+#include <vector>
+
+#include "config/edge_config.h"
+#include "edge/encodings/stored_variants.h"
+#include "lib/base/mutex.h"
+#include "lib/net/event_loop.h"
+#include "lib/stats/sourced_values.h"
+
+namespace meridian::edge {
+
+// A thread pool that creates encoded variants of cached responses for all workers. Jobs for one response run
+// sequentially, so each variant is created once. Maximum-compression jobs have their own thread and delay no
+// others. Threads start on demand. Thread-safe; must be destroyed before the event loops that it posts to.
+class VariantEncoder {
+ public:
+  VariantEncoder(RamTier& ram, const PurgeIndex& purges, std::shared_ptr<PageFile> pages)
+      : ram_(ram), purges_(purges), pages_(std::move(pages)) {}
+  // Discards the queued jobs.
+  ~VariantEncoder();
+  VariantEncoder(const VariantEncoder&) = delete;
+  VariantEncoder& operator=(const VariantEncoder&) = delete;
+
+  // Receives the result of VariantWriter::create_variant(), on the event loop that submitted the job.
+  using Done = std::function<void(Ref<const Object>)>;
+  // Queues a job; `done` may be empty. Returns false if the queue is full. A decompression job is always
+  // accepted and runs first, because its client accepts no other coding.
+  [[nodiscard]] bool submit(EncodingJob order, const config::EdgeConfig& config, EventLoop& loop, Done done);
+  void report_metrics(stats::MetricSink& to) const;
+
+ private:
+  struct Job {
+    EncodingJob order;
+    std::vector<std::pair<EventLoop*, Done>> waiters = {};
+    bool is_running = false;
+  };
+  // The job queue and threads of one compression effort level.
+  struct JobQueue {
+    std::list<Job> jobs;
+    std::vector<std::thread> threads;
+  };
+  JobQueue& queue_for(coding::CompressionEffort effort) REQUIRES(mutex_) {
+    return queues_[static_cast<std::size_t>(effort)];
+  }
+  void run(coding::CompressionEffort effort);
+  // Waits for a job and marks it as running. Returns nullptr on shutdown.
+  Job* wait_for_job(coding::CompressionEffort effort);
+  void finish_job(const Job& job, const Ref<const Object>& form);
+
+  RamTier& ram_;
+  const PurgeIndex& purges_;
+  const std::shared_ptr<PageFile> pages_;
+  // Number of variants created, by content coding and effort.
+  std::array<std::array<std::atomic<std::uint64_t>, 2>, coding::kCodings> made_ = {};
+  // Guards the jobs. Held while the list of jobs is searched or a thread starts; a job runs outside.
+  Mutex mutex_;
+  std::array<CondVar, 2> changed_;  // one per effort level
+  std::array<JobQueue, 2> queues_ GUARDED_BY(mutex_);
+  bool is_ending_ GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,126 @@
+#include "edge/encodings/variant_headers.h"
+
+#include <algorithm>
+
+#include "edge/encodings/digest_fields.h"
+#include "lib/coding/dictionary_fields.h"
+#include "lib/coding/variant_etag.h"
+#include "lib/http/etag.h"
+
+namespace meridian::edge {
+namespace {
+
+// Returns true for headers that are valid only for the uncompressed body.
+bool describes_plain_bytes(const http::Field& field) {
+  return field.id == http::FieldId::kAcceptRanges || field.id == http::FieldId::kContentEncoding ||
+         is_digest_field(field);
+}
+
+}  // namespace
+
+bool is_unrepeatable_encoding(const http::FieldList& response) {
+  return is_encoded(response) && response.value(http::FieldId::kAcceptRanges) == "none";
+}
+
+bool is_encoded(const http::FieldList& response) {
+  constexpr http::FieldId kId = http::FieldId::kContentEncoding;
+  return response.has(kId) &&
+         (response.count(kId) > 1 || !http::equals_ignoring_case(response.value(kId), "identity"));
+}
+
+void VariantHeaders::parse(std::string_view block) {
+  fields_.clear();
+  http::parse_header_block(block, fields_);
+}
+
+bool VariantHeaders::is_compressible() const {
+  if (is_encoded(fields_) || !coding::is_compressible_type(fields_.value(http::FieldId::kContentType)))
+    return false;
+  return std::none_of(fields_.begin(), fields_.end(), [](const http::Field& field) {
+    return field.id == http::FieldId::kCacheControl && http::list_contains(field.value, "no-transform");
+  });
+}
+
+bool VariantHeaders::varies_by(std::string_view name) const {
+  return fields_.has(http::FieldId::kVary) &&
+         std::any_of(fields_.begin(), fields_.end(), [name](const http::Field& field) {
+           return field.id == http::FieldId::kVary && http::list_contains(field.value, name);
+         });
+}
+
+bool VariantHeaders::varies_by_credentials() const {
+  return varies_by("Cookie") || varies_by("Authorization");
+}
+
+std::string_view VariantHeaders::serialize(const Changes& changes) {
+  const bool is_coded = changes.coding != coding::Coding::kPlain;
+  lines_.clear();
+  for (const http::Field& field : fields_) {
+    if ((changes.varies && field.id == http::FieldId::kVary) || (is_coded && describes_plain_bytes(field)))
+      continue;
+    if (field.id == http::FieldId::kEtag && is_coded) {
+      lines_.append(field.name).append(": ");
+      coding::append_variant_etag(field.value, changes.coding, changes.mark, lines_);
+      lines_.append("\r\n");
+    } else {
+      const bool is_known = field.id == http::FieldId::kEtag && !changes.known_tag.empty();
+      http::append_field(lines_, field.name, is_known ? changes.known_tag : field.value);
+    }
+  }
+  if (changes.varies) append_vary(changes);
+  if (!changes.deltas.empty() && fields_.find(coding::kUseAsDictionary) == nullptr)
+    coding::append_use_as_dictionary(changes.deltas, changes.target, lines_);
+  if (!is_coded) return lines_;
+  http::append_field(lines_, "Content-Encoding", coding::name_of(changes.coding));
+  // Advertise ranges only with a strong ETag, which identifies the variant that a client wants to resume.
+  const std::optional<http::EntityTag> tag = http::parse_etag(fields_.value(http::FieldId::kEtag));
+  http::append_field(lines_, "Accept-Ranges", changes.mark && tag && !tag->weak ? "bytes" : "none");
+  return lines_;
+}
+
+// Writes Vary as a single header line, because some caches read only the first.
+void VariantHeaders::append_vary(const Changes& changes) {
+  lines_.append("Vary: ");
+  const std::size_t begin = lines_.size();
+  const auto add = [&](std::string_view names) {
+    if (!names.empty()) lines_.append(lines_.size() > begin ? ", " : "").append(names);
+  };
+  for (const http::Field& field : fields_) {
+    if (field.id == http::FieldId::kVary) add(field.value);
+  }
+  const auto add_once = [&](std::string_view name) {
+    if (!varies_by(name) && !varies_by("*")) add(name);
+  };
+  add_once("Accept-Encoding");
+  if (!changes.deltas.empty()) add_once(coding::kAvailableDictionary);
+  lines_.append("\r\n");
+}
+
+void remove_accept_encoding(std::string& names) {
+  std::string others;
+  http::for_each_member(names, [&](std::string_view name) {
+    if (name != "accept-encoding") others.append(others.empty() ? "" : ",").append(name);
+    return true;
+  });
+  names = std::move(others);
+}
+
+void append_identity_request_fields(const http::FieldList& request, const config::HeaderValues::Value& own,
+                                    http::FieldSet& without, std::string& lines) {
+  // Leave If-Range unchanged: a range of the uncompressed body must not continue a compressed download.
+  for (const http::FieldId id : {http::FieldId::kIfMatch, http::FieldId::kIfNoneMatch}) {
+    if (!request.has(id) || without.has(id)) continue;
+    std::string joined;
+    lines.append(http::field_name(id)).append(": ");
+    coding::append_origin_etags(request.combined_value(id, joined), lines);
+    lines.append("\r\n");
+    without.add(id);
+  }
+  const bool has_own = std::any_of(own.begin(), own.end(), [](const config::HeaderValue& header) {
+    return http::field_id(header.name) == http::FieldId::kAcceptEncoding;
+  });
+  if (!has_own) http::append_field(lines, "Accept-Encoding", "identity");
+  without.add(http::FieldId::kAcceptEncoding);
+}
+
+}  // namespace meridian::edge

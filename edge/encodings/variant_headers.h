@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "config/kinds.h"
+#include "lib/coding/coding.h"
+#include "lib/http/message.h"
+
+namespace meridian::edge {
+
+// Returns true if the response has a content coding. "identity", which some origins echo from the request,
+// does not count.
+bool is_encoded(const http::FieldList& response);
+// Returns true if the response was compressed on the fly, as the owner of a key does for its peers. A second
+// fetch gives other bytes, even if the content is the same.
+bool is_unrepeatable_encoding(const http::FieldList& response);
+
+// Parses a response's headers and rewrites them for its encoded variants. Reuses its buffers, so a cache hit
+// allocates nothing.
+class VariantHeaders {
+ public:
+  // Parses the response's header lines. `block` must outlive all later calls.
+  void parse(std::string_view block);
+  const http::FieldList& fields() const { return fields_; }
+  // Returns true if the headers allow compression and the content type is compressible.
+  bool is_compressible() const;
+  // Returns true if Vary names Cookie or Authorization.
+  bool varies_by_credentials() const;
+
+  // The differences between the headers of an encoded variant and those of the response.
+  struct Changes {
+    bool varies = false;  // if true, add Accept-Encoding to Vary
+    // URL pattern for Use-As-Dictionary; if set, Available-Dictionary is added to Vary.
+    std::string_view deltas = {};
+    std::string_view target = {};     // path and query, used for the dictionary's ID
+    std::string_view known_tag = {};  // for a 304: the client's ETag, which replaces the response's
+    coding::Coding coding = coding::Coding::kPlain;
+    // Content hash of a stored variant; see coding::append_variant_etag().
+    std::optional<std::uint64_t> mark = {};
+  };
+  // Returns the rewritten header lines, which are valid until the next call.
+  std::string_view serialize(const Changes& changes);
+
+ private:
+  bool varies_by(std::string_view name) const;
+  void append_vary(const Changes& changes);
+
+  http::FieldList fields_;
+  std::string lines_;
+};
+
+// Removes Accept-Encoding from a canonical list of Vary names; see http::parse_vary().
+void remove_accept_encoding(std::string& names);
+
+// Appends the request headers for the origin of a site that the edge compresses: Accept-Encoding becomes
+// identity, and the ETags of encoded variants become the origin's ETags. Adds the replaced headers to
+// `without`, and skips those already in it. An Accept-Encoding in the site's `own` headers takes precedence.
+void append_identity_request_fields(const http::FieldList& request, const config::HeaderValues::Value& own,
+                                    http::FieldSet& without, std::string& lines);
+
+}  // namespace meridian::edge

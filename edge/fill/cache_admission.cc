@@ -1,0 +1,196 @@
+#include "edge/fill/cache_admission.h"
+
+#include "edge/encodings/variant_headers.h"
+#include "edge/store/stored_object.h"
+#include "lib/base/check.h"
+#include "lib/http/cookies.h"
+#include "lib/http/reuse.h"
+#include "lib/http/vary.h"
+
+namespace meridian::edge {
+namespace {
+
+// Returns true if Access-Control-Allow-Origin names a single origin (the Fetch standard, section 3.3). Many
+// servers omit Vary: Origin on such responses.
+bool allows_single_cors_origin(const http::FieldList& response) {
+  const http::Field* const permission = response.find(kAllowOriginHeader);
+  return permission != nullptr && permission->value != "*";
+}
+
+}  // namespace
+
+bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length,
+                                       bool no_body, FillHead& fill_head) {
+  http::StoreDecision decision = rules_.decide_storage(head);
+  const bool may_keep = decision.is_storable();
+  if (decision.is_storable() && !rules_.should_store_locally(length))
+    decision.reason = http::NotStoredReason::kOtherEdge;
+  if (decision.is_storable() && !scope_.plan.may_store) decision.reason = http::NotStoredReason::kSite;
+  const bool slices = decision.is_storable() && decision.partial && rules_.may_slice(head);
+  if (decision.is_storable() && !slices && length && !writer_.fits_in_cache(*length)) {
+    decision.reason = http::NotStoredReason::kTooLarge;
+    scope_.context.counters().add(stats::kLimits, stats::Limit::kMaxObject);
+  }
+
+  if (request_.head().fields.has(http::FieldId::kOrigin) && head.status < 400 &&
+      head.fields.find(kAllowOriginHeader) == nullptr)
+    scope_.context.fills().cacheability_predictor().record_outcome(
+        CacheabilityPredictor::prediction_key(scope_.plan.key,
+                                              CacheabilityPredictor::ClientType::kCrossOrigin),
+        CacheabilityPredictor::Prediction::kUnshared);
+
+  build_fill_head(head, decision, fill_head);
+  fill_head.length = length;
+  fill_head.no_body = no_body;
+  fill_head.is_cacheable = may_keep;
+  // Purge tags are needed only if other requests can find the response, in the cache or by joining the fill.
+  if (may_keep || !scope_.plan.collapse_key.empty()) {
+    fill_head.edge_fields = rules_.extract_edge_fields(head.fields, {});
+    if (!may_keep) fill_head.edge_fields.lines.clear();
+    scope_.edge_fields = fill_head.edge_fields;
+  }
+  if (hints_ != nullptr) {
+    const bool is_guessed = (fill_head.meta.flags & http::kStoredAssumedPublic) != 0;
+    hints_->learn_from_response(request_.head().fields, head,
+                                may_keep && !is_guessed && rules_.may_share(decision.times));
+  }
+  bool shareable = false;
+  if (fill_head.stored) {
+    writer_.begin_storing(choose_key(head, decision.partial, fill_head), decision.partial);
+    shareable = rules_.may_share(decision.times);
+    record_shareability(shareable, fill_head.vary, (fill_head.meta.flags & http::kStoredAssumedPublic) != 0);
+  } else if (scope_.plan.may_store) {
+    scope_.count_not_stored(decision.reason);
+    mark_not_shareable(head.status, decision.reason);
+  }
+  // Do not share the fill of a sliced body: other requests read its slices from the cache.
+  if (slices && writer_.begin_slices(fill_head, request_.head())) shareable = false;
+  // A 206 response for a new version cannot serve requests for other ranges.
+  if (scope_.plan.validate_range && head.status == 206) shareable = false;
+  if (!writer_.reserve(fill_head)) {
+    fill_head.stored = shareable = false;
+    fill_head.reason = http::token_of(http::NotStoredReason::kTierRefused);
+    scope_.count_not_stored(http::NotStoredReason::kTierRefused);
+    mark_not_shareable(head.status, http::NotStoredReason::kTierRefused);
+  }
+  if (scope_.range_fault != http::NotStoredReason::kNone) return false;
+  // Share the remainder of a response only if it is cacheable or a 206. A body without a validator is
+  // identified by its prefix alone, and its end may be specific to the requester.
+  return shareable || (scope_.plan.is_remainder && (may_keep || head.status == 206));
+}
+
+void CacheAdmission::build_fill_head(const http::ResponseHead& head, const http::StoreDecision& decision,
+                                     FillHead& to) const {
+  to.status = head.status;
+  if (head.reason != http::reason_phrase(head.status)) to.phrase = head.reason;
+  to.stored = decision.is_storable();
+  if (!to.stored) to.reason = http::token_of(decision.reason);
+  to.tier = scope_.tier();
+  set_times(to.meta, decision.times);
+  to.meta.status = static_cast<std::uint16_t>(head.status);
+  to.meta.site = scope_.site().id;
+  to.meta.fill_seq = scope_.purge_age().fill_seq;
+  rules_.append_client_fields(head, {}, to.block);
+  // The original requester gets all header fields; only the cached copy omits those named by no-cache or
+  // private (RFC 9111 sections 5.2.2.4 and 5.2.2.7).
+  if (to.stored && !decision.strip.empty())
+    rules_.append_client_fields(head, decision.strip, to.stored_block);
+}
+
+// Returns the key under which to store the response. With Vary this is the variant's key, and the fill is
+// registered under it too.
+std::string CacheAdmission::choose_key(const http::ResponseHead& head, bool is_partial, FillHead& fill_head) {
+  LoopContext& context = scope_.context;
+  FetchPlan& plan = scope_.plan;
+  const config::CachePolicyConfig& cache = scope_.site().config.cache;
+  const http::VaryPolicy& policy = scope_.site_state().vary_policy;
+  http::FieldList fields = head.fields;
+  // Treat the configured cache key headers as if the origin had listed them in Vary.
+  for (const std::string& name : cache.key_headers) fields.add(http::FieldId::kVary, name);
+  if (allows_single_cors_origin(head.fields) || plan.variant.find("\norigin") != std::string::npos)
+    fields.add(http::FieldId::kVary, http::field_name(http::FieldId::kOrigin));
+  http::VaryPolicy with_ours = policy;
+  with_ours.names_max += cache.key_headers.size() + 1;
+  const http::VaryKind kind = http::parse_vary(fields, with_ours, fill_head.vary);
+  std::string key = plan.entry_key();
+  if (kind == http::VaryKind::kNone) return key;
+  // The Vary of a storable response is within the limit, and the limit was raised for the names added above.
+  CHECK(kind == http::VaryKind::kNames);
+  // An uncompressed body can serve all clients, so ignore Vary: Accept-Encoding. Hot copies are exempt: the
+  // key's owner holds their other encoded variants.
+  if (scope_.site().compresses && !scope_.is_hot_copy() && !is_encoded(head.fields)) {
+    remove_accept_encoding(fill_head.vary);
+    if (fill_head.vary.empty()) return key;
+  }
+  http::append_variant_key(fill_head.vary, request_.head().fields, policy, key);
+  fill_head.variant = key;
+  if (!scope_.is_still_storable()) return key;
+  const std::size_t dropped =
+      add_variant(context.store(), plan.entry_key(), fill_head.vary, key,
+                  {cache.vary_max_variants, scope_.site().id, context.now_s(), fill_head.meta.fill_seq});
+  context.counters().add_n(stats::kLimits, dropped, stats::Limit::kVaryVariants);
+  if (plan.collapse_key.empty() || plan.variant != plan.spelled || is_partial) return key;
+  scope_.close_to_new_requests();
+  plan.collapse_key = key + "\n\nsite " + std::to_string(scope_.site().id);
+  context.fills().add_alias_key(hash_of_key(plan.collapse_key), plan.collapse_key, plan.hash,
+                                scope_.generation, scope_.fill);
+  return key;
+}
+
+// Records whether later requests of this kind may be collapsed. If the response varies by Cookie, requests
+// with cookies cannot share it.
+void CacheAdmission::record_shareability(bool shareable, std::string_view vary, bool is_guessed) {
+  using Last = CacheabilityPredictor::Prediction;
+  using Asker = CacheabilityPredictor::ClientType;
+  CacheabilityPredictor& kinds = scope_.context.fills().cacheability_predictor();
+  const std::uint64_t group = CacheabilityPredictor::path_group_hash(scope_.plan.key);
+  const bool for_all = shareable && !http::list_contains(vary, "cookie");
+  if (http::may_be_personal(request_.head().fields, scope_.site().config.cache.cookies.ignore))
+    return kinds.record_outcome(CacheabilityPredictor::prediction_key(group, Asker::kCredentialed),
+                                for_all ? Last::kShared : Last::kUnshared);
+  kinds.record_outcome(CacheabilityPredictor::prediction_key(group, Asker::kAnonymous),
+                       shareable ? Last::kShared : Last::kUnshared);
+  // The origin has explicitly marked the response as cacheable for all users, so predict the same for
+  // requests with cookies.
+  const std::uint64_t with_cookies = CacheabilityPredictor::prediction_key(group, Asker::kCredentialed);
+  if (for_all && !is_guessed && kinds.predict(with_cookies) == Last::kUnknown)
+    kinds.record_outcome(with_cookies, Last::kShared);
+}
+
+// Stores a hit-for-miss marker, so that later requests for the key go to the origin without waiting for each
+// other.
+void CacheAdmission::mark_not_shareable(int status, http::NotStoredReason reason) {
+  const FetchPlan& plan = scope_.plan;
+  const std::int64_t lifetime_s = (scope_.site().config.cache.hit_for_miss_ms + 999) / 1000;
+  // A 5xx response, or a response to a request with credentials, does not predict the next response.
+  if (lifetime_s == 0 || status >= 500 || request_.head().fields.has(http::FieldId::kAuthorization)) return;
+  if (reason == http::NotStoredReason::kCookie)
+    return scope_.context.fills().cacheability_predictor().record_outcome(
+        CacheabilityPredictor::prediction_key(plan.key, CacheabilityPredictor::ClientType::kCredentialed),
+        CacheabilityPredictor::Prediction::kUnshared);
+  // A reason specific to one client's request must not disable collapsing for all clients or replace the
+  // cached response. A response that another edge stores is shared on that edge.
+  if (is_caused_by_request(reason) || reason == http::NotStoredReason::kOtherEdge) return;
+  if (status != 304) record_shareability(false);
+  if (plan.collapse_key.empty()) return;
+  // Do not replace a stale response with the marker, unless it has expired and the new version has no
+  // freshness lifetime: it would then make every burst of requests wait for one revalidation.
+  LoopContext& context = scope_.context;
+  const bool replaced = plan.stale && reason == http::NotStoredReason::kNoFreshness &&
+                        stored_times(plan.stale->meta()).ttl_at(context.now_s()) <= 0;
+  if ((plan.stale && !replaced) || scope_.was_purged_meanwhile()) return;
+  // No request waited for this fetch, and another fetch may have stored a shareable response meanwhile. Do
+  // not overwrite that response.
+  if (scope_.fill->hints().is_likely_private() &&
+      context.store().find(hash_of_key(plan.entry_key()), plan.entry_key()))
+    return;
+  if (replaced) context.store().remove_if_current(*plan.stale);
+  ObjectMeta like;
+  like.fill_seq = scope_.purge_age().fill_seq;
+  like.site = scope_.site().id;
+  mark_hit_for_miss(context.store(), plan.variant.empty() ? plan.key : plan.variant, lifetime_s,
+                    context.now_s(), like, *scope_.edge_fields);
+  context.counters().add(stats::kHitForMissMarked);
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "edge/fill/cache_body_writer.h"
+#include "edge/fill/early_hints_learner.h"
+#include "edge/fill/fetch_scope.h"
+#include "edge/fill/origin_request.h"
+#include "edge/fill/response_rules.h"
+
+namespace meridian::edge {
+
+// Decides, when a response head arrives, whether the response is stored, under which key, and whether other
+// requests may share it. Records the result to predict the cacheability of similar requests. Used for a
+// single call.
+class CacheAdmission {
+ public:
+  // `hints` is nullptr if no Early Hints are to be learned from the response.
+  CacheAdmission(FetchScope& scope, const OriginRequest& request, const ResponseRules& rules,
+                 CacheBodyWriter& writer, EarlyHintsLearner* hints)
+      : scope_(scope), request_(request), rules_(rules), writer_(writer), hints_(hints) {}
+
+  // Writes the response head for the fill's readers to the empty `fill_head`, and sets up the cache writer
+  // for the body. Returns true if the response may be shared.
+  bool evaluate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body,
+                         FillHead& fill_head);
+
+ private:
+  void build_fill_head(const http::ResponseHead& head, const http::StoreDecision& decision,
+                       FillHead& to) const;
+  std::string choose_key(const http::ResponseHead& head, bool is_partial, FillHead& fill_head);
+  void record_shareability(bool shareable, std::string_view vary = {}, bool is_guessed = false);
+  void mark_not_shareable(int status, http::NotStoredReason reason);
+
+  FetchScope& scope_;
+  const OriginRequest& request_;
+  const ResponseRules& rules_;
+  CacheBodyWriter& writer_;
+  EarlyHintsLearner* const hints_;
+};
+
+}  // namespace meridian::edge

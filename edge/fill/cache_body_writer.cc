@@ -1,0 +1,355 @@
+#include "edge/fill/cache_body_writer.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "edge/encodings/variant_headers.h"
+#include "edge/fill/sliced_object.h"
+#include "edge/fill/stored_part.h"
+#include "edge/store/slice_plan.h"
+#include "edge/store/stored_head.h"
+#include "edge/store/stored_object.h"
+#include "lib/base/check.h"
+#include "lib/http/range.h"
+
+namespace meridian::edge {
+
+namespace {
+// Returns the header lines to store in the cache.
+const std::string& stored_lines(const FillHead& head) {
+  return head.stored_block.empty() ? head.block : head.stored_block;
+}
+}  // namespace
+
+CacheBodyWriter::CacheBodyWriter(FetchScope& scope, std::function<void()> on_writable)
+    : scope_(scope), on_writable_(std::move(on_writable)), memory_(scope) {}
+
+// --- Choosing the destination
+
+std::uint64_t CacheBodyWriter::max_storable_bytes() const {
+  const std::uint64_t site_limit = scope_.site().config.cache.max_object_bytes;
+  const Store& store = scope_.context.store();
+  const std::uint64_t most = partial_ ? store.max_object_bytes() : store.max_body_bytes();
+  return site_limit == 0 ? most : std::min(most, site_limit);
+}
+
+bool CacheBodyWriter::fits_ram(std::uint64_t body_bytes) const {
+  return body_bytes <= scope_.context.store().max_object_bytes();
+}
+
+void CacheBodyWriter::begin_storing(std::string key, bool is_partial) {
+  key_ = std::move(key);
+  partial_ = is_partial;
+  storing_ = true;
+  scope_.context.counters().change(stats::kFillsRunning, +1);
+}
+
+void CacheBodyWriter::end_storing() {
+  storing_ = false;
+  scope_.context.counters().change(stats::kFillsRunning, -1);
+}
+
+bool CacheBodyWriter::begin_slices(FillHead& head, const http::RequestHead& request) {
+  LoopContext& context = scope_.context;
+  http::FieldList fields;
+  http::parse_header_block(stored_lines(head), fields);
+  const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
+  const bool is_whole = range && (!head.length || *head.length == range->range.size());
+  if (!is_whole || strong_validator(fields, context.now_s()).empty() || !scope_.is_still_storable())
+    return false;
+  const std::uint64_t length = *range->complete_length;
+  const Ref<const Object> object = begin_sliced_object(scope_, key_, head, fields, request, length);
+  if (!object) return false;
+  const ByteSpan part{range->range.first, range->range.last + 1};
+  const SliceGrid grid(length, scope_.site().config.cache.slice_bytes,
+                       Store::ssd_object_of(*object).chunk_bytes);
+  // A body without Content-Length may contradict its Content-Range, and a client that leaves early would hide
+  // that. Its slices are left to later slice fetches, which check the size first.
+  head.stored = head.length && grid.has_whole_slice(part);
+  head.sliced = true;
+  if (head.length)
+    slices_.emplace(context.store(), object, grid, part, head.meta,
+                    [this] { return scope_.is_still_storable(); });
+  end_storing();
+  return true;
+}
+
+bool CacheBodyWriter::reserve(const FillHead& head) {
+  if (!storing_ || !head.length || fits_ram(*head.length) || begin_ssd(head)) return true;
+  end_storing();
+  return false;
+}
+
+// Starts writing the body to SSD. Returns false if the SSD tier does not accept it.
+bool CacheBodyWriter::begin_ssd(const FillHead& head) {
+  if (partial_ || scope_.is_hot_copy()) return false;
+  Store& store = scope_.context.store();
+  ObjectMeta meta = head.meta;
+  const std::string packed =
+      encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.name(), meta);
+  std::unique_ptr<SsdFill> fill = store.begin_ssd_fill(key_, meta, packed, head.length);
+  if (!fill) return false;
+  ssd_ = std::make_unique<SsdBodyWriter>(scope_, std::move(fill),
+                                         [this](bool has_capacity) { on_ssd_progress(has_capacity); });
+  return true;
+}
+
+// Moves a body of unknown length to SSD when it outgrows RAM, including the bytes received so far.
+bool CacheBodyWriter::move_to_ssd() {
+  if (!begin_ssd(scope_.fill->head())) return false;
+  pages_.reset();
+  for (SharedBytes& piece : scope_.fill->body().retained_pieces()) {
+    if (ssd_->append(std::move(piece))) continue;
+    ssd_->close();
+    return false;
+  }
+  memory_.release();
+  return true;
+}
+
+// --- Receiving the body
+
+void CacheBodyWriter::append(SharedBytes bytes) {
+  Fill& fill = *scope_.fill;
+  if (slices_) append_to_slices(bytes);
+  if (storing_) {
+    const std::uint64_t produced = fill.body().size() + bytes.size;
+    const bool has_capacity = fits_in_cache(produced) && (on_ssd() || fits_ram(produced) || move_to_ssd());
+    if (!has_capacity)
+      stop_storing(http::NotStoredReason::kTooLarge);
+    else if (on_ssd() && !ssd_->append(bytes))
+      stop_storing(http::NotStoredReason::kTierRefused);
+    else if (!on_ssd() && !memory_.add(bytes.size))
+      stop_storing(http::NotStoredReason::kFillsFull);
+  }
+  if (storing_ && !on_ssd()) return append_in_pages(std::move(bytes));
+  fill.append(std::move(bytes));
+}
+
+// Writes a potentially large body into pages as it arrives, so that current and later clients can be served
+// without copying.
+void CacheBodyWriter::append_in_pages(SharedBytes bytes) {
+  Fill& fill = *scope_.fill;
+  const std::shared_ptr<PageFile>& file = scope_.context.pages();
+  const std::optional<std::uint64_t>& length = fill.head().length;
+  if (!pages_ && file && length.value_or(fill.body().size()) > Object::kInlineBody)
+    pages_.emplace(file, length.value_or(0));
+  if (!pages_) return fill.append(std::move(bytes));
+  // Check `closed_`, because readers run inside append() and may end the fetch.
+  while (bytes.size > 0 && !closed_) fill.append(pages_->consume_prefix(bytes));
+}
+
+// Memory holds only the readers' window and one slice of a sliced body.
+void CacheBodyWriter::append_to_slices(const SharedBytes& bytes) {
+  // Stop storing slices if the body exceeds its declared length, because the data cannot be trusted.
+  const std::uint64_t announced = scope_.fill->head().length.value_or(UINT64_MAX);
+  const bool is_announced = scope_.fill->body().size() + bytes.size <= announced;
+  if (is_announced && slices_->can_accept(bytes.size)) {
+    slices_->append(bytes);
+    if (memory_.set(slices_->buffered_bytes())) return;
+  }
+  slices_.reset();
+  memory_.release();
+}
+
+void CacheBodyWriter::on_ssd_progress(bool has_capacity) {
+  if (closed_) return;
+  // Appending an empty piece retries the write that the SSD had no space for.
+  const bool goes_on = has_capacity && (is_complete_ || ssd_->append({}));
+  if (!goes_on) stop_storing(http::NotStoredReason::kTierRefused);
+  on_writable_();
+}
+
+// --- Finishing
+
+bool CacheBodyWriter::finish() {
+  is_complete_ = true;
+  if (!storing_) return true;
+  if (!on_ssd()) {
+    store_in_ram();
+    return true;
+  }
+  const SsdFill::WriteResult written = ssd_->commit();
+  if (written == SsdFill::WriteResult::kFull) return false;
+  finish_ssd(written);
+  return true;
+}
+
+// Readers still get the complete body if it cannot be stored.
+void CacheBodyWriter::finish_ssd(SsdFill::WriteResult written) {
+  LoopContext& context = scope_.context;
+  end_storing();
+  const bool stored = written == SsdFill::WriteResult::kDone;
+  if (stored) {
+    context.store().on_ssd_fill_committed(key_);
+    // Check again, because an invalidation that raced with the commit may have missed the object.
+    if (!scope_.is_still_storable()) context.store().remove(key_);
+    context.counters().observe(stats::kObjectSize, static_cast<std::int64_t>(scope_.fill->body().size()));
+  } else {
+    scope_.count_not_stored(!ssd_->was_purged_meanwhile()   ? http::NotStoredReason::kTierRefused
+                            : scope_.was_purged_meanwhile() ? http::NotStoredReason::kPurged
+                                                            : http::NotStoredReason::kInvalidated);
+  }
+  context.counters().add(stats::kFills, stored ? stats::FillEnd::kStored : stats::FillEnd::kNotStored);
+}
+
+void CacheBodyWriter::abandon_incomplete(http::NotStoredReason reason) {
+  if (!storing_) return;
+  if (on_ssd()) store_received_slices();
+  stop_storing(reason);
+}
+
+// Stores the part of a truncated response that reached SSD as a sliced object. The missing slices are fetched
+// on demand, first by the current readers.
+void CacheBodyWriter::store_received_slices() {
+  LoopContext& context = scope_.context;
+  const FillHead& head = scope_.fill->head();
+  if (scope_.site().config.cache.slice_bytes == 0 || head.status != 200 || !head.length) return;
+  http::FieldList fields;
+  http::parse_header_block(stored_lines(head), fields);
+  if (strong_validator(fields, context.now_s()).empty() || !scope_.is_still_storable()) return;
+  const Ref<const DetachedBody> body = ssd_->publish_partial();
+  if (!body) return;
+  ObjectMeta meta = head.meta;
+  const std::string packed = encode_stored_head(stored_lines(head), head.edge_fields, context.name(), meta);
+  context.store().on_ssd_fill_committed(key_);
+  context.store().put_detached(Object::make_detached(key_, meta, packed, *head.length, body),
+                               [this] { return scope_.is_still_storable(); });
+  if (!scope_.is_still_storable()) context.store().remove(key_);
+}
+
+void CacheBodyWriter::stop_storing(http::NotStoredReason reason) {
+  stats::ThreadCounters& counters = scope_.context.counters();
+  if (storing_) end_storing();
+  scope_.count_not_stored(reason);
+  if (reason == http::NotStoredReason::kTooLarge) counters.add(stats::kLimits, stats::Limit::kMaxObject);
+  counters.add(stats::kFills, reason == http::NotStoredReason::kBroken      ? stats::FillEnd::kBroken
+                              : reason == http::NotStoredReason::kAbandoned ? stats::FillEnd::kAbandoned
+                                                                            : stats::FillEnd::kNotStored);
+  memory_.release();
+  scope_.close_to_new_requests();
+  if (on_ssd()) ssd_->close();
+  share_unstored(SlowReaderBudget::Audience::kAll);
+}
+
+void CacheBodyWriter::share_unstored(SlowReaderBudget::Audience readers) {
+  http::FieldList fields;
+  http::parse_header_block(scope_.fill->head().block, fields);
+  const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
+  const bool has_place = scope_.fill->head().status != 206 || (range && range->complete_length);
+  using Proof = FanoutBuffer::ResumeCheck;
+  Proof proof =
+      scope_.fill->head().status == 206 || is_unrepeatable_encoding(fields) ? Proof::kNone : Proof::kDigest;
+  if (has_place && !strong_validator(fields, scope_.context.now_s()).empty()) proof = Proof::kValidator;
+  const std::uint64_t max_bytes = scope_.view->table->config().cache.fill_bytes / SlowReaderBudget::kShare;
+  scope_.fill->body().stop_retaining(
+      std::make_unique<SlowReaderBudget>(scope_.context.fill_bytes(), max_bytes, readers), proof);
+}
+
+void CacheBodyWriter::close() {
+  closed_ = true;
+  memory_.release();
+}
+
+// --- Storing in RAM
+
+void CacheBodyWriter::store_in_ram() {
+  end_storing();
+  pages_.reset();
+  std::vector<SharedBytes> body = scope_.fill->body().retained_pieces();
+  if (partial_) return store_part(std::move(body));
+  const FillHead& head = scope_.fill->head();
+  scope_.context.counters().observe(stats::kObjectSize,
+                                    static_cast<std::int64_t>(scope_.fill->body().size()));
+  ObjectMeta meta = head.meta;
+  scope_.cap_hot_copy_ttl(meta);
+  const std::string packed =
+      encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.name(), meta);
+  Ref<Object> object = Object::from_fill(key_, meta, packed, std::move(body));
+  // Readers that wait for a compressed variant build it from this object.
+  if (scope_.site().compresses) scope_.fill->set_stored_object(object);
+  insert_if_valid(std::move(object));
+}
+
+// Merges a 206 with the range already stored, and stores a full response once nothing is missing.
+void CacheBodyWriter::store_part(std::vector<SharedBytes> body) {
+  LoopContext& context = scope_.context;
+  const FillHead& head = scope_.fill->head();
+  http::FieldList fields;
+  http::parse_header_block(stored_lines(head), fields);
+  const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
+  // Content-Range may be missing here, because the response can forbid storing it.
+  if (!range || !range->has_range || range->range.size() != scope_.fill->body().size())
+    return stop_storing(http::NotStoredReason::kContentRange);
+  PartialBody part{*range, std::move(body)};
+  std::string key;
+  partial_response_key(key_, key);
+  const Ref<const Object> old = context.store().find(hash_of_key(key), key);
+  ObjectMeta meta = head.meta;
+  EdgeOnlyFields own = head.edge_fields;
+  const bool is_alive =
+      old && old->meta().site == meta.site && context.store().check_purges(*old).is_unpurged();
+  if (is_alive && merge_partial_bodies(*old, fields, max_storable_bytes(), part)) {
+    // The merged object gets the older `fill_seq` and the tags of both parts.
+    meta.fill_seq = std::min(meta.fill_seq, old->meta().fill_seq);
+    merge_edge_only_fields(parse_edge_only_fields(*old), scope_.site().config.cache.tags_max, own);
+  }
+
+  std::string block;
+  for (const http::Field& field : fields) {
+    if (field.id != http::FieldId::kContentRange) http::append_field(block, field.name, field.value);
+  }
+  scope_.cap_hot_copy_ttl(meta);
+  const http::ContentRange& held = part.range;
+  if (held.complete_length && held.range.first == 0 && held.range.size() == *held.complete_length) {
+    meta.status = 200;
+    meta.flags = static_cast<std::uint16_t>(meta.flags & ~http::kStoredPartial);
+    const std::string packed = encode_stored_head(block, own, context.name(), meta);
+    insert_if_valid(Object::from_fill(key_, meta, packed, std::move(part.body)));
+    context.store().remove(key);
+    return;
+  }
+  if (!held.complete_length) return stop_storing(http::NotStoredReason::kContentRange);
+  std::array<char, 70> buffer;
+  http::append_field(block, "Content-Range",
+                     http::format_content_range(held.range, *held.complete_length, buffer));
+  own.lines.clear();
+  append_edge_only_fields(own, block);
+  insert_if_valid(Object::from_fill(key, meta, block, std::move(part.body)));
+}
+
+bool CacheBodyWriter::is_prefetch_superseded(const Object& object) const {
+  const FetchPlan& plan = scope_.plan;
+  if (!plan.is_prefetch) return false;
+  const Store& store = scope_.context.store();
+  return store.has_key_in_ram(object) && !(plan.stale && store.holds_instance(*plan.stale));
+}
+
+// Stores the object unless it was invalidated. An invalidation on any thread increments a counter before
+// removing objects, so checking the counter after the insert avoids the race.
+void CacheBodyWriter::insert_if_valid(Ref<Object> object) {
+  LoopContext& context = scope_.context;
+  if (object && scope_.is_hot_copy()) object->mark_hot_copy();
+  if (!object || !scope_.is_still_storable()) {
+    scope_.count_not_stored(!object                         ? http::NotStoredReason::kTooLarge
+                            : scope_.was_purged_meanwhile() ? http::NotStoredReason::kPurged
+                                                            : http::NotStoredReason::kInvalidated);
+    context.counters().add(stats::kFills, stats::FillEnd::kNotStored);
+    return;
+  }
+  // Local copies of hot encoded variants have a Vary index. Let the uncompressed response replace that index,
+  // because delta compression needs it.
+  Ref<const Object> list;
+  if (scope_.plan.is_prefetch && scope_.site().compresses)
+    list = context.store().find(object->key_hash(), object->key());
+  if (list && (list->meta().flags & kObjectVaryIndex) == 0) list.reset();
+  const bool stored = context.store().put_if(object, [&] {
+    return scope_.is_still_storable() &&
+           (!is_prefetch_superseded(*object) || (list && context.store().holds_instance(*list)));
+  });
+  if (stored) context.record_cache_access(object->key_hash(), *object);
+  context.counters().add(stats::kFills, stored ? stats::FillEnd::kStored : stats::FillEnd::kNotStored);
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,90 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "edge/fill/fetch_scope.h"
+#include "edge/fill/fill_memory_reservation.h"
+#include "edge/fill/slow_reader_budget.h"
+#include "edge/fill/ssd_body_writer.h"
+#include "edge/store/slice_tee.h"
+#include "edge/tiers/object.h"
+#include "lib/base/bytes.h"
+#include "lib/base/page_file.h"
+#include "lib/http/storability.h"
+
+namespace meridian::edge {
+
+// Passes a response body to the readers of its fill, and stores it in the cache: in RAM once complete, on SSD
+// as it arrives, or slice by slice. Used on one event loop.
+class CacheBodyWriter {
+ public:
+  // `on_writable` is called when SSD backpressure (is_backlogged()) ends; the caller then appends more or
+  // calls finish() again.
+  CacheBodyWriter(FetchScope& scope, std::function<void()> on_writable);
+  CacheBodyWriter(const CacheBodyWriter&) = delete;
+  CacheBodyWriter& operator=(const CacheBodyWriter&) = delete;
+
+  // --- Choosing the destination, before the response head is published
+  // Returns true if a cache tier can store a body of this size.
+  bool fits_in_cache(std::uint64_t body_bytes) const { return body_bytes <= max_storable_bytes(); }
+  // Starts storing the response under `key`. `is_partial` is true for a 206.
+  void begin_storing(std::string key, bool is_partial);
+  // Stores the complete slices of the response in a sliced object, instead of the response itself. Returns
+  // false, and leaves normal storing in effect, if there is no strong validator or no tier has capacity.
+  // `request` is the request head.
+  bool begin_slices(FillHead& head, const http::RequestHead& request);
+  // Reserves space for the body. Returns false, and stops storing, if no tier accepts a body of this length.
+  bool reserve(const FillHead& head);
+  bool is_storing() const { return storing_; }
+
+  // --- Receiving the body
+  void append(SharedBytes bytes);
+  // Returns true if the SSD write buffer is full, so the caller should pause.
+  bool is_ssd_backlogged() const { return ssd_ && ssd_->is_backlogged(); }
+  // Stores the complete body. Returns false if the SSD write buffer is full and the call must be repeated.
+  bool finish();
+  // Abandons an incomplete body. Keeps the bytes received so far if the missing slices can be fetched later.
+  void abandon_incomplete(http::NotStoredReason reason);
+  // Releases the memory reservation. Call when the fetch has finished.
+  void close();
+  // Shares a response that is not stored. Slow readers may buffer it while the memory budget allows.
+  void share_unstored(SlowReaderBudget::Audience readers);
+
+ private:
+  std::uint64_t max_storable_bytes() const;
+  bool fits_ram(std::uint64_t body_bytes) const;
+  bool on_ssd() const { return ssd_ && ssd_->is_open(); }
+  bool begin_ssd(const FillHead& head);
+  bool move_to_ssd();
+  void on_ssd_progress(bool has_capacity);
+  void append_in_pages(SharedBytes bytes);
+  void append_to_slices(const SharedBytes& bytes);
+  void end_storing();
+  void stop_storing(http::NotStoredReason reason);
+  void store_in_ram();
+  void store_part(std::vector<SharedBytes> body);
+  void insert_if_valid(Ref<Object> object);
+  // Returns true if a client's request stored another response while this prefetch was running.
+  bool is_prefetch_superseded(const Object& object) const;
+  void finish_ssd(SsdFill::WriteResult written);
+  void store_received_slices();
+
+  FetchScope& scope_;
+  const std::function<void()> on_writable_;
+  FillMemoryReservation memory_;
+  std::string key_;
+  bool storing_ = false;
+  bool partial_ = false;
+  bool is_complete_ = false;  // the whole body has been received
+  bool closed_ = false;
+  std::optional<PageWriter> pages_;     // page writer for a large body in RAM
+  std::unique_ptr<SsdBodyWriter> ssd_;  // SSD writer for a body that is too large for RAM
+  std::optional<SliceTee> slices_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,63 @@
+#include "edge/fill/cold_tier_lookup.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "edge/control/control_thread.h"
+#include "edge/fill/loop_context.h"
+#include "edge/store/stored_object.h"
+
+namespace meridian::edge {
+
+void ColdTierLookup::start(ColdLookupRequester& requester, const http::StorePolicy& rules, std::uint64_t hash,
+                           std::string_view key, std::uint64_t primary_hash, std::uint32_t generation) {
+  requester_ = &requester;
+  rules_ = rules;
+  hash_ = hash;
+  primary_hash_ = primary_hash;
+  generation_ = generation;
+  context_.store().lookup_cold_tiers(hash, key,
+                                     [this](Ref<const Object> found) { complete(std::move(found)); });
+}
+
+// An invalidation increments the generation, then records the removal time, then removes the object. A lookup
+// that starts in between has the new generation but may find the old object, so check the removal time too.
+bool ColdTierLookup::still_valid(std::int64_t response_time_s) const {
+  return context_.fills().generation(primary_hash_) == generation_ &&
+         !context_.store().was_removed(primary_hash_, response_time_s);
+}
+
+// An object with a purge sequence number beyond this edge's was stored under a control plane, and its later
+// purges are unknown. An edge that keeps its own purges numbers them by its clock in milliseconds, as do
+// edges that share its storage; without `control`, purges are numbered from 1.
+bool ColdTierLookup::has_known_purge_seq(const Object& object) const {
+  const ControlThread* const control = context_.control();
+  if (control != nullptr && control->has_servers()) return true;
+  const std::int64_t now_ms = control != nullptr ? context_.loop().wall_ms() : 0;
+  return object.meta().fill_seq <=
+         std::max(context_.purges().applied_seq(), static_cast<std::uint64_t>(now_ms));
+}
+
+void ColdTierLookup::complete(Ref<const Object> object) {
+  if (object && (!has_known_purge_seq(*object) || !is_allowed_by_policy(*object, rules_))) object.reset();
+  if (object) {
+    const std::int64_t time_s = object->meta().response_time_s;
+    const auto valid = [this, time_s] { return still_valid(time_s); };
+    object = context_.store().promote_to_ram(std::move(object), valid);
+    // Check again: another thread may have invalidated the key during the promotion.
+    if (!valid()) object.reset();
+  }
+  // From here on, a new request finds the promoted object or starts a new lookup.
+  const std::shared_ptr<Fill> others = context_.cold_lookups().finish_lookup(hash_, this);
+  ColdLookupRequester* const requester = std::exchange(requester_, nullptr);
+  context_.release_cold_lookup(*this);
+  if (requester != nullptr) requester->on_cold_lookup_done(object);
+  if (!others) return;
+  if (object) {
+    others->publish_object(std::move(object), 0, true);
+  } else {
+    others->abandon();
+  }
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,124 @@
+#include "edge/fill/peer_prefetch.h"
+
+#include <utility>
+
+#include "config/site_settings.h"
+#include "edge/store/stored_object.h"
+#include "lib/http/conditional.h"
+#include "lib/http/cookies.h"
+#include "lib/http/http1.h"
+#include "lib/wire/rendezvous_hash.h"
+
+namespace meridian::edge {
+namespace {
+
+// Reconstructs the request for which the other edge cached the response. Returns false unless it is an
+// anonymous, unconditional request for the whole response.
+bool make_request(const wire::HotObject& object, http::RequestHead& to) {
+  const std::string_view url = object.url;
+  const std::size_t scheme_end = url.find("://");
+  if (scheme_end == std::string_view::npos) return false;
+  const std::size_t path = url.find('/', scheme_end + 3);
+  if (path == std::string_view::npos) return false;
+  to.method_name = "GET";
+  to.scheme = url.substr(0, scheme_end);
+  to.authority = url.substr(scheme_end + 3, path - scheme_end - 3);
+  to.path = url.substr(path);
+  for (const auto& [name, value] : object.fields) {
+    if (!http::is_token(name) || !http::is_field_value(value)) return false;
+    to.fields.add(name, value);
+  }
+  return !to.fields.has(http::FieldId::kRange) &&
+         !to.fields.present_ids().intersects(http::kConditionalFields) &&
+         !http::may_be_personal(to.fields, {}) && !http::has_token_header(to.fields);
+}
+
+}  // namespace
+
+PeerPrefetch::~PeerPrefetch() {
+  if (fetch_ != nullptr) fetch_->detach_prefetcher();
+}
+
+std::size_t PeerPrefetch::choose_site(const http::RequestHead& head, SiteView& view) {
+  std::size_t index = context_.sites().find(head.authority, view);
+  if (index == SiteTable::kNone) return index;
+  const auto make_key = [&] {
+    return http::make_cache_key(head.scheme, head.authority, head.path, view.sites[index]->uri_policy,
+                                key_) == http::UriError::kNone;
+  };
+  if (!make_key()) return SiteTable::kNone;
+  if (const RuleSet* const rules = view.sites[index]->site->rules.get()) {
+    RuleSet::Match match;
+    const std::string_view path = key_.path();
+    rules->match(path.substr(0, path.find('?')), std::string_view(), match);
+    if (match.is_selective) return SiteTable::kNone;
+    const Result<std::size_t> outcome = context_.sites().find_effective_site(view, index, match);
+    if (!outcome) return SiteTable::kNone;
+    index = *outcome;
+    if (!make_key()) return SiteTable::kNone;
+  }
+  const config::SiteConfig& site = view.sites[index]->site->config;
+  const bool is_cached = site.cache.enabled && site.deny == config::DenyStatus::kOff && !site.redirect;
+  return is_cached && config::allows_all_regions(site) ? index : SiteTable::kNone;
+}
+
+PeerPrefetch::Outcome PeerPrefetch::start(const wire::HotObject& object, std::uint16_t holder, Keys keys) {
+  const std::shared_ptr<SiteView> view = context_.view();
+  http::RequestHead head;
+  if (!make_request(object, head) || object.bytes > context_.store().max_object_bytes())
+    return Outcome::kNotEligible;
+  const std::size_t site = choose_site(head, *view);
+  if (site == SiteTable::kNone ||
+      (keys == Keys::kOwn &&
+       !view->peers->table().owns_key(wire::RendezvousHash::hash_key(key_.text), context_.loop().wall_ms())))
+    return Outcome::kNotEligible;
+
+  const WorkerSite& use = *view->sites[site];
+  const std::int64_t now_s = context_.now_s();
+  FetchPlan plan;
+  plan.hash = hash_of_key(key_.text);
+  plan.variant = key_.spelled;
+  const CacheLookupResult found = lookup_response(context_.store(), {}, key_.text, plan.hash, head.fields,
+                                                  use.vary_policy, now_s, plan.variant);
+  if (found.hit_for_miss) return Outcome::kNotEligible;
+  if (found.object && found.object->meta().site == use.site->id) {
+    const bool is_fresh = stored_times(found.object->meta(), found.purge_result, now_s).ttl_at(now_s) > 0;
+    if (is_fresh || found.object->detached_body() != nullptr) return Outcome::kPresent;
+    plan.stale = found.object;
+  }
+  plan.key = key_.text;
+  plan.spelled = key_.spelled;
+  plan.host_begin = key_.host_begin;
+  plan.path_begin = key_.path_begin;
+  plan.may_store = plan.validate = plan.is_prefetch = true;
+
+  // Use a key that no client request looks up, so that no client waits for the prefetch.
+  fill_ = std::make_shared<Fill>(key_.text + "\n\nearly", context_.fill_dispatcher(),
+                                 context_.purges().applied_seq());
+  fetch_ = &context_.fetches().take_ownership(
+      std::make_unique<OriginFetch>(context_, view, site, std::move(plan), fill_));
+  ClientRequest request;
+  request.head = &head;
+  request.scheme = head.scheme;
+  request.authority = head.authority;
+  request.holder = holder;
+  fetch_->start_prefetch(std::move(request), *this);
+  return Outcome::kStarted;
+}
+
+void PeerPrefetch::on_fetch_finished() {
+  fetch_ = nullptr;
+  done_(is_cached_locally() ? Outcome::kStored : Outcome::kGone);
+}
+
+// The lookup deliberately counts as a cache access, so that the RAM cache does not evict the object as a
+// one-hit wonder before the other region's clients arrive.
+bool PeerPrefetch::is_cached_locally() const {
+  if (fill_->object()) return true;
+  if (!fill_->head().stored) return false;
+  const std::string& variant = fill_->head().variant;
+  const std::string& key = variant.empty() ? key_.storage_key() : variant;
+  return static_cast<bool>(context_.store().find(hash_of_key(key), key));
+}
+
+}  // namespace meridian::edge

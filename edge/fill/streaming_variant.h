@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "edge/encodings/encoder_pool.h"
+#include "edge/fill/slow_reader_budget.h"
+
+namespace meridian::edge {
+
+class Fill;
+class StreamingVariant;
+
+// The streaming encoded variants that the requests of one event loop share, by fill and content coding.
+using SharedVariantMap = std::map<std::pair<const Fill*, coding::Coding>, StreamingVariant*>;
+
+// A body in one content coding, compressed piece by piece while it streams. Several requests may share it:
+// the request that is furthest ahead supplies the uncompressed bytes, and all send the same pieces. Used on
+// one event loop only.
+class StreamingVariant : public std::enable_shared_from_this<StreamingVariant> {
+ public:
+  // `encoder` must come from `pool`, and is returned to it afterwards.
+  StreamingVariant(EncoderPool& pool, coding::Coding coding, EncoderPool::Encoder encoder)
+      : pool_(pool), coding_(coding), encoder_(std::move(encoder)) {}
+  ~StreamingVariant();
+  StreamingVariant(const StreamingVariant&) = delete;
+  StreamingVariant& operator=(const StreamingVariant&) = delete;
+
+  // Registers the variant in `table` and retains all pieces for later readers. Call before the first piece.
+  // `budget` accounts for the length of the uncompressed body.
+  void enable_sharing(SharedVariantMap& table, const Fill& fill, std::unique_ptr<SlowReaderBudget> budget);
+
+  struct Piece {
+    std::size_t plain_bytes = 0;
+    // The compressed bytes; nullopt if memory ran out, which breaks the stream.
+    std::optional<SharedBytes> coded;
+    bool is_last = false;
+  };
+  bool has_piece(std::size_t number) const { return number < made_; }
+  // Returns the piece with this index. Requires has_piece(). An unshared variant returns each piece only
+  // once.
+  Piece read_piece(std::size_t number);
+  bool is_compressing() const { return is_compressing_; }
+  // Starts compressing the next piece. Must not be called while is_compressing() is true.
+  void compress_next_piece(std::string plain, bool is_last);
+  // Registers `made` to be called when the piece being compressed is ready.
+  void wait_for_piece(std::function<void()> made) { waiters_.push_back(std::move(made)); }
+
+ private:
+  void add_piece(Piece piece);
+
+  EncoderPool& pool_;
+  const coding::Coding coding_;
+  EncoderPool::Encoder encoder_;       // nullptr after the last piece
+  SharedVariantMap* table_ = nullptr;  // nullptr if the variant has a single reader
+  const Fill* fill_ = nullptr;
+  std::weak_ptr<const Fill> fill_memory_;  // prevents reuse of the fill's address, which is the table key
+  std::unique_ptr<SlowReaderBudget> budget_;
+  std::vector<Piece> pieces_;  // pieces that a reader may still request
+  std::size_t made_ = 0;
+  bool is_compressing_ = false;
+  std::vector<std::function<void()>> waiters_;
+};
+
+}  // namespace meridian::edge

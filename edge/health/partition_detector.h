@@ -1,0 +1,32 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include "lib/probe/region_observer.h"
+
+namespace meridian::edge {
+
+// Detects from probe results when this edge reaches other regions again after a network partition. Never
+// fires on an edge that probes no region. Used on one thread only.
+class PartitionDetector {
+ public:
+  // Call after each round of probes. Returns true if a partition has just ended. As in vote counting, an edge
+  // that reaches fewer than half of the other regions considers itself partitioned.
+  bool check_partition_ended(const std::vector<probe::RegionObserver::RegionStatus>& seen) {
+    const auto answer = static_cast<std::size_t>(
+        std::count_if(seen.begin(), seen.end(), [](const probe::RegionObserver::RegionStatus& region) {
+          // `is_in_doubt` means that the latest probe result contradicts the region's state.
+          return region.observation.state != wire::RegionState::kDead || region.is_in_doubt;
+        }));
+    const bool is_cut_off = 2 * answer < seen.size();
+    return std::exchange(is_cut_off_, is_cut_off) && !is_cut_off;
+  }
+
+ private:
+  bool is_cut_off_ = false;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "lib/wire/rate_limit_usage.h"
+
+namespace meridian::edge::limits {
+
+// The status of one key against its rate limit.
+struct QuotaStatus {
+  std::uint32_t remaining = 0;  // number of requests still allowed now
+  // Time until one more request is allowed; 0 if the key has used none of its quota.
+  std::int64_t wait_ms = 0;
+};
+
+// The rate limit usage of one key. Times are monotonic milliseconds.
+//
+// Without a burst this is a sliding window: a request counts for one whole period, so no interval of that
+// length exceeds the quota. Requests are kept in at most kMaxGroups groups, and a group expires with its
+// last request. With a burst it is a token bucket.
+class KeyRateCounter {
+ public:
+  static constexpr std::size_t kMaxGroups = 32;
+
+  // Expires old requests. Call before any other method. `share` is the usable fraction of the quota, in (0,
+  // 1]; at least one request is always allowed.
+  void advance(const wire::RateLimitQuota& quota, double share, std::int64_t now_ms);
+  void advance(std::int64_t now_ms) { advance(quota_, share_, now_ms); }
+  // Records `passed` requests that were allowed `age_ms` ago. A negative number refunds the latest requests.
+  void add(std::int32_t passed, std::int64_t age_ms = 0);
+
+  QuotaStatus quota_status() const;
+  // Returns the used fraction of the quota: 0 for a key that can be discarded, at least 1 for a key that is
+  // being limited.
+  double used_fraction() const;
+
+ private:
+  struct Group {
+    std::int64_t last_ms;
+    std::int32_t span_ms;  // time from the group's first request to its last
+    std::int32_t requests;
+  };
+  std::int64_t period_ms() const { return std::int64_t{quota_.period_s} * 1000; }
+  double allowed_requests() const;
+  double refill_per_ms() const { return share_ * quota_.requests / static_cast<double>(period_ms()); }
+  void add_to_window(std::int32_t passed, std::int64_t at_ms);
+  void remove_from_window(std::int32_t passed);
+  void merge_closest_groups();
+
+  wire::RateLimitQuota quota_;
+  double share_ = 1;
+  double used_ = 0;
+  std::int64_t now_ms_ = 0;
+  std::vector<Group> groups_;  // request groups of the sliding window, oldest first
+};
+
+}  // namespace meridian::edge::limits

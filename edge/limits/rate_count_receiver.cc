@@ -1,0 +1,44 @@
+#include "edge/limits/rate_count_receiver.h"
+
+#include "lib/wire/peer_headers.h"
+
+namespace meridian::edge::limits {
+
+bool RateCountReceiver::try_handle(http::Exchange& exchange) {
+  const http::RequestHead& request = exchange.request();
+  if (request.method != http::Method::kPost || request.path != wire::RateLimitUsageMessage::kPath)
+    return false;
+  std::optional<wire::PeerRequestHeader> hop =
+      wire::parse_peer_request_header(request.fields.value(http::FieldId::kMeridianHop));
+  // A non-empty scheme marks a client request that an edge has forwarded, not a message from the edge itself.
+  if (!hop || !hop->scheme.empty() || !exchange.has_request_body()) return false;
+  messages_.emplace_back(*this, exchange, std::move(hop->edge)).start_reading();
+  return true;
+}
+
+void RateCountReceiver::IncomingMessage::start_reading() {
+  exchange_.set_handler(this);
+  exchange_.read_body();
+}
+
+void RateCountReceiver::IncomingMessage::on_request_body(std::string_view bytes, bool last,
+                                                         const http::FieldList&) {
+  if (text_.size() + bytes.size() > wire::RateLimitUsageMessage::kMaxBytes) return respond(413);
+  text_.append(bytes);
+  if (!last) return exchange_.read_body();
+  respond(inbox_.counts_.receive_counts(edge_, text_, exchange_.loop().now_ms()));
+}
+
+void RateCountReceiver::IncomingMessage::respond(int status) {
+  http::ResponseStart start;
+  start.status = status;
+  start.has_length = status != 204;
+  exchange_.send_head(start);
+  exchange_.finish();
+}
+
+void RateCountReceiver::IncomingMessage::on_closed(bool) {
+  inbox_.messages_.remove_if([self = this](const IncomingMessage& message) { return &message == self; });
+}
+
+}  // namespace meridian::edge::limits

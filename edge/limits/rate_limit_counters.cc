@@ -1,0 +1,92 @@
+#include "edge/limits/rate_limit_counters.h"
+
+#include <utility>
+
+namespace meridian::edge::limits {
+namespace {
+
+// Interval between count messages. Other edges learn of a request after at most this time plus the network
+// delay.
+constexpr std::int64_t kSendIntervalMs = 20;
+constexpr std::int64_t kPausedMs = 500;
+
+}  // namespace
+
+RateLimitCounters::~RateLimitCounters() {
+  if (!thread_.joinable()) return;
+  loop_->stop();
+  thread_.join();
+}
+
+Result<void> RateLimitCounters::start() {
+  auto loop = EventLoop::create();
+  if (!loop) return Failure(loop.error());
+  loop_ = *std::move(loop);
+  resolver_ = Resolver::create(*loop_, {});
+  timer_ = std::make_unique<Timer>(*loop_, [this] { send_counts(); });
+  thread_ = std::thread([this] { loop_->run(); });
+  return {};
+}
+
+Result<void> RateLimitCounters::set_peers(std::vector<Peer> peers, std::string hop) {
+  if (!thread_.joinable()) {
+    if (peers.empty()) return {};
+    if (auto started = start(); !started) return started;
+  }
+  std::vector<RateLimitPeers::Member> members;
+  members.reserve(peers.size());
+  for (const Peer& peer : peers) members.push_back(peer.member);
+  peer_tracker_.set_members(members, loop_->clock().mono_ms());
+  has_peers_.store(!peers.empty(), std::memory_order_relaxed);
+  loop_->post([this, peers = std::move(peers), hop = std::move(hop)] { update_senders(peers, hop); });
+  return {};
+}
+
+// Reuses the sender of each edge that remains, so that its queued counts are still sent.
+void RateLimitCounters::update_senders(const std::vector<Peer>& peers, const std::string& hop) {
+  std::map<std::string, std::unique_ptr<RateCountSender>> senders;
+  for (const Peer& peer : peers) {
+    std::unique_ptr<RateCountSender>& sender = senders[peer.member.name];
+    sender = std::move(senders_[peer.member.name]);
+    if (!sender)
+      sender = std::make_unique<RateCountSender>(*loop_, *resolver_, peer_tracker_, peer.member.name);
+    sender->configure(peer.server, hop);
+  }
+  senders_ = std::move(senders);
+  send_counts();
+}
+
+void RateLimitCounters::send_counts() {
+  const std::int64_t since_ms = loop_->now_ms() - std::exchange(last_sent_ms_, loop_->now_ms());
+  if (since_ms >= kPausedMs) peer_tracker_.record_process_pause(since_ms, last_sent_ms_);
+  peer_tracker_.update_quota_share(loop_->now_ms());
+  const std::vector<wire::RateLimitUsage> counts = table_.take_unsent_counts();
+  for (const auto& [name, sender] : senders_) {
+    dropped_.fetch_add(sender->enqueue(counts), std::memory_order_relaxed);
+    sender->send_if_due();
+  }
+  if (!senders_.empty()) timer_->arm(kSendIntervalMs);
+}
+
+int RateLimitCounters::receive_counts(std::string_view edge, std::string_view text, std::int64_t now_ms) {
+  if (!has_peers()) return 404;
+  const std::optional<wire::RateLimitUsageMessage> message = wire::parse_rate_limit_usage(text);
+  if (!message) return 400;
+  const RateLimitPeers::MessageStatus heard = peer_tracker_.record_message(edge, message->id, now_ms);
+  // The sender is not yet a known peer, so this edge sends it no counts either.
+  if (heard == RateLimitPeers::MessageStatus::kUnknownSender) return 409;
+  if (heard == RateLimitPeers::MessageStatus::kNew) {
+    for (const wire::RateLimitUsage& count : message->counts)
+      table_.add_peer_count(count, quota_share(), now_ms);
+  }
+  return 204;
+}
+
+void RateLimitCounters::report_metrics(stats::MetricSink& to) const {
+  if (!has_peers()) return;
+  to.set(stats::SourcedMetric::kLimitShare, quota_share());
+  to.set(stats::SourcedMetric::kLimitCountsDropped,
+         static_cast<double>(dropped_.load(std::memory_order_relaxed)));
+}
+
+}  // namespace meridian::edge::limits

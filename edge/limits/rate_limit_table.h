@@ -1,0 +1,79 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <unordered_map>
+#include <vector>
+
+#include "edge/limits/key_rate_counter.h"
+#include "lib/base/mutex.h"
+#include "lib/wire/rate_limit_usage.h"
+
+namespace meridian::edge::limits {
+
+// The counters of all rate limits of an edge, by key. Survives reloads. Thread-safe.
+//
+// The table is set-associative with kWays entries per set. A new key in a full set evicts the key that has
+// used the least of its quota, but never a key that is being limited. If all are, the new key passes
+// uncounted. So a flood of keys neither resets a limited client nor blocks other clients.
+class RateLimitTable {
+ public:
+  static constexpr std::size_t kWays = 16;
+
+  // `secret` seeds the hash, so that clients cannot choose which set their key falls into.
+  RateLimitTable(std::size_t max_keys, std::uint64_t secret);
+
+  struct Query {
+    std::uint64_t key = 0;
+    wire::RateLimitQuota quota;
+    double share = 1;        // usable fraction of the quota; see KeyRateCounter::advance()
+    bool is_shared = false;  // if true, the count is sent to the other edges of the region
+  };
+  struct Decision {
+    bool is_allowed = true;
+    bool is_crowded = false;   // true if this key evicted another key's counter or could not be recorded
+    QuotaStatus quota_status;  // quota status, including this request if it was counted
+  };
+  // Checks the limit, and counts the request if it is allowed.
+  Decision try_acquire(const Query& query, std::int64_t now_ms);
+  // Checks the limit without counting the request.
+  Decision peek(const Query& query, std::int64_t now_ms);
+  // Refunds a request that was counted.
+  void refund(const Query& query, std::int64_t now_ms);
+
+  // Adds the requests that another edge has allowed.
+  void add_peer_count(const wire::RateLimitUsage& count, double share, std::int64_t now_ms);
+  // Returns and clears the counts not yet sent to the other edges. Must be called regularly while keys are
+  // shared.
+  std::vector<wire::RateLimitUsage> take_unsent_counts();
+
+ private:
+  static constexpr std::size_t kShards = 64;
+  static constexpr std::size_t kMaxUnsent = 4096;  // maximum number of keys with unsent counts per shard
+  struct Entry {
+    std::uint64_t key;
+    KeyRateCounter count;
+  };
+  using Set = std::vector<Entry>;  // in insertion order
+  struct alignas(64) Shard {
+    // Guards the sets and their unsent counts. Held to search one set and to change one key.
+    Mutex mutex;
+    std::vector<Set> sets GUARDED_BY(mutex);  // allocated when the first key arrives
+    std::unordered_map<std::uint64_t, wire::RateLimitUsage> unsent GUARDED_BY(mutex);
+  };
+  struct SetLocation {
+    Shard& shard;
+    std::size_t set;
+  };
+  SetLocation locate_set(std::uint64_t key);
+  KeyRateCounter* find(Shard& shard, std::size_t set, const Query& query, std::int64_t now_ms)
+      REQUIRES(shard.mutex);
+  static KeyRateCounter* insert(Set& set, const Query& query, std::int64_t now_ms, bool& is_crowded);
+  static bool record_unsent(Shard& shard, const Query& query, std::int32_t passed) REQUIRES(shard.mutex);
+
+  const std::size_t sets_;
+  const std::uint64_t secret_;
+  std::array<Shard, kShards> shards_;
+};
+
+}  // namespace meridian::edge::limits

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+
+#include "config/edge_config.h"
+#include "edge/limits/load_shed_policy.h"
+#include "lib/base/log_rate_limiter.h"
+#include "lib/net/event_loop.h"
+#include "lib/stats/registry.h"
+
+namespace meridian::edge::limits {
+
+// The overload state that all workers share: the settings, and the process's memory and file descriptor
+// usage. Measures on the main thread's event loop.
+class ResourceMonitor {
+ public:
+  using Say = std::function<void(const std::string&)>;  // may be called on any thread
+  // Callbacks for shrinking the RAM cache when memory is low.
+  struct CacheControls {
+    std::function<std::uint64_t()> held_bytes;
+    // Limits the cache to this many bytes, or to `cache.ram` if that is less.
+    std::function<void(std::uint64_t)> bound;
+  };
+  ResourceMonitor(EventLoop& loop, Say say, CacheControls cache);
+  ~ResourceMonitor();
+  ResourceMonitor(const ResourceMonitor&) = delete;
+  ResourceMonitor& operator=(const ResourceMonitor&) = delete;
+
+  void configure(const config::EdgeConfig& config);
+  // Registers a worker. Returns the variable to which it writes its event loop lag, in microseconds.
+  std::atomic<std::int64_t>& add_worker() { return lags_us_.emplace_back(0); }
+  void report_metrics(stats::MetricSink& to) const;
+
+  // --- Thread-safe methods ---
+  bool is_enabled() const { return is_enabled_; }
+  LoadShedPolicy::Thresholds bounds() const { return {lag_us_, queue_}; }
+  double memory_usage() const { return memory_usage_; }
+  // Returns the fraction of file descriptors in use, or 0 while closing idle connections frees enough of
+  // them; see `reserve`.
+  double descriptor_pressure() const { return descriptor_pressure_; }
+  // Logs, with rate limiting, that requests are being shed.
+  void log_shedding(ShedReason cause, std::int64_t now_ms);
+
+ private:
+  void sample_usage();
+  void adjust_cache_limit();
+  double measure_memory() const;
+  double measure_descriptors() const;
+
+  EventLoop& loop_;
+  const Say say_;
+  const CacheControls cache_;
+  std::uint64_t cache_bytes_ = UINT64_MAX;
+  const int statm_fd_;  // /proc/self/statm; kept open because no descriptor may be free when it is needed
+  std::uint64_t memory_bytes_ = UINT64_MAX;
+  int descriptor_limit_ = 0;
+  // Fraction of descriptors available to idle clients, including half of the reserve.
+  double clients_descriptors_ = 0;
+  std::deque<double> last_descriptors_;
+  std::int64_t next_trim_ms_ = 0;
+  std::deque<std::atomic<std::int64_t>> lags_us_;
+  std::atomic<bool> is_enabled_{false};
+  std::atomic<std::int64_t> lag_us_{0};
+  std::atomic<std::uint64_t> queue_{0};
+  std::atomic<double> memory_usage_{0};
+  std::atomic<double> descriptors_{0};
+  std::atomic<double> descriptor_pressure_{0};
+  LogRateLimiter pacer_;
+  Timer timer_;
+};
+
+}  // namespace meridian::edge::limits

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+
+#include "edge/limits/load_shed_policy.h"
+#include "edge/limits/resource_monitor.h"
+#include "lib/net/event_loop.h"
+#include "lib/stats/metrics.h"
+
+namespace meridian::edge::limits {
+
+// Measures one worker's event loop lag and updates its load shedding level. Adds no cost per request: it
+// periodically posts a task to its own loop, which runs after all ready connections. Used on the worker's
+// loop; destroy it only while that loop is stopped.
+class WorkerLagMonitor {
+ public:
+  // `out_of_memory` is called at each measurement while the process is about to be OOM-killed.
+  WorkerLagMonitor(EventLoop& loop, ResourceMonitor& gauge, stats::ThreadCounters& counters,
+                   ShedLevel& pressure, std::function<void()> out_of_memory);
+
+ private:
+  LoadShedPolicy::LoopRoundSample read_cpu_and_requests() const;
+  void begin_round();
+  void end_round();
+  void apply_shed_level(const ShedLevel& pressure);
+
+  EventLoop& loop_;
+  ResourceMonitor& resources_;
+  stats::ThreadCounters& counters_;
+  ShedLevel& pressure_;
+  const std::function<void()> out_of_memory_;
+  std::atomic<std::int64_t>& lag_us_;
+  LoadShedPolicy policy_;
+  LoadShedPolicy::LoopRoundSample begun_;
+  Timer timer_;
+};
+
+}  // namespace meridian::edge::limits

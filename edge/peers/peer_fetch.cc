@@ -1,0 +1,339 @@
+#include "edge/peers/peer_fetch.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "edge/peers/peer_request_attempt.h"
+#include "edge/peers/shield_monitor.h"
+#include "lib/base/check.h"
+
+namespace meridian::edge {
+namespace {
+
+constexpr int kGatewayTimeout = 504;
+
+// Returns true if an edge that contacted the origin has responded with a stale response under stale-if-error.
+// A new response without a freshness lifetime can already be a second or two old.
+bool is_stale_answer(const wire::PeerResponseHeader& fill) {
+  return fill.lifetime_s > 0 ? fill.age_s >= fill.lifetime_s : fill.stale_error_s > 0 && fill.age_s > 2;
+}
+
+}  // namespace
+
+using stats::HopEnd;
+
+PeerRequestSpec::PeerRequestSpec(const upstream::Request& to_origin, std::string lines)
+    : method(to_origin.head->method),
+      method_name(to_origin.head->method_name),
+      path(to_origin.head->path),
+      origin_authority(to_origin.authority),
+      origin_lines(to_origin.block),
+      origin_hash(to_origin.hash),
+      edge_lines(std::move(lines)),
+      watcher(to_origin.watcher),
+      has_body(to_origin.has_body),
+      body_length(to_origin.body_length),
+      upgrade(to_origin.upgrade) {}
+
+PeerFetch::PeerFetch(stats::ThreadCounters& counters, std::shared_ptr<WorkerPeers> peers,
+                     const PeerRoute& route, PeerRequestSpec spec, StartOrigin origin,
+                     upstream::FetchHandler& handler)
+    : peers_(std::move(peers)),
+      counters_(counters),
+      route_(route),
+      spec_(std::move(spec)),
+      origin_(std::move(origin)),
+      handler_(handler),
+      hedge_timer_(peers_->loop(), [this] { send_hedged_request(); }) {
+  spec_.hop.accepts_digest = true;
+  peers_->table().counts().hedges.count_request(peers_->loop().now_ms());
+  try_next_step();
+}
+
+PeerFetch::~PeerFetch() {
+  for (const auto& attempt : attempts_) attempt->record_outcome(HopEnd::kAbandoned);
+  while (!attempts_.empty()) drop_attempt(*attempts_.back());
+}
+
+// --- Starting attempts
+
+void PeerFetch::try_next_step() {
+  if (next_ >= route_.size) return send_to_origin();
+  send_to_peer(route_.steps[next_++]);
+}
+
+void PeerFetch::send_to_peer(const PeerRouteStep& step) {
+  wire::PeerRequestHeader hop = spec_.hop;
+  hop.role = step.role;
+  const std::optional<std::string> value = wire::serialize(hop);
+  // If the client address or request ID cannot be serialized, omit both.
+  if (!value) {
+    spec_.hop.client.clear();
+    spec_.hop.request_id.clear();
+    hop = spec_.hop;
+    hop.role = step.role;
+  }
+  std::string lines;
+  // This header precedes the client's, because the first duplicate directive wins. min-fresh excludes stale
+  // responses, which would make the other edge revalidate with the origin.
+  if (step.is_cache_only) http::append_field(lines, "Cache-Control", "only-if-cached, min-fresh=1");
+  lines += spec_.edge_lines;
+  http::append_field(lines, wire::PeerRequestHeader::kField,
+                     value ? *value : wire::serialize(hop).value_or(""));
+  upstream::Request request;
+  request.block = lines;
+  request.authority = spec_.edge_authority;
+  request.has_body = spec_.has_body;
+  request.body_length = spec_.body_length;
+  request.upgrade = spec_.upgrade;
+  start_attempt(step, request);
+  arm_hedge_timer(*attempts_.back());
+}
+
+void PeerFetch::send_to_origin() {
+  next_ = route_.size + 1;
+  hedge_timer_.cancel();
+  upstream::Request request;
+  request.block = spec_.origin_lines;
+  request.authority = spec_.origin_authority;
+  request.hash = spec_.origin_hash;
+  start_attempt(PeerRouteStep(), request);
+}
+
+void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::Request& request) {
+  http::RequestHead head;
+  head.method = spec_.method;
+  head.method_name = spec_.method_name;
+  head.path = spec_.path;
+  request.head = &head;
+  request.watcher = spec_.watcher;
+  if (step.role != wire::PeerRequestRole::kNone) request.tier = wire::name_of(step.role);
+  attempts_.push_back(
+      std::make_unique<PeerRequestAttempt>(*this, *peers_, counters_, step, /*is_hedge=*/!attempts_.empty()));
+  PeerRequestAttempt& added = *attempts_.back();
+  added.set_fetch(added.is_origin() ? origin_(request, added)
+                                    : peers_->group(step.edge).start(request, added));
+}
+
+// --- Hedging
+
+void PeerFetch::arm_hedge_timer(const PeerRequestAttempt& attempt) {
+  hedge_timer_.cancel();
+  if (attempts_.size() > 1) return;
+  if (const auto after_ms = peers_->table().hedge_after_ms(attempt.step().edge)) hedge_timer_.arm(*after_ms);
+}
+
+void PeerFetch::send_hedged_request() {
+  if (winner_ != nullptr || attempts_.size() != 1 || is_route_exhausted()) return;
+  if (!peers_->table().counts().hedges.try_consume(peers_->loop().now_ms())) {
+    counters_.add(stats::kHedges, stats::HedgeEnd::kOverBudget);
+    return;
+  }
+  counters_.add(stats::kHedges, stats::HedgeEnd::kSent);
+  try_next_step();
+}
+
+// The edge is working on the request, so do not hedge: another edge would have to wait for the same upstream.
+void PeerFetch::on_attempt_activity(PeerRequestAttempt&) { hedge_timer_.cancel(); }
+
+// --- Attempt completion
+
+void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::ResponseHead& head,
+                                std::optional<std::uint64_t> length, bool no_body) {
+  if (!attempt.is_origin()) {
+    const bool has_one_fill_header = head.fields.count(http::FieldId::kMeridianFill) == 1;
+    const std::string_view fill_header = head.fields.value(http::FieldId::kMeridianFill);
+    const std::optional<wire::PeerResponseHeader> fill =
+        has_one_fill_header ? wire::parse_peer_response_header(fill_header) : std::nullopt;
+    // A relayed request that bypasses the cache has no key that both edges must agree on.
+    const bool is_pass = spec_.hop.relay == wire::PeerRelayMode::kPass;
+    if (!fill || (!is_pass && fill->key_hash != spec_.key_hash)) {
+      record_rejection(head, has_one_fill_header && head.status >= 400 ? wire::parse_peer_refusal(fill_header)
+                                                                       : std::nullopt);
+      const bool refused = refusal_.has_value();
+      // A healthy edge does not respond like this, so count a failure. Exempt 4xx: an edge that rejects a
+      // request as too long or malformed just has stricter limits, and a client must not be able to make it
+      // look broken. A circuit breaker trial has so far been counted as a success, because a response
+      // arrived.
+      const auto pass = attempt.fetch().info().trial ? CircuitBreaker::Admission::kTrial
+                                                     : CircuitBreaker::Admission::kNormal;
+      if (!refused && head.status / 100 != 4)
+        peers_->table().edges()[attempt.step().edge].group->record_outcome(
+            0, pass, upstream::AttemptOutcome::kFailed, 0, peers_->loop().now_ms());
+      return on_attempt_failed(attempt, refused ? HopEnd::kRefused : HopEnd::kUnproven,
+                               {ErrorCode::kInvalid, ErrorSource::kOrigin, true,
+                                "the other edge refused, or answered for another key"});
+    }
+    // The peer has different rules for the site, or runs a release without this field.
+    if (fill->rules != spec_.hop.rules)
+      return on_attempt_failed(
+          attempt, HopEnd::kRefused,
+          {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the other edge has other rules for the site"});
+    const bool is_only_one = is_route_exhausted() && attempts_.size() == 1;
+    if (attempt.step().is_cache_only && head.status == kGatewayTimeout && !is_only_one)
+      return on_attempt_failed(
+          attempt, HopEnd::kAbsent,
+          {ErrorCode::kNotFound, ErrorSource::kOrigin, true, "the other edge has not stored the response"});
+    if (spec_.is_usable && !spec_.is_usable(head, *fill))
+      return on_attempt_failed(
+          attempt, HopEnd::kOutdated,
+          {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the other edge's answer is older than a purge"});
+    if (is_shield(attempt.step()) && !check_shield(attempt, head.status, *fill))
+      return on_attempt_failed(
+          attempt, HopEnd::kFailed,
+          {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the origin fails for the shield"});
+    // Only a response that the edge had to fetch shows the origin's state; a cache hit does not.
+    if (attempt.has_sent_heartbeat() && !is_shield(attempt.step()))
+      finish_shield_comparison(head.status < 500 && !is_stale_answer(*fill));
+    const PeerTable& table = peers_->table();
+    const bool is_from_here = table.edges()[attempt.step().edge].region == table.region();
+    peer_response_ = PeerResponseInfo{*fill, is_from_here, is_from_here && attempt.step().is_cache_only,
+                                      attempt.silent_ms()};
+    // The origin itself responded, not a relay's cache.
+  } else if (!head.fields.has(http::FieldId::kMeridianFill)) {
+    finish_shield_comparison(head.status < 500);
+  }
+  select_winner(attempt);
+  // An announced digest is checked even if the body is empty.
+  if (!attempt.is_origin() && peer_response_->fill.has_digest) verify_body(peer_response_->fill.length);
+  handler().on_head(head, length, no_body);
+}
+
+bool PeerFetch::is_shield(const PeerRouteStep& step) const {
+  return spec_.shield.monitor != nullptr && step.role == wire::PeerRequestRole::kShield &&
+         peers_->table().edges()[step.edge].region == spec_.shield.region;
+}
+
+// Reports the shield's response to its monitor. Returns false if the request should be repeated on the next
+// path.
+bool PeerFetch::check_shield(const PeerRequestAttempt& attempt, int status,
+                             const wire::PeerResponseHeader& fill) {
+  ShieldMonitor& monitor = *spec_.shield.monitor;
+  if (status < 500 && !attempt.has_sent_heartbeat()) {
+    monitor.record_cache_hit();
+    return true;
+  }
+  if (status < 500 && !is_stale_answer(fill)) {
+    if (monitor.record_success()) spec_.shield.on_change(false);
+    return true;
+  }
+  if (is_route_exhausted() || !monitor.record_failure(status < 500, spec_.key_hash, peers_->loop().now_ms()))
+    return true;
+  is_comparing_ = true;
+  // Skip the shield's other edges, because the edges of a region share their path to the origin.
+  while (next_ < route_.size && is_shield(route_.steps[next_])) ++next_;
+  return false;
+}
+
+void PeerFetch::finish_shield_comparison(bool has_succeeded) {
+  if (is_comparing_ && spec_.shield.monitor->record_alternate_path_result(has_succeeded, spec_.key_hash))
+    spec_.shield.on_change(true);
+}
+
+// An earlier release rejects the role of a cache-bypassing relayed request with 400, before it forwards
+// anything. A 400 from the origin has a Via header, even through an edge that does not trust this edge.
+void PeerFetch::record_rejection(const http::ResponseHead& head,
+                                 std::optional<wire::PeerRefusalReason> refusal) {
+  refusal_ = refusal;
+  const bool is_own_page =
+      !head.fields.has(http::FieldId::kMeridianFill) && !head.fields.has(http::FieldId::kVia);
+  is_unprocessed_ = refusal || (head.status == 400 && is_own_page);
+}
+
+void PeerFetch::verify_body(std::optional<std::uint64_t> length) {
+  verifier_ = std::make_unique<DigestVerifier>(
+      peers_->loop(), winner_->fetch(), handler_, length,
+      [this](wire::RecordError error, std::uint64_t bytes) { return report_bad_body(error, bytes); });
+}
+
+// Suspends the edge for a while, so that the client's next request takes another path. Its circuit breaker
+// would not open, because it has counted the response head as a success.
+Error PeerFetch::report_bad_body(wire::RecordError error, std::uint64_t verified_bytes) {
+  const PeerTable& table = peers_->table();
+  const std::uint16_t edge = winner_->step().edge;
+  counters_.add(stats::kPeerDigestFailures);
+  std::string message = "a body from edge " + table.edges()[edge].name + " failed its check after " +
+                        std::to_string(verified_bytes) + " bytes: " + std::string(wire::describe(error));
+  if (table.suspend(edge, peers_->loop().now_ms())) {
+    std::fprintf(stderr, "meridian-edge: %s; that edge is not asked for `peers.breaker_open`\n",
+                 message.c_str());
+  }
+  return {ErrorCode::kInvalid, ErrorSource::kOrigin, true, std::move(message)};
+}
+
+void PeerFetch::select_winner(PeerRequestAttempt& attempt) {
+  winner_ = &attempt;
+  hedge_timer_.cancel();
+  attempt.record_outcome(HopEnd::kAnswered);
+  if (attempt.is_hedge()) counters_.add(stats::kHedges, stats::HedgeEnd::kWon);
+  while (attempts_.size() > 1) {
+    PeerRequestAttempt& other = *attempts_[attempts_.front().get() == winner_ ? 1 : 0];
+    other.record_outcome(HopEnd::kOutrun);
+    drop_attempt(other);
+  }
+}
+
+void PeerFetch::drop_attempt(PeerRequestAttempt& attempt) {
+  const auto found = std::find_if(attempts_.begin(), attempts_.end(),
+                                  [&](const auto& one) { return one.get() == &attempt; });
+  CHECK(found != attempts_.end());
+  std::unique_ptr<PeerRequestAttempt> dropped = std::move(*found);
+  attempts_.erase(found);
+  if (!dropped->is_origin() && !dropped->has_responded()) peers_->adopt_detached_attempt(std::move(dropped));
+}
+
+void PeerFetch::on_attempt_failed(PeerRequestAttempt& attempt, HopEnd end, const Error& error) {
+  if (&attempt == winner_) return handler().on_error(error);
+  attempt.record_outcome(end);
+  if (end == HopEnd::kFailed) {
+    const upstream::FetchInfo& failed = attempt.fetch().info();
+    refusal_.reset();
+    is_unprocessed_ = !failed.is_sent || failed.fault == upstream::NetworkPathFault::kNoConnection;
+  }
+  const bool was_last = attempt.is_origin();
+  const Error kept = error;
+  // The attempt has ended, so it yields no further health information. After a cache miss, keep it until its
+  // response is read to the end, so that the connection can be reused.
+  const auto found = std::find_if(attempts_.begin(), attempts_.end(),
+                                  [&](const auto& one) { return one.get() == &attempt; });
+  std::unique_ptr<PeerRequestAttempt> over = std::move(*found);
+  attempts_.erase(found);
+  if (end == HopEnd::kAbsent) peers_->adopt_detached_attempt(std::move(over));
+  peer_response_.reset();
+  // Another attempt is still running.
+  if (!attempts_.empty()) return;
+  if (was_last || is_route_exhausted()) return handler_.on_error(kept);
+  try_next_step();
+}
+
+// --- upstream::Fetch interface
+
+void PeerFetch::send_body(std::string_view bytes) {
+  if (!attempts_.empty()) attempts_.back()->fetch().send_body(bytes);
+}
+
+void PeerFetch::finish_body(std::string_view trailer_block) {
+  if (!attempts_.empty()) attempts_.back()->fetch().finish_body(trailer_block);
+}
+
+bool PeerFetch::writable() const { return !attempts_.empty() && attempts_.back()->fetch().writable(); }
+
+void PeerFetch::pause() {
+  if (verifier_) return verifier_->pause();
+  if (winner_ != nullptr) winner_->fetch().pause();
+}
+
+void PeerFetch::resume() {
+  if (verifier_) return verifier_->resume();
+  if (winner_ != nullptr) winner_->fetch().resume();
+}
+
+const upstream::FetchInfo& PeerFetch::info() const {
+  const PeerRequestAttempt* shown = winner_ != nullptr  ? winner_
+                                    : attempts_.empty() ? nullptr
+                                                        : attempts_.back().get();
+  return shown == nullptr ? no_info_ : shown->fetch().info();
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,138 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "edge/peers/digest_verifier.h"
+#include "edge/peers/peer_route.h"
+#include "edge/peers/worker_peers.h"
+#include "lib/http/message.h"
+#include "lib/net/event_loop.h"
+#include "lib/stats/metrics.h"
+#include "lib/wire/peer_headers.h"
+#include "origin/upstream/upstream.h"
+
+namespace meridian::edge {
+
+// A request that may be sent to several edges, one after the other, and then to the origin. Owns its memory.
+struct PeerRequestSpec {
+  PeerRequestSpec(const upstream::Request& to_origin, std::string edge_lines);
+
+  http::Method method;
+  std::string method_name;
+  std::string path;
+  std::string origin_authority;  // Host for the origin; empty to use the origin's own name
+  std::string origin_lines;      // serialized headers for the origin
+  std::uint64_t origin_hash;
+  std::string edge_authority;
+  std::string edge_lines;       // serialized headers for edges, without Meridian-Hop
+  wire::PeerRequestHeader hop;  // the Meridian-Hop value; its role is set separately for each edge
+  std::shared_ptr<upstream::AttemptTracer> watcher;  // see upstream::Request
+  std::uint64_t key_hash = 0;
+  // Only a request to a relay can have a body or be an upgrade.
+  bool has_body;
+  std::optional<std::uint64_t> body_length;
+  bool upgrade;
+  // Returns true if the purges known to this edge allow using another edge's response.
+  std::function<bool(const http::ResponseHead& head, const wire::PeerResponseHeader& fill)> is_usable = {};
+  // The site's shield region, if the route may include it.
+  struct Shield {
+    std::string_view region;
+    ShieldMonitor* monitor = nullptr;  // nullptr if the site has no shield
+    std::function<void(bool is_bypassed)> on_change = {};
+  };
+  Shield shield = {};
+};
+
+// A fetch that tries other edges before the origin. The edges of the route are tried in order: the next one
+// when an edge fails, or in parallel when an edge is slow (a hedged request). The first usable response head
+// wins, and other attempts are dropped. The handler sees an ordinary fetch. Owned by the caller that started
+// it; used on one event loop only.
+class PeerFetch final : public upstream::Fetch {
+ public:
+  // Starts the request to the origin.
+  using StartOrigin = std::function<std::unique_ptr<upstream::Fetch>(const upstream::Request& request,
+                                                                     upstream::FetchHandler& handler)>;
+
+  // The handler must outlive the fetch or destroy it. The constructor does not call the handler. If `origin`
+  // is empty, the route must contain an edge, and the fetch fails if no edge returns a usable response.
+  PeerFetch(stats::ThreadCounters& counters, std::shared_ptr<WorkerPeers> peers, const PeerRoute& route,
+            PeerRequestSpec spec, StartOrigin origin, upstream::FetchHandler& handler);
+  ~PeerFetch() override;
+
+  // Metadata of a response from another edge. peer_response() returns it from on_head() on, or nullptr if the
+  // origin responded.
+  struct PeerResponseInfo {
+    wire::PeerResponseHeader fill;
+    bool is_same_region = false;          // true if the response came from an edge of this region
+    bool is_from_previous_owner = false;  // true if the response came from the key's previous owner
+    // Time between the edge's last heartbeat and its response; added to the response's age.
+    std::int64_t delay_ms = 0;
+  };
+  const PeerResponseInfo* peer_response() const { return peer_response_ ? &*peer_response_ : nullptr; }
+
+  // Valid from on_error() on, for the last edge tried: refusal() returns its reason if it refused the
+  // request; is_unprocessed() returns true if the request certainly had no effect at the origin.
+  std::optional<wire::PeerRefusalReason> refusal() const { return refusal_; }
+  bool is_unprocessed() const { return is_unprocessed_; }
+
+  // A request with a body requires a route of one edge, and no origin.
+  void send_body(std::string_view bytes) override;
+  void finish_body(std::string_view trailer_block) override;
+  bool writable() const override;
+  void pause() override;
+  void resume() override;
+  const upstream::FetchInfo& info() const override;
+
+ private:
+  friend class PeerRequestAttempt;
+  // Callbacks from the attempts.
+  void on_attempt_activity(PeerRequestAttempt& attempt);
+  void on_attempt_head(PeerRequestAttempt& attempt, const http::ResponseHead& head,
+                       std::optional<std::uint64_t> length, bool no_body);
+  void on_attempt_failed(PeerRequestAttempt& attempt, stats::HopEnd end, const Error& error);
+  upstream::FetchHandler& handler() { return verifier_ ? *verifier_ : handler_; }
+
+  void try_next_step();
+  void send_to_peer(const PeerRouteStep& step);
+  void send_to_origin();
+  void start_attempt(const PeerRouteStep& step, upstream::Request& request);
+  void record_rejection(const http::ResponseHead& head, std::optional<wire::PeerRefusalReason> refusal);
+  bool is_shield(const PeerRouteStep& step) const;
+  bool check_shield(const PeerRequestAttempt& attempt, int status, const wire::PeerResponseHeader& fill);
+  void finish_shield_comparison(bool has_succeeded);
+  // Returns true if no edge or origin is left to try.
+  bool is_route_exhausted() const { return next_ >= route_.size + (origin_ ? 1 : 0); }
+  void arm_hedge_timer(const PeerRequestAttempt& attempt);
+  void send_hedged_request();
+  void select_winner(PeerRequestAttempt& attempt);
+  void drop_attempt(PeerRequestAttempt& attempt);
+  void verify_body(std::optional<std::uint64_t> length);
+  Error report_bad_body(wire::RecordError error, std::uint64_t verified_bytes);
+
+  const std::shared_ptr<WorkerPeers> peers_;
+  stats::ThreadCounters& counters_;
+  const PeerRoute route_;
+  PeerRequestSpec spec_;
+  const StartOrigin origin_;
+  upstream::FetchHandler& handler_;
+  std::size_t next_ = 0;  // index of the next step of the route; one past the end once the origin was tried
+  std::vector<std::unique_ptr<PeerRequestAttempt>> attempts_;  // the running attempts; at most two
+  PeerRequestAttempt* winner_ = nullptr;
+  std::optional<PeerResponseInfo> peer_response_;
+  // Verifies the winning attempt's body; nullptr if the body has no digests.
+  std::unique_ptr<DigestVerifier> verifier_;
+  std::optional<wire::PeerRefusalReason> refusal_;
+  bool is_unprocessed_ = false;
+  // True if the shield has failed and the request is being repeated on the next path.
+  bool is_comparing_ = false;
+  Timer hedge_timer_;
+  upstream::FetchInfo no_info_;
+};
+
+}  // namespace meridian::edge

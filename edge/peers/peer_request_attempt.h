@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "edge/peers/peer_route.h"
+#include "lib/stats/metrics.h"
+#include "origin/upstream/upstream.h"
+
+namespace meridian::edge {
+
+class PeerFetch;
+class WorkerPeers;
+
+// One attempt of a PeerFetch: a request to an edge or to the origin. An attempt that loses a hedged race may
+// continue until its edge responds or times out, to learn that edge's health; otherwise a frozen edge would
+// never count as failed, because another is always faster. Owned by its PeerFetch and then by the
+// WorkerPeers. Used on one event loop only.
+class PeerRequestAttempt final : public upstream::FetchHandler {
+ public:
+  // For an attempt to the origin, `step.role` is kNone.
+  PeerRequestAttempt(PeerFetch& fetch, WorkerPeers& peers, stats::ThreadCounters& counters,
+                     const PeerRouteStep& step, bool is_hedge);
+  PeerRequestAttempt(const PeerRequestAttempt&) = delete;
+  PeerRequestAttempt& operator=(const PeerRequestAttempt&) = delete;
+
+  void set_fetch(std::unique_ptr<upstream::Fetch> fetch) { fetch_ = std::move(fetch); }
+  upstream::Fetch& fetch() { return *fetch_; }
+  const upstream::Fetch& fetch() const { return *fetch_; }
+  const PeerRouteStep& step() const { return step_; }
+  bool is_origin() const { return step_.role == wire::PeerRequestRole::kNone; }
+  bool is_hedge() const { return is_hedge_; }
+  bool has_responded() const { return has_responded_; }
+  // Returns true if the edge has sent a heartbeat (102), which it does not do when it serves from its cache.
+  bool has_sent_heartbeat() const { return has_sent_heartbeat_; }
+  // Returns how long the edge had been silent before its latest heartbeat or response.
+  std::int64_t silent_ms() const { return silent_ns_ / 1'000'000; }
+  // Records the outcome of the attempt in the metrics. Only the first call has an effect.
+  void record_outcome(stats::HopEnd end);
+  // Detaches the attempt from its PeerFetch. The attempt then ends at the edge's first heartbeat or response,
+  // at the timeout for that, or at the end of a response that has begun.
+  void detach() { parent_ = nullptr; }
+
+ private:
+  void on_informational(const http::ResponseHead& head) override;
+  void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
+  void on_body(SharedBytes bytes) override;
+  void on_done(const http::FieldList& trailers) override;
+  void on_error(const Error& error) override;
+  void on_request_writable() override;
+  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
+                   SharedBytes early) override;
+
+  // Records a heartbeat or response from the edge. Returns false if the attempt was detached and has now been
+  // destroyed.
+  bool record_peer_activity();
+
+  PeerFetch* parent_;
+  WorkerPeers& peers_;
+  stats::ThreadCounters& counters_;
+  const PeerRouteStep step_;
+  const bool is_hedge_;
+  // Time of the latest heartbeat or response; initially the time of the request.
+  std::int64_t last_activity_ns_;
+  std::int64_t silent_ns_ = 0;
+  bool has_responded_ = false;
+  bool has_sent_heartbeat_ = false;
+  bool counted_ = false;
+  std::unique_ptr<upstream::Fetch> fetch_;
+};
+
+}  // namespace meridian::edge

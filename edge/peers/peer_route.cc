@@ -1,0 +1,158 @@
+#include "edge/peers/peer_route.h"
+
+#include <algorithm>
+
+namespace meridian::edge {
+namespace {
+
+using wire::PeerRequestRole;
+using wire::RendezvousHash;
+using StateOf = std::function<EdgeState(std::uint16_t)>;
+
+// Returns the number of in-flight requests from this edge to a region's other edges.
+std::uint64_t running_in(const RegionRing& region, const StateOf& state_of) {
+  std::uint64_t total = 0;
+  for (const std::uint16_t edge : region.edges) {
+    if (edge != RegionRing::kSelf) total += state_of(edge).running;
+  }
+  return total;
+}
+
+// Adds a region's edges in the key's ring order, stopping at this edge, because later edges have a weaker
+// claim to the key. Unusable edges are skipped. An overloaded edge is used only if there is no alternative,
+// not even this edge.
+void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery& query,
+                const StateOf& state_of, PeerRoute& to) {
+  if (region.edges.empty()) return;
+  std::array<RendezvousHash::Index, PeerRoute::kMaxChoices> buffer;
+  const std::size_t most = std::min<std::size_t>(query.choices, buffer.size());
+  const std::span<const RendezvousHash::Index> order =
+      region.ring.preference_order(query.hash, std::span(buffer).first(most), query.wall_ms);
+  const std::size_t first = to.size;
+  std::optional<std::uint64_t> total;
+  std::optional<std::uint16_t> loaded;
+  bool reached_self = false;
+  for (const RendezvousHash::Index place : order) {
+    const std::uint16_t edge = region.edges[place];
+    reached_self = edge == RegionRing::kSelf;
+    if (reached_self) break;
+    const EdgeState state = state_of(edge);
+    if (!state.usable) {
+      ++to.broken;
+      continue;
+    }
+    if (state.running >= query.load_min && region.ring.size() > 1) {
+      if (!total) total = running_in(region, state_of);
+      if (state.running >= region.ring.load_limit(place, *total, query.load_bound)) {
+        ++to.loaded;
+        if (!loaded) loaded = edge;
+        continue;
+      }
+    }
+    to.steps[to.size++] = {role, edge};
+  }
+  if (loaded && to.size == first && !reached_self) {
+    --to.loaded;
+    to.steps[to.size++] = {role, *loaded};
+  }
+}
+
+// If this edge is responsible for the key, adds the key's previous owners, which may have a fresh response
+// even if this edge's hot copy has expired. They respond only from their cache, so no loop arises even if
+// their member lists differ.
+void add_previous_owners(const RouteQuery& query, const StateOf& state_of, PeerRoute& to) {
+  const bool is_asked = query.own != nullptr && query.own->self &&
+                        wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShieldPeer);
+  if (!is_asked || to.size != 0) return;
+  const RegionRing& region = *query.own;
+  std::array<RendezvousHash::Index, 3> buffer;
+  for (const RendezvousHash::Index place :
+       region.ring.previous_owners(query.hash, *region.self, query.wall_ms, buffer)) {
+    if (state_of(region.edges[place]).usable)
+      to.steps[to.size++] = {PeerRequestRole::kShieldPeer, region.edges[place], true};
+  }
+}
+
+// Maps a key to a number in [0, 1) that is the same on every edge and independent of the ring order.
+double key_fraction(std::uint64_t hash) {
+  return static_cast<double>((hash * 0x9e3779b97f4a7c15U) >> 11U) * 0x1.0p-53;
+}
+
+bool is_allowed(const RegionRing& region, const RouteQuery& query) {
+  return !query.may_serve || query.may_serve(region);
+}
+
+// Adds the fallback region for `lost`, which is nullptr for this edge's own region. Adds nothing if this
+// region is itself the fallback; the origin is then next.
+void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const RouteQuery& query,
+                         const StateOf& state_of, PeerRoute& to) {
+  std::array<RendezvousHash::Index, PeerRoute::kMaxChoices> buffer;
+  for (const RendezvousHash::Index place : query.fallbacks->ring.preference_order(query.hash, buffer)) {
+    const RegionRing* const region = query.fallbacks->regions[place];
+    if (region == lost) continue;
+    if (region == nullptr) return;
+    if (!is_allowed(*region, query)) continue;
+    const std::size_t before = to.size;
+    add_region(*region, role, query, state_of, to);
+    if (to.size != before) return;
+  }
+}
+
+// A recovered region has stale or empty caches, so it refills from its former fallback regions. Uses the last
+// role, so that a client's request and another region's shield request can share one fetch.
+void add_refill(const RouteQuery& query, const StateOf& state_of, PeerRoute& to) {
+  if (query.fallbacks == nullptr || key_fraction(query.hash) < query.own_share) return;
+  const PeerRequestRole role = PeerRequestRole::kShieldPeer;
+  if (wire::may_forward_with_role(query.incoming_role, role))
+    add_fallback_region(nullptr, role, query, state_of, to);
+}
+
+}  // namespace
+
+PeerRoute choose_route(const RouteQuery& query, const StateOf& state_of) {
+  PeerRoute route;
+  // Within the region, a client's request goes to the key's owner. So does a shield request from a region
+  // whose member list differs from ours. A request is forwarded at most once per region.
+  const PeerRequestRole inside = query.incoming_role == PeerRequestRole::kNone ? PeerRequestRole::kPeer
+                                 : query.incoming_role == PeerRequestRole::kShield
+                                     ? PeerRequestRole::kShieldPeer
+                                     : PeerRequestRole::kNone;
+  if (query.own != nullptr && inside != PeerRequestRole::kNone &&
+      wire::may_forward_with_role(query.incoming_role, inside))
+    add_region(*query.own, inside, query, state_of, route);
+  add_previous_owners(query, state_of, route);
+  if (query.shield == nullptr) {
+    add_refill(query, state_of, route);
+    return route;
+  }
+  if (!wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShield)) return route;
+  if (query.shield_share >= 1 || key_fraction(query.hash) < query.shield_share)
+    add_region(*query.shield, PeerRequestRole::kShield, query, state_of, route);
+  // The fallback region follows the shield in case that fails, and replaces it for keys that the shield does
+  // not get.
+  if (query.fallbacks != nullptr)
+    add_fallback_region(query.shield, PeerRequestRole::kShield, query, state_of, route);
+  return route;
+}
+
+PeerRoute choose_relays(const RouteQuery& query, const StateOf& state_of) {
+  PeerRoute route;
+  if (query.fallbacks == nullptr) return route;
+  const auto add = [&](const RegionRing* region, const StateOf& state) {
+    const bool has_room = route.size + PeerRoute::kMaxChoices <= route.steps.size();
+    if (region != nullptr && has_room && is_allowed(*region, query))
+      add_region(*region, PeerRequestRole::kShieldPeer, query, state, route);
+  };
+  std::vector<RendezvousHash::Index> buffer(query.fallbacks->regions.size());
+  const std::span<const RendezvousHash::Index> order =
+      query.fallbacks->ring.preference_order(query.hash, buffer);
+  add(query.shield, state_of);
+  for (const RendezvousHash::Index place : order) {
+    if (query.fallbacks->regions[place] != query.shield) add(query.fallbacks->regions[place], state_of);
+  }
+  const StateOf if_drained = [&state_of](std::uint16_t edge) { return EdgeState{state_of(edge).is_drained}; };
+  for (const RendezvousHash::Index place : order) add(query.fallbacks->regions[place], if_drained);
+  return route;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,92 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "lib/wire/peer_headers.h"
+#include "lib/wire/rendezvous_hash.h"
+
+// Which edges are asked for a key, in which order, before the origin is: docs/internals/peer-protocol.md, as
+// pure functions.
+namespace meridian::edge {
+
+// The consistent hash ring of one region's edges. Immutable.
+struct RegionRing {
+  static constexpr std::uint16_t kSelf = 0xffff;
+
+  std::string name;
+  wire::RendezvousHash ring;
+  std::vector<std::uint16_t> edges;                 // edge number for each ring index; kSelf for this edge
+  std::optional<wire::RendezvousHash::Index> self;  // this edge's ring index, if it is in the ring
+};
+
+// A hash ring of the fleet's regions, which picks the fallback for a dead region. The fallback differs by
+// key, so that no region gets all the load, and every edge picks the same one.
+struct FallbackRegions {
+  wire::RendezvousHash ring;               // hash ring whose members are regions
+  std::vector<const RegionRing*> regions;  // region for each ring index; nullptr for this edge's own region
+};
+
+// The state of another edge, as known to this edge.
+struct EdgeState {
+  bool usable = true;         // true if the edge's circuit breaker admits requests
+  std::uint32_t running = 0;  // number of in-flight requests from this edge to that edge
+  bool is_drained = false;    // the edge is unusable only because its region is drained
+};
+
+struct RouteQuery {
+  std::uint64_t hash = 0;  // RendezvousHash::hash_key() of the primary cache key
+  wire::PeerRequestRole incoming_role =
+      wire::PeerRequestRole::kNone;    // the role in which this edge received the request
+  const RegionRing* own = nullptr;     // this edge's region; nullptr if it has no other edges
+  const RegionRing* shield = nullptr;  // the site's shield, if that is another region
+  double shield_share = 1;             // fraction of keys fetched through the shield; 0 if the shield is dead
+  const FallbackRegions* fallbacks = nullptr;  // nullptr if there are no fallback regions
+  // If no other region is the shield: the fraction of keys that this region fetches directly from the origin.
+  // It fetches the other keys from the region that was its fallback while it was dead.
+  double own_share = 1;
+  // Returns true if the site may be served from the given region (`serve_from`). If empty, all regions are
+  // allowed.
+  std::function<bool(const RegionRing&)> may_serve = {};
+  // Current time, on which key ownership depends while edges join or leave.
+  std::int64_t wall_ms = wire::RendezvousHash::kSettled;
+  unsigned choices = 2;  // number of edges to try in each region
+  double load_bound = 1.25;
+  std::uint32_t load_min = 0;
+};
+
+struct PeerRouteStep {
+  wire::PeerRequestRole role = wire::PeerRequestRole::kNone;
+  std::uint16_t edge = 0;
+  bool is_cache_only = false;  // if true, the edge may respond only from its cache
+  bool operator==(const PeerRouteStep&) const = default;
+};
+
+// The edges to try, in order, before the origin.
+struct PeerRoute {
+  static constexpr std::size_t kMaxChoices = 8;
+
+  std::array<PeerRouteStep, 3 * kMaxChoices> steps = {};
+  std::size_t size = 0;
+  // Numbers of edges skipped because their circuit breaker is open (`broken`) or their load is too high
+  // (`loaded`).
+  unsigned broken = 0;
+  unsigned loaded = 0;
+
+  std::span<const PeerRouteStep> view() const { return {steps.data(), size}; }
+};
+
+// Returns the edges to try for a key. `state_of` is called for the candidate edges.
+PeerRoute choose_route(const RouteQuery& query, const std::function<EdgeState(std::uint16_t)>& state_of);
+// Returns the edges of other regions through which to fetch if this edge cannot reach the origin. Regions are
+// in the key's fallback order, so that all edges choose the same one. The shield, if any, is first, and
+// drained regions are last.
+PeerRoute choose_relays(const RouteQuery& query, const std::function<EdgeState(std::uint16_t)>& state_of);
+
+}  // namespace meridian::edge

@@ -1,0 +1,86 @@
+#include "edge/peers/region_outage_tracker.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace meridian::edge {
+
+std::shared_ptr<RegionAvailability> RegionOutageTracker::find_or_create(const std::string& region) {
+  const MutexLock lock(mutex_);
+  std::shared_ptr<RegionAvailability>& availability = regions_[region];
+  if (availability == nullptr) availability = std::make_shared<RegionAvailability>();
+  return availability;
+}
+
+std::shared_ptr<const RegionAvailability> RegionOutageTracker::find_drain(const std::string& region) {
+  const MutexLock lock(mutex_);
+  return drained_.try_emplace(region, std::make_shared<RegionAvailability>()).first->second;
+}
+
+void RegionOutageTracker::set_drained(const std::set<std::string>& regions) {
+  const MutexLock lock(mutex_);
+  for (const std::string& region : regions)
+    drained_.try_emplace(region, std::make_shared<RegionAvailability>());
+  for (const auto& [name, availability] : drained_) {
+    if (regions.contains(name))
+      availability->mark_unavailable(clock_.mono_ms());
+    else if (availability->is_unavailable())
+      availability->mark_recovered(clock_.mono_ms());
+  }
+}
+
+// Marks all regions, which is harmless: direct_origin_share() is called only for this edge's own region.
+void RegionOutageTracker::mark_verdicts_uncertain() {
+  const MutexLock lock(mutex_);
+  for (const auto& [name, availability] : regions_) availability->mark_uncertain(clock_.mono_ms());
+}
+
+void RegionOutageTracker::confirm_verdicts(std::int64_t heard_ms) {
+  const MutexLock lock(mutex_);
+  for (const auto& [name, availability] : regions_) availability->clear_uncertainty(heard_ms);
+}
+
+void RegionOutageTracker::apply_verdict(const wire::Json& json, std::int64_t since_ms, bool is_last) {
+  const Result<wire::Verdict> verdict = wire::parse_verdict(json);
+  // Ignore a verdict that cannot be parsed: a later version of the control plane wrote it.
+  if (!verdict) return;
+  const bool is_changed = std::exchange(verdict_since_ms_[verdict->region], since_ms) != since_ms;
+  const std::shared_ptr<RegionAvailability> availability = find_or_create(verdict->region);
+  if (verdict->state == wire::RegionState::kDead) return availability->mark_unavailable(clock_.mono_ms());
+  // A region that was always healthy has no verdict, so a new verdict in a snapshot implies a missed outage.
+  if (!availability->is_unavailable() && !(is_last && is_changed)) return;
+  // Backdate the recovery, because the journal replays old verdicts at each start.
+  availability->mark_recovered(clock_.mono_ms() - std::max<std::int64_t>(clock_.wall_ms() - since_ms, 0));
+}
+
+void RegionOutageTracker::on_snapshot(std::uint64_t seq, const SnapshotSections& members,
+                                      bool is_other_history) {
+  drains_.on_snapshot(seq, members, is_other_history);
+  if (is_other_history) {
+    verdict_since_ms_.clear();
+    const MutexLock lock(mutex_);
+    for (const auto& [name, availability] : regions_) {
+      if (availability->is_unavailable()) availability->mark_recovered(clock_.mono_ms());
+    }
+  }
+  for (const auto& [name, text] : members) {
+    if (name != "verdicts") continue;
+    const Result<wire::Json> json = wire::Json::parse(text, snapshot_json_limits());
+    for (std::size_t i = 0; json && i < json->items().size(); ++i) {
+      const wire::Json* const since = json->items()[i].find("since_ms");
+      apply_verdict(
+          json->items()[i],
+          since == nullptr ? clock_.wall_ms() : static_cast<std::int64_t>(since->number().value_or(0)),
+          /*is_last=*/true);
+    }
+  }
+}
+
+void RegionOutageTracker::on_delta(const wire::Event& delta) {
+  drains_.on_delta(delta);
+  if (delta.kind != "verdict") return;
+  if (const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits()))
+    apply_verdict(*json, delta.time_ms, /*is_last=*/false);
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,119 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "edge/control/control_state.h"
+#include "edge/peers/region_drain_tracker.h"
+#include "lib/base/clock.h"
+#include "lib/base/mutex.h"
+#include "lib/wire/verdict.h"
+
+namespace meridian::edge {
+
+// Whether a region is available for peer requests, according to the fleet's verdict, and its ramp-up after
+// recovery. Thread-safe.
+class RegionAvailability {
+ public:
+  // Ramp-up time until a recovered region gets all of its keys again, because its caches are stale or empty.
+  static constexpr std::int64_t kRampUpMs = 60'000;
+  // How long a recovered region refills its caches from its fallback regions. Most of its clients return
+  // within this time.
+  static constexpr std::int64_t kRefillMs = 600'000;
+  // How long an edge that was offline assumes that its region is recovering, unless the fleet's verdict
+  // arrives sooner.
+  static constexpr std::int64_t kUncertainMs = 30'000;
+
+  bool is_unavailable() const { return is_unavailable_.load(std::memory_order_relaxed); }
+  // Returns the fraction of the region's keys that other regions send to it: a tenth right after recovery,
+  // then rising linearly.
+  double traffic_share(std::int64_t now_ms) const { return ramp_up_share(kRampUpMs, now_ms); }
+  // Returns the fraction of keys that the region fetches directly from the origin instead of from a fallback
+  // region.
+  double direct_origin_share(std::int64_t now_ms) const {
+    if (now_ms - doubted_ms_.load(std::memory_order_relaxed) < kUncertainMs) return 0;
+    // Without a control plane leader the verdict is never revoked, so stop refilling after kRefillMs; the
+    // caches are full by then.
+    if (is_unavailable()) return now_ms - lost_ms_.load(std::memory_order_relaxed) < kRefillMs ? 0 : 1;
+    return ramp_up_share(kRefillMs, now_ms);
+  }
+
+  void mark_unavailable(std::int64_t now_ms) {
+    if (!is_unavailable()) lost_ms_.store(now_ms, std::memory_order_relaxed);
+    is_unavailable_.store(true, std::memory_order_relaxed);
+  }
+  void mark_recovered(std::int64_t since_ms) {
+    returned_ms_.store(since_ms, std::memory_order_relaxed);
+    is_unavailable_.store(false, std::memory_order_relaxed);
+  }
+  void mark_uncertain(std::int64_t now_ms) { doubted_ms_.store(now_ms, std::memory_order_relaxed); }
+  // Ends a period of assumed recovery that began before `heard_ms`.
+  void clear_uncertainty(std::int64_t heard_ms) {
+    std::int64_t doubted_ms = doubted_ms_.load(std::memory_order_relaxed);
+    if (doubted_ms < heard_ms)
+      doubted_ms_.compare_exchange_strong(doubted_ms, kNever, std::memory_order_relaxed);
+  }
+
+ private:
+  static constexpr std::int64_t kNever = INT64_MIN / 2;
+
+  double ramp_up_share(std::int64_t span_ms, std::int64_t now_ms) const {
+    if (is_unavailable()) return 0;
+    const std::int64_t since_ms = now_ms - returned_ms_.load(std::memory_order_relaxed);
+    if (since_ms >= span_ms) return 1;
+    return 0.1 + 0.9 * static_cast<double>(since_ms > 0 ? since_ms : 0) / static_cast<double>(span_ms);
+  }
+
+  std::atomic<bool> is_unavailable_{false};
+  std::atomic<std::int64_t> lost_ms_{kNever};
+  std::atomic<std::int64_t> returned_ms_{kNever};
+  std::atomic<std::int64_t> doubted_ms_{kNever};
+};
+
+// Tracks the regions' health verdicts from control plane events. Only a dead region counts as unavailable: an
+// ill region still responds, and moving its load could overload the next region. A partitioned edge uses the
+// last known verdicts. Updated on the control thread.
+class RegionOutageTracker final : public ControlSubscriber {
+ public:
+  explicit RegionOutageTracker(const Clock& clock)
+      : clock_(clock), drains_([this](const std::set<std::string>& regions) { set_drained(regions); }) {}
+
+  // Returns the region's availability. The same object is returned for the lifetime of this tracker.
+  // Thread-safe.
+  std::shared_ptr<const RegionAvailability> find(const std::string& region) EXCLUDES(mutex_) {
+    return find_or_create(region);
+  }
+
+  // Like find(), but the returned object reports the region as unavailable while an operator drains it.
+  std::shared_ptr<const RegionAvailability> find_drain(const std::string& region) EXCLUDES(mutex_);
+
+  // Records that this edge was offline, so its region may have been declared dead meanwhile. Thread-safe.
+  void mark_verdicts_uncertain() EXCLUDES(mutex_);
+  // Records that this edge had all of the fleet's verdicts at `heard_ms`. Thread-safe.
+  void confirm_verdicts(std::int64_t heard_ms) EXCLUDES(mutex_);
+
+  void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
+  void on_delta(const wire::Event& delta) override;
+
+ private:
+  std::shared_ptr<RegionAvailability> find_or_create(const std::string& region) EXCLUDES(mutex_);
+  // Applies a verdict. `since_ms` is the Unix time from which it holds. `is_last` is true if earlier verdicts
+  // may have been missed.
+  void apply_verdict(const wire::Json& json, std::int64_t since_ms, bool is_last);
+  void set_drained(const std::set<std::string>& regions) EXCLUDES(mutex_);
+
+  const Clock& clock_;
+  RegionDrainTracker drains_;
+  std::map<std::string, std::int64_t> verdict_since_ms_;  // `since_ms` of the latest verdict, by region
+  // Guards `regions_` and `drained_`. Held while an entry is looked up or added, and while all entries are
+  // updated.
+  Mutex mutex_;
+  std::map<std::string, std::shared_ptr<RegionAvailability>> regions_ GUARDED_BY(mutex_);
+  std::map<std::string, std::shared_ptr<RegionAvailability>> drained_ GUARDED_BY(mutex_);
+};
+
+}  // namespace meridian::edge

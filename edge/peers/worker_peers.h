@@ -1,0 +1,44 @@
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "edge/peers/peer_request_attempt.h"
+#include "edge/peers/peer_table.h"
+#include "lib/net/connect.h"
+#include "lib/net/event_loop.h"
+#include "origin/upstream/upstream.h"
+
+namespace meridian::edge {
+
+// One worker's view of the other edges: its connection pools to each, and the attempts that no fetch waits
+// for any more. Used on the worker's event loop only.
+class WorkerPeers {
+ public:
+  // Pools of edges that did not change are taken over from `previous`, which may be nullptr.
+  WorkerPeers(EventLoop& loop, Resolver& resolver, std::shared_ptr<const PeerTable> table,
+              const WorkerPeers* previous);
+  ~WorkerPeers();
+  WorkerPeers(const WorkerPeers&) = delete;
+  WorkerPeers& operator=(const WorkerPeers&) = delete;
+
+  EventLoop& loop() { return loop_; }
+  const PeerTable& table() const { return *table_; }
+  const std::shared_ptr<const PeerTable>& shared_table() const { return table_; }
+  upstream::UpstreamGroup& group(std::uint16_t edge) { return *groups_[edge]; }
+  EdgeState state_of(std::uint16_t edge) const { return table_->state_of(edge, loop_.now_ms()); }
+
+  // Takes ownership of a detached attempt until its edge responds or times out.
+  void adopt_detached_attempt(std::unique_ptr<PeerRequestAttempt> attempt);
+  // Destroys a detached attempt whose edge has responded or failed.
+  void destroy_detached_attempt(PeerRequestAttempt& attempt);
+
+ private:
+  EventLoop& loop_;
+  const std::shared_ptr<const PeerTable> table_;
+  std::vector<std::shared_ptr<upstream::UpstreamGroup>> groups_;  // connection pools, indexed by edge number
+  std::vector<std::unique_ptr<PeerRequestAttempt>>
+      detached_attempts_;  // detached attempts; each occupies one of its edge's `connections`
+};
+
+}  // namespace meridian::edge

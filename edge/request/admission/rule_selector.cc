@@ -1,0 +1,114 @@
+#include "edge/request/admission/rule_selector.h"
+
+#include <algorithm>
+
+#include "edge/access/refusal.h"
+#include "lib/http/target_uri.h"
+
+namespace meridian::edge {
+
+Step RuleSelector::apply() {
+  std::string_view target = request_state_.head().path;
+  // Ignore the query: it may hold a long signature that will not be part of the cache key.
+  if (request_state_.site->access) target = target.substr(0, target.find('?'));
+  std::string_view path = target;  // remains "*" for an OPTIONS request with that target
+  const bool has_path = target.starts_with('/');
+  const bool makes_key = has_path && target.size() == request_state_.head().path.size();
+  if (has_path) {
+    // Match rules against the normalised path of the cache key, so that other spellings cannot bypass them.
+    const http::UriError error =
+        http::make_cache_key(caller_.scheme(), caller_.authority(), target,
+                             request_state_.site_state().uri_policy, request_state_.key);
+    if (error != http::UriError::kNone) return reject_invalid_target(http::token_of(error));
+    path = request_state_.key.path();
+    if (request_state_.key.has_query) path = path.substr(0, path.find('?'));
+  }
+  if (const wire::PeerRequestHeader* const edge = caller_.peer_edge();
+      edge != nullptr && !edge->rules.empty())
+    request_state_.site->rules->match(path, edge->rules, match_);
+  else
+    request_state_.site->rules->match(path, *this, match_);
+  if (request_state_.site->rules->has_path_rate_limits() && caller_.peer_edge() == nullptr) {
+    if (const std::optional<Step> refusal = find_limits(path)) return *refusal;
+  }
+  if (match_.rules.empty() && !match_.is_selective) {
+    request_state_.is_key_made = makes_key;
+    return Step::kAccess;
+  }
+  std::size_t outcome =
+      CurrentSites::cached_effective_site(*request_state_.view, request_state_.site_index, match_);
+  if (outcome == 0) {
+    const Result<std::size_t> made =
+        context_.sites().find_effective_site(*request_state_.view, request_state_.site_index, match_);
+    if (!made) return rejection_.reject(503, made.error());
+    outcome = *made;
+  }
+  // Rebuild the key later if a rule changes which query parameters it includes.
+  request_state_.is_key_made = makes_key && !match_.changes_query;
+  request_state_.site_index = outcome;
+  request_state_.site = request_state_.site_state().site.get();
+  return Step::kAccess;
+}
+
+// Many origins treat "/LOGIN" or "/login/" as "/login". Such a path gets the rate limits of the rule for
+// "/login", but none of its other settings.
+std::optional<Step> RuleSelector::find_limits(std::string_view key_path) {
+  const RuleSet& rules = *request_state_.site->rules;
+  const std::string_view target = request_state_.head().path;
+  const std::string_view path = target.substr(0, target.find('?'));
+  const bool is_clear = readings_.interpret(path);
+  if (!is_clear && !(dot_segments_are_unambiguous(path) && readings_.interpret(key_path))) {
+    // PURGE requests are never rate limited.
+    if (request_state_.head().method == http::Method::kPurge) return std::nullopt;
+    request_state_.clear_key();
+    return refuse_ambiguous_path();
+  }
+  bool differs = rules.find_rate_limits(readings_.all(), *this, match_, limiting_, found_);
+  if (!is_clear) {
+    // An origin that does not resolve dot segments treats "/login/../x" as "/login" with path info.
+    readings_.interpret(path);
+    differs = rules.add_rate_limits(readings_.all(), *this, limiting_, found_) || differs;
+  }
+  if (!differs) return std::nullopt;
+  const Result<std::size_t> outcome =
+      context_.sites().find_effective_site(*request_state_.view, request_state_.site_index, limiting_);
+  if (!outcome) return rejection_.reject(503, outcome.error());
+  request_state_.limiting_site = request_state_.view->sites[*outcome]->site.get();
+  return std::nullopt;
+}
+
+Step RuleSelector::refuse_ambiguous_path() {
+  context_.counters().add(stats::kAccessRefused,
+                          stats::label<stats::AccessRefusal>(AccessRefusal::kAmbiguousPath));
+  rejection_.set_reason(describe(AccessRefusal::kAmbiguousPath).token);
+  return rejection_.reject(
+      400, {ErrorCode::kRefused, ErrorSource::kClient, false,
+            "the path has a segment of one or two dots, and apps read such paths in different ways"});
+}
+
+std::optional<RuleSet::ClientCertRequirement> RuleSelector::certificate_requirement() {
+  const RuleSet* const rules = request_state_.site->rules ? request_state_.site->rules.get()
+                                                          : request_state_.site->applied_rule_set.get();
+  if (rules == nullptr || !rules->has_client_cert_rules()) return RuleSet::ClientCertRequirement();
+  const std::string_view target = request_state_.head().path;
+  if (!readings_.interpret(target.substr(0, target.find('?')))) return std::nullopt;
+  return rules->client_cert_requirement(readings_.all(), *this, match_, found_);
+}
+
+Step RuleSelector::reject_invalid_target(std::string_view why) {
+  request_state_.clear_key();
+  return rejection_.reject(400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
+                                 "the request target is invalid: " + std::string(why)});
+}
+
+std::string_view RuleSelector::host() const {
+  if (host_.empty()) http::extract_host(caller_.authority(), host_);
+  return host_;
+}
+
+const SocketAddress& RuleSelector::client() const {
+  if (!client_.valid()) client_ = caller_.client();
+  return client_;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "edge/access/path_interpretations.h"
+#include "edge/fill/loop_context.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/rejection.h"
+#include "edge/request/request_state.h"
+#include "edge/sites/rule_set.h"
+
+namespace meridian::edge {
+
+// Finds the site's rules that match a request, and switches the request to the site configuration with those
+// rules applied.
+class RuleSelector final : private RuleMatchInput {
+ public:
+  RuleSelector(LoopContext& context, RequestState& request_state, Rejection& refusal, RequestSender& caller)
+      : context_(context), request_state_(request_state), rejection_(refusal), caller_(caller) {}
+
+  Step apply();
+  // Returns true if the rule's `when` and `unless` conditions hold for the request.
+  bool conditions_hold(const config::RuleConfig& rule) const { return rule_conditions_match(rule, *this); }
+  // Returns the client certificate requirements of the rules that match other spellings of the path. Returns
+  // nullopt if the requirements depend on the path and the path is ambiguous.
+  std::optional<RuleSet::ClientCertRequirement> certificate_requirement();
+  // Rejects a path that origins interpret in different ways, when an access rule or limit depends on the
+  // path.
+  Step refuse_ambiguous_path();
+  void reset() {
+    if (host_.empty() && !client_.valid()) return;
+    host_.clear();
+    client_ = {};
+  }
+
+ private:
+  // RuleMatchInput
+  const http::RequestHead& head() const override { return request_state_.head(); }
+  std::string_view scheme() const override { return caller_.scheme(); }
+  std::string_view host() const override;
+  const SocketAddress& client() const override;
+  const geo::Place& client_location() const override { return context_.client_locations().find(client()); }
+
+  // Selects the rate limits for the path. Returns the step that rejects the request, or nullopt if it may
+  // proceed.
+  std::optional<Step> find_limits(std::string_view key_path);
+  Step reject_invalid_target(std::string_view why);
+
+  LoopContext& context_;
+  RequestState& request_state_;
+  Rejection& rejection_;
+  RequestSender& caller_;
+  RuleSet::Match match_;
+  PathInterpretations readings_;
+  RuleSet::Match limiting_;
+  std::vector<std::uint32_t> found_;
+  mutable std::string host_;  // `host_` and `client_` are computed lazily, when a rule needs them
+  mutable SocketAddress client_;
+};
+
+}  // namespace meridian::edge

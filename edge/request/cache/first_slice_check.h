@@ -1,0 +1,55 @@
+#pragma once
+
+#include <string>
+
+#include "edge/request/admission/limit_check.h"
+#include "edge/request/cache/cache_lookup.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/forward/slice_fetcher.h"
+#include "edge/request/peer/peer_request_service.h"
+#include "edge/request/rejection.h"
+#include "edge/request/request_state.h"
+#include "edge/telemetry/cache_outcome.h"
+
+namespace meridian::edge {
+
+// Before the head of a partly cached response is sent, ensures that the first requested slice is cached or
+// that the origin still has the representation that the head describes.
+class FirstSliceCheck {
+ public:
+  FirstSliceCheck(LoopContext& context, const RequestState& request_state, const RequestSender& caller,
+                  LimitCheck& limits, PeerRequestService& peer_service, const CacheLookup& lookup,
+                  SliceFetcher& slices, FillSubscription& fill, CacheOutcome& outcome, Rejection& refusal)
+      : context_(context),
+        request_state_(request_state),
+        caller_(caller),
+        limits_(limits),
+        peer_service_(peer_service),
+        lookup_(lookup),
+        slices_(slices),
+        fill_(fill),
+        outcome_(outcome),
+        rejection_(refusal) {}
+
+  // Implements Step::kSlices.
+  Step start(const Ref<const Object>& object);
+  // Implements Step::kAwaitSlice.
+  Step await_first_slice();
+  void reset() { has_counted_ = false; }
+
+ private:
+  LoopContext& context_;
+  const RequestState& request_state_;
+  const RequestSender& caller_;
+  LimitCheck& limits_;
+  PeerRequestService& peer_service_;
+  const CacheLookup& lookup_;
+  SliceFetcher& slices_;
+  FillSubscription& fill_;
+  CacheOutcome& outcome_;
+  Rejection& rejection_;
+  bool has_counted_ = false;
+  std::string detail_;  // backing storage for the Cache-Status detail in the outcome
+};
+
+}  // namespace meridian::edge

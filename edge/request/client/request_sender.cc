@@ -1,0 +1,209 @@
+#include "edge/request/client/request_sender.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "edge/fill/connection_login.h"
+#include "edge/telemetry/tracer.h"
+#include "lib/base/hash.h"
+#include "lib/http/http1.h"
+
+namespace meridian::edge {
+namespace {
+
+constexpr std::size_t kMaxIdBytes = 128;
+
+// Returns true if `text` is acceptable as a request ID.
+bool is_request_id(std::string_view text) { return text.size() <= kMaxIdBytes && http::is_token(text); }
+
+}  // namespace
+
+void RequestSender::set_peer_edge(wire::PeerRequestHeader edge) {
+  peer_edge_ = std::move(edge);
+  if (is_request_id(peer_edge_->request_id)) request_id_ = peer_edge_->request_id;
+}
+
+SocketAddress RequestSender::client() const {
+  if (peer_edge_) return client_behind_peer_edge();
+  const SocketAddress& peer = request_state_.exchange->peer();
+  const TrustedNetworks trusted = trusted_networks();
+  if (!trusted.contains_address(peer)) return peer;
+  const ProxiedClient client = client_behind_proxy(request_state_.exchange->request().fields, peer, trusted);
+  if (!client.address.valid()) log_unknown_client(client, peer, trusted);
+  return client.address;
+}
+
+SocketAddress RequestSender::client_behind_peer_edge() const {
+  const bool is_resolved = !peer_edge_->proxied_client.empty();
+  const Result<SocketAddress> named =
+      SocketAddress::from_ip(is_resolved ? peer_edge_->proxied_client : peer_edge_->client, 0);
+  if (!named) return {};
+  if (is_resolved) return *named;
+  // Edges of earlier releases pass on the proxy's headers without resolving them.
+  const TrustedNetworks trusted = trusted_networks();
+  return trusted.contains_address(*named)
+             ? client_behind_proxy(request_state_.head().fields, *named, trusted).address
+             : *named;
+}
+
+std::string RequestSender::client_address() const {
+  const SocketAddress address = client();
+  if (address.valid()) return address.ip();
+  return peer_edge_ ? peer_edge_->client : request_state_.exchange->peer().ip();
+}
+
+std::string RequestSender::direct_client() const {
+  return peer_edge_ && !peer_edge_->client.empty() ? peer_edge_->client
+                                                   : request_state_.exchange->peer().ip();
+}
+
+bool RequestSender::is_trusted() const {
+  return peer_edge_ || trusted_networks().contains_address(request_state_.exchange->peer());
+}
+
+// Prefers a listener on the specific address to a wildcard listener, as the kernel does.
+const config::ListenConfig* RequestSender::listener() const {
+  const SocketAddress& local = request_state_.exchange->local();
+  const config::ListenConfig* wildcard = nullptr;
+  for (const config::ListenConfig& listen : request_state_.edge_config().listen) {
+    if (listen.address.port() != local.port()) continue;
+    if (listen.address == local) return &listen;
+    if (listen.address.is_any() && wildcard == nullptr) wildcard = &listen;
+  }
+  return wildcard;
+}
+
+TrustedNetworks RequestSender::trusted_networks() const {
+  TrustedNetworks trusted;
+  if (request_state_.site != nullptr && !request_state_.site->config.forwarding.trusted_proxies.empty())
+    trusted.lists[0] = &request_state_.site->config.forwarding.trusted_proxies;
+  const std::vector<config::ListenConfig>& listeners = request_state_.edge_config().listen;
+  // Fast path: most edges trust no proxy, so no address has to be compared.
+  if (trusted.lists[0] == nullptr &&
+      std::all_of(listeners.begin(), listeners.end(),
+                  [](const config::ListenConfig& listen) { return listen.trusted_proxies.empty(); }))
+    return trusted;
+  if (const config::ListenConfig* const listen = listener()) {
+    trusted.lists[1] = &listen->trusted_proxies;
+    trusted.address_header = listen->client_address_header;
+  }
+  if (request_state_.site != nullptr && !request_state_.site->config.forwarding.client_address_header.empty())
+    trusted.address_header = request_state_.site->config.forwarding.client_address_header;
+  if (http::equals_ignoring_case(trusted.address_header, http::field_name(http::FieldId::kXForwardedFor)))
+    trusted.address_header = {};
+  return trusted;
+}
+
+void RequestSender::add_proxy_info(ClientRequest& request) const {
+  if (peer_edge_) {
+    request.trusts_client = true;
+    request.proxied_client = peer_edge_->proxied_client;
+    return;
+  }
+  const TrustedNetworks trusted = trusted_networks();
+  request.address_header = trusted.address_header;
+  const SocketAddress& proxy = request_state_.exchange->peer();
+  request.trusts_client = trusted.contains_address(proxy);
+  if (!request.trusts_client) return;
+  const ProxiedClient client = client_behind_proxy(request_state_.exchange->request().fields, proxy, trusted);
+  if (client.header.empty()) return;
+  if (!client.address.valid()) log_unknown_client(client, proxy, trusted);
+  request.proxied_client = client.address.valid() ? client.address.ip() : "unknown";
+}
+
+// Uses X-Forwarded-Proto from a trusted proxy, and otherwise the connection's TLS state.
+std::string_view RequestSender::scheme() const {
+  if (peer_edge_ && !peer_edge_->scheme.empty()) return peer_edge_->scheme;
+  const http::FieldList& fields = request_state_.head().fields;
+  if (fields.has(http::FieldId::kXForwardedProto) && is_trusted()) {
+    const std::string_view proto = fields.value(http::FieldId::kXForwardedProto);
+    if (http::equals_ignoring_case(proto, "https")) return "https";
+    if (http::equals_ignoring_case(proto, "http")) return "http";
+  }
+  return request_state_.exchange->tls() != nullptr ? "https" : "http";
+}
+
+// An HTTP/1.0 request may lack Host; the local address of its connection is then used.
+std::string_view RequestSender::authority() {
+  if (!request_state_.head().authority.empty()) return request_state_.head().authority;
+  if (default_authority_.empty()) default_authority_ = request_state_.exchange->local().to_string();
+  return default_authority_;
+}
+
+const std::string& RequestSender::ensure_request_id() {
+  if (!request_id_.empty()) return request_id_;
+  if (request_state_.site != nullptr && !request_state_.site->config.forwarding.request_id_header.empty()) {
+    const http::FieldList& fields = request_state_.head().fields;
+    const http::FieldId named = request_state_.site->request_id_field;
+    const http::Field* given = named != http::FieldId::kOther
+                                   ? fields.find(named)
+                                   : fields.find(request_state_.site->config.forwarding.request_id_header);
+    if (given != nullptr && is_request_id(given->value) && is_trusted())
+      return request_id_.assign(given->value);
+  }
+  std::array<char, 2 * QuickRandom::kDigits> id;
+  context_.id_generator().write_hex_digits(id.data());
+  context_.id_generator().write_hex_digits(id.data() + QuickRandom::kDigits);
+  return request_id_.assign(id.data(), id.size());
+}
+
+bool RequestSender::has_trusted_traceparent() const {
+  if (!request_state_.exchange->request().fields.has(http::FieldId::kTraceparent)) return false;
+  return peer_edge_ ? peer_edge_->traced : is_trusted();
+}
+
+Trace& RequestSender::begin_trace(bool is_drawn) {
+  trace_ = context_.tracer()->begin_trace(*request_state_.exchange, has_trusted_traceparent(), is_drawn);
+  if (request_state_.site != nullptr && request_state_.site->access)
+    trace_->set_target(
+        request_state_.site->access->without_credentials(request_state_.exchange->request().path));
+  return *trace_;
+}
+
+http::ReusePolicy RequestSender::reuse_policy() const {
+  const config::CachePolicyConfig& cache = request_state_.cache_config();
+  // Always honour a peer edge's directives: it has removed any client directives that this site ignores.
+  return {cache.honour_client || peer_edge_, cache.stale_if_error_s, cache.stale_while_revalidate_s};
+}
+
+ClientRequest RequestSender::make_client_request() {
+  ClientRequest request;
+  request.head = &request_state_.head();
+  request.scheme = scheme();
+  request.authority = authority();
+  request.direct_client = direct_client();
+  if (request_state_.head().version == http::Version::kHttp2)
+    request.client_connection = hash_bytes(request.direct_client, request_state_.exchange->peer().port());
+  if (!request_state_.identity_lines.empty()) request.identity_lines = request_state_.identity_lines;
+  add_proxy_info(request);
+  if (request_state_.view->peers || !request_state_.site->config.forwarding.request_id_header.empty())
+    request.request_id = ensure_request_id();
+  if (request_state_.bypasses_cache() &&
+      uses_connection_auth(*request_state_.exchange, request_state_.site_state().group)) {
+    const std::string client = client_address();
+    request.pinned = pinned_pool_for(*request_state_.exchange, request_state_.site_state().group,
+                                     request.trusts_client ? &client : nullptr);
+  }
+  request.has_body = request_state_.exchange->has_request_body();
+  request.body_length = request_state_.exchange->request_length();
+  if (peer_edge_) {
+    request.peer_role = peer_edge_->role;
+    request.is_relayed = is_relayed();
+  }
+  if (Tracer* const tracer = context_.tracer()) {
+    if (!trace_) begin_trace(tracer->should_sample());
+    request.watcher = trace_;
+  }
+  return request;
+}
+
+void RequestSender::reset() {
+  peer_edge_.reset();
+  request_id_.clear();
+  default_authority_.clear();
+  trace_.reset();
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,136 @@
+#include "edge/request/forward/early_hints_sender.h"
+
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "edge/request/response/header_edits.h"
+#include "lib/base/hash.h"
+#include "lib/http/cookies.h"
+#include "lib/http/hop_by_hop.h"
+#include "lib/http/link.h"
+
+namespace meridian::edge {
+namespace {
+
+constexpr int kEarlyHintsStatus = 103;
+
+// Hashes an IPv6 client by its /64, because one machine has many addresses in that network.
+std::uint64_t visitor_hash(const SocketAddress& client) {
+  if (!client.valid()) return 0;
+  return hash_bytes(Cidr::containing(client, client.family() == AF_INET ? 32 : 64).base_address().ip());
+}
+
+}  // namespace
+
+bool EarlyHintsSender::is_navigation() const {
+  const http::Field* const mode = request_state_.head().fields.find("Sec-Fetch-Mode");
+  return mode != nullptr && mode->value == "navigate";
+}
+
+// Browsers act on hints only for HTTP/2 navigations, and only browsers are certain to wait for the final
+// response.
+bool EarlyHintsSender::is_eligible_client(config::EarlyHintsAudience clients) const {
+  if (clients != config::EarlyHintsAudience::kBrowsers) return clients == config::EarlyHintsAudience::kAll;
+  return request_state_.head().version == http::Version::kHttp2 && is_navigation();
+}
+
+// Excludes peer requests, because the requesting edge sends its own hints.
+bool EarlyHintsSender::is_page_request() const {
+  return request_state_.head().method == http::Method::kGet && caller_.peer_edge() == nullptr &&
+         !request_state_.exchange->has_request_body() && request_state_.bypass != http::MissReason::kUpgrade;
+}
+
+// Uses the target exactly as the client sent it: a query parameter that the cache key omits may select
+// personal links.
+bool EarlyHintsSender::set_page_id(EarlyHintsLearner::PageVisit& to) {
+  const std::string_view target = request_state_.head().path;
+  // Build the key here, because a request that bypasses the cache has none.
+  http::TargetKey key;
+  if (!target.starts_with('/') ||
+      http::make_cache_key(caller_.scheme(), caller_.authority(), target,
+                           request_state_.site_state().uri_policy, key) != http::UriError::kNone)
+    return false;
+  const Site& site = *request_state_.site;
+  to.name.assign(key.text, 0, key.path_begin).append(target).append("\n").append(std::to_string(site.id));
+  to.name.append("\n").append(site.serialized_match).append("\n").append(site.selector.value_or(""));
+  to.key = std::move(key.text);
+  return true;
+}
+
+std::optional<EarlyHintsLearner::PageVisit> EarlyHintsSender::make_page_visit() {
+  const config::EarlyHintsAudience clients = request_state_.site->config.early_hints.make;
+  if (clients == config::EarlyHintsAudience::kNone ||
+      (clients == config::EarlyHintsAudience::kBrowsers && !is_navigation()) || !is_page_request())
+    return std::nullopt;
+  EarlyHintsLearner::PageVisit visit;
+  if (!set_page_id(visit)) return std::nullopt;
+  visit.visitor = visitor_hash(caller_.client());
+  // A request that bypasses the cache sends all its cookies to the origin, including those that the cache
+  // ignores.
+  const http::FieldList& fields = request_state_.head().fields;
+  const bool is_known = request_state_.bypasses_cache() ? http::may_be_personal(fields, {})
+                                                        : request_state_.may_be_user_specific();
+  const TlsInfo* const tls = request_state_.exchange->tls();
+  const bool shows_certificate =
+      tls != nullptr &&
+      (tls->client_verified || (tls->client_certificate != nullptr && tls->client_certificate->exists()));
+  visit.is_anonymous =
+      !is_known && !request_state_.is_identified && !http::has_token_header(fields) && !shows_certificate;
+  return visit;
+}
+
+// A Link header in the site's `response_headers` replaces the origin's links, as it does in the final
+// response.
+void EarlyHintsSender::append_learned_links(std::string& block) {
+  for (const config::HeaderValue& edit : request_state_.site->config.response_headers) {
+    if (!http::equals_ignoring_case(edit.name, "Link")) continue;
+    std::vector<std::string_view> links;
+    http::find_hint_links(edit.value, links);
+    for (const std::string_view link : links) http::append_field(block, "Link", link);
+    return;
+  }
+  EarlyHintsLearner::PageVisit page;
+  if (!set_page_id(page)) return;
+  if (const auto hints = find_early_hints(context_, *request_state_.site, page.name)) {
+    for (const std::string& link : hints->public_links) http::append_field(block, "Link", link);
+  }
+}
+
+void EarlyHintsSender::send_learned_hints() {
+  if (std::exchange(has_checked_hints_, true) || outcome_.has_response()) return;
+  if (!is_eligible_client(request_state_.site->config.early_hints.make) || !is_page_request()) return;
+  if (request_state_.head().version == http::Version::kHttp10) return;
+  std::string block;
+  append_learned_links(block);
+  if (block.empty()) return;
+  context_.counters().add(stats::kEarlyHints, stats::HintSource::kEdge);
+  request_state_.exchange->send_informational(kEarlyHintsStatus, block);
+}
+
+void EarlyHintsSender::forward_interim_response(const http::ResponseHead& interim) {
+  if (outcome_.has_response() || request_state_.head().version == http::Version::kHttp10) return;
+  std::string block;
+  {
+    http::FieldWriter to(block, http::serialized_size(interim.fields));
+    // An interim response must not have Content-Length (RFC 9110 section 8.6); HTTP/2 clients reset the
+    // stream if it does.
+    const auto is_hidden = [this](const http::Field& field) {
+      return field.id == http::FieldId::kContentLength ||
+             request_state_.site_state().hidden_fields.has(field);
+    };
+    http::write_end_to_end_fields(interim.fields, is_hidden, to);
+  }
+  // Only the client's edge decides whether a 103 is forwarded; peer requests always get it.
+  if (interim.status == kEarlyHintsStatus && caller_.peer_edge() == nullptr) {
+    const config::SiteConfig& site = request_state_.site->config;
+    if (!is_eligible_client(site.early_hints.pass)) return;
+    context_.counters().add(stats::kEarlyHints, stats::HintSource::kOrigin);
+    std::string edited;
+    append_unedited_headers(block, site.response_headers, interim.status, edited);
+    block = std::move(edited);
+  }
+  request_state_.exchange->send_informational(interim.status, block);
+}
+
+}  // namespace meridian::edge

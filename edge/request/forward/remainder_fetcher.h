@@ -1,0 +1,36 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "edge/body/replacement_source_finder.h"
+#include "edge/request/cache/cache_lookup.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/forward/request_collapser.h"
+#include "edge/request/request_state.h"
+
+namespace meridian::edge {
+
+// Repeats a request's lookup and fetch to get the remainder of a body whose source is no longer available.
+class RemainderFetcher final : public RemainderSupplier {
+ public:
+  RemainderFetcher(const RequestState& request_state, const RequestSender& caller, CacheLookup& lookup,
+                   RequestCollapser& finder, FillSubscription& fill)
+      : request_state_(request_state), caller_(caller), lookup_(lookup), finder_(finder), fill_(fill) {}
+
+  const config::EdgeConfig& config() const override { return request_state_.edge_config(); }
+  std::string entry_key() const override { return request_state_.key.storage_key(); }
+  void restart_lookup() override { lookup_.allow_cold_lookups(); }
+  std::optional<Ref<const Object>> find_stored() override;
+  bool may_share_fetch() const override;
+  void subscribe(const FetchParams& fetch) override;
+
+ private:
+  const RequestState& request_state_;
+  const RequestSender& caller_;
+  CacheLookup& lookup_;
+  RequestCollapser& finder_;
+  FillSubscription& fill_;
+};
+
+}  // namespace meridian::edge

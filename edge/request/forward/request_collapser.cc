@@ -1,0 +1,195 @@
+#include "edge/request/forward/request_collapser.h"
+
+#include <utility>
+
+#include "edge/control/control_thread.h"
+#include "lib/http/conditional.h"
+
+namespace meridian::edge {
+
+std::string RequestCollapser::full_body_collapse_key() const {
+  std::string key(lookup_.key());
+  // The key of a variant already contains the selector.
+  const std::optional<std::string>& selector = request_state_.site->selector;
+  if (selector && lookup_.variant() == request_state_.key.spelled)
+    key.append("\n\nselector ").append(*selector);
+  key.append("\n\nsite ").append(std::to_string(request_state_.site->id));
+  return key;
+}
+
+std::string RequestCollapser::make_collapse_key() const {
+  std::string key = full_body_collapse_key();
+  if (is_uncached_range_request()) {
+    const http::FieldList& fields = request_state_.head().fields;
+    std::string joined;
+    key.append("\n\nrange ").append(fields.combined_value(http::FieldId::kRange, joined));
+    key.append("\n").append(fields.value(http::FieldId::kIfRange));
+  }
+  return key;
+}
+
+// A request with credentials or cookies waits only for groups of URLs that were shareable before. Requests
+// for JSON or event streams are often long polls, so they do not wait either.
+bool RequestCollapser::expects_shareable_response() const {
+  if (stored_) return true;
+  const CacheabilityPredictor::ClientType requester = request_state_.requester_kind();
+  switch (context_.fills().cacheability_predictor().predict(
+      CacheabilityPredictor::prediction_key(request_state_.key.text, requester))) {
+    case CacheabilityPredictor::Prediction::kShared:
+      return true;
+    case CacheabilityPredictor::Prediction::kUnshared:
+      return false;
+    case CacheabilityPredictor::Prediction::kUnknown:
+      break;
+  }
+  const std::string_view accept = request_state_.head().fields.value(http::FieldId::kAccept);
+  return requester == CacheabilityPredictor::ClientType::kAnonymous &&
+         !accept.starts_with("application/json") && !accept.starts_with("text/event-stream");
+}
+
+bool RequestCollapser::expects_private_response() const {
+  return !stored_ && request_state_.may_be_user_specific() &&
+         context_.fills().cacheability_predictor().predict(CacheabilityPredictor::prediction_key(
+             request_state_.key.text, CacheabilityPredictor::ClientType::kCredentialed)) ==
+             CacheabilityPredictor::Prediction::kUnshared;
+}
+
+void RequestCollapser::record_wait_timeout() {
+  if (stored_) return;
+  context_.fills().cacheability_predictor().record_outcome(
+      CacheabilityPredictor::prediction_key(request_state_.key.text, request_state_.requester_kind()),
+      CacheabilityPredictor::Prediction::kUnshared);
+}
+
+// A request that expects a shared response replaces a pending fill that is probably private.
+std::shared_ptr<Fill> RequestCollapser::join_or_create_fill(const std::string& key, bool expects_shared,
+                                                            bool& joined) {
+  return context_.fills().join_or_start(
+      hash_of_key(key), key, request_state_.hash, joined,
+      [&] {
+        std::shared_ptr<Fill> fill = create_fill(key);
+        if (!expects_shared) fill->hints().set_likely_private();
+        return fill;
+      },
+      [&](const Fill& running) {
+        return !was_purged_meanwhile(running) &&
+               !(expects_shared && running.hints().is_likely_private() && is_pending(running));
+      });
+}
+
+std::shared_ptr<Fill> RequestCollapser::join_or_create_remainder_fill(std::string_view name,
+                                                                      std::uint64_t from, bool& joined) {
+  std::string key = full_body_collapse_key();
+  key.append("\n\nrest ").append(name);
+  return context_.fills().join_or_start(
+      hash_of_key(key), key, request_state_.hash, joined, [&] { return create_fill(key); },
+      [&](const Fill& running) {
+        return !was_purged_meanwhile(running) && running.body().can_start_at(from);
+      });
+}
+
+// The fill records the last applied purge before the origin is contacted.
+std::shared_ptr<Fill> RequestCollapser::create_fill(std::string key) {
+  return std::make_shared<Fill>(std::move(key), context_.fill_dispatcher(), context_.purges().applied_seq());
+}
+
+// Returns true if a purge after the fill's start matches its response, or may match because the tags are not
+// known yet. Such a fill serves only the requests that predate the purge.
+bool RequestCollapser::was_purged_meanwhile(const Fill& fill) const {
+  const PurgeIndex& purges = context_.purges();
+  const std::uint64_t began = fill.start_purge_seq();
+  if (purges.is_newer_than_all_purges(began)) return false;
+  // This process may not know of a purge that another process has acknowledged.
+  const ControlThread* const control = context_.control();
+  if (control != nullptr ? control->is_journal_locked_elsewhere() : purges.has_missing_purges()) return true;
+  const bool is_known = fill.view().result == Fill::Result::kShared;
+  const TagHashes tags = is_known ? fill.head().edge_fields.tag_words() : TagHashes::unknown();
+  return purges.newest_match({request_state_.key.text, request_state_.hash, request_state_.site->id, tags},
+                             began) != 0;
+}
+
+std::shared_ptr<Fill> RequestCollapser::find_shared_fill() {
+  const std::string key = make_collapse_key();
+  std::shared_ptr<Fill> fill = context_.fills().find(hash_of_key(key), key, request_state_.hash);
+  if (!fill || was_purged_meanwhile(*fill) || (fill->hints().is_likely_private() && is_pending(*fill)))
+    return nullptr;
+  return fill;
+}
+
+std::shared_ptr<Fill> RequestCollapser::find_full_body_fill() {
+  const std::string key = full_body_collapse_key();
+  std::shared_ptr<Fill> fill = context_.fills().find(hash_of_key(key), key, request_state_.hash);
+  if (!fill || was_purged_meanwhile(*fill)) return nullptr;
+  const Fill::Result result = fill->view().result;
+  const bool may =
+      result == Fill::Result::kPending || (result == Fill::Result::kShared && serves_range(*fill));
+  return may ? fill : nullptr;
+}
+
+// A single range of a body of known length is worth waiting for if it starts at most `range_ahead` after the
+// received bytes. A response other than 200 serves any range.
+bool RequestCollapser::serves_range(const Fill& fill) const {
+  const FillHead& fill_head = fill.head();
+  if (fill_head.status != 200) return true;
+  if (!fill_head.length) return false;
+  std::string joined;
+  const http::RangeSelection answer =
+      http::select_ranges(request_state_.head().fields.combined_value(http::FieldId::kRange, joined),
+                          *fill_head.length, request_state_.range_limits());
+  switch (answer.kind) {
+    case http::RangeSelection::Kind::kSingle:
+      return answer.single.first <= fill.body().size() + request_state_.cache_config().range_ahead_bytes;
+    case http::RangeSelection::Kind::kMultiple:
+      return false;
+    case http::RangeSelection::Kind::kWhole:
+    case http::RangeSelection::Kind::kUnsatisfiable:
+      break;
+  }
+  return true;
+}
+
+FetchPlan RequestCollapser::make_fetch_plan() const {
+  FetchPlan plan;
+  plan.key = request_state_.key.text;
+  if (!request_state_.key.spelled.empty()) plan.spelled = request_state_.key.spelled;
+  plan.host_begin = request_state_.key.host_begin;
+  plan.path_begin = request_state_.key.path_begin;
+  plan.hash = request_state_.hash;
+  if (!lookup_.variant().empty()) plan.variant = lookup_.variant();
+  return plan;
+}
+
+// Revalidating a sliced body requests only the client's range of a new version. A conditional request needs
+// the whole new version to evaluate its conditions.
+bool RequestCollapser::revalidates_with_range() const {
+  return stored_ && stored_.is_partial && request_state_.wants_range() &&
+         !request_state_.head().fields.present_ids().intersects(http::kConditionalFields);
+}
+
+OriginFetch& RequestCollapser::make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill) {
+  return context_.fetches().take_ownership(std::make_unique<OriginFetch>(
+      context_, request_state_.view, request_state_.site_index, std::move(plan), std::move(fill)));
+}
+
+void RequestCollapser::refresh_in_background() {
+  std::string key = make_collapse_key();
+  bool joined = false;
+  std::shared_ptr<Fill> fill = join_or_create_fill(key, expects_shareable_response(), joined);
+  if (joined) return;
+  FetchPlan plan = this->make_fetch_plan();
+  plan.collapse_key = std::move(key);
+  plan.may_store = true;
+  plan.validate = true;
+  plan.stale = stored_.object;
+  plan.validate_range = revalidates_with_range();
+  plan.stale_if_error = stored_.allows_stale_if_error();
+  make_fetch(std::move(plan), std::move(fill)).start(client_request(), nullptr);
+}
+
+ClientRequest RequestCollapser::client_request() {
+  ClientRequest request = caller_.make_client_request();
+  request.skips_peers = skips_peers_;
+  return request;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,84 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "edge/fill/fill.h"
+#include "edge/fill/loop_context.h"
+#include "edge/fill/origin_fetch.h"
+#include "edge/request/cache/cache_lookup.h"
+#include "edge/request/cache/stored_response.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/request_state.h"
+
+namespace meridian::edge {
+
+// Finds the running fill that a request may share, and starts fetches where there is none.
+class RequestCollapser {
+ public:
+  RequestCollapser(LoopContext& context, const RequestState& request_state, RequestSender& caller,
+                   const CacheLookup& lookup, const StoredResponse& stored)
+      : context_(context), request_state_(request_state), caller_(caller), lookup_(lookup), stored_(stored) {}
+
+  // Returns true for a range request that has no cached response.
+  bool is_uncached_range_request() const { return !stored_ && request_state_.wants_range(); }
+  // Returns the collapse key: the key under which requests find the fill that serves this request.
+  std::string make_collapse_key() const;
+  // Returns true if the response is probably shareable. Then this request may wait for the head of another
+  // request's fetch, and others may wait for its own.
+  bool expects_shareable_response() const;
+  // Returns true if the origin is known to send each visitor a personal response. Then no other edge has it
+  // cached, and only the origin can revalidate the browser's copy.
+  bool expects_private_response() const;
+  // Returns the running fill with this key, or a new one. For a new one `joined` is false, and the caller
+  // must start its fetch.
+  std::shared_ptr<Fill> join_or_create_fill(const std::string& key, bool expects_shared, bool& joined);
+  // Like join_or_create_fill(), for the remainder of a response, which dropped slow readers share. `name`
+  // identifies the body and the fetch's first byte. This reader starts at byte `from` of the fill.
+  std::shared_ptr<Fill> join_or_create_remainder_fill(std::string_view name, std::uint64_t from,
+                                                      bool& joined);
+  // Returns a new fill that no other request can find.
+  std::shared_ptr<Fill> create_unshared_fill() { return create_fill(std::string()); }
+  // Returns the running fill that can serve this request, or nullptr.
+  std::shared_ptr<Fill> find_shared_fill();
+  // Returns a running fill of the whole response that will soon reach this request's range, or nullptr.
+  std::shared_ptr<Fill> find_full_body_fill();
+  // Returns true if the fill's response is known or expected to be shareable.
+  bool may_wait_for(const Fill& fill) const { return !is_pending(fill) || expects_shareable_response(); }
+  // Records that this request's wait has timed out, so that similar requests do not wait.
+  void record_wait_timeout();
+  // Returns true if waiting for this request's range is better than fetching it.
+  bool serves_range(const Fill& fill) const;
+
+  // Returns a fetch plan with the fields that follow from this request's cache key.
+  FetchPlan make_fetch_plan() const;
+  // Returns true if a revalidation should include the client's Range header.
+  bool revalidates_with_range() const;
+  // Creates the fetch that produces `fill`. It does nothing before OriginFetch::start().
+  OriginFetch& make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill);
+  // Revalidates the cached response in the background (stale-while-revalidate, RFC 5861 section 3), unless a
+  // fetch for it is already running.
+  void refresh_in_background();
+
+  // Makes this request's fetches go directly to the origin. Called when the response is known to be private.
+  void skip_peers() { skips_peers_ = true; }
+  // Returns the description of the client's request that is passed to its fetches.
+  ClientRequest client_request();
+  void reset() { skips_peers_ = false; }
+
+ private:
+  std::string full_body_collapse_key() const;
+  std::shared_ptr<Fill> create_fill(std::string key);
+  bool was_purged_meanwhile(const Fill& fill) const;
+  static bool is_pending(const Fill& fill) { return fill.view().result == Fill::Result::kPending; }
+
+  LoopContext& context_;
+  const RequestState& request_state_;
+  RequestSender& caller_;
+  const CacheLookup& lookup_;
+  const StoredResponse& stored_;
+  bool skips_peers_ = false;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,383 @@
+#include "edge/request/forward/request_forwarder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "edge/request/forward/grpc_call.h"
+#include "edge/request/response/error_page.h"
+#include "edge/store/stored_object.h"
+#include "lib/base/check.h"
+#include "lib/http/forwarding.h"
+#include "lib/http/vary.h"
+#include "lib/net/descriptors.h"
+
+namespace meridian::edge {
+namespace {
+
+// Returns true if the fill has a response that no shared cache may store.
+bool has_private_head(const Fill& fill) {
+  return fill.view().result == Fill::Result::kPrivate && !fill.object() && fill.head().status != 0 &&
+         !fill.head().is_cacheable;
+}
+
+// Returns true if the origin's socket lies in the last half of the reserved file descriptors, which must stay
+// free for other requests. An HTTP/2 WebSocket needs no new client connection, so no listener enforces the
+// reserve for it.
+bool is_deep_in_reserve(const Stream& origin, double reserve_share) {
+  return origin.fd() >= (descriptor_limit() - kDescriptorsForOperators) * (1 - reserve_share / 2);
+}
+
+// Returns true if the response is only assumed to be public, and this request identifies its user.
+bool is_for_anonymous_only(const RequestState& request_state, const Fill& fill, Fill::Result result) {
+  if (result == Fill::Result::kRevalidated) return !request_state.may_use_cached(fill.object()->meta());
+  return result == Fill::Result::kShared && !request_state.may_use_cached(fill.head().meta);
+}
+
+bool selects_variant(const RequestState& request_state, const FillHead& head) {
+  if (head.vary.empty()) return true;
+  std::string variant = request_state.key.storage_key();
+  http::append_variant_key(head.vary, request_state.head().fields, request_state.site_state().vary_policy,
+                           variant);
+  return variant == head.variant;
+}
+
+// Returns true if the stale response may be served while the origin is merely slow. A response that must be
+// revalidated on every use, because of the request's directives or a zero lifetime, is not served that way.
+bool may_use_stale_when_slow(const RequestState& request_state, const StoredResponse& stored) {
+  if (!stored.allows_stale_if_error() || stored.is_partial || request_state.cache_config().stale_wait_ms == 0)
+    return false;
+  const ObjectMeta& meta = stored.object->meta();
+  const bool each_time = meta.lifetime_s == 0 && (meta.flags & http::kStoredHasStaleIfError) == 0;
+  return !each_time && stored.reuse.reason != http::MissReason::kRequest;
+}
+
+}  // namespace
+
+RequestForwarder::RequestForwarder(const Dependencies& deps)
+    : context_(deps.context),
+      request_state_(deps.request_state),
+      stored_(deps.stored),
+      lookup_(deps.lookup),
+      caller_(deps.caller),
+      limits_(deps.limits),
+      peer_service_(deps.peer_service),
+      finder_(deps.finder),
+      fill_(deps.fill),
+      outcome_(deps.outcome),
+      rejection_(deps.refusal),
+      runner_(deps.runner),
+      hints_(context_, request_state_, caller_, outcome_),
+      head_timer_(context_.loop(), [this] { runner_.resume(on_timeout()); }) {}
+
+void RequestForwarder::expect_private() {
+  is_hit_for_miss_ = true;
+  finder_.skip_peers();
+}
+
+// --- Starting the fetch
+
+Step RequestForwarder::start() {
+  if (request_state_.site->has_base_path && http::escapes_root(request_state_.head().path)) {
+    return rejection_.reject(400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
+                                   "the path leads out of the site: it has more \"..\" than folders"});
+  }
+  if (!peer_service_.admit_fetch()) return peer_service_.refuse(wire::PeerRefusalReason::kUnreachable);
+  peer_service_.start_heartbeats();
+  hints_.send_learned_hints();
+  if (request_state_.bypasses_cache()) return start_unshared_fetch(false);
+  if (!is_hit_for_miss_ && finder_.expects_private_response()) expect_private();
+  return may_collapse() ? start_collapsed_fetch() : start_unshared_fetch(true);
+}
+
+// Returns true if the request may wait for another request's fetch, and others for its own.
+bool RequestForwarder::may_collapse() const {
+  if (!request_state_.cache_config().collapse || is_hit_for_miss_ || !lookup_.may_restart()) return false;
+  // The response to a request with credentials can rarely be shared.
+  const http::RequestHead& head = request_state_.head();
+  if (head.method == http::Method::kHead || head.fields.has(http::FieldId::kAuthorization)) return false;
+  if (request_state_.has_no_store()) return false;
+  if (!stored_) return true;
+  // A revalidation that the client demands, or that every request needs (RFC 9111 section 5.2.2.4), cannot
+  // use a fetch that began earlier.
+  const ObjectMeta& meta = stored_.object->meta();
+  return stored_.reuse.reason != http::MissReason::kRequest && (meta.flags & http::kStoredNoCache) == 0 &&
+         meta.lifetime_s != 0;
+}
+
+Step RequestForwarder::start_collapsed_fetch() {
+  outcome_.cache.record_forwarded(stats::CacheResult::kMiss);
+  if (finder_.is_uncached_range_request() && !fetches_own_range_) {
+    std::shared_ptr<Fill> whole = finder_.find_full_body_fill();
+    if (whole && try_follow_fill(std::move(whole))) return Step::kAwaitHead;
+  }
+  const auto is_too_slow = [this](const Fill& fill) {
+    return fill.hints().is_slow() && may_use_stale_when_slow(request_state_, stored_);
+  };
+  if (limits_.has_fetch_limits()) {
+    // Following a running fetch costs the origin nothing, so no limit applies.
+    if (std::shared_ptr<Fill> running = finder_.find_shared_fill()) {
+      if (is_too_slow(*running)) return serve_stale("origin-slow");
+      if (try_follow_fill(std::move(running))) return Step::kAwaitHead;
+    }
+    if (const std::optional<Step> instead = check_limits()) return *instead;
+  }
+  bool joined = false;
+  std::shared_ptr<Fill> fill =
+      finder_.join_or_create_fill(finder_.make_collapse_key(), finder_.expects_shareable_response(), joined);
+  if (!joined) return start_fetch_as_leader(std::move(fill), true, true);
+  if (is_too_slow(*fill)) return serve_stale("origin-slow");
+  return try_follow_fill(std::move(fill)) ? Step::kAwaitHead : start_unshared_fetch(true);
+}
+
+Step RequestForwarder::start_unshared_fetch(bool may_store) {
+  if (const std::optional<Step> instead = check_limits()) return *instead;
+  outcome_.cache.record_forwarded(!may_store         ? stats::CacheResult::kPass
+                                  : is_hit_for_miss_ ? stats::CacheResult::kHitForMiss
+                                                     : stats::CacheResult::kMiss);
+  return start_fetch_as_leader(finder_.create_unshared_fill(), false, may_store);
+}
+
+// Returns nullopt if the fetch is admitted. A peer edge gets no stale copy, because it can try another edge.
+std::optional<Step> RequestForwarder::check_limits() {
+  const bool has_stale =
+      stored_.allows_stale_if_error() && !stored_.is_partial && caller_.peer_edge() == nullptr;
+  if (limits_.admit_fetch(has_stale)) return std::nullopt;
+  if (!has_stale) return Step::kRefuse;
+  outcome_.cache.record_throttled_stale(stored_.tier, stored_.reuse.ttl_s);
+  return Step::kDeliver;
+}
+
+bool RequestForwarder::try_follow_fill(std::shared_ptr<Fill> fill) {
+  if (!finder_.may_wait_for(*fill) || !peer_service_.may_wait_for(*fill) ||
+      !fill_.join_as_follower(std::move(fill)))
+    return false;
+  const config::CachePolicyConfig& cache = request_state_.cache_config();
+  head_timer_.arm(may_use_stale_when_slow(request_state_, stored_)
+                      ? std::min(cache.collapse_wait_ms, cache.stale_wait_ms)
+                      : cache.collapse_wait_ms);
+  return true;
+}
+
+Step RequestForwarder::start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is_shared, bool may_store) {
+  const http::Method method = request_state_.head().method;
+  FetchPlan plan = finder_.make_fetch_plan();
+  if (is_shared) plan.collapse_key = fill->key();
+  plan.may_store = may_store && method == http::Method::kGet;
+  plan.validate = may_store;
+  plan.stale = may_store ? stored_.object : Ref<const Object>();
+  plan.validate_range = plan.stale && finder_.revalidates_with_range();
+  plan.stale_if_error = stored_.allows_stale_if_error();
+  ClientRequest request = finder_.client_request();
+  const bool has_body = request.has_body;
+  plan.client_validates = !stored_ && is_hit_for_miss_ && request.skips_peers;
+  request.call = begin_grpc_call(request_state_);
+  // A gRPC call invalidates nothing, so it is cancelled at the origin as soon as its client leaves.
+  plan.unsafe = !http::is_safe(method) && !request.call;
+  plan.tunnel = request_state_.bypass == http::MissReason::kUpgrade && request_state_.site->config.upgrade;
+  CHECK(fill_.join_as_leader(fill));
+  if (may_store && may_use_stale_when_slow(request_state_, stored_))
+    head_timer_.arm(request_state_.cache_config().stale_wait_ms);
+  fetch_ = &finder_.make_fetch(std::move(plan), std::move(fill));
+  if (std::optional<EarlyHintsLearner::PageVisit> visit = hints_.make_page_visit())
+    fetch_->learn_hints(*std::move(visit));
+  fetch_->start(std::move(request), this);
+  if (has_body) request_state_.exchange->read_body();
+  return Step::kAwaitHead;
+}
+
+// --- Handling the result
+
+Step RequestForwarder::await_head() {
+  const Fill::Status view = fill_.view();
+  if (view.result == Fill::Result::kPending) return Step::kWait;
+  const Fill& fill = fill_.fill();
+  // The response, the site or the request may allow stale-if-error (RFC 5861 section 4), so each reader of a
+  // fill decides for itself.
+  if (view.result == Fill::Result::kFailed) {
+    if (caller_.is_relayed() && fill.hints().is_origin_unreachable())
+      return peer_service_.refuse(wire::PeerRefusalReason::kUnreachable);
+    if (caller_.is_relayed() && !http::is_idempotent(request_state_.head().method))
+      peer_service_.forbid_retry();
+    Error error = fill.error();
+    const bool is_cancelled = error.code == ErrorCode::kCancelled;
+    if (!is_cancelled && stored_.allows_stale_if_error()) return serve_stale("origin-unreachable");
+    // The revalidation was inconclusive; see OriginFetch::handle_not_modified().
+    if (is_cancelled && error.retryable && lookup_.may_restart()) return Step::kRestart;
+    const int status = http_status_for_error(error);
+    return rejection_.reject(status, std::move(error));
+  }
+  if (stored_.allows_stale_if_error() && !fill.object() &&
+      http::may_serve_stale_for_status(fill.head().status, stored_times(stored_.object->meta())))
+    return serve_stale("origin-error", fill.head().status);
+  if (!fill_.is_leader() && (view.result == Fill::Result::kPrivate || view.body == BodyState::kBroken ||
+                             is_for_anonymous_only(request_state_, fill, view.result)))
+    return refetch_unshared();
+  return fill.object() ? Step::kRevalidated : Step::kStream;
+}
+
+// The response cannot be shared, so all followers fetch for themselves at once. They repeat the lookup first
+// if the fetch may have created or replaced a sliced object that they can use.
+Step RequestForwarder::refetch_unshared() {
+  const Fill& fill = fill_.fill();
+  if (has_private_head(fill)) finder_.skip_peers();
+  const bool has_begun_slices =
+      fill.view().result == Fill::Result::kPrivate && !fill.object() && fill.head().sliced;
+  leave_fill();
+  if (lookup_.may_restart() && (stored_.is_partial || has_begun_slices)) return Step::kRestart;
+  is_hit_for_miss_ = true;
+  return Step::kFetch;
+}
+
+Step RequestForwarder::serve_stale(std::string_view reason, int origin_status) {
+  outcome_.cache.record_stale({origin_status, !fill_.is_leader()}, stored_.tier, reason);
+  leave_fill();
+  return stored_.delivery_step();
+}
+
+// No response head has arrived in time. Either the stale response is served while the fetch continues, or a
+// follower starts its own fetch.
+Step RequestForwarder::on_timeout() {
+  const config::CachePolicyConfig& cache = request_state_.cache_config();
+  if (!may_use_stale_when_slow(request_state_, stored_) ||
+      (!fill_.is_leader() && cache.collapse_wait_ms < cache.stale_wait_ms)) {
+    context_.counters().add(stats::kLimits, stats::Limit::kCollapseWait);
+    finder_.record_wait_timeout();
+    return refetch_unshared();
+  }
+  context_.counters().add(stats::kLimits, stats::Limit::kStaleWait);
+  fill_.fill().hints().set_slow();
+  if (fetch_ != nullptr) std::exchange(fetch_, nullptr)->continue_in_background();
+  return serve_stale("origin-slow");
+}
+
+Ref<const Object> RequestForwarder::take_revalidated() {
+  const Fill& fill = fill_.fill();
+  if (!fill_.is_leader() || fill.is_from_cache()) limits_.refund_fetch();
+  Ref<const Object> object = fill.object();
+  // A 304 renews only the head. The body still comes from the tier that had the stale response.
+  const bool has_own_tier = !stored_ || object->detached_body() != nullptr;
+  outcome_.cache.record_revalidated({fill.fwd_status(), !fill_.is_leader()},
+                                    has_own_tier ? lookup_.tier_of(*object) : stored_.tier);
+  leave_fill();
+  return object;
+}
+
+std::optional<Step> RequestForwarder::accept_head() {
+  const Fill& fill = fill_.fill();
+  const FillHead& head = fill.head();
+  // In HTTP/2 every 2xx means that the WebSocket is open (RFC 8441 section 5).
+  if (request_state_.bypass == http::MissReason::kUpgrade && head.status / 100 == 2 &&
+      request_state_.head().version == http::Version::kHttp2) {
+    return rejection_.reject(502, {ErrorCode::kInvalid, ErrorSource::kOrigin, false,
+                                   "the origin did not switch to the WebSocket protocol"});
+  }
+  const bool is_follower = !fill_.is_leader();
+  if (is_follower) {
+    if (!selects_variant(request_state_, head)) return Step::kRestart;
+    if (finder_.is_uncached_range_request() && !fetches_own_range_ && !finder_.serves_range(fill)) {
+      fetches_own_range_ = true;
+      leave_fill();
+      return Step::kFetch;
+    }
+    context_.counters().add(stats::kCollapsed);
+  }
+  head_timer_.cancel();
+  if (is_follower || fill.is_from_cache()) limits_.refund_fetch();
+  const bool is_personal = request_state_.bypass == http::MissReason::kPersonalCookie ||
+                           request_state_.bypass == http::MissReason::kIdentity;
+  const std::string_view detail = is_personal   ? http::token_of(request_state_.bypass)
+                                  : head.stored ? ""
+                                                : head.reason;
+  outcome_.cache.record_fetched({head.status, is_follower}, head.tier, head.stored, detail);
+  return std::nullopt;
+}
+
+// --- Request body and protocol upgrades
+
+void RequestForwarder::send_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) {
+  if (fetch_ == nullptr) {
+    // The origin has already answered or failed, so the rest of the body is not read.
+    if (!last) request_state_.exchange->close_after_response();
+    return;
+  }
+  if (!bytes.empty()) {
+    request_body_bytes_ += bytes.size();
+    context_.counters().add_n(stats::kOriginBytesOut, bytes.size());
+    const std::uint64_t limit = request_state_.site->config.body_limit_bytes;
+    if (limit > 0 && request_body_bytes_ > limit) {
+      context_.counters().add(stats::kLimits, stats::Limit::kBody);
+      fetch_->fail({ErrorCode::kTooLarge, ErrorSource::kClient, false,
+                    "the request's body is larger than the site allows"});
+      return;
+    }
+    fetch_->send_body(bytes);
+  }
+  if (fetch_ == nullptr) return;
+  if (last) {
+    std::string block;
+    const SiteAccessPolicy* const access = request_state_.site->access.get();
+    for (const http::Field& field : trailers) {
+      if (access == nullptr || !access->is_identity_header(field.name))
+        http::append_field(block, field.name, field.value);
+    }
+    fetch_->finish_body(block);
+  } else if (fetch_->body_writable()) {
+    request_state_.exchange->read_body();
+  }
+}
+
+std::string RequestForwarder::trailers_for_error(const Error& error) {
+  // A response with an announced length cannot end early.
+  if (!fill_.is_subscribed() || !http::is_grpc_call(request_state_.head()) || fill_.fill().head().length)
+    return {};
+  outcome_.error = error.context;
+  return fail_grpc_call(http_status_for_error(error), error, outcome_, context_.counters());
+}
+
+void RequestForwarder::on_upgraded(const http::ResponseHead& response, std::unique_ptr<Stream> origin,
+                                   SharedBytes early) {
+  fetch_ = nullptr;
+  leave_fill();
+  if (request_state_.head().version == http::Version::kHttp2 &&
+      is_deep_in_reserve(*origin, request_state_.edge_config().reserve_share)) {
+    context_.counters().add(stats::kLimits, stats::Limit::kReserve);
+    return runner_.resume(
+        rejection_.reject(503, {ErrorCode::kRefused, ErrorSource::kEdge, true,
+                                "too few file descriptors are left for another WebSocket"}));
+  }
+  upgrade_.origin = std::move(origin);
+  upgrade_.early = std::move(early);
+  upgrade_.block.clear();
+  http::append_end_to_end(response.fields, {}, {}, upgrade_.block);
+  http::append_field(upgrade_.block, "Connection", "upgrade");
+  http::append_field(upgrade_.block, "Upgrade", response.fields.value(http::FieldId::kUpgrade));
+  runner_.resume(Step::kTunnel);
+}
+
+// --- Completion
+
+void RequestForwarder::mark_fill_served() {
+  fill_.fill().set_served();
+  if (http::is_grpc_call(request_state_.head()))
+    record_grpc_status(fill_.fill().head(), outcome_, context_.counters());
+}
+
+void RequestForwarder::leave_fill() {
+  head_timer_.cancel();
+  fill_.leave();
+}
+
+void RequestForwarder::on_closed() {
+  if (fill_.is_subscribed() && http::is_grpc_call(request_state_.head()))
+    record_grpc_status(http::GrpcCode::kCancelled, outcome_, context_.counters());
+  leave_fill();
+  if (fetch_ != nullptr) std::exchange(fetch_, nullptr)->detach_requester();
+}
+
+void RequestForwarder::reset() {
+  request_body_bytes_ = 0;
+  is_hit_for_miss_ = fetches_own_range_ = false;
+  hints_.reset();
+}
+
+}  // namespace meridian::edge

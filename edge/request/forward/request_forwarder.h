@@ -1,0 +1,119 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "edge/fill/fetch_requester.h"
+#include "edge/fill/fill_subscription.h"
+#include "edge/fill/loop_context.h"
+#include "edge/request/admission/limit_check.h"
+#include "edge/request/cache/cache_lookup.h"
+#include "edge/request/cache/stored_response.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/forward/early_hints_sender.h"
+#include "edge/request/forward/request_collapser.h"
+#include "edge/request/peer/peer_request_service.h"
+#include "edge/request/rejection.h"
+#include "edge/request/request_state.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian::edge {
+
+// Obtains a response head from the origin, by its own fetch or a shared one, and forwards the request body.
+class RequestForwarder final : private FetchRequester {
+ public:
+  struct Dependencies {
+    LoopContext& context;
+    const RequestState& request_state;
+    const StoredResponse& stored;  // the cached response to revalidate, if any
+    const CacheLookup& lookup;
+    RequestSender& caller;
+    LimitCheck& limits;
+    PeerRequestService& peer_service;
+    RequestCollapser& finder;
+    FillSubscription& fill;
+    RequestOutcome& outcome;
+    Rejection& refusal;
+    StepRunner& runner;
+  };
+  explicit RequestForwarder(const Dependencies& deps);
+
+  // Disables request collapsing and peer requests for this request. Called when the lookup finds a
+  // hit-for-miss marker.
+  void expect_private();
+  // Implements Step::kFetch.
+  Step start();
+  // Implements Step::kAwaitHead.
+  Step await_head();
+  // Part of Step::kStream. Returns nullopt if the fill's response can be sent to the client, and otherwise
+  // the next step.
+  std::optional<Step> accept_head();
+  // Part of Step::kRevalidated. Returns the revalidated object and leaves the fill.
+  Ref<const Object> take_revalidated();
+
+  void send_request_body(std::string_view bytes, bool last, const http::FieldList& trailers);
+  // The origin's side of a tunnel, after a 101.
+  struct Upgrade {
+    std::unique_ptr<Stream> origin;
+    SharedBytes early;  // bytes received after the origin's response head
+    std::string block;  // serialized headers of the 101 response
+  };
+  Upgrade take_upgrade() { return std::move(upgrade_); }
+
+  // Call this when the whole response is queued.
+  void on_finished() {
+    if (fill_.is_subscribed()) mark_fill_served();
+  }
+  void leave_fill();
+  // Call this when the client's exchange has ended. The fetch continues if other requests need it.
+  void on_closed();
+  void reset();
+
+ private:
+  // FetchRequester
+  void on_informational(const http::ResponseHead& head) override { hints_.forward_interim_response(head); }
+  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> origin,
+                   SharedBytes early) override;
+  void on_request_writable() override { request_state_.exchange->read_body(); }
+  void on_phase_durations(const upstream::PhaseDurations& phases) override { outcome_.phases = phases; }
+  std::string trailers_for_error(const Error& error) override;
+  void on_fetch_finished() override { fetch_ = nullptr; }
+
+  bool may_collapse() const;
+  Step start_collapsed_fetch();
+  Step start_unshared_fetch(bool may_store);
+  std::optional<Step> check_limits();
+  bool try_follow_fill(std::shared_ptr<Fill> fill);
+  Step start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is_shared, bool may_store);
+  Step refetch_unshared();
+  Step serve_stale(std::string_view reason, int origin_status = 0);
+  Step on_timeout();
+  void mark_fill_served();
+
+  LoopContext& context_;
+  const RequestState& request_state_;
+  const StoredResponse& stored_;
+  const CacheLookup& lookup_;
+  RequestSender& caller_;
+  LimitCheck& limits_;
+  PeerRequestService& peer_service_;
+  RequestCollapser& finder_;
+  FillSubscription& fill_;
+  RequestOutcome& outcome_;
+  Rejection& rejection_;
+  StepRunner& runner_;
+  EarlyHintsSender hints_;
+  Timer head_timer_;
+  // Owned by its event loop; non-null while the request body may be sent to it.
+  OriginFetch* fetch_ = nullptr;
+  std::uint64_t request_body_bytes_ = 0;
+  bool is_hit_for_miss_ = false;  // if true, the request does not wait for other requests' fetches
+  // True if the request fetches its range separately although the whole body is being fetched.
+  bool fetches_own_range_ = false;
+  Upgrade upgrade_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <memory>
+
+#include "edge/fill/loop_context.h"
+#include "edge/request/request_state.h"
+#include "edge/request/response/response_sender.h"
+
+namespace meridian::edge {
+
+// Serves internal queries from other edges: for the log events after a position, from an edge that has lost
+// its control plane connection; and for the most requested responses, from an edge that prefetches.
+class PeerQueryHandler {
+ public:
+  PeerQueryHandler(LoopContext& context, const RequestState& request_state, ResponseSender& response,
+                   StepRunner& runner)
+      : context_(context), request_state_(request_state), response_(response), runner_(runner) {}
+
+  // Returns true if the path is that of an internal query. Meaningful only for a request from an edge.
+  bool is_internal_path() const { return request_state_.head().path.starts_with("/.meridian/"); }
+  Step handle_query();
+  // Cancels the wait for a pending result.
+  void reset() { ticket_.reset(); }
+
+ private:
+  Step send_hot_list();
+  LoopContext& context_;
+  const RequestState& request_state_;
+  ResponseSender& response_;
+  StepRunner& runner_;
+  // Liveness token for the callback while another thread prepares the result.
+  std::shared_ptr<PeerQueryHandler*> ticket_;
+};
+
+}  // namespace meridian::edge

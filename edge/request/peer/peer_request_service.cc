@@ -1,0 +1,151 @@
+#include "edge/request/peer/peer_request_service.h"
+
+#include <algorithm>
+
+#include "edge/control/control_thread.h"
+#include "edge/store/stored_object.h"
+#include "lib/http/http1.h"
+
+namespace meridian::edge {
+namespace {
+
+// Number of heartbeats sent within the requesting edge's first-byte timeout.
+constexpr std::int64_t kHeartbeatsPerTimeout = 2;
+
+}  // namespace
+
+// A client that issued a purge may see whether its response is newer than the purge. It gets no other
+// privileges.
+bool PeerRequestService::has_valid_purge_verifier() const {
+  const auto verifier =
+      wire::parse_purge_verifier(request_state_.head().fields.value(http::FieldId::kMeridianHop));
+  return verifier && context_.purges().challenges().accepts_verifier(*verifier);
+}
+
+bool PeerRequestService::admit() {
+  shows_fill_seq_ = has_valid_purge_verifier();
+  if (shows_fill_seq_ || !request_state_.view->peers) return true;
+  const PeerTable& peers = request_state_.view->peers->table();
+  stats::ThreadCounters& counters = context_.counters();
+  if (!peers.is_authenticated_peer(*request_state_.exchange, context_.loop().wall_ms())) {
+    counters.add(stats::kHopsRefused, stats::HopRefusal::kStranger);
+    if (!PeerTable::has_verified_certificate(*request_state_.exchange)) return true;
+    // The certificate belongs to a former edge, or to a new one that this edge does not know yet.
+    request_state_.exchange->close_after_response();
+    rejection_.reject(403, {ErrorCode::kRefused, ErrorSource::kClient, false,
+                            "this certificate does not belong to an edge"});
+    return false;
+  }
+  std::optional<wire::PeerRequestHeader> edge;
+  if (request_state_.head().fields.count(http::FieldId::kMeridianHop) == 1)
+    edge = wire::parse_peer_request_header(request_state_.head().fields.value(http::FieldId::kMeridianHop));
+  if (!edge) {
+    counters.add(stats::kHopsRefused, stats::HopRefusal::kMalformed);
+    rejection_.reject(
+        400, {ErrorCode::kInvalid, ErrorSource::kClient, false, "the Meridian-Hop field is malformed"});
+    return false;
+  }
+  caller_.set_peer_edge(*std::move(edge));
+  const std::uint32_t serving = peers.counts().serving.fetch_add(1, std::memory_order_relaxed);
+  counters.change(stats::kHopsRunning, +1);
+  counters.add(stats::kHopsServed, static_cast<stats::HopRole>(caller_.peer_edge()->role));
+  if (serving >= peers.config().served_at_once) {
+    counters.add(stats::kLimits, stats::Limit::kServedAtOnce);
+    refuse(wire::PeerRefusalReason::kOverload);
+    return false;
+  }
+  return true;
+}
+
+Step PeerRequestService::refuse(wire::PeerRefusalReason refusal) {
+  peer_refusal_ = refusal;
+  return rejection_.reject(503, {ErrorCode::kRefused, ErrorSource::kEdge, true,
+                                 "this edge cannot answer this request now; ask another edge"});
+}
+
+bool PeerRequestService::may_reach_origin() const {
+  upstream::Reachability& reachability = request_state_.site->origins->reachability();
+  if (reachability.fault() == upstream::NetworkPathFault::kNoConnection)
+    request_state_.site_state().group->probe();
+  return reachability.should_try_direct(http::is_safe(request_state_.head().method),
+                                        context_.loop().now_ms());
+}
+
+// Sends a 102 while this edge waits for its upstream; otherwise the requesting edge would consider this edge
+// dead.
+void PeerRequestService::send_heartbeat() {
+  if (outcome_.has_response() || (heartbeat_timer_ && heartbeat_timer_->armed())) return;
+  request_state_.exchange->send_informational(wire::kPeerProgressStatus, {});
+  if (!heartbeat_timer_)
+    heartbeat_timer_ = std::make_unique<Timer>(context_.loop(), [this] { start_heartbeats(); });
+  const std::int64_t max_ms = request_state_.view->peers->table().config().first_byte_timeout_ms;
+  heartbeat_timer_->arm(std::max<std::int64_t>(max_ms / kHeartbeatsPerTimeout, 1));
+}
+
+void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const PurgeCheckResult& judged,
+                                                const EdgeOnlyFieldsView& own, bool may_keep) {
+  constexpr std::int64_t kMax = UINT32_MAX;
+  const std::int64_t now_s = context_.now_s();
+  wire::PeerResponseHeader fill;
+  fill.fill_seq = meta.fill_seq;
+  // A purging client knows its purge by the number within the log, while edges add the log's era, so subtract
+  // the era.
+  if (shows_fill_seq_ && context_.control() != nullptr)
+    fill.fill_seq -= std::min(fill.fill_seq, context_.control()->status().era);
+  // A soft-purged response has no lifetime left, so it is never passed on as fresh.
+  const http::StoredFreshness times = stored_times(meta, judged, now_s);
+  fill.age_s = static_cast<std::uint32_t>(std::min(times.age_at(now_s), kMax));
+  fill.lifetime_s = times.lifetime_s;
+  fill.stale_revalidate_s = meta.stale_revalidate_s;
+  fill.stale_error_s = meta.stale_error_s;
+  fill.may_store = may_keep;
+  fill.key_hash = request_state_.hash;
+  header_lines_.clear();
+  if (caller_.peer_edge() != nullptr) {
+    fill.rules = caller_.peer_edge()->rules;
+    header_lines_.append(own.lines);
+    append_tag_hash_header(own.tags, header_lines_);
+  }
+  http::append_field(header_lines_, wire::PeerResponseHeader::kField, wire::serialize(fill));
+}
+
+// An upstream failure is final for the requesting edge too; a failure on this edge is a refusal, so that
+// another edge is tried.
+void PeerRequestService::append_refusal_header(std::string& block) {
+  if (caller_.peer_edge() == nullptr) return;
+  const bool is_ours = rejection_.error().source == ErrorSource::kEdge && may_be_retried_;
+  const bool is_shed = is_ours && !rejection_.reason().empty();
+  // A relayed request may have no key, and must not be repeated after the origin has failed.
+  const bool was_forwarded =
+      !may_be_retried_ || (caller_.is_relayed() && rejection_.error().source == ErrorSource::kOrigin);
+  if (!peer_refusal_ && !is_shed && !was_forwarded && request_state_.key.text.empty())
+    peer_refusal_ = wire::PeerRefusalReason::kUnable;
+  if (!peer_refusal_ && is_ours) peer_refusal_ = wire::PeerRefusalReason::kOverload;
+  std::string value;
+  if (peer_refusal_) {
+    context_.counters().add(stats::kHopsRefused, static_cast<stats::HopRefusal>(*peer_refusal_));
+    value = wire::serialize(*peer_refusal_);
+  } else {
+    wire::PeerResponseHeader fill;
+    fill.fill_seq = context_.purges().applied_seq();
+    fill.key_hash = request_state_.hash;
+    fill.rules = caller_.peer_edge()->rules;
+    value = wire::serialize(fill);
+  }
+  http::append_field(block, wire::PeerResponseHeader::kField, value);
+}
+
+// Call this before resetting RequestState and RequestSender: it reads both.
+void PeerRequestService::reset() {
+  may_be_retried_ = true;
+  if (caller_.peer_edge() != nullptr) {
+    request_state_.view->peers->table().counts().serving.fetch_sub(1, std::memory_order_relaxed);
+    context_.counters().change(stats::kHopsRunning, -1);
+    if (heartbeat_timer_) heartbeat_timer_->cancel();
+    peer_refusal_.reset();
+  }
+  shows_fill_seq_ = false;
+  header_lines_.clear();
+}
+
+}  // namespace meridian::edge

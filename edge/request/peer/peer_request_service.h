@@ -1,0 +1,88 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "edge/fill/fill.h"
+#include "edge/fill/loop_context.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/rejection.h"
+#include "edge/request/request_state.h"
+#include "edge/store/stored_head.h"
+#include "edge/telemetry/request_record.h"
+#include "lib/net/event_loop.h"
+#include "lib/wire/peer_headers.h"
+
+namespace meridian::edge {
+
+// Serves requests from other edges: admits them, and adds the response metadata that only edges get
+// (docs/peers.md).
+class PeerRequestService {
+ public:
+  PeerRequestService(LoopContext& context, const RequestState& request_state, const RequestOutcome& outcome,
+                     Rejection& refusal, RequestSender& caller)
+      : context_(context),
+        request_state_(request_state),
+        outcome_(outcome),
+        rejection_(refusal),
+        caller_(caller) {}
+
+  // Returns true if the client claims to be an edge: by a Meridian-Hop header, or by connecting to the
+  // listener for edges.
+  bool claims_to_be_peer() const {
+    return request_state_.head().fields.has(http::FieldId::kMeridianHop) ||
+           (request_state_.view->peers && PeerTable::has_verified_certificate(*request_state_.exchange));
+  }
+  // Accepts the Meridian-Hop field from an edge, and ignores it from any other sender. Returns false if the
+  // request is refused.
+  bool admit();
+  // Refuses the request with 503, so that the requesting edge tries another edge.
+  Step refuse(wire::PeerRefusalReason refusal);
+  // Returns false if this edge is used as a relay and knows that it cannot reach the origin either.
+  bool admit_fetch() const { return !caller_.is_relayed() || may_reach_origin(); }
+  // Returns false if waiting could deadlock: the fill's upstream edge might be waiting for the requesting
+  // edge. See CollapseHints.
+  bool may_wait_for(const Fill& fill) const {
+    return caller_.peer_edge() == nullptr ||
+           static_cast<std::uint8_t>(caller_.peer_edge()->role) < fill.hints().upstream_role();
+  }
+
+  // For a peer request, starts sending periodic 102 heartbeats until the response begins.
+  void start_heartbeats() {
+    if (caller_.peer_edge() != nullptr) send_heartbeat();
+  }
+  // Returns true if the response carries this edge's cache metadata: for another edge, or for a client that
+  // verifies a purge.
+  bool needs_metadata_headers() const { return caller_.peer_edge() != nullptr || shows_fill_seq_; }
+  void build_metadata_headers(const ObjectMeta& meta, const PurgeCheckResult& judged,
+                              const EdgeOnlyFieldsView& own, bool may_keep);
+  // Returns the header lines with the cache metadata that build_metadata_headers() has built.
+  const std::string& header_lines() const { return header_lines_; }
+  // Appends Meridian-Fill to an error response that this edge generates. Used instead of
+  // build_metadata_headers().
+  void append_refusal_header(std::string& block);
+  void reset();
+  // Prevents a failure from being reported as a retryable refusal, because the origin may have received a
+  // non-idempotent request.
+  void forbid_retry() { may_be_retried_ = false; }
+
+ private:
+  bool has_valid_purge_verifier() const;
+  bool may_reach_origin() const;
+  void send_heartbeat();
+
+  LoopContext& context_;
+  const RequestState& request_state_;
+  const RequestOutcome& outcome_;
+  Rejection& rejection_;
+  RequestSender& caller_;
+  std::optional<wire::PeerRefusalReason> peer_refusal_;
+  bool shows_fill_seq_ =
+      false;  // true for a client that verifies its purge; see wire::serialize_purge_verifier()
+  bool may_be_retried_ = true;
+  std::string header_lines_;
+  std::unique_ptr<Timer> heartbeat_timer_;  // sends heartbeats; created on the first peer request
+};
+
+}  // namespace meridian::edge

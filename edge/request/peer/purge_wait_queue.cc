@@ -1,0 +1,66 @@
+#include "edge/request/peer/purge_wait_queue.h"
+
+#include <algorithm>
+
+#include "edge/request/request.h"
+
+namespace meridian::edge {
+
+PurgeWaitQueue::PurgeWaitQueue(EventLoop& loop, PurgeIndex& purges)
+    : loop_(loop), purges_(purges), timer_(loop, [this] { resume_due_requests(); }) {
+  purges_.add_watcher(*this);
+}
+
+PurgeWaitQueue::~PurgeWaitQueue() {
+  purges_.remove_watcher(*this);
+  *self_ = nullptr;
+}
+
+// The purge writer stores the applied number and then reads `has_waiters_`; this function does the reverse.
+// So at least one side sees the other's store.
+void PurgeWaitQueue::wait(Request& request, std::uint64_t seq, std::int64_t max_ms) {
+  waiting_.push_back({&request, seq, loop_.now_ms() + max_ms});
+  has_waiters_.store(true, std::memory_order_seq_cst);
+  if (purges_.applied_seq() >= seq) {
+    timer_.arm(0);
+  } else if (!timer_.armed()) {
+    timer_.arm(max_ms);
+  }
+}
+
+void PurgeWaitQueue::remove_request(const Request& request) {
+  const auto is_it = [&](const Waiter& each) { return each.request == &request; };
+  std::erase_if(waiting_, is_it);
+  std::erase_if(due_, is_it);
+}
+
+void PurgeWaitQueue::on_applied() {
+  if (!has_waiters_.exchange(false, std::memory_order_seq_cst)) return;
+  loop_.post([self = self_] {
+    if (*self != nullptr) (*self)->resume_due_requests();
+  });
+}
+
+void PurgeWaitQueue::resume_due_requests() {
+  const std::int64_t now_ms = loop_.now_ms();
+  // Set the flag before checking which requests are due, for the same reason as in wait().
+  has_waiters_.store(true, std::memory_order_seq_cst);
+  const auto first_due = std::stable_partition(waiting_.begin(), waiting_.end(), [&](const Waiter& each) {
+    return each.seq > purges_.applied_seq() && each.until_ms > now_ms;
+  });
+  due_.insert(due_.end(), first_due, waiting_.end());
+  waiting_.erase(first_due, waiting_.end());
+  if (!waiting_.empty()) {
+    timer_.arm(std::max<std::int64_t>(waiting_.front().until_ms - now_ms, 1));
+  } else {
+    has_waiters_.store(false, std::memory_order_seq_cst);
+  }
+  // Resuming a request may add other requests to the queue or remove them.
+  while (!due_.empty()) {
+    Request& request = *due_.front().request;
+    due_.pop_front();
+    request.on_purges_caught_up();
+  }
+}
+
+}  // namespace meridian::edge

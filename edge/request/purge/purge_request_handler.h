@@ -1,0 +1,52 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "edge/control/purge_forwarder.h"
+#include "edge/fill/loop_context.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/rejection.h"
+#include "edge/request/request_state.h"
+#include "edge/request/response/response_sender.h"
+#include "lib/base/result.h"
+#include "lib/stats/metrics.h"
+#include "lib/wire/purge.h"
+
+namespace meridian::edge {
+
+// Handles a client's PURGE request, which applies to the whole fleet or, without a control plane, to this
+// edge only.
+class PurgeRequestHandler {
+ public:
+  PurgeRequestHandler(LoopContext& context, const RequestState& request_state, Rejection& refusal,
+                      RequestSender& caller, ResponseSender& response, StepRunner& runner)
+      : context_(context),
+        request_state_(request_state),
+        rejection_(refusal),
+        caller_(caller),
+        response_(response),
+        runner_(runner) {}
+
+  Step begin();
+  // Cancels the wait for a pending result.
+  void reset() { ticket_.reset(); }
+
+ private:
+  bool is_allowed(const std::string& token_digest) const;
+  Result<wire::Purge> parse_purge();
+  Step forward_to_control_plane(wire::Purge purge, const std::string& key, const std::string& token);
+  Step refuse(stats::ClientPurge result, int status, std::string sentence);
+  Step send_result(const PurgeForwarder::PurgeResult& answer);
+
+  LoopContext& context_;
+  const RequestState& request_state_;
+  Rejection& rejection_;
+  RequestSender& caller_;
+  ResponseSender& response_;
+  StepRunner& runner_;
+  // Liveness token for the callback while the control thread forwards the purge.
+  std::shared_ptr<PurgeRequestHandler*> ticket_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,66 @@
+#include "edge/request/request_state.h"
+
+#include <utility>
+
+#include "lib/http/cache_control.h"
+
+namespace meridian::edge {
+
+http::RequestHead& ClientRequestState::edit_head() {
+  if (head_ != &edited_head_) edited_head_ = *head_;
+  head_ = &edited_head_;
+  return edited_head_;
+}
+
+void ClientRequestState::set_client_geo(std::string value) {
+  client_geo_ = std::move(value);
+  http::FieldList& fields = edit_head().fields;
+  fields.remove(http::FieldId::kClientGeo);
+  if (!client_geo_.empty()) fields.add(http::FieldId::kClientGeo, client_geo_);
+}
+
+void ClientRequestState::set_authority(std::string authority) {
+  authority_ = std::move(authority);
+  http::RequestHead& head = edit_head();
+  head.authority = authority_;
+  head.fields.remove(http::FieldId::kHost);
+  head.fields.add(http::FieldId::kHost, authority_);
+}
+
+void ClientRequestState::reset() {
+  exchange = nullptr;
+  head_ = nullptr;
+  fulfilled = nullptr;
+  claims.reset();
+  identity_lines.clear();
+  is_identified = is_private = false;
+}
+
+void RequestRoute::clear_key() {
+  key.text.clear();
+  key.spelled.clear();
+  is_key_made = false;
+  key.host_begin = key.path_begin = 0;
+  hash = 0;
+}
+
+void RequestRoute::reset() {
+  view.reset();
+  site = limiting_site = nullptr;
+  clear_key();
+  bypass = http::MissReason::kNone;
+  is_in_region = may_redirect_to_region = false;
+}
+
+bool RequestState::has_no_store() const {
+  return cache_config().honour_client &&
+         head().fields.present_ids().intersects(http::kRequestDirectiveFields) &&
+         http::request_directives(head().fields).no_store;
+}
+
+void RequestState::reset() {
+  ClientRequestState::reset();
+  RequestRoute::reset();
+}
+
+}  // namespace meridian::edge

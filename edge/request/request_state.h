@@ -1,0 +1,118 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "edge/fill/cacheability_predictor.h"
+#include "edge/sites/site_view.h"
+#include "edge/tiers/object.h"
+#include "lib/http/cookies.h"
+#include "lib/http/range.h"
+#include "lib/http/reuse.h"
+#include "lib/http/server.h"
+#include "lib/http/target_uri.h"
+#include "lib/wire/json.h"
+
+namespace meridian::edge {
+
+// The client's request, and the results of authenticating the client.
+class ClientRequestState {
+ public:
+  http::Exchange* exchange = nullptr;  // nullptr once the request has ended
+  // Indexes of the site's access requirements that the client has met; nullptr if none applied.
+  const std::vector<std::uint32_t>* fulfilled = nullptr;
+  // Claims of a verified token, or {"sub": name} for a password login.
+  std::shared_ptr<const wire::Json> claims;
+  bool is_identified = false;  // true if the edge passes the client's identity to the origin
+  // Header lines that describe the client's certificate to the origin. They make the request bypass the
+  // cache.
+  std::string identity_lines;
+  // True if the response is access-controlled, so that no downstream cache may share it.
+  bool is_private = false;
+
+  void begin(http::Exchange& new_exchange) {
+    exchange = &new_exchange;
+    head_ = &new_exchange.request();
+  }
+  // Returns the request head, including the edge's edits.
+  const http::RequestHead& head() const { return *head_; }
+  bool wants_range() const {
+    return head().method == http::Method::kGet && head().fields.has(http::FieldId::kRange);
+  }
+
+  // Returns a mutable copy of the request head. Values added to it must live as long as the request.
+  http::RequestHead& edit_head();
+  void remove_field(std::string_view name) { edit_head().fields.remove(name); }
+  // Replaces any Client-Geo that the client has sent. An empty value only removes it.
+  void set_client_geo(std::string value);
+  void set_authority(std::string authority);
+
+ protected:
+  void reset();
+
+ private:
+  const http::RequestHead* head_ = nullptr;
+  http::RequestHead edited_head_;
+  std::string client_geo_;  // backing storage for a header value in `edited_head_`
+  std::string authority_;   // backing storage for the authority in `edited_head_`
+};
+
+// The site, the rules and the cache key that apply to a request.
+class RequestRoute {
+ public:
+  std::shared_ptr<SiteView> view;
+  std::size_t site_index = 0;
+  const Site* site = nullptr;           // nullptr before site selection, or if no site serves the host
+  const Site* limiting_site = nullptr;  // if set, supplies the rate limits instead of `site`
+  http::TargetKey key;                  // the cache key; empty if the request has none
+  bool is_key_made = false;
+  std::uint64_t hash = 0;  // hash of the cache key, or of the path if there is no key
+  http::MissReason bypass = http::MissReason::kNone;  // why the request bypasses the cache
+  bool is_in_region = false;                          // the request used the site's regional host name
+  std::string region_url;  // the request's URL in the client's own region; see RegionRedirect
+  // True if the client is to be redirected to its region when the body is large enough.
+  bool may_redirect_to_region = false;
+
+  const WorkerSite& site_state() const { return *view->sites[site_index]; }
+  const config::EdgeConfig& edge_config() const { return view->table->config(); }
+  const config::CachePolicyConfig& cache_config() const { return site->config.cache; }
+  const std::vector<limits::RateLimit>& rate_limits() const {
+    return (limiting_site != nullptr ? limiting_site : site)->limits;
+  }
+  http::RangeLimits range_limits() const { return {cache_config().max_ranges}; }
+  bool has_key() const { return !key.text.empty(); }
+  bool bypasses_cache() const { return bypass != http::MissReason::kNone; }
+  void clear_key();
+
+ protected:
+  void reset();
+};
+
+// The properties of a request that the steps up to Step::kKey determine. Later steps have only const access.
+class RequestState : public ClientRequestState, public RequestRoute {
+ public:
+  // Returns true if the request has a no-store that the site honours.
+  bool has_no_store() const;
+  // Returns true if the response may be user-specific although no response header marks it as such.
+  bool may_be_user_specific() const {
+    return http::may_be_personal(head().fields, cache_config().cookies.ignore);
+  }
+  CacheabilityPredictor::ClientType requester_kind() const {
+    return may_be_user_specific() ? CacheabilityPredictor::ClientType::kCredentialed
+                                  : CacheabilityPredictor::ClientType::kAnonymous;
+  }
+  // Returns true if the request may be served this cached response. A response that is only assumed to be
+  // public is not served to requests with credentials.
+  bool may_use_cached(const ObjectMeta& meta) const {
+    return (meta.flags & http::kStoredAssumedPublic) == 0 ||
+           (!may_be_user_specific() && !http::has_token_header(head().fields));
+  }
+  // Prepares for the next request, and keeps the allocated memory.
+  void reset();
+};
+
+}  // namespace meridian::edge

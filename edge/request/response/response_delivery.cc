@@ -1,0 +1,94 @@
+#include "edge/request/response/response_delivery.h"
+
+#include <utility>
+
+namespace meridian::edge {
+
+ResponseDelivery::ResponseDelivery(LoopContext& context, const RequestState& request_state,
+                                   ResponseSender& response, FillSubscription& fill, SliceSupplier& slices,
+                                   RemainderSupplier& rest, RequestOutcome& outcome, StepRunner& runner)
+    : context_(context),
+      request_state_(request_state),
+      response_(response),
+      outcome_(outcome),
+      runner_(runner),
+      source_({context, *this, fill, slices, rest}),
+      writer_(context.counters()) {}
+
+Step ResponseDelivery::send_object(const ResponseSender::Head& head, Ref<const Object>&& object,
+                                   ResumingSource::Kind kind) {
+  return start_object(response_.send_response_head(head, writer_.range_cursor()), std::move(object), kind);
+}
+
+Step ResponseDelivery::send_cached_range(const ResponseSender::Head& head, const CachedRangeMatch& match,
+                                         Ref<const Object> part) {
+  return start_object(response_.send_cached_range_head(match, head.age_s, writer_.range_cursor()),
+                      std::move(part), ResumingSource::Kind::kComplete);
+}
+
+Step ResponseDelivery::start_object(Step next, Ref<const Object>&& object, ResumingSource::Kind kind) {
+  if (next != Step::kBody) return next;
+  writer_.start(*request_state_.exchange, source_, object->body_size());
+  source_.open(std::move(object), kind);
+  return next;
+}
+
+Step ResponseDelivery::send_fill(const ResponseSender::Head& head) {
+  const Step next = response_.send_response_head(head, writer_.range_cursor());
+  if (next != Step::kBody) return next;
+  source_.open_fill();
+  writer_.start(*request_state_.exchange, source_, head.length);
+  return next;
+}
+
+Step ResponseDelivery::send_encoded_fill(const ResponseSender::Head& head,
+                                         std::shared_ptr<StreamingVariant> variant) {
+  const Step next = response_.send_response_head(head, writer_.range_cursor());
+  if (next != Step::kBody) return next;
+  source_.open_fill();
+  BodyListener& listener = *this;
+  encoder_ = std::make_unique<EncodingSource>(context_, listener, source_, std::move(variant));
+  writer_.start(*request_state_.exchange, *encoder_, std::nullopt);
+  return next;
+}
+
+Step ResponseDelivery::write_body() {
+  const BodyWriter::Progress progress = writer_.write();
+  if (progress == BodyWriter::Progress::kAborted) on_aborted();
+  if (progress != BodyWriter::Progress::kComplete) return Step::kWait;
+  // Trailers describe the whole body. They are copied, because the request leaves its fill before it finishes
+  // the exchange.
+  if (const std::string_view trailers = encoder_ ? encoder_->trailers() : source_.trailers();
+      !trailers.empty() && writer_.range_cursor().is_whole_body())
+    trailers_ = trailers;
+  return Step::kFinish;
+}
+
+void ResponseDelivery::finish() {
+  is_finished_ = true;
+  source_.finish();
+  request_state_.exchange->finish(trailers_);
+}
+
+void ResponseDelivery::on_drained() {
+  if (writer_.on_drained()) runner_.resume(Step::kBody);
+}
+
+void ResponseDelivery::on_stalled(std::int64_t duration_ms) {
+  if (!writer_.on_stalled(duration_ms)) on_aborted();
+}
+
+void ResponseDelivery::on_aborted() {
+  outcome_.error = writer_.error();
+  source_.close();
+}
+
+void ResponseDelivery::reset() {
+  writer_.reset();
+  encoder_.reset();
+  source_.reset();
+  trailers_.clear();
+  is_finished_ = false;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "edge/body/body_writer.h"
+#include "edge/body/encoding_source.h"
+#include "edge/body/resuming_source.h"
+#include "edge/request/request_state.h"
+#include "edge/request/response/response_sender.h"
+#include "edge/request/step.h"
+#include "edge/telemetry/request_record.h"
+
+namespace meridian::edge {
+
+// Pairs the head of a response with the source of its body, and runs the body writer. Every stored or
+// fetched body leaves the edge through this class.
+class ResponseDelivery final : private BodyListener {
+ public:
+  ResponseDelivery(LoopContext& context, const RequestState& request_state, ResponseSender& response,
+                   FillSubscription& fill, SliceSupplier& slices, RemainderSupplier& rest,
+                   RequestOutcome& outcome, StepRunner& runner);
+
+  // These functions send the response head and return kBody, or kFinish if no body follows.
+  Step send_object(const ResponseSender::Head& head, Ref<const Object>&& object, ResumingSource::Kind kind);
+  Step send_cached_range(const ResponseSender::Head& head, const CachedRangeMatch& match,
+                         Ref<const Object> part);
+  // Like send_object(), but the body comes from the subscribed fill.
+  Step send_fill(const ResponseSender::Head& head);
+  Step send_encoded_fill(const ResponseSender::Head& head, std::shared_ptr<StreamingVariant> variant);
+
+  // Implements Step::kBody.
+  Step write_body();
+  // Implements Step::kFinish, also for responses that the edge generates itself.
+  void finish();
+  bool is_finished() const { return is_finished_; }
+
+  void on_drained();
+  void on_stalled(std::int64_t duration_ms);
+  void reset();
+
+ private:
+  void on_body_ready() override { runner_.resume(Step::kBody); }
+  Step start_object(Step next, Ref<const Object>&& object, ResumingSource::Kind kind);
+  void on_aborted();
+
+  LoopContext& context_;
+  const RequestState& request_state_;
+  ResponseSender& response_;
+  RequestOutcome& outcome_;
+  StepRunner& runner_;
+  ResumingSource source_;
+  std::unique_ptr<EncodingSource> encoder_;  // compresses `source_` while it streams; may be nullptr
+  BodyWriter writer_;
+  std::string trailers_;
+  bool is_finished_ = false;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,105 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "edge/body/body_range_cursor.h"
+#include "edge/fill/loop_context.h"
+#include "edge/request/admission/limit_check.h"
+#include "edge/request/cache/cached_range_match.h"
+#include "edge/request/client/request_sender.h"
+#include "edge/request/peer/peer_request_service.h"
+#include "edge/request/rejection.h"
+#include "edge/request/request_state.h"
+#include "edge/store/slice_plan.h"
+#include "edge/telemetry/request_record.h"
+#include "lib/http/message.h"
+
+namespace meridian::edge {
+
+// Sends the head of a response: for the whole body, a range, a 304, or a response that the edge generates.
+// Every function that sends a head returns the next step: kBody, or kFinish if no body follows. An impossible
+// redirect returns kRefuse.
+class ResponseSender {
+ public:
+  ResponseSender(LoopContext& context, const RequestState& request_state, RequestSender& caller,
+                 const LimitCheck& limits, PeerRequestService& peer_service, RequestOutcome& outcome,
+                 Rejection& refusal)
+      : context_(context),
+        request_state_(request_state),
+        caller_(caller),
+        limits_(limits),
+        peer_service_(peer_service),
+        outcome_(outcome),
+        rejection_(refusal) {}
+
+  // The head of a stored or fetched response.
+  struct Head {
+    int status = 200;
+    std::string_view phrase;           // the reason phrase; empty for the standard one
+    std::string_view block;            // serialized response headers
+    std::int64_t response_time_s = 0;  // wall-clock time at which the response arrived
+    std::int64_t age_s = 0;
+    std::optional<std::uint64_t> length;
+    bool no_body = false;
+    bool is_sequential = false;  // the body can be read only in order, so several ranges are not served
+    bool ignores_range = false;
+  };
+  // Builds the response head of a cached object. The result is valid until the next call, and only while the
+  // object lives.
+  Head head_from_object(const Object& object, const PurgeCheckResult& judged);
+  // These functions send the response head and select the requested byte ranges in `plan`.
+  Step send_response_head(const Head& head, BodyRangeCursor& plan);
+  Step send_cached_range_head(const CachedRangeMatch& part, std::int64_t age_s, BodyRangeCursor& plan);
+  // Sends a 304 for a response with the header lines in `block`.
+  Step send_not_modified(std::string_view block, std::int64_t age_s);
+
+  Step send_error();
+  // Sends the redirect that the site, or one of its rules, sets for this request.
+  Step send_redirect();
+  Step send_redirect(int status, std::string_view location);
+  // Redirects the client to its own region.
+  Step send_region_redirect();
+  // Answers an OPTIONS that must go no further than this edge (RFC 9110 section 7.6.2).
+  Step send_options();
+  Step send_text(int status, std::string_view type, std::string_view body);
+  // Returns the header lines of a 101 with the site's `response_headers` and HSTS applied.
+  std::string edit_upgrade_headers(std::string block) const;
+
+ private:
+  std::optional<Step> try_conditional_or_range(const Head& head, BodyRangeCursor& plan);
+  std::optional<Step> send_range_head(const Head& head, const http::FieldList& fields, BodyRangeCursor& plan);
+  Step send_not_modified(const http::FieldList& fields, std::int64_t age_s);
+  void send(int status, std::string_view block, std::optional<std::uint64_t> length, std::int64_t age_s,
+            std::string_view phrase = {});
+  Step send_grpc_error();
+  void start_head(int status);
+  void send_generated_head(std::optional<std::uint64_t> length);
+  void edit_generated_headers(const config::HeaderValues::Value& edits);
+  void write_generated_head(std::optional<std::uint64_t> length);
+  void append_cache_status();
+  bool edits_headers() const;
+  const config::HeaderValues::Value& header_edits() const;
+
+  LoopContext& context_;
+  const RequestState& request_state_;
+  RequestSender& caller_;
+  const LimitCheck& limits_;
+  PeerRequestService& peer_service_;
+  RequestOutcome& outcome_;
+  Rejection& rejection_;
+  std::string lines_;      // header lines that the edge adds, or all headers of a generated response
+  std::string head_text_;  // buffer for the cached object's expanded headers
+  std::string edited_;     // the headers after applying the site's `response_headers`
+  std::string private_;    // the headers after marking an access-controlled response as private
+};
+
+// Returns the byte ranges of a cached body with these headers that ResponseSender::send_response_head() will
+// select.
+std::vector<ByteSpan> requested_spans(const RequestState& request_state, const Object& object,
+                                      const http::FieldList& fields, std::int64_t now_s);
+
+}  // namespace meridian::edge

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "edge/sites/rule_set.h"
+#include "edge/sites/site.h"
+#include "lib/base/mutex.h"
+#include "lib/base/result.h"
+#include "origin/upstream/server_health_registry.h"
+#include "origin/upstream/upstream.h"
+
+namespace meridian::edge {
+
+// Cache of Site objects with rules applied, for one site table. Each combination of matching rules is built
+// once and shared by all workers.
+class EffectiveSiteCache {
+ public:
+  // Origin groups with unchanged options keep their state from `previous`, which may be nullptr. For
+  // `health`, see SiteTable::get_or_build().
+  EffectiveSiteCache(std::shared_ptr<const OutboundAddressRules> reach, const EffectiveSiteCache* previous,
+                     std::shared_ptr<upstream::ServerHealthRegistry> health);
+
+  // Returns the cache of files loaded by the table's sites.
+  SiteFileCache& files() { return files_; }
+  // Creates the origin groups of the site's rules and loads their files, so that configuration errors surface
+  // at load time.
+  [[nodiscard]] Result<void> preload_rules(const Site& site);
+  // Returns `site` with the rules in `match` applied. `match` must come from the site's own rule set.
+  [[nodiscard]] Result<std::shared_ptr<const Site>> get_or_build(const Site& site,
+                                                                 const RuleSet::Match& match);
+  // Returns the states of the site's own origins and of the origins named by its rules.
+  std::vector<upstream::TargetState> target_states(const Site& site) const EXCLUDES(mutex_);
+  // Like target_states(), but merges targets that have the same URL.
+  std::vector<upstream::TargetState> origin_states(const Site& site) const {
+    return site.rules ? merge_by_url(target_states(site)) : target_states(site);
+  }
+  // Returns the origin groups created so far for rules that override their site's origins.
+  std::vector<std::shared_ptr<upstream::SharedGroup>> rule_origin_groups() const EXCLUDES(mutex_);
+  static std::vector<upstream::TargetState> merge_by_url(std::vector<upstream::TargetState> targets);
+
+ private:
+  struct Origins {
+    upstream::GroupOptions options;
+    std::shared_ptr<upstream::SharedGroup> group;
+  };
+  // The cache is cleared at this many rule combinations: with so many, hardly any two requests share a
+  // combination.
+  static constexpr std::size_t kMaxMade = 20'000;
+
+  [[nodiscard]] Result<std::shared_ptr<upstream::SharedGroup>> origin_group_for(
+      const Site& site, const upstream::GroupOptions& options) EXCLUDES(mutex_);
+
+  const std::shared_ptr<const OutboundAddressRules> address_rules_;
+  const std::shared_ptr<upstream::ServerHealthRegistry> health_;
+  const std::vector<Origins> previous_origins_;
+  SiteFileCache files_;
+  // Guards the cached sites and origin groups. Held for lookups and inserts; each worker locks it once per
+  // rule combination.
+  mutable Mutex mutex_;
+  std::vector<Origins> origins_ GUARDED_BY(mutex_);
+  std::unordered_map<std::string, std::shared_ptr<const Site>> cached_sites_ GUARDED_BY(mutex_);
+};
+
+}  // namespace meridian::edge

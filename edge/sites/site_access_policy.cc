@@ -1,0 +1,100 @@
+#include "edge/sites/site_access_policy.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "config/flattening.h"
+#include "config/site_settings.h"
+#include "edge/access/query_and_cookies.h"
+#include "lib/base/hash.h"
+#include "lib/http/chars.h"
+#include "lib/signing/cloudfront.h"
+
+namespace meridian::edge {
+namespace {
+
+void append_demands(const config::RequireConfig& require, const config::RuleConfig& rule, std::string& to) {
+  config::FlatConfig demands = config::flatten_config(require);
+  for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"}) demands.erase(file);
+  for (const config::FlatConfig& keys :
+       {demands, config::flatten_config(rule.when), config::flatten_config(rule.unless)}) {
+    for (const auto& [key, value] : keys) to.append(key).append("=").append(value) += '\n';
+  }
+  for (const std::string& path : rule.paths) to.append(path) += '\n';
+}
+
+void add_once(std::string_view name, std::vector<std::string_view>& to) {
+  if (!name.empty() && std::find(to.begin(), to.end(), name) == to.end()) to.push_back(name);
+}
+
+}  // namespace
+
+Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
+    const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
+    const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& book) {
+  const config::RuleConfig whole_site;
+  std::vector<std::pair<const config::RequireConfig*, const config::RuleConfig*>> required;
+  if (site.require) required.emplace_back(&*site.require, &whole_site);
+  for (std::uint32_t i = 0; rules && i < rules->size(); ++i) {
+    if (const auto& require = rules->at(i).settings->values.require)
+      required.emplace_back(&*require, &rules->at(i));
+  }
+  if (required.empty()) return nullptr;
+  std::shared_ptr<SiteAccessPolicy> made(new SiteAccessPolicy);
+  made->rules_ = std::move(rules);
+  std::vector<PathPatterns::Pattern> patterns;
+  std::string demands;
+  for (const auto& [require, rule] : required) {
+    Result<AccessRequirement> requirement = make_requirement(*require, reach, book);
+    if (!requirement) return Failure(requirement.error());
+    const auto number = static_cast<std::uint32_t>(made->entries_.size());
+    const bool is_conditional = config::has_conditions(rule->when) || config::has_conditions(rule->unless);
+    made->entries_.push_back({*std::move(requirement), is_conditional ? rule : nullptr});
+    if (rule->paths.empty()) patterns.push_back({"*", number});
+    for (const std::string& path : rule->paths) patterns.push_back({path, number});
+    append_demands(*require, *rule, demands);
+  }
+  made->paths_ = GuardedPaths(patterns);
+  made->digest_ = std::to_string(hash_bytes(demands));
+  for (const Entry& entry : made->entries_) made->collect_credential_names(entry.requirement.config);
+  return made;
+}
+
+void SiteAccessPolicy::collect_credential_names(const config::RequireConfig& require) {
+  if (require.signature) {
+    for (const std::string_view name : signing::kCloudFrontNames) add_once(name, parameters_);
+    add_once(require.signature->token_name, parameters_);
+  }
+  if (require.jwt) {
+    add_once(require.jwt->query, parameters_);
+    for (const config::HeaderValue& header : require.jwt->headers) add_once(header.name, identity_headers_);
+  }
+  if (require.login) add_once(require.login->user_header, identity_headers_);
+}
+
+bool SiteAccessPolicy::find(std::string_view target, PathInterpretations& readings,
+                            std::vector<std::uint32_t>& to) const {
+  to.clear();
+  const std::string_view path = target.substr(0, target.find('?'));
+  if (!readings.interpret(path)) return false;
+  paths_.find(readings.all(), to);
+  std::erase_if(
+      to, [&](std::uint32_t entry) { return entries_[entry].requirement.is_path_exempt(path, readings); });
+  return true;
+}
+
+bool SiteAccessPolicy::is_identity_header(std::string_view name) const {
+  const auto fold = [](char c) { return http::is_letter(c) || http::is_digit(c) ? http::to_lower(c) : '-'; };
+  return std::any_of(identity_headers_.begin(), identity_headers_.end(), [&](std::string_view header) {
+    return std::equal(header.begin(), header.end(), name.begin(), name.end(),
+                      [&](char a, char b) { return fold(a) == fold(b); });
+  });
+}
+
+std::string SiteAccessPolicy::without_credentials(std::string_view url) const {
+  std::string shown;
+  write_without_parameters(url, parameters_, shown);
+  return shown;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "config/edge_config.h"
+#include "edge/access/path_interpretations.h"
+#include "edge/access/requirement.h"
+#include "edge/sites/guarded_paths.h"
+#include "edge/sites/rule_set.h"
+#include "lib/base/result.h"
+
+namespace meridian::edge {
+
+// The authentication requirements of a site and its rules, by path. Other rule settings match only the cache
+// key's path; a requirement matches every way an origin application may interpret the request path.
+// Immutable.
+class SiteAccessPolicy {
+ public:
+  // Returns nullptr if the site requires no authentication. `rules` may be nullptr. For `reach`, see
+  // make_requirement().
+  [[nodiscard]] static Result<std::shared_ptr<const SiteAccessPolicy>> make(
+      const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
+      const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& book);
+  SiteAccessPolicy(const SiteAccessPolicy&) = delete;
+  SiteAccessPolicy& operator=(const SiteAccessPolicy&) = delete;
+
+  struct Entry {
+    AccessRequirement requirement;
+    // The rule whose conditions must match; nullptr if unconditional.
+    const config::RuleConfig* rule = nullptr;
+  };
+  // Sets `to` to the ascending indexes of the entries that cover this request target. Returns false if the
+  // path is ambiguous.
+  bool find(std::string_view target, PathInterpretations& readings, std::vector<std::uint32_t>& to) const;
+  const Entry& at(std::uint32_t entry) const { return entries_[entry]; }
+
+  // Returns a hash of the requirements. It excludes key file paths, so edges with the same requirements have
+  // the same hash.
+  const std::string& digest() const { return digest_; }
+  // Returns true if this header passes the authenticated client's identity to the origin. As in CGI, "X-User"
+  // and "X_User" are equivalent.
+  bool is_identity_header(std::string_view name) const;
+  bool has_identity_headers() const { return !identity_headers_.empty(); }
+  // Returns the URL without the query parameters that may hold credentials, for logging.
+  std::string without_credentials(std::string_view url) const;
+
+ private:
+  SiteAccessPolicy() = default;
+  void collect_credential_names(const config::RequireConfig& require);
+
+  std::shared_ptr<const RuleSet> rules_;
+  std::vector<Entry> entries_;
+  GuardedPaths paths_{std::vector<PathPatterns::Pattern>()};
+  std::string digest_;
+  std::vector<std::string_view> identity_headers_;  // views into `entries_`, as are those in `parameters_`
+  std::vector<std::string_view> parameters_;
+};
+
+}  // namespace meridian::edge

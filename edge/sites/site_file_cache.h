@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "lib/base/mutex.h"
+#include "lib/base/result.h"
+#include "lib/net/client_ca_store.h"
+
+namespace meridian::edge {
+
+// Cache of the files and directories that one site table has read from disk. Applying a rule for the first
+// time happens on the request path, and this cache keeps it from blocking on disk I/O. Thread-safe.
+class SiteFileCache {
+ public:
+  // Error pages by status code, or by first digit for a whole status class.
+  using Pages = std::map<int, std::string>;
+
+  // Returns a hash of the files' contents. Unset or unreadable files count as empty: the code that loads them
+  // reports the error.
+  std::uint64_t content_hash(std::initializer_list<std::string_view> names) EXCLUDES(mutex_);
+  // Loads NNN.html and Nxx.html from the directory. Fails if one of these files cannot be read.
+  [[nodiscard]] Result<Pages> error_pages(const std::string& folder) EXCLUDES(mutex_);
+  // Returns nullptr if `ca_file` is not set.
+  [[nodiscard]] Result<std::shared_ptr<const ClientCaStore>> load_client_ca(const std::string& ca_file,
+                                                                            const std::string& crl_file)
+      EXCLUDES(mutex_);
+
+ private:
+  // Guards the cached contents. Held for lookups, and during file reads, which happen before requests are
+  // served.
+  Mutex mutex_;
+  std::map<std::string, std::uint64_t, std::less<>> hashes_ GUARDED_BY(mutex_);
+  std::map<std::string, Pages, std::less<>> pages_ GUARDED_BY(mutex_);
+  std::map<std::pair<std::string, std::string>, std::shared_ptr<const ClientCaStore>> authorities_
+      GUARDED_BY(mutex_);
+};
+
+}  // namespace meridian::edge

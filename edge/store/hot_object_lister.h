@@ -1,0 +1,76 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "edge/purge/purge_index.h"
+#include "edge/tiers/ram_tier.h"
+#include "lib/net/event_loop.h"
+#include "lib/wire/hot_object.h"
+
+namespace meridian::edge {
+
+// Returns the request by which another edge can fetch this cached response. Returns nullopt for slices,
+// partial responses and markers, for personalized responses, and for responses that depend on more than the
+// URL and headers.
+std::optional<wire::HotObject> to_hot_object(const Object& object);
+
+// Lists the most requested responses in RAM for edges in other regions that take over this region's clients
+// (docs/steering.md). Objects have only a small saturating hit counter. If the list cannot hold all objects,
+// the highest counters are lowered once, and objects requested again within half a second rank first. Runs on
+// the main event loop.
+class HotObjectLister {
+ public:
+  static constexpr std::size_t kMaxObjects = 10'000;
+  // Returns the ids (ObjectMeta::site) of sites that must not be disclosed to other regions. Called once per
+  // list.
+  using SecretSites = std::function<std::set<std::uint32_t>()>;
+  HotObjectLister(EventLoop& loop, RamTier& ram, PurgeIndex& purges, SecretSites secret_sites);
+  ~HotObjectLister();
+  HotObjectLister(const HotObjectLister&) = delete;
+  HotObjectLister& operator=(const HotObjectLister&) = delete;
+
+  // request_list() is thread-safe. It calls `done` on `loop`, which must outlive this object, with the
+  // serialized list (see wire::HotObject). Callers within a few seconds of each other get the same list.
+  using Text = std::shared_ptr<const std::string>;
+  using Done = std::function<void(const Text&)>;
+  void request_list(EventLoop& loop, Done done);
+
+ private:
+  struct Requester {
+    EventLoop& loop;
+    Done done;
+  };
+  enum class Phase : std::uint8_t { kIdle, kLower, kWatch, kCollect };
+
+  void handle_request(Requester requester);
+  void on_timer();
+  void collect();
+  void add_if_eligible(const Object& object);
+  void finish();
+
+  EventLoop& loop_;
+  RamTier& ram_;
+  PurgeIndex& purges_;
+  const SecretSites find_secret_sites_;
+  std::set<std::uint32_t> secret_sites_;
+  Phase phase_ = Phase::kIdle;
+  RamTier::ScanCursor scan_cursor_;
+  int frequency_ = 0;  // hit count of the objects being collected now
+  std::vector<Ref<const Object>> batch_;
+  std::size_t count_ = 0;  // number of objects in `text_`
+  std::string text_;
+  std::vector<Requester> requesters_;
+  Text last_;
+  std::int64_t last_ms_ = 0;
+  const std::shared_ptr<HotObjectLister*> self_ = std::make_shared<HotObjectLister*>(this);
+  Timer timer_;
+};
+
+}  // namespace meridian::edge

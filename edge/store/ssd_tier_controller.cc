@@ -1,0 +1,143 @@
+#include "edge/store/ssd_tier_controller.h"
+
+#include <chrono>
+#include <future>
+#include <utility>
+
+#include "edge/store/purge_check.h"
+#include "edge/store/tier_report.h"
+#include "edge/tiers/admission_policies.h"
+
+namespace meridian::edge {
+namespace {
+
+// Retry intervals for a file that another process holds (busy) or that cannot be opened (broken). The kernel
+// releases an io_uring, and its file, shortly after the owning process exits, so the first retries are quick
+// and not logged.
+constexpr std::int64_t kQuickRetryMs = 25;
+constexpr int kQuickRetries = 20;
+constexpr std::int64_t kBusyMs = 500;
+constexpr std::int64_t kBrokenMs = 10'000;
+// Assumed average object size, used to size the SSD admission policy's frequency table.
+constexpr std::uint64_t kUsualObjectBytes = 32 * 1024;
+
+SsdOptions options_of(const config::SsdConfig& ssd) {
+  SsdOptions options;
+  options.path = ssd.path;
+  options.size_bytes = ssd.size_bytes;
+  options.chunk_bytes = ssd.chunk_bytes;
+  options.buffer_bytes = ssd.buffer_bytes;
+  options.read_buffer_bytes = ssd.read_buffer_bytes;
+  options.max_object_share = ssd.max_object_share;
+  options.key_file = ssd.key_file;
+  options.io = static_cast<SsdIo>(ssd.io);
+  options.reads_per_worker = static_cast<unsigned>(ssd.reads_per_worker);
+  options.waiting_reads = static_cast<unsigned>(ssd.waiting_reads);
+  options.read_timeout_ms = ssd.read_timeout_ms;
+  options.stall_timeout_ms = ssd.stall_timeout_ms;
+  options.admission = make_admission_policy(static_cast<AdmissionKind>(ssd.admission),
+                                            static_cast<std::size_t>(ssd.size_bytes / kUsualObjectBytes));
+  options.write_budget_bytes = ssd.write_budget_bytes;
+  return options;
+}
+
+}  // namespace
+
+SsdTierController::SsdTierController(EventLoop& loop, ColdTiers& cold, const config::SsdConfig& config,
+                                     std::function<void()> is_open)
+    : loop_(loop), cold_(cold), config_(config), is_open_(std::move(is_open)), retry_(loop, [this] {
+        open();
+      }) {
+  cold_.expect_ssd();
+}
+
+void SsdTierController::set_log_callback(std::function<void(const std::string&)> say) {
+  say_ = std::move(say);
+}
+
+void SsdTierController::say(const std::string& what) const {
+  if (say_) say_("cache.ssd " + what);
+}
+
+void SsdTierController::set_write_budget(std::uint64_t bytes_per_day) {
+  config_.write_budget_bytes = bytes_per_day;
+  if (cold_.ssd() != nullptr) cold_.ssd()->set_write_budget(bytes_per_day);
+}
+
+void SsdTierController::stop() {
+  retry_.cancel();
+  opening_.reset();
+  if (last_error_.empty()) last_error_ = "the edge is draining";
+}
+
+SsdOptions SsdTierController::options() const {
+  SsdOptions options = options_of(config_);
+  if (const PurgeIndex* const purges = cold_.purges()) {
+    options.is_dead = [purges](std::string_view key, const ObjectMeta& meta, std::string_view head) {
+      return check_purges(*purges, key, meta, head).status == PurgeStatus::kHardPurged;
+    };
+  }
+  options.start_empty = start_empty_;
+  return options;
+}
+
+void SsdTierController::open() {
+  opening_ = std::make_unique<SsdOpenOperation>(
+      loop_, options(),
+      [this](Result<std::unique_ptr<SsdTier>> opened) { on_open_result(std::move(opened)); });
+}
+
+bool SsdTierController::open_after_handover(std::int64_t max_ms) {
+  SsdOpenProgress progress;
+  SsdOptions options = this->options();
+  options.held = true;
+  options.progress = &progress;
+  auto opening = std::async(std::launch::async, [&options] { return SsdTier::open(std::move(options)); });
+  if (opening.wait_for(std::chrono::milliseconds(max_ms)) != std::future_status::ready) progress.stop = true;
+  Result<std::unique_ptr<SsdTier>> opened = opening.get();
+  is_held_ = opened && cold_.set_ssd(*std::move(opened));
+  return is_held_;
+}
+
+void SsdTierController::begin_writing() {
+  if (std::exchange(is_held_, false)) cold_.ssd()->begin_writing();
+}
+
+void SsdTierController::on_open_result(Result<std::unique_ptr<SsdTier>> opened) {
+  opening_.reset();
+  if (!opened) return on_open_error(opened.error());
+  if (!cold_.set_ssd(*std::move(opened))) {
+    say("starts empty: too many keys were removed while it was not open");
+    start_empty_ = true;
+    return open();
+  }
+  // The write budget may have changed while the tier was opening.
+  cold_.ssd()->set_write_budget(config_.write_budget_bytes);
+  last_error_.clear();
+  if (!logged_error_.empty()) say("is " + state());
+  is_open_();
+}
+
+void SsdTierController::on_open_error(const Error& error) {
+  if (error.retryable && ++tries_ <= kQuickRetries) return retry_.arm(kQuickRetryMs);
+  retry_.arm(error.retryable ? kBusyMs : kBrokenMs);
+  last_error_ = error.context;
+  if (last_error_ == logged_error_) return;
+  logged_error_ = last_error_;
+  say("is " + state() + "; the edge serves without it and tries again");
+}
+
+bool SsdTierController::is_recovering() const {
+  if (cold_.ssd() != nullptr) return false;
+  return last_error_.empty() || (opening_ != nullptr && opening_->is_recovering());
+}
+
+std::string SsdTierController::state() const {
+  if (const SsdTier* ssd = cold_.ssd()) {
+    const std::string reason = ssd->reason();
+    return std::string(name_of(ssd->state())) + (reason.empty() ? "" : ": " + reason);
+  }
+  return is_recovering() ? "recovering" : "off: " + last_error_;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "config/edge_config.h"
+#include "edge/store/cold_tiers.h"
+#include "edge/tiers/ssd/ssd_open_operation.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian::edge {
+
+// Opens the configured SSD tier asynchronously, and retries while another process holds the file or the disk
+// is unavailable. Requests are served without the tier meanwhile. Runs on the main event loop; must be
+// destroyed before the loop and the tiers.
+class SsdTierController {
+ public:
+  // `is_open` is called once the workers may use the tier. Only the write budget in `config` can change after
+  // startup. Call open() or open_after_handover() next.
+  SsdTierController(EventLoop& loop, ColdTiers& cold, const config::SsdConfig& config,
+                    std::function<void()> is_open);
+  void open();
+  // Opens a tier that another process has released, blocking for at most `max_ms`. Call before the workers
+  // start. The tier is read-only until begin_writing(). Returns false on failure.
+  [[nodiscard]] bool open_after_handover(std::int64_t max_ms);
+  void begin_writing();
+  // Sets the callback that logs tier state changes relevant to operators.
+  void set_log_callback(std::function<void(const std::string&)> say);
+  void set_write_budget(std::uint64_t bytes_per_day);
+  // Cancels any further attempts to open the tier.
+  void stop();
+
+  // Returns a short status for operators (ok, read-only, recovering or off) with the reason.
+  std::string state() const;
+  bool is_recovering() const;
+
+ private:
+  SsdOptions options() const;
+  void on_open_result(Result<std::unique_ptr<SsdTier>> opened);
+  void on_open_error(const Error& error);
+  void say(const std::string& what) const;
+
+  EventLoop& loop_;
+  ColdTiers& cold_;
+  config::SsdConfig config_;
+  const std::function<void()> is_open_;
+  std::function<void(const std::string&)> say_;
+  std::unique_ptr<SsdOpenOperation> opening_;
+  Timer retry_;
+  std::string last_error_;    // error of the last attempt; empty during the first quick retries
+  std::string logged_error_;  // the last error that was logged
+  int tries_ = 0;
+  bool start_empty_ = false;
+  bool is_held_ = false;
+};
+
+}  // namespace meridian::edge

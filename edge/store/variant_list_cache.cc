@@ -1,0 +1,63 @@
+#include "edge/store/variant_list_cache.h"
+
+#include <algorithm>
+
+namespace meridian::edge {
+namespace {
+
+std::string joined_pieces(const Object& list) {
+  std::string text;
+  for (std::size_t i = 0; i < list.piece_count(); ++i) text.append(list.piece(i).view());
+  return text;
+}
+
+}  // namespace
+
+bool has_item(std::string_view items, std::string_view item) {
+  for (std::size_t at = items.find(item); at != std::string_view::npos; at = items.find(item, at + 1)) {
+    const bool begins = at == 0 || items[at - 1] == '\0';
+    if (begins && at + item.size() < items.size() && items[at + item.size()] == '\0') return true;
+  }
+  return false;
+}
+
+bool VariantListCache::contains_variant(const Ref<const Object>& list, std::uint64_t hash,
+                                        std::string_view variant) {
+  const bool is_inline = list->piece_count() == 1;
+  if (is_inline && list->body_size() <= kLongBytes) {
+    ++full_scans_;
+    return has_item(list->piece(0).view(), variant);
+  }
+  const auto found = std::find_if(long_.begin(), long_.end(),
+                                  [&](const IndexedList& known) { return known.list.get() == list.get(); });
+  if (found == long_.end()) {
+    // Do not index a list on first use: while variants are being added, each list is queried only once or
+    // twice.
+    IndexedList& known = long_[next_];
+    next_ = (next_ + 1) % long_.size();
+    known = {list, is_inline ? std::string() : joined_pieces(*list), {}};
+    ++full_scans_;
+    return has_item(known.items(), variant);
+  }
+  if (found->places.empty()) build_hash_index(*found);
+  const std::string_view items = found->items();
+  auto at = std::lower_bound(found->places.begin(), found->places.end(), std::pair(hash, std::uint32_t{0}));
+  for (; at != found->places.end() && at->first == hash; ++at) {
+    const std::string_view rest = items.substr(at->second);
+    if (rest.substr(0, rest.find('\0')) == variant) return true;
+  }
+  return false;
+}
+
+void VariantListCache::build_hash_index(IndexedList& known) {
+  ++full_scans_;
+  const std::string_view items = known.items();
+  for (std::size_t at = 0; at < items.size();) {
+    const std::size_t end = std::min(items.find('\0', at), items.size());
+    known.places.emplace_back(hash_of_key(items.substr(at, end - at)), static_cast<std::uint32_t>(at));
+    at = end + 1;
+  }
+  std::sort(known.places.begin(), known.places.end());
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,105 @@
+#include "edge/telemetry/live_request_collector.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lib/base/random.h"
+#include "lib/live/query_result.h"
+
+namespace meridian::edge {
+namespace {
+
+// Track four times as many keys as are reported: a key outside one worker's top list may still be in the
+// overall top list.
+constexpr std::size_t kKeyCounters = 4 * live::kMaxKeys;
+
+// Returns the request's contribution to a top list, or 0 if it does not belong there.
+std::uint64_t amount_of(live::TopBy by, const live::FinishedRequest& request, const RequestRecord& record) {
+  switch (by) {
+    case live::TopBy::kMissedUrl:
+      return request.result == stats::CacheResult::kMiss ? 1 : 0;
+    case live::TopBy::kError:
+      return request.status >= 500 ? 1 : 0;
+    case live::TopBy::kBytes:
+      return record.exchange.bytes_sent();
+    default:
+      return 1;
+  }
+}
+
+// Returns the request's key in a top list. Omits the query string, which may hold secrets and would split one
+// page into many keys.
+std::string key_of(live::TopBy by, const live::FinishedRequest& request, const RequestRecord& record,
+                   const RequestLogFormatter& writer) {
+  if (by == live::TopBy::kClient) {
+    std::string address = writer.anonymized_ip(record.client);
+    return address.empty() ? "-" : address;
+  }
+  std::string key;
+  if (by == live::TopBy::kError) key = std::to_string(request.status) + " ";
+  return key.append(record.exchange.request().authority).append(live::without_query(request.path));
+}
+
+}  // namespace
+
+void LiveRequestCollector::set_queries(const live::ActiveQueries& questions) {
+  std::vector<QueryState> open;
+  open.reserve(questions.size());
+  statuses_.reset();
+  for (const std::shared_ptr<const live::ActiveQuery>& asked : questions) {
+    statuses_ |= asked->filter.statuses();
+    const auto known =
+        std::find_if(open_.begin(), open_.end(), [&](const QueryState& each) { return each.asked == asked; });
+    if (known != open_.end()) {
+      open.push_back(std::move(*known));
+      continue;
+    }
+    open.push_back({asked, live::PartialQueryResult(asked->question, system_random().u64()), std::nullopt});
+    if (asked->question.top) open.back().keys.emplace(kKeyCounters, system_random().u64());
+  }
+  open_ = std::move(open);
+}
+
+bool LiveRequestCollector::may_match(const live::FinishedRequest& request) const {
+  if (!statuses_[static_cast<std::size_t>(request.status) % live::RequestFilter::kStatuses]) return false;
+  return std::any_of(open_.begin(), open_.end(),
+                     [&](const QueryState& open) { return open.asked->filter.matches(request); });
+}
+
+void LiveRequestCollector::add(const live::FinishedRequest& request, const RequestRecord& record,
+                               const SocketAddress& client, const RequestLogFormatter& writer) {
+  std::string line;
+  for (QueryState& open : open_) {
+    const live::RequestFilter& filter = open.asked->filter;
+    if (!filter.matches(request) || !filter.matches_client(client)) continue;
+    if (open.keys) {
+      const live::TopBy by = *open.asked->question.top;
+      const std::uint64_t amount = amount_of(by, request, record);
+      ++open.part.requests;
+      if (amount > 0) open.keys->add(key_of(by, request, record, writer), amount);
+    } else if (open.part.lines.count_request()) {
+      if (line.empty()) {
+        writer.append_json(record, line);
+        line = live::truncate_log_line(std::move(line));
+      }
+      open.part.lines.store_line({record.wall_ms, line});
+    }
+  }
+}
+
+std::vector<live::PartialQueryResult> LiveRequestCollector::take_results() {
+  std::vector<live::PartialQueryResult> parts;
+  parts.reserve(open_.size());
+  for (QueryState& open : open_) {
+    const live::LiveQuery& question = open.asked->question;
+    if (open.keys) {
+      open.part.top = open.keys->top_keys(static_cast<std::size_t>(question.limit));
+      parts.push_back(open.part);
+    } else {
+      parts.push_back(std::exchange(open.part, live::PartialQueryResult(question, system_random().u64())));
+    }
+  }
+  return parts;
+}
+
+}  // namespace meridian::edge

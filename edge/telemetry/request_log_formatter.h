@@ -1,0 +1,53 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "config/edge_config.h"
+#include "edge/telemetry/query_redactor.h"
+#include "edge/telemetry/request_record.h"
+#include "lib/net/address.h"
+
+namespace meridian::edge {
+
+// Formats records of finished requests for all outputs, redacting addresses and query parameters as
+// configured. Immutable and thread-safe.
+class RequestLogFormatter {
+ public:
+  // `edge` and `region` name this edge; either may be empty.
+  RequestLogFormatter(std::string edge, std::string region, const config::AccessLogConfig& config)
+      : edge_(std::move(edge)),
+        region_(std::move(region)),
+        addresses_(config.addresses),
+        redactor_(config.hide_query) {}
+
+  // Appends the record as one JSON object, without a trailing newline.
+  void append_json(const RequestRecord& record, std::string& to) const;
+  void append_json(const RejectedRequestRecord& record, std::string& to) const;
+  // Appends the record in Combined Log Format.
+  void append_combined_line(const RequestRecord& record, std::string& to) const;
+  void append_combined_line(const RejectedRequestRecord& record, std::string& to) const;
+
+  const std::string& edge() const { return edge_; }
+  const std::string& region() const { return region_; }
+  // Returns the client address, anonymized as configured; empty if addresses are not logged.
+  std::string anonymized_ip(const std::string& ip) const;
+  // Return the redacted target and client address. Filters match against these, so that redacted data cannot
+  // be searched for.
+  std::string_view redacted_target(std::string_view target, std::string& memory) const {
+    return redactor_.redact(target, memory);
+  }
+  SocketAddress anonymized_client(const SocketAddress& client) const;
+
+ private:
+  void append_json_client(const std::string& ip, std::string& to) const;
+  void append_json_location(std::string& to) const;
+  void append_combined_prefix(const std::string& ip, std::int64_t wall_ms, std::string& to) const;
+
+  const std::string edge_;
+  const std::string region_;
+  const config::LogAddressMode addresses_;
+  const QueryRedactor redactor_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <thread>
+
+#include "config/edge_config.h"
+#include "edge/telemetry/query_redactor.h"
+#include "edge/telemetry/request_log_formatter.h"
+#include "edge/telemetry/span_queue.h"
+#include "edge/telemetry/span_sender.h"
+#include "lib/base/result.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian::edge {
+
+// The tracing state that the workers share, and the thread that sends spans to the collector. Created and
+// destroyed on the main thread, before and after the workers; otherwise any thread.
+class TraceExporter {
+ public:
+  using Say = std::function<void(const std::string&)>;  // may be called from any thread
+  // Starts the sender thread. `config.tracing` must be set, and `records` must outlive the result.
+  [[nodiscard]] static Result<std::unique_ptr<TraceExporter>> start(const config::EdgeConfig& config,
+                                                                    const RequestLogFormatter& records,
+                                                                    std::string_view version, Say say);
+  // Flushes the remaining spans, waiting at most one second.
+  ~TraceExporter();
+  TraceExporter(const TraceExporter&) = delete;
+  TraceExporter& operator=(const TraceExporter&) = delete;
+
+  const config::TracingConfig& config() const { return config_; }
+  const RequestLogFormatter& record_formatter() const { return records_; }
+  const QueryRedactor& query_redactor() const { return query_redactor_; }
+  SpanQueue& spans() { return spans_; }
+  // Consumes one unit of the per-second budget for traces not sampled by `ratio`. Returns false if it is
+  // exhausted.
+  bool try_consume_budget(std::int64_t now_ms);
+
+ private:
+  TraceExporter(const config::EdgeConfig& config, const RequestLogFormatter& records);
+
+  const config::TracingConfig config_;
+  const RequestLogFormatter& records_;
+  const QueryRedactor query_redactor_;
+  SpanQueue spans_;
+  std::atomic<std::uint64_t> used_{0};  // packs the current second and the budget used in it
+  std::unique_ptr<EventLoop> loop_;
+  std::unique_ptr<Resolver> resolver_;
+  std::unique_ptr<SpanSender> sender_;
+  std::thread thread_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,50 @@
+#include "edge/tiers/memcached/hot_object_tracker.h"
+
+#include <algorithm>
+
+namespace meridian::memcached {
+
+HotObjectTracker::HotObjectTracker(std::uint64_t max_object_bytes, unsigned after_hits)
+    : max_object_bytes_(max_object_bytes),
+      after_hits_(std::min<unsigned>(after_hits, kMaxHitCount)),
+      cells_(std::make_unique<std::array<Cell, kSlots>>()) {}
+
+bool HotObjectTracker::on_store(std::uint64_t hash, std::uint64_t content_bytes) {
+  Cell& cell = cell_of(hash);
+  const Slot place = unpack(cell.load(std::memory_order_relaxed));
+  // Restart the hit count of the newly stored object, but leave another object's count in this slot alone.
+  if (place.fingerprint == fingerprint_of(hash)) cell.store(pack({}), std::memory_order_relaxed);
+  return after_hits_ == 0 && content_bytes <= max_object_bytes_;
+}
+
+bool HotObjectTracker::on_hit(std::uint64_t hash, std::uint64_t content_bytes) {
+  if (after_hits_ == 0 || content_bytes > max_object_bytes_) return false;
+  Cell& cell = cell_of(hash);
+  Slot place = unpack(cell.load(std::memory_order_relaxed));
+  if (place.fingerprint != fingerprint_of(hash) && place.hit_count > 0) {
+    --place.hit_count;
+    cell.store(pack(place), std::memory_order_relaxed);
+    return false;
+  }
+  if (place.fingerprint != fingerprint_of(hash)) place = {.fingerprint = fingerprint_of(hash)};
+  // Common case for a hot object: skip the store, so that other cores' cache lines stay valid.
+  if (place.is_written && place.hit_count == kMaxHitCount) return false;
+  if (place.hit_count < kMaxHitCount) ++place.hit_count;
+  const bool is_due = !place.is_written && place.hit_count >= after_hits_;
+  place.is_written = place.is_written || is_due;
+  cell.store(pack(place), std::memory_order_relaxed);
+  return is_due;
+}
+
+bool HotObjectTracker::is_in_memcached(std::uint64_t hash, std::uint64_t content_bytes) const {
+  if (content_bytes > max_object_bytes_) return false;
+  const Slot place = unpack(cell_of(hash).load(std::memory_order_relaxed));
+  return after_hits_ == 0 || (place.fingerprint == fingerprint_of(hash) && place.is_written);
+}
+
+void HotObjectTracker::on_memcached_hit(std::uint64_t hash) {
+  cell_of(hash).store(pack({.fingerprint = fingerprint_of(hash), .hit_count = 1, .is_written = true}),
+                      std::memory_order_relaxed);
+}
+
+}  // namespace meridian::memcached

@@ -1,0 +1,67 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <thread>
+#include <unordered_map>
+#include <vector>
+
+#include "edge/tiers/object.h"
+#include "edge/tiers/ssd/log.h"
+
+namespace meridian::ssd {
+
+// Decides which records are kept when their segment is freed. Called on one thread.
+class ReinsertionPolicy {
+ public:
+  virtual ~ReinsertionPolicy() = default;
+  // Returns true if the record should be rewritten. `uses` is its hit count since it was written, up to
+  // RecordLocation::kMaxFrequency. `share` is the fraction of the segment already being kept. `scarcity` is
+  // the used fraction of the write budget.
+  virtual bool should_reinsert(unsigned uses, std::uint64_t bytes, double share, double scarcity) = 0;
+};
+
+// Keeps records that were used. Requires more uses when writes are scarce, or when much of the segment is
+// already kept.
+class HitCountReinsertion final : public ReinsertionPolicy {
+ public:
+  bool should_reinsert(unsigned uses, std::uint64_t bytes, double share, double scarcity) override;
+};
+
+// Garbage collector of the SSD log, on its own thread. Frees the oldest segments so that some are always
+// free: it rewrites the records that the policy keeps, has the log erase the segment on disk, and only then
+// removes the other records from the index. With this order, a record that has left the index never reappears
+// after a restart.
+class SegmentCleaner {
+ public:
+  struct Options {
+    ReinsertionPolicy& policy;
+    std::function<bool(std::string_view key, const ObjectMeta& meta, std::string_view head)>
+        is_dead;                                      // returns true for purged objects; optional
+    std::function<double()> scarcity;                 // returns the used fraction of the write budget
+    std::function<void(std::uint64_t bytes)> charge;  // charges rewritten bytes to the write budget
+  };
+  SegmentCleaner(const TierContext& shared, SegmentLog& log, Options options);
+  // Stops the thread once the current segment is finished.
+  ~SegmentCleaner();
+  SegmentCleaner(const SegmentCleaner&) = delete;
+  SegmentCleaner& operator=(const SegmentCleaner&) = delete;
+
+ private:
+  void run();
+  void evacuate_segment(std::uint32_t segment);
+  void unindex_and_free(std::uint32_t segment);
+  // Copies a record to the head of the log. Returns true on success.
+  bool reinsert(const RecordLocation& place, std::uint64_t hash);
+  bool rewrite_record(const RecordView& view, std::uint64_t from);
+
+  const TierContext& shared_;
+  SegmentLog& log_;
+  const Options options_;
+  const std::shared_ptr<BufferPool> pool_;
+  // Tables of contents of the segments being freed. Segments without a valid table have no entry.
+  std::unordered_map<std::uint32_t, std::vector<TocEntry>> entries_;
+  std::thread thread_;
+};
+
+}  // namespace meridian::ssd

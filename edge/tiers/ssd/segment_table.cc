@@ -1,0 +1,60 @@
+#include "edge/tiers/ssd/segment_table.h"
+
+#include <algorithm>
+
+#include "lib/base/aead.h"
+
+namespace meridian::ssd {
+
+SegmentTable::SegmentTable(const FileLayout& geometry, const RecoveryResult& recovered)
+    : geometry_(geometry),
+      table_(std::make_unique<Entry[]>(geometry.segment_count)),
+      next_generation_(recovered.next_generation) {
+  for (std::uint32_t i = 0; i < geometry.segment_count; ++i) {
+    table_[i].generation.store(recovered.generations[i], std::memory_order_relaxed);
+    table_[i].salt.store(recovered.salts[i], std::memory_order_relaxed);
+    table_[i].written.store(geometry.segment_bytes, std::memory_order_relaxed);
+    (recovered.generations[i] == 0 ? free_ : sealed_).push_back(i);
+  }
+  std::sort(sealed_.begin(), sealed_.end(),
+            [&](std::uint32_t a, std::uint32_t b) { return generation(a) < generation(b); });
+}
+
+std::optional<SegmentHead> SegmentTable::open() {
+  if (free_.empty()) return std::nullopt;
+  const std::uint32_t segment = free_.front();
+  free_.pop_front();
+  const SegmentHead head{next_generation_++, segment, random_u64()};
+  set_written(segment, 0);
+  table_[segment].min_seq.store(UINT64_MAX, std::memory_order_release);
+  // A reader that has seen the new salt no longer finds an older generation, because it was set to 0 before.
+  table_[segment].salt.store(head.salt, std::memory_order_release);
+  table_[segment].generation.store(head.generation, std::memory_order_release);
+  return head;
+}
+
+std::optional<std::uint32_t> SegmentTable::pop_oldest_sealed() {
+  if (sealed_.empty()) return std::nullopt;
+  const std::uint32_t segment = sealed_.front();
+  sealed_.pop_front();
+  return segment;
+}
+
+void SegmentTable::mark_free(std::uint32_t segment) {
+  table_[segment].generation.store(0, std::memory_order_release);
+  free_.push_back(segment);
+}
+
+std::uint64_t SegmentTable::min_fill_seq() const {
+  std::uint64_t least = UINT64_MAX;
+  for (std::uint32_t i = 0; i < geometry_.segment_count; ++i) {
+    if (generation(i) != 0) least = std::min(least, table_[i].min_seq.load(std::memory_order_acquire));
+  }
+  return least;
+}
+
+std::uint64_t SegmentTable::used_bytes() const {
+  return FileLayout::kFirstSegment + (geometry_.segment_count - free_.size()) * geometry_.segment_bytes;
+}
+
+}  // namespace meridian::ssd

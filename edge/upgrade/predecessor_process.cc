@@ -1,0 +1,124 @@
+#include "edge/upgrade/predecessor_process.h"
+
+#include <fcntl.h>
+#include <health_vote_counter.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <cstdlib>
+#include <utility>
+
+#include "edge/upgrade/upgrade.h"
+
+namespace meridian::edge {
+namespace {
+
+std::string take_variable(const char* name) {
+  const char* const text = std::getenv(name);
+  std::string value = text == nullptr ? "" : text;
+  ::unsetenv(name);
+  return value;
+}
+
+// Returns true if `fd` is a packet socket. The earliest releases pass a one-way pipe instead.
+bool can_answer(int fd) {
+  int type = 0;
+  socklen_t size = sizeof type;
+  return ::getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &size) == 0 && type == SOCK_SEQPACKET;
+}
+
+}  // namespace
+
+PredecessorProcess::PredecessorProcess() : sockets_(take_variable(Upgrade::kSocketsVariable)) {
+  const std::string text = take_variable(Upgrade::kReadyVariable);
+  if (std::from_chars(text.data(), text.data() + text.size(), fd_).ec != std::errc()) fd_ = -1;
+  if (fd_ < 0) return;
+  ::fcntl(fd_, F_SETFD, FD_CLOEXEC);
+  can_reply_ = can_answer(fd_);
+}
+
+PredecessorProcess::~PredecessorProcess() { close(); }
+
+void PredecessorProcess::close() {
+  watch_.reset();
+  can_reply_ = false;
+  if (fd_ >= 0) ::close(std::exchange(fd_, -1));
+}
+
+// Write errors are ignored: a predecessor that has exited needs no message.
+void PredecessorProcess::send_message(UpgradeMessage message) {
+  const ssize_t ignored = ::write(fd_, &message, 1);
+  static_cast<void>(ignored);
+}
+
+bool PredecessorProcess::wait_for(UpgradeMessage expected, UpgradeMessage other, const Removed& removed) {
+  const auto packet = std::make_unique<std::array<char, kMaxPacketBytes>>();
+  while (can_reply_) {
+    pollfd ready{fd_, POLLIN, 0};
+    if (::poll(&ready, 1, -1) < 0 && errno == EINTR) continue;
+    const ssize_t bytes = ::recv(fd_, packet->data(), packet->size(), MSG_DONTWAIT);
+    if (bytes < 0 && (errno == EAGAIN || errno == EINTR)) continue;
+    if (bytes <= 0) break;
+    const auto message = static_cast<UpgradeMessage>(packet->front());
+    if (message == UpgradeMessage::kRemoved)
+      removed({packet->data() + 1, static_cast<std::size_t>(bytes) - 1});
+    if (message == expected) return true;
+    if (message == other) return false;
+  }
+  close();
+  return false;
+}
+
+bool PredecessorProcess::request_ssd_release() {
+  if (!can_reply_) return false;
+  send_message(UpgradeMessage::kRequestSsd);
+  return wait_for(UpgradeMessage::kSsdReleased, UpgradeMessage::kSsdKept, [](std::string_view) {});
+}
+
+// Removals are ignored here, because the predecessor applies them to the tier itself.
+void PredecessorProcess::return_ssd() {
+  if (!can_reply_) return;
+  send_message(UpgradeMessage::kReturnSsd);
+  wait_for(UpgradeMessage::kSsdKept, UpgradeMessage::kSsdKept, [](std::string_view) {});
+}
+
+void PredecessorProcess::fetch_removed_keys(const Removed& removed) {
+  if (!can_reply_) return;
+  send_message(UpgradeMessage::kRequestRemovals);
+  wait_for(UpgradeMessage::kEndOfRemovals, UpgradeMessage::kEndOfRemovals, removed);
+}
+
+void PredecessorProcess::announce_ready() {
+  if (fd_ < 0) return;
+  send_message(UpgradeMessage::kServing);
+  if (!can_reply_) close();
+}
+
+void PredecessorProcess::watch_messages(EventLoop& loop, std::function<void()> may_write, Removed removed) {
+  if (!can_reply_) return may_write();
+  may_write_ = std::move(may_write);
+  removed_ = std::move(removed);
+  watch_ = std::make_unique<FdWatch>(loop, fd_, *this);
+  watch_->set_interest(true, false);
+}
+
+void PredecessorProcess::on_fd_ready(bool, bool) {
+  const auto packet = std::make_unique<std::array<char, kMaxPacketBytes>>();
+  for (;;) {
+    const ssize_t bytes = ::recv(fd_, packet->data(), packet->size(), MSG_DONTWAIT);
+    if (bytes < 0 && errno == EINTR) continue;
+    if (bytes < 0 && errno == EAGAIN) return;
+    const auto message = static_cast<UpgradeMessage>(packet->front());
+    if (bytes > 0 && message == UpgradeMessage::kRemoved)
+      removed_({packet->data() + 1, static_cast<std::size_t>(bytes) - 1});
+    // A predecessor that has exited cannot take the tier back either.
+    if ((bytes <= 0 || message == UpgradeMessage::kMayWrite) && may_write_)
+      std::exchange(may_write_, nullptr)();
+    if (bytes <= 0) return close();
+  }
+}
+
+}  // namespace meridian::edge

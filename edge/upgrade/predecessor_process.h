@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "edge/listen/inherited_sockets.h"
+#include "edge/upgrade/messages.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian::edge {
+
+// The new process's side of an upgrade (see upgrade.h). After an ordinary start there is no predecessor, and
+// every call behaves as if the predecessor had ended. On the main thread.
+class PredecessorProcess final : public FdHandler {
+ public:
+  using Removed = std::function<void(std::string_view key)>;
+  // Reads and unsets the environment variables of an upgrade.
+  PredecessorProcess();
+  ~PredecessorProcess();
+  PredecessorProcess(const PredecessorProcess&) = delete;
+  PredecessorProcess& operator=(const PredecessorProcess&) = delete;
+
+  // Returns the listening sockets inherited from the predecessor.
+  InheritedSockets sockets() const { return InheritedSockets::parse(sockets_); }
+
+  // Returns false if there is no predecessor, or if its release is too old to reply.
+  bool can_reply() const { return can_reply_; }
+
+  // Requests the SSD tier and returns true if the predecessor released it. The predecessor may take it back
+  // until watch_messages() grants write access. Call this and the next two functions before the loop runs:
+  // they block until the predecessor replies or exits.
+  bool request_ssd_release();
+  // Returns the SSD tier to the predecessor. This process must have closed it.
+  void return_ssd();
+  // Calls `removed` for each key that the predecessor has removed since it released the tier.
+  void fetch_removed_keys(const Removed& removed);
+
+  // Notifies the predecessor that this process serves, so that it drains.
+  void announce_ready();
+  // Calls `may_write` once, perhaps inside this call, when this process finally owns the SSD tier. Calls
+  // `removed` on the loop for keys that the other process removes while it drains.
+  void watch_messages(EventLoop& loop, std::function<void()> may_write, Removed removed);
+
+ private:
+  void on_fd_ready(bool readable, bool writable) override;
+  void send_message(UpgradeMessage message);
+  // Waits for one of the two messages. Returns false for `other`, or if the predecessor has exited.
+  bool wait_for(UpgradeMessage expected, UpgradeMessage other, const Removed& removed);
+  void close();
+
+  std::string sockets_;
+  int fd_ = -1;
+  bool can_reply_ = false;
+  std::unique_ptr<FdWatch> watch_;
+  std::function<void()> may_write_;
+  Removed removed_;
+};
+
+}  // namespace meridian::edge

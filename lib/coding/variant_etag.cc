@@ -1,0 +1,93 @@
+#include "lib/coding/variant_etag.h"
+
+#include <algorithm>
+
+#include "lib/base/digest.h"
+#include "lib/http/etag.h"
+
+namespace meridian::coding {
+namespace {
+
+constexpr char kSeparator = '~';
+constexpr std::size_t kMarkDigits = 12;
+constexpr std::string_view kStreamMark = "s";
+constexpr std::string_view kWeakMark = "w";
+
+// Removes and returns the first entity tag of a list. A tag may contain commas, and a backslash is not an
+// escape.
+std::string_view pop_etag(std::string_view& list) {
+  bool is_quoted = false;
+  std::size_t end = 0;
+  for (; end < list.size() && (is_quoted || list[end] != ','); ++end) {
+    if (list[end] == '"') is_quoted = !is_quoted;
+  }
+  const std::string_view member = http::trim(list.substr(0, end));
+  list.remove_prefix(std::min(end + 1, list.size()));
+  return member;
+}
+
+}  // namespace
+
+void append_variant_etag(std::string_view origin_tag, Coding coding,
+                         std::optional<std::uint64_t> content_hash, std::string& to) {
+  const std::optional<http::EntityTag> tag = http::parse_etag(origin_tag);
+  if (!tag) {
+    to.append(origin_tag);
+    return;
+  }
+  to.append(tag->weak || !content_hash ? "W/\"" : "\"").append(tag->opaque);
+  to.append(1, kSeparator).append(name_of(coding)).append(1, kSeparator);
+  if (tag->weak || !content_hash) {
+    to.append(tag->weak ? kWeakMark : kStreamMark);
+  } else {
+    for (std::size_t i = 0; i < kMarkDigits; ++i)
+      to.push_back("0123456789abcdef"[(*content_hash >> (4 * i)) & 15U]);
+  }
+  to.push_back('"');
+}
+
+std::optional<VariantEtag> parse_variant_etag(std::string_view text) {
+  const std::optional<http::EntityTag> tag = http::parse_etag(text);
+  if (!tag) return std::nullopt;
+  const VariantEtag plain{tag->opaque, tag->weak};
+  const std::size_t last = tag->opaque.rfind(kSeparator);
+  if (last == std::string_view::npos || last == 0) return plain;
+  const std::size_t first = tag->opaque.rfind(kSeparator, last - 1);
+  if (first == std::string_view::npos) return plain;
+  const std::optional<Coding> coding = parse_coding(tag->opaque.substr(first + 1, last - first - 1));
+  const std::string_view content_hash = tag->opaque.substr(last + 1);
+  const bool is_mark = content_hash == kStreamMark || content_hash == kWeakMark ||
+                       (content_hash.size() == kMarkDigits && is_hex(content_hash));
+  if (!coding || *coding == Coding::kPlain || !is_mark) return plain;
+  return VariantEtag{tag->opaque.substr(0, first),
+                     content_hash == kWeakMark || (tag->weak && content_hash != kStreamMark), *coding};
+}
+
+void append_origin_etags(std::string_view list, std::string& to) {
+  const std::size_t begin = to.size();
+  while (!list.empty()) {
+    const std::string_view member = pop_etag(list);
+    if (member.empty()) continue;
+    if (to.size() > begin) to.append(", ");
+    if (const std::optional<VariantEtag> tag = parse_variant_etag(member))
+      to.append(tag->is_weak ? "W/\"" : "\"").append(tag->opaque).push_back('"');
+    else
+      to.append(member);
+  }
+}
+
+std::string_view find_matching_variant_etag(std::string_view list, std::string_view etag,
+                                            const AcceptedCodings& accepted, Coding wanted) {
+  const std::optional<VariantEtag> own = parse_variant_etag(etag);
+  std::string_view found;
+  while (own && !list.empty()) {
+    const std::string_view member = pop_etag(list);
+    const std::optional<VariantEtag> tag = parse_variant_etag(member);
+    if (!tag || tag->opaque != own->opaque || !accepted.accepts(tag->coding)) continue;
+    if (tag->coding == wanted) return member;
+    if (found.empty()) found = member;
+  }
+  return found;
+}
+
+}  // namespace meridian::coding

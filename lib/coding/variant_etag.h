@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "lib/coding/coding.h"
+
+// Entity tags of encoded variants. Each embeds the origin's tag and can be converted back to it:
+//
+//   origin    variant
+//   "v1"      "v1~br~0123456789ab"   stored; the digits are a hash of its bytes
+//   "v1"      W/"v1~br~s"            compressed while streaming, so its bytes are unknown
+//   W/"v1"    W/"v1~br~w"
+namespace meridian::coding {
+
+// Appends the entity tag of an encoded variant. `content_hash` is the hash of a stored variant, or nullopt
+// for a stream. A malformed `origin_tag` is appended unchanged.
+void append_variant_etag(std::string_view origin_tag, Coding coding,
+                         std::optional<std::uint64_t> content_hash, std::string& to);
+
+// A parsed entity tag. A tag without a coding suffix belongs to the uncompressed response.
+struct VariantEtag {
+  std::string_view opaque;  // the origin's tag, without quotes
+  bool is_weak = false;     // whether the origin's tag is weak
+  Coding coding = Coding::kPlain;
+};
+// Returns nullopt if the text is not a valid entity tag.
+std::optional<VariantEtag> parse_variant_etag(std::string_view text);
+
+// Appends an If-Match or If-None-Match value, replacing the tags of encoded variants with the origin's tags.
+void append_origin_etags(std::string_view list, std::string& to);
+
+// Returns the If-None-Match member that matches a variant of `etag` in a coding that the client accepts,
+// preferring the coding `wanted`. Returns "" if there is none.
+std::string_view find_matching_variant_etag(std::string_view list, std::string_view etag,
+                                            const AcceptedCodings& accepted, Coding wanted);
+
+}  // namespace meridian::coding

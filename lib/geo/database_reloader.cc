@@ -1,0 +1,127 @@
+#include "lib/geo/database_reloader.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace meridian::geo {
+namespace {
+
+constexpr std::int64_t kFilePollIntervalMs = 1000;
+
+}  // namespace
+
+DatabaseReloader::DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Say say)
+    : loop_(loop),
+      on_locator_(std::move(on_locator)),
+      say_(std::move(say)),
+      poll_timer_(loop, [this] { poll_files(); }) {}
+
+void DatabaseReloader::load_initial(const Sources& sources) {
+  store_sources(sources);
+  for (WatchedFile& file : files_) {
+    file.seen = file.tried = FileStamp::from_path(file.path);
+    apply_load_result(file, read_database(file.path, max_bytes_));
+  }
+  publish_locator();
+}
+
+void DatabaseReloader::update_sources(const Sources& sources) {
+  store_sources(sources);
+  publish_locator();
+  check_files();
+}
+
+void DatabaseReloader::check_files() {
+  for (WatchedFile& file : files_) {
+    const FileStamp now = FileStamp::from_path(file.path);
+    if (file.load_error.empty() && file.database.layer && now == file.tried) continue;
+    file.seen = file.tried = now;
+    start_reload(file);
+  }
+}
+
+void DatabaseReloader::store_sources(const Sources& sources) {
+  configured_layer_ =
+      sources.configured_networks.empty() ? nullptr : table_from_networks(sources.configured_networks);
+  max_bytes_ = sources.max_bytes;
+  std::vector<WatchedFile> before = std::exchange(files_, {});
+  for (const std::string& path : sources.files) {
+    const auto known = std::find_if(before.begin(), before.end(),
+                                    [&](const WatchedFile& each) { return each.path == path; });
+    if (known != before.end())
+      files_.push_back(std::move(*known));
+    else
+      files_.emplace_back().path = path;
+  }
+  if (!files_.empty()) poll_timer_.arm(kFilePollIntervalMs);
+}
+
+// Reloads a changed file only once it is unchanged between two polls, because it may still be being written.
+void DatabaseReloader::poll_files() {
+  for (WatchedFile& file : files_) {
+    warn_if_old(file);
+    const FileStamp now = FileStamp::from_path(file.path);
+    if (now == file.tried || std::exchange(file.seen, now) != now) continue;
+    file.tried = now;
+    start_reload(file);
+  }
+  if (!files_.empty()) poll_timer_.arm(kFilePollIntervalMs);
+}
+
+void DatabaseReloader::start_reload(const WatchedFile& file) {
+  if (!thread_) thread_ = std::make_unique<BlockingThread>(loop_);
+  thread_->submit_job([path = file.path, most = max_bytes_] { return read_database(path, most); },
+                      [this, path = file.path](Result<Database> read) {
+                        const auto wanted =
+                            std::find_if(files_.begin(), files_.end(),
+                                         [&](const WatchedFile& each) { return each.path == path; });
+                        if (wanted == files_.end()) return;
+                        apply_load_result(*wanted, std::move(read));
+                        if (wanted->load_error.empty()) publish_locator();
+                      });
+}
+
+void DatabaseReloader::apply_load_result(WatchedFile& file, Result<Database> read) {
+  if (read) {
+    file.database = *std::move(read);
+    file.load_error.clear();
+    file.is_age_logged = false;
+    if (!file.database.warning.empty()) say_(file.database.warning);
+    warn_if_old(file);
+    return;
+  }
+  ++file.failed_loads;
+  file.load_error = read.error().context;
+  // The file is still being written, so retry at the next poll.
+  if (read.error().retryable) file.tried = {};
+  say_(file.load_error +
+       (file.database.layer ? "; the previous data stay in use" : "; the places in this file stay unknown"));
+}
+
+void DatabaseReloader::warn_if_old(WatchedFile& file) {
+  if (file.is_age_logged) return;
+  const std::optional<std::string> warning = age_warning(file.database, file.path, loop_.wall_ms());
+  if (!warning) return;
+  file.is_age_logged = true;
+  say_(*warning);
+}
+
+std::optional<DataCoverage> DatabaseReloader::coverage() const {
+  DataCoverage all;
+  for (const WatchedFile& file : files_) {
+    if (!file.database.layer && file.load_error.empty()) return std::nullopt;
+    all.add(file.database.coverage);
+  }
+  return all;
+}
+
+void DatabaseReloader::publish_locator() {
+  std::vector<std::shared_ptr<const LocationTable>> layers;
+  if (configured_layer_) layers.push_back(configured_layer_);
+  for (const WatchedFile& file : files_) {
+    if (file.database.layer) layers.push_back(file.database.layer);
+  }
+  on_locator_(std::make_shared<const Locator>(std::move(layers)));
+}
+
+}  // namespace meridian::geo

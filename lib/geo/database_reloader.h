@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lib/geo/database.h"
+#include "lib/geo/location_table.h"
+#include "lib/geo/locator.h"
+#include "lib/net/blocking_thread.h"
+#include "lib/net/event_loop.h"
+#include "lib/net/file_watch.h"
+
+namespace meridian::geo {
+
+// Loads the geolocation database files, reloads each when it changes, and publishes a new Locator. If a file
+// is unusable, its previous data stay in use. Use from one event loop only.
+class DatabaseReloader {
+ public:
+  struct Sources {
+    // Configured networks, which take precedence over all files.
+    std::vector<NetworkLocation> configured_networks;
+    std::vector<std::string> files;  // each file fills the gaps of the earlier ones
+    std::uint64_t max_bytes = 0;     // size limit per file
+  };
+  struct WatchedFile {
+    std::string path;
+    Database database;               // `layer` is null until the first successful load
+    std::string load_error;          // why the current version of the file was rejected; "" if it is in use
+    std::uint64_t failed_loads = 0;  // number of failed loads
+    FileStamp seen = {};             // file stamp at the last poll
+    FileStamp tried = {};            // file stamp at the last load attempt
+    bool is_age_logged = false;
+  };
+  // Callback that receives each new Locator.
+  using LocatorCallback = std::function<void(std::shared_ptr<const Locator>)>;
+  // Logs a message for operators.
+  using Say = std::function<void(const std::string&)>;
+
+  DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Say say);
+  DatabaseReloader(const DatabaseReloader&) = delete;
+  DatabaseReloader& operator=(const DatabaseReloader&) = delete;
+
+  // Loads all files synchronously. Call once at startup.
+  void load_initial(const Sources& sources);
+  // Replaces the sources. Configured networks apply immediately, and changed files as soon as they have been
+  // loaded.
+  void update_sources(const Sources& sources);
+  // Reloads the files that changed or failed to load, without waiting for the next periodic check.
+  void check_files();
+  const std::vector<WatchedFile>& files() const { return files_; }
+  // Returns the combined coverage of the loaded files, or nullopt while a file awaits its first load.
+  std::optional<DataCoverage> coverage() const;
+
+ private:
+  void store_sources(const Sources& sources);
+  void poll_files();
+  void start_reload(const WatchedFile& file);
+  void apply_load_result(WatchedFile& file, Result<Database> read);
+  void warn_if_old(WatchedFile& file);
+  void publish_locator();
+
+  EventLoop& loop_;
+  const LocatorCallback on_locator_;
+  const Say say_;
+  std::shared_ptr<const LocationTable> configured_layer_;
+  std::vector<WatchedFile> files_;
+  std::uint64_t max_bytes_ = 0;
+  Timer poll_timer_;
+  std::unique_ptr<BlockingThread> thread_;  // started when the first reload is needed
+};
+
+}  // namespace meridian::geo

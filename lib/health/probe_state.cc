@@ -1,0 +1,90 @@
+#include "lib/health/probe_state.h"
+
+#include <algorithm>
+#include <bit>
+
+namespace meridian::health {
+namespace {
+
+using wire::RegionState;
+
+// Counts the set bits among the last `count` probes.
+unsigned among_last(std::uint64_t bits, unsigned count) {
+  return static_cast<unsigned>(std::popcount(bits & ((std::uint64_t{1} << count) - 1)));
+}
+
+}  // namespace
+
+std::string ProbeState::describe_failure(const ProbeResult& probe) const {
+  if (probe.status == 0) return "no answer: " + probe.why;
+  if (probe.status >= 500) return "status " + std::to_string(probe.status);
+  if (baseline_ms_ && probe.latency_ms > *baseline_ms_ + rules_.slow_ms)
+    return "took " + std::to_string(probe.latency_ms) + " ms, usually " + std::to_string(*baseline_ms_) +
+           " ms";
+  return {};
+}
+
+void ProbeState::record_probe(const ProbeResult& probe) {
+  std::string failure = describe_failure(probe);
+  const bool is_good = failure.empty();
+  has_probed_ = true;
+  failed_ = (failed_ << 1) | (is_good ? 0 : 1);
+  silent_ = (silent_ << 1) | (probe.status == 0 ? 1 : 0);
+  if (!is_good) failure_reason_ = std::move(failure);
+  update_latency_baseline(probe, is_good);
+  const RegionState before = state_;
+  state_ = next_state();
+  good_in_a_row_ = is_good ? std::min(good_in_a_row_ + 1, kNeverFailed) : 0;
+  if (before == RegionState::kUp && state_ == RegionState::kIll) was_ill_ = true;
+  if (state_ == RegionState::kDead || is_stably_healthy()) was_ill_ = false;
+  if (state_ == RegionState::kUp && before != state_) failed_ = silent_ = 0;
+}
+
+void ProbeState::update_latency_baseline(const ProbeResult& probe, bool is_good) {
+  if (is_good) {
+    // Lower the baseline immediately but raise it slowly, so that it does not track a region that is slowing
+    // down.
+    const bool is_quicker = !baseline_ms_ || probe.latency_ms < *baseline_ms_;
+    baseline_ms_ = is_quicker ? probe.latency_ms : *baseline_ms_ + (probe.latency_ms - *baseline_ms_) / 32;
+    has_ever_succeeded_ = true;
+  }
+  if (is_good || probe.status == 0 || probe.status >= 500) {
+    slow_for_ms_ = 0;
+    return;
+  }
+  slow_ms_ = slow_for_ms_ == 0 ? probe.latency_ms : std::min(slow_ms_, probe.latency_ms);
+  slow_for_ms_ += std::max(probe_interval_ms(), probe.latency_ms);
+  if (slow_for_ms_ < kBaselineResetMs) return;
+  baseline_ms_ = slow_ms_;
+  slow_for_ms_ = 0;
+}
+
+bool ProbeState::responds_consistently() const {
+  return has_probed_ && among_last(silent_, rules_.rise + kSteadyProbes) == 0;
+}
+
+bool ProbeState::recent_probes_unanswered() const { return among_last(silent_, rules_.fall) == rules_.fall; }
+
+RegionState ProbeState::next_state() const {
+  if (state_ == RegionState::kUp) {
+    if (among_last(failed_, 2 * rules_.fall - 1) < rules_.fall) return RegionState::kUp;
+    return recent_probes_unanswered() ? RegionState::kDead : RegionState::kIll;
+  }
+  if (among_last(failed_, rules_.rise) == 0) return RegionState::kUp;
+  if (recent_probes_unanswered()) return RegionState::kDead;
+  return among_last(silent_, rules_.rise) == 0 ? RegionState::kIll : state_;
+}
+
+bool ProbeState::has_contradicting_probes() const {
+  switch (state_) {
+    case RegionState::kUp:
+      return among_last(failed_, 2 * rules_.fall - 1) > 0;
+    case RegionState::kIll:
+      return (failed_ & 1) == 0 || !last_probe_answered();
+    case RegionState::kDead:
+      break;
+  }
+  return last_probe_answered();
+}
+
+}  // namespace meridian::health

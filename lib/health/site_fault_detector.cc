@@ -1,0 +1,54 @@
+#include "lib/health/site_fault_detector.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+namespace meridian::health {
+namespace {
+
+// Returns the number of recent results in which `fall` failures count as a fault, as for region probes.
+unsigned window_of(const HealthCheckRules& rules) { return 2 * rules.fall - 1; }
+
+}  // namespace
+
+void ResultHistory::add(bool is_good) {
+  failed_ = (failed_ << 1) | (is_good ? 0 : 1);
+  ++size_;
+}
+
+unsigned ResultHistory::failures(unsigned among_last) const {
+  return static_cast<unsigned>(
+      std::popcount(failed_ & ((std::uint64_t{1} << std::min(among_last, 63U)) - 1)));
+}
+
+void SiteFaultDetector::add_result(std::string failure) {
+  results_.add(failure.empty());
+  if (!failure.empty()) failure_reason_ = std::move(failure);
+}
+
+void SiteFaultDetector::compare_with_reference(const ResultHistory& reference,
+                                               const HealthCheckRules& rules) {
+  const unsigned window = window_of(rules);
+  if (is_faulty_) {
+    is_faulty_ = !results_.all_recent_succeeded(rules.rise) && reference.failures(window) < rules.fall;
+    return;
+  }
+  is_faulty_ = results_.failures(1) > 0 && results_.failures(window) >= rules.fall &&
+               reference.all_recent_succeeded(kCleanReferences);
+}
+
+bool SiteFaultDetector::needs_reference(const HealthCheckRules& rules) const {
+  return is_faulty_ || results_.failures(window_of(rules)) > 0;
+}
+
+std::int64_t SiteFaultDetector::probe_interval_ms(const ResultHistory& reference,
+                                                  const HealthCheckRules& rules) const {
+  const std::int64_t quick_ms = rules.interval_ms / 4;
+  if (is_faulty_) return results_.all_recent_succeeded(1) ? quick_ms : rules.interval_ms;
+  const bool is_undecided =
+      results_.size() < rules.fall || (needs_reference(rules) && reference.failures(1) == 0);
+  return is_undecided ? quick_ms : kIdleSiteIntervals * rules.interval_ms;
+}
+
+}  // namespace meridian::health

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "lib/health/probe_state.h"
+
+namespace meridian::health {
+
+// The success or failure of each of the last 64 requests.
+class ResultHistory {
+ public:
+  void add(bool is_good);
+  std::size_t size() const { return size_; }
+  unsigned failures(unsigned among_last) const;
+  // Returns true if there are at least `count` results, and the last `count` are good.
+  bool all_recent_succeeded(unsigned count) const { return size_ >= count && failures(count) == 0; }
+
+ private:
+  std::uint64_t failed_ = 0;  // one bit per result, with the newest in the lowest bit
+  std::size_t size_ = 0;
+};
+
+// Decides whether a site fails at one address while it works elsewhere, by comparing probes of that address
+// with probes of a reference address. An origin outage also fails at the reference, so it is not blamed on
+// the address. A value type that does no I/O.
+class SiteFaultDetector {
+ public:
+  // Consecutive successes required of the reference address. An origin that fails half of all requests rarely
+  // produces this many.
+  static constexpr unsigned kCleanReferences = 8;
+
+  // Adds a result of the suspected address. `failure` is empty for a good response.
+  void add_result(std::string failure);
+  // Re-evaluates whether the address is faulty. Call after each result from the address or the reference.
+  void compare_with_reference(const ResultHistory& reference, const HealthCheckRules& rules);
+
+  bool is_faulty() const { return is_faulty_; }
+  const std::string& failure_reason() const { return failure_reason_; }
+  // Returns true if recent requests to the address have failed, so that the reference is needed.
+  bool needs_reference(const HealthCheckRules& rules) const;
+  // Returns the delay between probes of the address: short while the result may be about to change, and long
+  // otherwise, to spare a failing origin.
+  std::int64_t probe_interval_ms(const ResultHistory& reference, const HealthCheckRules& rules) const;
+
+ private:
+  ResultHistory results_;
+  std::string failure_reason_;  // reason for the last failure
+  bool is_faulty_ = false;
+};
+
+// The pause between site probes that are unlikely to change anything, in probe intervals.
+inline constexpr std::int64_t kIdleSiteIntervals = 5;
+
+}  // namespace meridian::health

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "lib/http/h2/receive_window.h"
+#include "lib/http/h2/request_head_builder.h"
+#include "lib/http/h2/server.h"
+#include "lib/http/h2/session.h"
+
+namespace meridian::http::h2 {
+
+class ServerExchange;
+
+// State shared by all exchanges of one HTTP/2 client connection. Outlives the exchanges.
+struct ConnectionContext {
+  class Owner {
+   public:
+    // Schedules the exchange to run, because it has work or has submitted a frame.
+    virtual void schedule_exchange(ServerExchange& exchange) = 0;
+    // Requests a call of ServerExchange::check_deadlines() at `deadline_ms`.
+    virtual void schedule_check_at(std::int64_t deadline_ms) = 0;
+
+   protected:
+    ~Owner() = default;
+  };
+
+  // The initial and maximum flow-control windows of a request body. The initial windows of all streams should
+  // fit into the connection's window.
+  std::size_t initial_upload_window() const {
+    return std::clamp(h2_limits.upload_window_bytes / h2_limits.streams, std::size_t{64} << 10U,
+                      std::size_t{256} << 10U);
+  }
+  std::size_t max_upload_window() const { return h2_limits.upload_window_bytes / 2; }
+  // Updates the connection window. Bodies that wait for an origin must leave space for a body that is being
+  // read, or no request could finish.
+  void update_connection_window() {
+    if (readers > 0) window.grow_to(window.buffered_bytes() + initial_upload_window());
+    window.submit_window_update(session.get(), 0);
+  }
+  void report_bad_message(BadMessage bad) { static_cast<void>(error_page_for(bad)); }
+  std::string_view error_page_for(BadMessage bad) {
+    return host.on_bad_request({status_of(bad), token_of(bad)}, stream->peer());
+  }
+
+  EventLoop& loop;
+  ConnectionHost& host;
+  Owner& owner;
+  const ServerLimits limits;
+  const Limits h2_limits;
+  std::unique_ptr<Stream> stream;
+  Session session;
+  ReceiveWindow window;
+  HeaderMemoryBudget heads = {};
+  std::unique_ptr<ConnectionData> data = {};
+  std::size_t readers = 0;           // number of handlers waiting for request body data
+  std::uint64_t received_bytes = 0;  // not yet reported by take_bytes_received()
+  std::uint64_t body_bytes = 0;      // body bytes of all responses that have been framed
+};
+
+}  // namespace meridian::http::h2

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "lib/http/h2/connection_context.h"
+#include "lib/http/transfer_rate_meter.h"
+
+namespace meridian::http::h2 {
+
+// Buffers one HTTP/2 request body between its DATA frames and its reader. The stream's flow-control window
+// bounds the buffered bytes.
+class RequestBodyBuffer {
+ public:
+  RequestBodyBuffer(ConnectionContext& link, std::int32_t stream_id)
+      : link_(link), stream_id_(stream_id), window_(link.initial_upload_window(), link.max_upload_window()) {}
+  ~RequestBodyBuffer();
+  RequestBodyBuffer(const RequestBodyBuffer&) = delete;
+  RequestBodyBuffer& operator=(const RequestBodyBuffer&) = delete;
+
+  // Appends body bytes received from the client.
+  void append_data(std::string_view bytes);
+  // Adds a trailer field. Returns false if the trailer block is far over the limit.
+  bool add_trailer(std::string_view name, std::string_view value);
+  void mark_ended() { has_ended_ = true; }
+  // Submits a stream WINDOW_UPDATE if needed. Call after every frame, because padding also consumes the
+  // window.
+  void update_stream_window() const;
+  bool has_ended() const { return has_ended_; }
+  std::uint64_t unfinished_bytes() const { return has_ended_ ? 0 : bytes_; }
+  // Returns the total body size, or nullopt if more data may arrive or the body has trailers.
+  std::optional<std::uint64_t> complete_size() const {
+    return has_ended_ && trailers_.empty() ? std::optional(bytes_) : std::nullopt;
+  }
+  bool has_received_data() const { return bytes_ != 0 || !trailers_.empty(); }
+  std::optional<BadMessage> exceeded_limit() const;
+
+  // Marks the reader as waiting for the next piece of the body.
+  void request_next_piece();
+  void set_body_timeout(std::int64_t ms) { pause_ms_ = ms; }
+  bool is_ready() const { return is_wanted_ && !is_delivered_ && (has_ended_ || !pieces_.empty()); }
+  bool is_delivered() const { return is_delivered_; }
+  struct Piece {
+    std::string bytes;
+    bool is_last = false;
+    FieldList trailers;  // views into this upload
+  };
+  Piece pop_piece();
+
+  // Checks the body timeout and minimum rate while the reader is waiting, and schedules the next check.
+  // Returns the violated limit, if any.
+  std::optional<BadMessage> check_timeouts(bool has_length);
+
+ private:
+  ConnectionContext& link_;
+  const std::int32_t stream_id_;
+  ReceiveWindow window_;
+  std::list<std::string> pieces_;
+  std::string trailers_;
+  HeaderLimitCheck trailer_count_;
+  std::uint64_t bytes_ = 0;
+  std::int64_t deadline_ms_ = 0;  // 0 while the reader is not waiting
+  std::int64_t pause_ms_ = 0;     // body timeout override; 0 means `body_timeout_ms`
+  std::size_t unmetered_bytes_ = 0;
+  TransferRateMeter rate_meter_;
+  bool has_ended_ = false;
+  bool is_wanted_ = false;
+  bool is_delivered_ = false;
+};
+
+}  // namespace meridian::http::h2

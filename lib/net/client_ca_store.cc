@@ -1,0 +1,164 @@
+#include "lib/net/client_ca_store.h"
+
+#include <openssl/err.h>
+
+#include <array>
+
+#include "lib/base/bounded_file.h"
+#include "lib/base/digest.h"
+#include "lib/net/client_chain.h"
+#include "lib/net/openssl.h"
+#include "lib/net/x509.h"
+
+namespace meridian {
+namespace {
+
+// Calls `take` for each object that `read` parses from the file. Returns false if there is none or any is
+// invalid.
+template <class Read, class Take>
+bool for_each_in_file(const std::string& file, Read read, Take take) {
+  ERR_clear_error();
+  const BioPtr bio(BIO_new_file(file.c_str(), "r"));
+  if (bio == nullptr) return false;
+  bool has_any = false;
+  while (auto* const next = read(bio.get(), nullptr, reject_passphrase_prompt, nullptr)) {
+    if (!take(next)) return false;
+    has_any = true;
+  }
+  // OpenSSL reports a clean end of file as PEM_R_NO_START_LINE.
+  if (!has_any || ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) return false;
+  ERR_clear_error();
+  return true;
+}
+
+std::vector<std::string> client_names_of(const X509* certificate) {
+  std::vector<std::string> names;
+  if (std::string common = common_name_of(X509_get_subject_name(certificate)); !common.empty())
+    names.push_back(std::move(common));
+  const GeneralNamesPtr list(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
+  for (int i = 0; list != nullptr && i < sk_GENERAL_NAME_num(list.get()); ++i) {
+    int kind = 0;
+    const auto* const text =
+        static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(list.get(), i), &kind));
+    if (kind != GEN_DNS && kind != GEN_EMAIL && kind != GEN_URI) continue;
+    std::string name(reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
+                     static_cast<std::size_t>(ASN1_STRING_length(text)));
+    if (name.find('\0') == std::string::npos) names.push_back(std::move(name));
+  }
+  return names;
+}
+
+}  // namespace
+
+struct ClientCaStore::Trust {
+  X509StorePtr store{X509_STORE_new()};
+  std::vector<X509Ptr> authorities;
+};
+
+ClientCaStore::ClientCaStore() : trust_(std::make_unique<Trust>()) {}
+ClientCaStore::~ClientCaStore() = default;
+
+Result<std::shared_ptr<const ClientCaStore>> ClientCaStore::load(const std::string& ca_file,
+                                                                 const std::string& crl_file) {
+  auto made = std::make_shared<ClientCaStore>();
+  X509_STORE* const store = made->trust_->store.get();
+  if (store == nullptr) return tls_failure("cannot create a store of authorities", ErrorSource::kEdge);
+  std::string prints;
+  const auto take_authority = [&](X509* authority) {
+    made->trust_->authorities.emplace_back(authority);
+    prints += fingerprint_of(authority);
+    return X509_STORE_add_cert(store, authority) == 1;
+  };
+  if (Result<void> size = check_pem_file_size(ca_file); !size) return Failure(size.error());
+  if (Result<void> size = check_pem_file_size(crl_file); !size) return Failure(size.error());
+  if (!for_each_in_file(ca_file, PEM_read_bio_X509, take_authority))
+    return tls_failure("cannot use the CA certificates in " + ca_file);
+  // Allow an intermediate CA to be a trust anchor without its root.
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  const auto take_list = [&](X509_CRL* list) {
+    std::array<unsigned char, 32> print{};
+    const bool is_taken = X509_CRL_digest(list, EVP_sha256(), print.data(), nullptr) == 1 &&
+                          X509_STORE_add_crl(store, list) == 1;
+    X509_CRL_free(list);
+    prints.append(print.begin(), print.end());
+    return is_taken;
+  };
+  if (!crl_file.empty()) {
+    if (!for_each_in_file(crl_file, PEM_read_bio_X509_CRL, take_list))
+      return tls_failure("cannot use the revocation lists in " + crl_file);
+    X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
+  }
+  made->digest_ = sha256(prints);
+  return made;
+}
+
+bool ClientCaStore::request_client_certificate(ssl_st* connection) const {
+  SSL_set_verify(connection, SSL_VERIFY_PEER, nullptr);
+  for (const X509Ptr& authority : trust_->authorities) {
+    if (SSL_add_client_CA(connection, authority.get()) != 1) return false;
+  }
+  return SSL_set1_verify_cert_store(connection, trust_->store.get()) == 1;
+}
+
+PresentedCertificate::PresentedCertificate(const ssl_st* connection, const ClientCaStore& handshake_cas)
+    : connection_(connection), handshake_ca_digest_(handshake_cas.digest()) {
+  const X509* const certificate = SSL_get0_peer_certificate(connection);
+  if (certificate == nullptr) return;
+  const long result = SSL_get_verify_result(connection);
+  handshake_result_ = result == X509_V_OK                 ? VerifyResult::kValid
+                      : result == X509_V_ERR_CERT_REVOKED ? VerifyResult::kRevoked
+                                                          : VerifyResult::kInvalid;
+  until_ms_ = verified_until_ms(SSL_get_session(connection));
+  names_ = client_names_of(certificate);
+  if (const BioPtr text = memory_bio()) {
+    X509_NAME_print_ex(text.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253);
+    subject_ = bio_contents(text.get());
+  }
+  unsigned char* der = nullptr;
+  const int size = i2d_X509(certificate, &der);
+  if (size > 0) der_base64_ = base64({reinterpret_cast<const char*>(der), static_cast<std::size_t>(size)});
+  OPENSSL_free(der);
+  ERR_clear_error();
+}
+
+PresentedCertificate::VerifyResult PresentedCertificate::check_against(const ClientCaStore& authority,
+                                                                       std::int64_t wall_ms) const {
+  const bool is_same = authority.digest() == handshake_ca_digest_;
+  if (!is_same && authority.digest() != other_digest_) {
+    other_result_ = verify_chain_again(authority);
+    other_digest_ = authority.digest();
+  }
+  const VerifyResult outcome = is_same ? handshake_result_ : other_result_;
+  if (outcome != VerifyResult::kValid) return outcome;
+  const std::int64_t until_ms = is_same ? until_ms_ : verified_until_ms(SSL_get_session(connection_));
+  return wall_ms < until_ms ? VerifyResult::kValid : VerifyResult::kInvalid;
+}
+
+// Verifies against changed CAs, so that a connection survives a reload that adds a CRL or a CA. A failure is
+// not final, because the client may have another certificate for these CAs.
+PresentedCertificate::VerifyResult PresentedCertificate::verify_chain_again(
+    const ClientCaStore& authority) const {
+  X509* const certificate = SSL_get0_peer_certificate(connection_);
+  const X509StoreContextPtr context(X509_STORE_CTX_new());
+  SSL_SESSION* const session = SSL_get_session(connection_);
+  // A resumed session has no peer chain, so fall back to the issuers stored in the session.
+  STACK_OF(X509)* chain = SSL_get_peer_cert_chain(connection_);
+  const std::vector<X509Ptr> issuers = verified_issuers(session);
+  const X509ListPtr noted(sk_X509_new_null());
+  for (const X509Ptr& each : issuers) sk_X509_push(noted.get(), each.get());
+  if (chain == nullptr) chain = noted.get();
+  VerifyResult outcome = VerifyResult::kNotAsked;
+  if (certificate != nullptr && context != nullptr &&
+      X509_STORE_CTX_init(context.get(), authority.trust_->store.get(), certificate, chain) == 1 &&
+      X509_STORE_CTX_set_default(context.get(), "ssl_client") == 1) {
+    X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context.get()),
+                                     SSL_get_security_level(connection_));
+    if (verify_client_chain(context.get(), session)) outcome = VerifyResult::kValid;
+    if (X509_STORE_CTX_get_error(context.get()) == X509_V_ERR_CERT_REVOKED) outcome = VerifyResult::kRevoked;
+  }
+  ERR_clear_error();
+  return outcome;
+}
+
+}  // namespace meridian

@@ -1,0 +1,28 @@
+#include "lib/net/destruction_guard.h"
+
+#include "lib/base/check.h"
+
+namespace meridian {
+
+DestructionGuard::~DestructionGuard() {
+  if (scope_ != nullptr) scope_->line_ = nullptr;
+}
+
+// Suppress a false positive: g++ 12 does not see that the destructor clears the stored pointer.
+#if defined(__GNUC__) && !defined(__clang__)
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdangling-pointer"
+#endif
+DestructionGuard::Scope::Scope(DestructionGuard& guard) : line_(&guard) {
+  DCHECK(guard.scope_ == nullptr);
+  guard.scope_ = this;
+}
+#if defined(__GNUC__) && !defined(__clang__)
+#pragma GCC diagnostic pop
+#endif
+
+DestructionGuard::Scope::~Scope() {
+  if (line_ != nullptr) line_->scope_ = nullptr;
+}
+
+}  // namespace meridian

@@ -1,0 +1,63 @@
+#include "lib/net/proxy_header_reader.h"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <utility>
+
+#include "lib/net/proxy_header.h"
+
+namespace meridian {
+
+static_assert(EventLoop::kScratchBytes >= ProxyHeader::kMaxBytes);
+
+ProxyHeaderReader::ProxyHeaderReader(EventLoop& loop, int fd, const SocketAddress& balancer,
+                                     std::int64_t timeout_ms, RejectionListener& watcher, Done done)
+    : loop_(loop),
+      fd_(fd),
+      balancer_(balancer),
+      watcher_(watcher),
+      done_(std::move(done)),
+      timer_(loop, [this] { reject_connection("proxy-header-timeout"); }) {
+  FdHandler& handler = *this;
+  watch_.emplace(loop, fd, handler).set_interest(true, false);
+  timer_.arm(timeout_ms);
+}
+
+ProxyHeaderReader::~ProxyHeaderReader() {
+  watch_.reset();
+  if (fd_ >= 0) ::close(fd_);
+}
+
+// Peeks before reading, so that no TLS or HTTP bytes are consumed.
+void ProxyHeaderReader::on_fd_ready(bool, bool) {
+  char* const bytes = loop_.scratch();
+  const std::size_t before = partial_header_.copy(bytes, partial_header_.size());
+  const ssize_t got = ::recv(fd_, bytes + before, ProxyHeader::kMaxBytes - before, MSG_PEEK);
+  if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
+  // A connection that closes without sending data is a load balancer's health check, not an error.
+  if (got <= 0)
+    return partial_header_.empty() ? finish(-1, balancer_) : reject_connection("proxy-header-broken");
+  const std::string_view seen(bytes, before + static_cast<std::size_t>(got));
+  const ProxyHeader header = parse_proxy_header(seen);
+  if (header.kind == ProxyHeader::Kind::kMissing) return reject_connection("proxy-header-missing");
+  if (header.kind == ProxyHeader::Kind::kMalformed) return reject_connection("proxy-header-broken");
+  const bool is_whole = header.kind == ProxyHeader::Kind::kComplete;
+  const std::size_t more = (is_whole ? header.size : seen.size()) - before;
+  if (::recv(fd_, bytes + before, more, 0) != static_cast<ssize_t>(more)) return finish(-1, balancer_);
+  if (is_whole) return finish(std::exchange(fd_, -1), header.client.valid() ? header.client : balancer_);
+  partial_header_ = seen;
+}
+
+void ProxyHeaderReader::reject_connection(std::string_view reason) {
+  watcher_.on_rejected(reason, balancer_);
+  finish(-1, balancer_);
+}
+
+void ProxyHeaderReader::finish(int fd, SocketAddress client) {
+  watch_.reset();
+  timer_.cancel();
+  std::exchange(done_, nullptr)(*this, fd, client);
+}
+
+}  // namespace meridian

@@ -1,0 +1,173 @@
+#include "lib/probe/neighbour_gossip.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <utility>
+
+#include "lib/net/system_error.h"
+
+namespace meridian::probe {
+namespace {
+
+// Maximum datagrams read per loop iteration, across all senders.
+constexpr int kMaxAtOnce = 64;
+// A neighbour's observation of a region expires after this long, which tolerates a few lost messages.
+constexpr std::int64_t kKeepMs = 4 * NeighbourGossip::kBroadcastIntervalMs;
+// Log a warning when a neighbour has sent nothing for this long.
+constexpr std::int64_t kSilentMs = 5000;
+
+Result<SocketAddress> bind_to(int fd, const SocketAddress& address) {
+  sockaddr_in6 bound{};
+  socklen_t size = sizeof bound;
+  const bool is_bound = fd >= 0 && ::bind(fd, address.raw(), address.raw_size()) == 0 &&
+                        ::getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) == 0;
+  if (is_bound) return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&bound), size);
+  const int error = errno;
+  return bind_failure("cannot listen for neighbours at " + address.to_string() + " by UDP", address.port(),
+                      error);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<NeighbourGossip>> NeighbourGossip::open(Options options, Dependencies parts) {
+  const int fd = ::socket(options.listen.family(), SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  const Result<SocketAddress> bound = bind_to(fd, options.listen);
+  if (!bound) {
+    if (fd >= 0) ::close(fd);
+    return Failure(bound.error());
+  }
+  options.listen = *bound;
+  return std::unique_ptr<NeighbourGossip>(new NeighbourGossip(fd, std::move(options), std::move(parts)));
+}
+
+NeighbourGossip::NeighbourGossip(int fd, Options options, Dependencies parts)
+    : options_(std::move(options)),
+      parts_(std::move(parts)),
+      socket_(fd),
+      run_(random_u64()),
+      watch_(parts_.loop, fd, *this),
+      timer_(parts_.loop, [this] { broadcast_view(); }) {
+  set_addresses(options_.addresses);
+  watch_.set_interest(true, false);
+  timer_.arm(1);
+}
+
+NeighbourGossip::Socket::~Socket() { ::close(fd); }
+
+void NeighbourGossip::set_addresses(const std::vector<SocketAddress>& addresses) {
+  const std::vector<NeighbourState> before = std::exchange(neighbours_, {});
+  for (const SocketAddress& address : addresses) {
+    if (address == options_.listen) continue;
+    const auto found = std::find_if(before.begin(), before.end(),
+                                    [&](const NeighbourState& each) { return each.address == address; });
+    neighbours_.push_back(found == before.end() ? NeighbourState() : *found);
+    neighbours_.back().address = address;
+  }
+}
+
+void NeighbourGossip::broadcast_view() {
+  timer_.arm(kBroadcastIntervalMs);
+  NeighbourMessage message{.from = options_.self, .run_id = run_, .view = parts_.local_view()};
+  message.view.next_report_within_ms = kBroadcastIntervalMs;
+  // Neighbours accept only increasing timestamps, so keep increasing even if the clock was set back. After a
+  // step beyond the skew limit, restart from the clock: they rejected the earlier messages anyway.
+  const std::int64_t now_us = parts_.loop.clock().wall_ms() * 1000;
+  message.sent_us = last_us_ - now_us > kMaxClockMs * 1000 ? now_us : std::max(now_us, last_us_ + 1);
+  const std::vector<std::string> datagrams = options_.seal.encrypt(message);
+  last_us_ = message.sent_us + static_cast<std::int64_t>(datagrams.size());
+  for (NeighbourState& to : neighbours_) {
+    if (to.is_alive && parts_.loop.clock().mono_ms() - to.received_ms > kSilentMs) {
+      to.is_alive = false;
+      parts_.say("neighbour " + to.address.to_string() + " is silent");
+    }
+    // Ignore send errors: UDP is lossy anyway, and the next message follows soon.
+    for (const std::string& datagram : datagrams)
+      ::sendto(socket_.fd, datagram.data(), datagram.size(), 0, to.address.raw(), to.address.raw_size());
+  }
+}
+
+void NeighbourGossip::on_fd_ready(bool, bool) {
+  std::array<char, MessageCipher::kMaxFragmentedBytes> buffer;
+  for (int i = 0; i < kMaxAtOnce; ++i) {
+    sockaddr_in6 from{};
+    socklen_t size = sizeof from;
+    const ssize_t got =
+        ::recvfrom(socket_.fd, buffer.data(), buffer.size(), 0, reinterpret_cast<sockaddr*>(&from), &size);
+    if (got < 0 && errno != ECONNREFUSED && errno != EINTR) return;
+    if (got > 0)
+      handle_message({buffer.data(), static_cast<std::size_t>(got)},
+                     SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&from), size));
+  }
+}
+
+void NeighbourGossip::handle_message(std::string_view datagram, const SocketAddress& from) {
+  const Result<NeighbourMessage> message = options_.seal.decrypt(datagram);
+  const auto known = std::find_if(neighbours_.begin(), neighbours_.end(),
+                                  [&](const NeighbourState& each) { return each.address == from; });
+  if (known == neighbours_.end()) {
+    if (message && message->run_id != run_ && !std::exchange(logged_unknown_sender_, true))
+      parts_.say(message->from.name + " sends from " + from.to_string() +
+                 ", which is not among this node's neighbours: its messages are ignored until it is");
+    return;
+  }
+  if (message && message->run_id == run_) {
+    known->is_self = true;
+    return;
+  }
+  const std::string trouble = handle_message(message, *known);
+  if (!trouble.empty() && trouble != known->last_error)
+    parts_.say("ignoring messages from neighbour " + from.to_string() + ": " + trouble);
+  known->last_error = trouble;
+  if (!trouble.empty()) return;
+  if (!std::exchange(known->is_alive, true))
+    parts_.say("receiving messages from neighbour " + from.to_string() + ": " + known->last.from.name +
+               " in " + known->last.from.region);
+  parts_.on_message();
+}
+
+// Validates and stores the message. Returns an error description, or "" on success.
+std::string NeighbourGossip::handle_message(const Result<NeighbourMessage>& message, NeighbourState& from) {
+  if (!message) return message.error().context;
+  if (message->from.name == options_.self.name)
+    return "the neighbour has the same name as this node; give each a name of its own (`observe.name`)";
+  const std::int64_t wall_ms = parts_.loop.clock().wall_ms();
+  if (std::abs(message->sent_us / 1000 - wall_ms) > kMaxClockMs)
+    return "the neighbour's clock and this node's differ by more than 30 seconds; set both by NTP";
+  // Ignore a stored timestamp far in the future (from when both clocks were wrong), which would block all
+  // later messages.
+  const bool is_comparable = from.last.sent_us / 1000 - wall_ms <= kMaxClockMs;
+  if (is_comparable && message->sent_us <= from.last.sent_us) return from.last_error;
+  const std::int64_t now_ms = parts_.loop.clock().mono_ms();
+  from.last = *message;
+  from.received_ms = now_ms;
+  for (const wire::Observation& each : message->view.regions) from.regions[each.region] = {each, now_ms};
+  std::erase_if(from.regions, [&](const auto& each) { return now_ms - each.second.second > kKeepMs; });
+  return {};
+}
+
+std::vector<std::pair<std::string, bool>> NeighbourGossip::liveness_by_address() const {
+  std::vector<std::pair<std::string, bool>> all;
+  for (const NeighbourState& each : neighbours_) {
+    if (!each.is_self) all.emplace_back(each.address.to_string(), each.is_alive);
+  }
+  return all;
+}
+
+std::vector<NeighbourGossip::NeighbourReport> NeighbourGossip::latest_reports() const {
+  const std::int64_t now_ms = parts_.loop.clock().mono_ms();
+  std::vector<NeighbourReport> all;
+  for (const NeighbourState& each : neighbours_) {
+    if (each.received_ms == 0) continue;
+    NeighbourReport& heard =
+        all.emplace_back(NeighbourReport{each.last.from, each.last.view, now_ms - each.received_ms});
+    heard.view.regions.clear();
+    for (const auto& [region, said] : each.regions) heard.view.regions.push_back(said.first);
+  }
+  return all;
+}
+
+}  // namespace meridian::probe

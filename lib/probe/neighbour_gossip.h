@@ -1,0 +1,97 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "lib/health/observers.h"
+#include "lib/net/address.h"
+#include "lib/net/event_loop.h"
+#include "lib/probe/neighbour_message.h"
+#include "lib/wire/verdict.h"
+
+namespace meridian::probe {
+
+// Exchanges region health observations with neighbouring nodes over UDP, twice a second and on every change.
+// Each address has one vote, so a neighbour cannot forge others' votes. A message is accepted if it is
+// authentic, newer than the previous one, and no older than kMaxClockMs. Runs on one loop.
+class NeighbourGossip final : FdHandler {
+ public:
+  static constexpr std::int64_t kBroadcastIntervalMs = 500;
+  // The maximum allowed clock skew between nodes.
+  static constexpr std::int64_t kMaxClockMs = 30'000;
+
+  struct Options {
+    health::ObserverCandidate self;
+    SocketAddress listen;
+    std::vector<SocketAddress> addresses;  // neighbours' addresses; may include this node's own
+    MessageCipher seal;
+  };
+  struct Dependencies {
+    EventLoop& loop;
+    std::function<wire::HealthView()> local_view;  // returns this node's current observations
+    std::function<void()> on_message;              // called after each accepted message
+    std::function<void(const std::string&)> say;
+  };
+  [[nodiscard]] static Result<std::unique_ptr<NeighbourGossip>> open(Options options, Dependencies parts);
+  NeighbourGossip(const NeighbourGossip&) = delete;
+  NeighbourGossip& operator=(const NeighbourGossip&) = delete;
+
+  const SocketAddress& address() const { return options_.listen; }  // includes the port that the kernel chose
+  void broadcast_view();
+  // Replaces the list of neighbours, preserving the state of those that remain.
+  void set_addresses(const std::vector<SocketAddress>& addresses);
+
+  struct NeighbourReport {
+    health::ObserverCandidate member;
+    wire::HealthView view;
+    std::int64_t age_ms = 0;  // time since the neighbour's last message
+  };
+  // Returns the latest report of every neighbour that has ever sent one, in the order of the configured
+  // addresses.
+  std::vector<NeighbourReport> latest_reports() const;
+  // Returns each neighbour's address and whether messages are arriving from it. Excludes this node.
+  std::vector<std::pair<std::string, bool>> liveness_by_address() const;
+
+ private:
+  struct NeighbourState {
+    SocketAddress address;
+    NeighbourMessage last;
+    std::int64_t received_ms = 0;
+    // The neighbour's observation of each region with its arrival time, since a message may cover only some
+    // regions.
+    std::map<std::string, std::pair<wire::Observation, std::int64_t>> regions;
+    std::string last_error;  // last error logged for this neighbour
+    bool is_self = false;
+    bool is_alive = false;  // liveness as last logged
+  };
+  // Owns the descriptor, so that it is closed only after the FdWatch is destroyed.
+  struct Socket {
+    const int fd;
+    explicit Socket(int opened) : fd(opened) {}
+    ~Socket();
+    Socket(const Socket&) = delete;
+    Socket& operator=(const Socket&) = delete;
+  };
+  NeighbourGossip(int fd, Options options, Dependencies parts);
+  void on_fd_ready(bool readable, bool writable) override;
+  void handle_message(std::string_view datagram, const SocketAddress& from);
+  std::string handle_message(const Result<NeighbourMessage>& message, NeighbourState& from);
+
+  const Options options_;
+  const Dependencies parts_;
+  const Socket socket_;
+  const std::uint64_t run_;
+  std::int64_t last_us_ = 0;  // timestamp of the last datagram sent
+  std::vector<NeighbourState> neighbours_;
+  bool logged_unknown_sender_ = false;  // a message from an unknown sender was already logged
+  FdWatch watch_;
+  Timer timer_;
+};
+
+}  // namespace meridian::probe

@@ -1,0 +1,109 @@
+#include "lib/probe/periodic_prober.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lib/http/authority.h"
+
+namespace meridian::probe {
+namespace {
+
+// A result that arrives this long after its timeout means that this process was paused, and is discarded.
+constexpr std::int64_t kStandstillMs = 1000;
+
+}  // namespace
+
+std::string host_of(const std::string& url) {
+  const std::size_t mark = url.find("://");
+  if (mark == std::string::npos) return {};
+  std::string_view authority = std::string_view(url).substr(mark + 3), host, port;
+  if (authority.ends_with('/')) authority.remove_suffix(1);
+  if (!http::split_authority(authority, host, port)) return {};
+  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+  const Result<SocketAddress> address = SocketAddress::from_ip(host, 0);
+  return address ? address->ip() : std::string(host);
+}
+
+PeriodicProber::PeriodicProber(const ProbeContext& context, Callbacks callbacks, std::int64_t first_ms)
+    : context_(context),
+      callbacks_(std::move(callbacks)),
+      finish_(context.loop, [this] { finish_probe(); }),
+      timer_(context.loop, [this] { start_probe(); }) {
+  timer_.arm(std::max<std::int64_t>(first_ms, 1));
+}
+
+void PeriodicProber::probe_soon() {
+  if (!is_running_) schedule_next_probe(context_.rules.interval_ms / 4);
+}
+
+void PeriodicProber::schedule_next_probe(std::int64_t pause_ms) {
+  const std::int64_t rest_ms = began_ms_ ? *began_ms_ + pause_ms - context_.loop.clock().mono_ms() : 0;
+  timer_.arm(std::max<std::int64_t>(rest_ms, 1));
+}
+
+void PeriodicProber::start_probe() {
+  began_ms_ = context_.loop.clock().mono_ms();
+  const std::optional<Request> request = callbacks_.next();
+  if (!request) return schedule_next_probe(callbacks_.pause_ms());
+  is_running_ = true;
+  timeout_ms_ = context_.rules.timeout_ms + request->extra_ms;
+  send(*request);
+}
+
+void PeriodicProber::send(const Request& request) {
+  Result<http::ServerEndpoint> server = http::parse_server_url(
+      request.url, request.server_name.empty() ? context_.tls : context_.date_checking_tls);
+  if (!server) return on_failure(server.error());
+  server->site = request.host;
+  server->server_name = request.server_name;
+  resolver_ = context_.resolver;
+  client_ = std::make_unique<http::Client>(context_.loop, *resolver_, *std::move(server));
+  http::ClientRequest sent;
+  sent.target = request.target;
+  http::append_field(sent.fields, "Connection", "close");
+  http::append_field(sent.fields, "User-Agent", context_.agent);
+  if (request.is_direct) http::append_field(sent.fields, "If-Match", "*");
+  sent.timeout_ms = timeout_ms_;
+  http::Client::StreamHandlers handlers;
+  handlers.on_head = [this](const http::ResponseHead& head) { on_response_head(head); };
+  handlers.on_bytes = [](std::string_view) {};
+  handlers.on_end = [this](const Result<void>& end) {
+    if (!end && !response_) on_failure(end.error());
+  };
+  operation_ = client_->send_streaming(std::move(sent), std::move(handlers));
+}
+
+void PeriodicProber::on_response_head(const http::ResponseHead& head) {
+  Response& response = response_.emplace(Response());
+  response.probe.status = head.status;
+  if (const http::Field* const field = head.fields.find(wire::EdgeCondition::kField))
+    response.condition = wire::parse_edge_condition(field->value);
+  const http::Field* const age = head.fields.find("Age");
+  const http::Field* const status = head.fields.find("Cache-Status");
+  const auto says = [status](std::string_view text) {
+    return status->value.find(text) != std::string_view::npos;
+  };
+  response.is_cached =
+      status != nullptr ? says("; hit") || says("fwd=stale") : age != nullptr && age->value != "0";
+  response.is_local = !response.is_cached && status != nullptr && !says("fwd=");
+  finish_.schedule();
+}
+
+void PeriodicProber::on_failure(const Error& error) {
+  Response& response = response_.emplace(Response());
+  response.probe.why = error.context;
+  response.is_allowed = error.code != ErrorCode::kRefused;
+  finish_.schedule();
+}
+
+void PeriodicProber::finish_probe() {
+  operation_.reset();
+  client_.reset();
+  Response response = *std::exchange(response_, std::nullopt);
+  response.probe.latency_ms = context_.loop.clock().mono_ms() - *began_ms_;
+  if (response.probe.latency_ms <= timeout_ms_ + kStandstillMs) callbacks_.done(response);
+  is_running_ = false;
+  schedule_next_probe(callbacks_.pause_ms());
+}
+
+}  // namespace meridian::probe

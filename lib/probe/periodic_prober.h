@@ -1,0 +1,89 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "lib/health/probe_state.h"
+#include "lib/http/client.h"
+#include "lib/net/connect.h"
+#include "lib/net/event_loop.h"
+#include "lib/wire/edge_condition.h"
+
+namespace meridian::probe {
+
+// The settings that all probes of one observer share.
+struct ProbeContext {
+  EventLoop& loop;
+  std::string agent;                      // User-Agent value, which identifies probes in the logs of proxies
+  std::shared_ptr<TlsClientContext> tls;  // accepts every certificate
+  std::shared_ptr<TlsClientContext>
+      date_checking_tls;  // accepts every certificate within its validity period
+  std::shared_ptr<Resolver> resolver = {};
+  health::HealthCheckRules rules = {};
+};
+
+// Returns the IP address, without brackets, or the host name of a URL.
+std::string host_of(const std::string& url);
+
+// Sends GET probes periodically, each on a new connection, and reads only the response head. Runs on one
+// loop.
+class PeriodicProber {
+ public:
+  struct Request {
+    std::string url;   // scheme, address and port
+    std::string host;  // Host header value
+    // If not empty, this name is sent by SNI, and the certificate must be within its validity period.
+    std::string server_name = {};
+    std::string target = "/";
+    std::int64_t extra_ms = 0;  // added to the probe timeout
+    // Makes the edge send the request to the origin itself, as it does with requests that it cannot cache.
+    bool is_direct = false;
+  };
+  struct Response {
+    health::ProbeResult probe;
+    bool is_allowed = true;  // false if the observer may not connect to the address
+    bool is_cached = false;
+    bool is_local = false;  // the edge generated the response itself, such as a redirect
+    wire::EdgeCondition condition;
+  };
+  // The callbacks must not destroy this object.
+  struct Callbacks {
+    std::function<std::optional<Request>()> next;  // returns the next request, or nullopt to skip this probe
+    std::function<void(const Response&)> done;
+    // Returns the interval between the starts of consecutive requests.
+    std::function<std::int64_t()> pause_ms;
+  };
+  PeriodicProber(const ProbeContext& context, Callbacks callbacks, std::int64_t first_ms);
+  PeriodicProber(const PeriodicProber&) = delete;
+  PeriodicProber& operator=(const PeriodicProber&) = delete;
+
+  // Starts the next request early: a quarter of the probe interval after the last one.
+  void probe_soon();
+
+ private:
+  void start_probe();
+  void send(const Request& request);
+  void on_response_head(const http::ResponseHead& head);
+  void on_failure(const Error& error);
+  void finish_probe();
+  void schedule_next_probe(std::int64_t pause_ms);
+
+  const ProbeContext& context_;
+  const Callbacks callbacks_;
+  // Declared in this order so that the operation is destroyed before its client, and the client before its
+  // resolver.
+  std::shared_ptr<Resolver> resolver_;
+  std::unique_ptr<http::Client> client_;
+  std::unique_ptr<Operation> operation_;
+  bool is_running_ = false;
+  std::optional<Response> response_;
+  std::optional<std::int64_t> began_ms_;
+  std::int64_t timeout_ms_ = 0;  // timeout of the running request
+  DeferredCall finish_;
+  Timer timer_;
+};
+
+}  // namespace meridian::probe

@@ -1,0 +1,44 @@
+#include "lib/probe/probe_urls.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+
+#include "lib/http/authority.h"
+
+namespace meridian::probe {
+namespace {
+
+// Returns `url` (such as "https://edge.example:8443") with its host replaced by `address`, or "" if it is not
+// a valid URL.
+std::string replace_url_host(const std::string& address, std::string_view url) {
+  const std::size_t mark = url.find("://");
+  std::string_view host, port;
+  if (mark == std::string_view::npos) return {};
+  std::string_view authority = url.substr(mark + 3);
+  if (authority.ends_with('/')) authority.remove_suffix(1);
+  if (!http::split_authority(authority, host, port)) return {};
+  return std::string(url.substr(0, mark + 3)) + address + (port.empty() ? "" : ":" + std::string(port));
+}
+
+}  // namespace
+
+std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges,
+                                           const std::vector<SocketAddress>& region,
+                                           const std::vector<std::string>& host_names) {
+  std::vector<std::string> hosts = host_names;
+  for (const SocketAddress& address : region)
+    hosts.push_back(address.family() == AF_INET6 ? "[" + address.ip() + "]" : address.ip());
+  if (hosts.empty()) return edges;
+  std::vector<std::string> asked;
+  for (const std::string& url : edges) {
+    for (const std::string& address : hosts) {
+      std::string moved = replace_url_host(address, url);
+      if (!moved.empty() && std::find(asked.begin(), asked.end(), moved) == asked.end())
+        asked.push_back(std::move(moved));
+    }
+  }
+  return asked;
+}
+
+}  // namespace meridian::probe

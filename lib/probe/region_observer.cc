@@ -1,0 +1,149 @@
+#include "lib/probe/region_observer.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "lib/base/version.h"
+#include "lib/probe/filtering_resolver.h"
+#include "lib/probe/probe_urls.h"
+
+namespace meridian::probe {
+namespace {
+
+// Log a warning after this many unanswered probes of a region that has never responded.
+constexpr std::uint64_t kProbesBeforeWarning = 10;
+
+using Addresses = std::map<std::string, std::vector<std::string>>;  // URLs by region
+
+// Returns the regions that node `self` probes: its own and those assigned to it.
+std::vector<std::string> seen_by_node(const std::string& self,
+                                      const std::vector<health::ObserverCandidate>& nodes,
+                                      const Addresses& regions) {
+  const health::ObserverAssignment observers(nodes);
+  std::vector<std::string> seen;
+  for (const auto& [region, addresses] : regions) {
+    const std::vector<std::string> chosen = observers.observers_of(region);
+    const bool is_own =
+        std::find(nodes.begin(), nodes.end(), health::ObserverCandidate{self, region}) != nodes.end();
+    if (is_own || std::find(chosen.begin(), chosen.end(), self) != chosen.end()) seen.push_back(region);
+  }
+  return seen;
+}
+
+}  // namespace
+
+RegionObserver::RegionObserver(Dependencies parts)
+    : parts_(std::move(parts)),
+      context_{parts_.loop, user_agent(parts_.program) + " (observer " + parts_.self + ")", nullptr, nullptr},
+      requests_timer_(parts_.loop, [this] { check_failed_requests(); }) {}
+
+Result<std::unique_ptr<RegionObserver>> RegionObserver::create(Dependencies parts) {
+  std::unique_ptr<RegionObserver> observer(new RegionObserver(std::move(parts)));
+  // Skip certificate verification: a region serves many names from arbitrary CAs, and the probe only checks
+  // that TLS works.
+  TlsClientOptions options;
+  options.verify = false;
+  auto tls = TlsClientContext::create(options);
+  if (!tls) return Failure(tls.error());
+  observer->context_.tls = *std::move(tls);
+  options.verify_dates = true;
+  auto dated_tls = TlsClientContext::create(options);
+  if (!dated_tls) return Failure(dated_tls.error());
+  observer->context_.date_checking_tls = *std::move(dated_tls);
+  observer->resolver_ = Resolver::create(observer->parts_.loop, {});
+  return observer;
+}
+
+RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& region) {
+  const auto not_allowed = [this, region, logged = std::set<std::string>()](const std::string& why) mutable {
+    if (logged.size() < RegionProber::kMaxProbed && logged.insert(why).second)
+      parts_.say("cannot observe region " + region + ": " + why + "; add the address to `allow_origins`");
+  };
+  const auto probed = [this, region] {
+    warn_if_never_reached(region);
+    parts_.probed();
+  };
+  auto sites = std::make_unique<SiteFaultDetector>(context_, region, parts_.probed);
+  const auto answered = [&sites = *sites](const std::string& url, const wire::EdgeCondition& condition) {
+    sites.on_probe_response(url, condition);
+  };
+  return {std::move(sites),
+          std::make_unique<RegionProber>(context_, RegionProber::Callbacks{probed, not_allowed, answered})};
+}
+
+// Logs a region that has never responded. A node that is firewalled from a region cannot detect its failure,
+// and nothing else would reveal that.
+void RegionObserver::warn_if_never_reached(const std::string& region) const {
+  const RegionProber& watch = *watches_.find(region)->second.addresses;
+  if (!is_node_ || watch.has_ever_succeeded() || watch.counts().silent != kProbesBeforeWarning) return;
+  parts_.say("region " + region + " has never answered this node: " +
+             "unless the region is dead, let the node reach its addresses");
+}
+
+void RegionObserver::configure(const ObserverConfig& config) {
+  std::vector<health::ObserverCandidate> members;
+  Addresses addresses;
+  for (const ObservedEdge& edge : config.edges) {
+    members.push_back({edge.name, edge.region});
+    std::vector<std::string>& all = addresses[edge.region];
+    all.insert(all.end(), edge.addresses.begin(), edge.addresses.end());
+  }
+  for (auto& [region, urls] : addresses) {
+    urls = region_probe_urls(urls, addresses_of_region(config.region_addresses, region),
+                             addresses_of_region(config.region_host_names, region));
+  }
+  is_node_ = !config.nodes.empty();
+  const std::vector<std::string> regions =
+      is_node_ ? seen_by_node(parts_.self, config.nodes, addresses)
+               : health::ObserverAssignment(members).regions_observed_by(parts_.self);
+  for (const health::ObserverCandidate& node : config.nodes) {
+    if (node.name == parts_.self) own_region_ = node.region;
+  }
+  context_.resolver = std::make_shared<FilteringResolver>(*resolver_, config.reach);
+  context_.rules = config.rules;
+  const auto directory = std::make_shared<const SiteDirectory>(config.sites, addresses);
+  std::set<std::string> watched;
+  for (const std::string& region : regions) {
+    if (addresses[region].empty() || watched.size() == wire::kMaxObservations) continue;
+    watched.insert(region);
+    RegionProbers& watches = watches_[region];
+    const bool is_new = watches.addresses == nullptr;
+    if (is_new) watches = create_probers(region);
+    watches.sites->configure(directory, addresses[region]);
+    watches.addresses->set_urls(std::move(addresses[region]));
+    // Probe at once, because a name server delays its first answer until the regions have been probed.
+    if (is_new && is_node_) watches.addresses->probe_soon();
+  }
+  std::erase_if(watches_, [&](const auto& each) { return !watched.contains(each.first); });
+  if (parts_.lost_requests && !requests_timer_.armed()) requests_timer_.arm(context_.rules.interval_ms / 4);
+}
+
+void RegionObserver::check_failed_requests() {
+  requests_timer_.arm(context_.rules.interval_ms / 4);
+  const std::uint64_t lost = parts_.lost_requests();
+  if (std::exchange(lost_requests_, lost) == lost) return;
+  for (const auto& [region, watches] : watches_) watches.addresses->probe_soon();
+}
+
+std::vector<RegionObserver::RegionStatus> RegionObserver::region_statuses() const {
+  std::vector<health::RegionProbeResults> regions;
+  regions.reserve(watches_.size());
+  const bool needs_history = is_node_ && !watches_.contains(own_region_);
+  for (const auto& [region, watches] : watches_)
+    regions.push_back({region, watches.addresses->address_readings(), region == own_region_, needs_history});
+  const health::AddressFamily unusable = health::unusable_family(regions);
+  std::vector<RegionStatus> seen;
+  for (const health::RegionProbeResults& readings : regions) {
+    const RegionProbers& watches = watches_.find(readings.region)->second;
+    std::optional<wire::Observation> observation =
+        health::summarize_region(readings, unusable, watches.sites->faults());
+    if (!observation) continue;
+    const bool is_in_doubt = health::probes_contradict_state(readings, observation->state);
+    seen.push_back({*std::move(observation), watches.addresses->counts(), is_in_doubt,
+                    watches.addresses->has_ever_succeeded()});
+  }
+  return seen;
+}
+
+}  // namespace meridian::probe

@@ -1,0 +1,83 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "lib/health/observers.h"
+#include "lib/health/probe_state.h"
+#include "lib/net/address_rules.h"
+#include "lib/net/event_loop.h"
+#include "lib/probe/observed_edges.h"
+#include "lib/probe/region_prober.h"
+#include "lib/probe/site_fault_detector.h"
+#include "lib/wire/verdict.h"
+
+namespace meridian::probe {
+
+// The inputs of an observer.
+struct ObserverConfig {
+  health::HealthCheckRules rules;
+  std::shared_ptr<const OutboundAddressRules> reach;  // the addresses that probes may connect to
+  std::vector<ObservedEdge> edges;                    // all edges of the fleet
+  // By region; only regions that have their own addresses.
+  std::map<std::string, std::vector<SocketAddress>> region_addresses;
+  // The control nodes and name servers that share the probing, including this node. Empty on an edge, where
+  // the edges share it.
+  std::vector<health::ObserverCandidate> nodes;
+  std::map<std::string, std::vector<std::string>> region_host_names = {};  // probed like `region_addresses`
+  std::shared_ptr<const SiteDirectory::Sites> sites = {};
+};
+
+// Probes the health of the regions assigned to this program (lib/health/observers.h). A control node or name
+// server also probes its own region: that vote does not count, but it distinguishes a dead region from a
+// broken network path. Runs on one loop.
+class RegionObserver {
+ public:
+  struct Dependencies {
+    EventLoop& loop;
+    std::string program;  // program name for the User-Agent, such as "meridian-edge"
+    std::string self;
+    // Returns the number of failed requests to other regions so far. An increase triggers early probes.
+    // Optional.
+    std::function<std::uint64_t()> lost_requests;
+    std::function<void()> probed;
+    std::function<void(const std::string&)> say;
+  };
+  [[nodiscard]] static Result<std::unique_ptr<RegionObserver>> create(Dependencies parts);
+  RegionObserver(const RegionObserver&) = delete;
+  RegionObserver& operator=(const RegionObserver&) = delete;
+
+  void configure(const ObserverConfig& config);
+  struct RegionStatus {
+    wire::Observation observation;
+    RegionProber::ProbeCounts counts;
+    bool is_in_doubt = false;  // recent probes contradict the observation
+    bool was_reached = true;   // the region has answered this observer at least once
+  };
+  // Returns the status of every region that has probe results, sorted by name.
+  std::vector<RegionStatus> region_statuses() const;
+
+ private:
+  struct RegionProbers {
+    std::unique_ptr<SiteFaultDetector> sites;
+    std::unique_ptr<RegionProber> addresses;
+  };
+  explicit RegionObserver(Dependencies parts);
+  void check_failed_requests();
+  RegionProbers create_probers(const std::string& region);
+  void warn_if_never_reached(const std::string& region) const;
+
+  const Dependencies parts_;
+  std::unique_ptr<Resolver> resolver_;
+  ProbeContext context_;
+  std::map<std::string, RegionProbers> watches_;
+  std::string own_region_;  // set only on a control node or name server
+  bool is_node_ = false;
+  std::uint64_t lost_requests_ = 0;
+  Timer requests_timer_;
+};
+
+}  // namespace meridian::probe

@@ -1,0 +1,93 @@
+#include "lib/probe/region_prober.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lib/base/hash.h"
+#include "lib/probe/observed_host.h"
+
+namespace meridian::probe {
+
+struct RegionProber::Target {
+  std::vector<std::string> urls;  // more than one only if the region has more than kMaxProbed URLs
+  std::string host;               // empty if there are several URLs
+  health::ProbeState probes;
+  std::size_t current = 0;
+  bool is_draining = false;
+  bool is_allowed = true;
+  std::unique_ptr<PeriodicProber> loop = {};
+};
+
+RegionProber::RegionProber(const ProbeContext& context, Callbacks callbacks)
+    : context_(context), callbacks_(std::move(callbacks)) {}
+
+RegionProber::~RegionProber() = default;
+
+void RegionProber::set_urls(std::vector<std::string> urls) {
+  // Sort by hash: adjacent addresses often fail together, so each target should get a mix.
+  std::sort(urls.begin(), urls.end(), [](const std::string& a, const std::string& b) {
+    return std::pair(hash_bytes(a), std::string_view(a)) < std::pair(hash_bytes(b), std::string_view(b));
+  });
+  urls.erase(std::unique(urls.begin(), urls.end()), urls.end());
+  std::vector<std::vector<std::string>> groups(std::min(urls.size(), kMaxProbed));
+  for (std::size_t i = 0; i < urls.size(); ++i) groups[i % groups.size()].push_back(std::move(urls[i]));
+  std::vector<std::unique_ptr<Target>> before = std::exchange(targets_, {});
+  for (std::vector<std::string>& group : groups) {
+    const auto kept = std::find_if(before.begin(), before.end(),
+                                   [&](const auto& target) { return target && target->urls == group; });
+    targets_.push_back(kept != before.end() ? std::move(*kept) : make_target(std::move(group)));
+    targets_.back()->probes.set_rules(context_.rules);
+  }
+}
+
+std::unique_ptr<RegionProber::Target> RegionProber::make_target(std::vector<std::string> urls) {
+  std::string host = urls.size() == 1 ? host_of(urls.front()) : std::string();
+  auto made =
+      std::make_unique<Target>(Target{std::move(urls), std::move(host), health::ProbeState(context_.rules)});
+  Target& target = *made;
+  // Jitter the first probe: all observers receive the fleet configuration at the same time, and must not
+  // probe in lockstep.
+  const auto first_ms = static_cast<std::int64_t>(context_.loop.random().u64() %
+                                                  static_cast<std::uint64_t>(context_.rules.interval_ms));
+  PeriodicProber::Callbacks callbacks{
+      .next =
+          [&target] {
+            return PeriodicProber::Request{target.urls[target.current], std::string(kHealthProbeHost)};
+          },
+      .done = [this, &target](const PeriodicProber::Response& response) { on_response(target, response); },
+      .pause_ms = [&target] { return target.probes.probe_interval_ms(); }};
+  target.loop = std::make_unique<PeriodicProber>(context_, std::move(callbacks), first_ms);
+  return made;
+}
+
+void RegionProber::probe_soon() {
+  for (const auto& target : targets_) target->loop->probe_soon();
+}
+
+void RegionProber::on_response(Target& target, const PeriodicProber::Response& response) {
+  const health::ProbeResult& probe = response.probe;
+  const std::string& url = target.urls[target.current];
+  const bool is_good = probe.status != 0 && probe.status < 500;
+  if (!is_good) target.current = (target.current + 1) % target.urls.size();
+  target.is_allowed = response.is_allowed;
+  if (!response.is_allowed) return callbacks_.not_allowed(probe.why);
+  ++(is_good ? counts_.answered : probe.status == 0 ? counts_.silent : counts_.failed);
+  const bool was_in_doubt = target.probes.has_contradicting_probes();
+  target.probes.record_probe(probe);
+  has_ever_succeeded_ = has_ever_succeeded_ || target.probes.has_ever_succeeded();
+  if (probe.status != 0) target.is_draining = response.condition.is_draining;
+  // Probe the other addresses early, to see whether the change affects the whole region.
+  if (!was_in_doubt && target.probes.has_contradicting_probes()) probe_soon();
+  if (is_good) callbacks_.answered(url, response.condition);
+  callbacks_.probed();
+}
+
+std::vector<health::AddressProbeResults> RegionProber::address_readings() const {
+  std::vector<health::AddressProbeResults> readings;
+  for (const auto& target : targets_) {
+    if (target->is_allowed) readings.push_back({target->host, &target->probes, target->is_draining});
+  }
+  return readings;
+}
+
+}  // namespace meridian::probe

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "lib/health/address_summary.h"
+#include "lib/probe/periodic_prober.h"
+
+namespace meridian::probe {
+
+// Probes every address of one region as a client would connect: on a new connection, with TLS for https URLs.
+// The probe does not depend on any site. Runs on one loop.
+class RegionProber {
+ public:
+  // Maximum number of URLs probed concurrently. In a larger region, a failing URL is swapped for an unprobed
+  // URL.
+  static constexpr std::size_t kMaxProbed = 64;
+
+  struct Callbacks {
+    std::function<void()> probed;  // called after each probe
+    // Called when the address rules forbid connecting to an address.
+    std::function<void(const std::string& why)> not_allowed;
+    std::function<void(const std::string& url, const wire::EdgeCondition&)> answered;
+  };
+  struct ProbeCounts {
+    std::uint64_t answered = 0;
+    std::uint64_t failed = 0;
+    std::uint64_t silent = 0;
+  };
+  // `context` must outlive this object.
+  RegionProber(const ProbeContext& context, Callbacks callbacks);
+  ~RegionProber();
+  RegionProber(const RegionProber&) = delete;
+  RegionProber& operator=(const RegionProber&) = delete;
+
+  // Sets the URLs and applies the context's rules. Unchanged URLs keep their probe history.
+  void set_urls(std::vector<std::string> urls);
+  // Probes all addresses soon, because another request to the region has failed.
+  void probe_soon();
+
+  // Returns the probe state of each allowed address. The result is valid until the next call to set_urls().
+  std::vector<health::AddressProbeResults> address_readings() const;
+  // Returns true if a probe of the region has ever succeeded.
+  bool has_ever_succeeded() const { return has_ever_succeeded_; }
+  const ProbeCounts& counts() const { return counts_; }
+
+ private:
+  struct Target;
+  std::unique_ptr<Target> make_target(std::vector<std::string> urls);
+  void on_response(Target& target, const PeriodicProber::Response& response);
+
+  const ProbeContext& context_;
+  const Callbacks callbacks_;
+  std::vector<std::unique_ptr<Target>> targets_;
+  bool has_ever_succeeded_ = false;
+  ProbeCounts counts_;
+};
+
+}  // namespace meridian::probe

@@ -1,0 +1,137 @@
+#include "lib/probe/site_fault_detector.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lib/probe/observed_host.h"
+
+namespace meridian::probe {
+namespace {
+
+// An evicted site is not checked again for this many probe intervals.
+constexpr std::int64_t kEvictedIntervals = 60;
+
+bool may_serve(const health::ProbedSite& site, const std::string& region) {
+  return site.regions.empty() ||
+         std::find(site.regions.begin(), site.regions.end(), region) != site.regions.end();
+}
+
+// Matches the messages of OpenSSL's X509_verify_cert_error_string().
+bool is_out_of_date(const health::ProbeResult& probe) {
+  return probe.why.find("certificate has expired") != std::string::npos ||
+         probe.why.find("certificate is not yet valid") != std::string::npos;
+}
+
+}  // namespace
+
+SiteDirectory::SiteDirectory(std::shared_ptr<const Sites> sites, Urls urls)
+    : sites_(sites != nullptr ? std::move(sites) : std::make_shared<const Sites>()), urls_(std::move(urls)) {
+  for (const health::ProbedSite& site : *sites_) {
+    for (const std::uint64_t token : site.tokens) by_token_.emplace(token, &site);
+  }
+}
+
+const health::ProbedSite* SiteDirectory::find(std::uint64_t token) const {
+  const auto found = by_token_.find(token);
+  return found == by_token_.end() ? nullptr : found->second;
+}
+
+std::vector<std::string> SiteDirectory::urls_for(const health::ProbedSite& site,
+                                                 const std::string& last) const {
+  std::vector<std::string> all;
+  for (std::size_t round = 0, before = SIZE_MAX; all.size() != before; ++round) {
+    before = all.size();
+    for (const auto& [region, urls] : urls_) {
+      if (region != last && round < urls.size() && may_serve(site, region)) all.push_back(urls[round]);
+    }
+  }
+  if (const auto own = urls_.find(last); own != urls_.end() && may_serve(site, last))
+    all.insert(all.end(), own->second.begin(), own->second.end());
+  return all;
+}
+
+SiteFaultDetector::SiteFaultDetector(const ProbeContext& context, std::string region,
+                                     std::function<void()> changed)
+    : context_(context), region_(std::move(region)), changed_(std::move(changed)) {}
+
+void SiteFaultDetector::configure(std::shared_ptr<const SiteDirectory> directory,
+                                  const std::vector<std::string>& urls) {
+  directory_ = std::move(directory);
+  std::erase_if(endpoints_, [&](const auto& each) {
+    return std::find(urls.begin(), urls.end(), each.first) == urls.end();
+  });
+  std::erase_if(checks_, [this](const auto& each) { return directory_->find(each.first) == nullptr; });
+  for (const auto& [token, check] : checks_) {
+    const health::ProbedSite& site = *directory_->find(token);
+    check->reconfigure(site, directory_->urls_for(site, region_));
+  }
+}
+
+void SiteFaultDetector::on_probe_response(const std::string& url, const wire::EdgeCondition& condition) {
+  const auto [found, is_new] = endpoints_.try_emplace(url);
+  if (is_new && url.starts_with("https:")) check_certificates(url, found->second);
+  std::erase_if(checks_, [](const auto& each) { return !each.second->expire_suspects(); });
+  for (const std::uint64_t token : condition.failing_sites) mark_suspect(token, url);
+}
+
+// Checks one site's certificate per interval. The request is a normal health probe; only the SNI name belongs
+// to the site.
+void SiteFaultDetector::check_certificates(const std::string& url, Endpoint& endpoint) {
+  const auto next = [this, url, &endpoint]() -> std::optional<PeriodicProber::Request> {
+    const SiteDirectory::Sites& sites = directory_->sites();
+    if (sites.empty()) return std::nullopt;
+    const health::ProbedSite& site = sites[endpoint.next_site++ % sites.size()];
+    if (!may_serve(site, region_)) return std::nullopt;
+    endpoint.checked_token = site.tokens.front();
+    return PeriodicProber::Request{url, std::string(kHealthProbeHost), site.host};
+  };
+  const auto done = [this, url, &endpoint](const PeriodicProber::Response& response) {
+    if (is_out_of_date(response.probe)) mark_suspect(endpoint.checked_token, url);
+  };
+  endpoint.certificates = std::make_unique<PeriodicProber>(
+      context_, PeriodicProber::Callbacks{next, done, [this] { return context_.rules.interval_ms; }},
+      context_.rules.interval_ms / 2);
+}
+
+// At the limit, evicts a check whose site fails everywhere, so that dead origins cannot block the checks of
+// other sites. Returns false if no slot is free.
+bool SiteFaultDetector::ensure_check_slot() {
+  if (checks_.size() < kMaxChecked) return true;
+  const auto evicted = std::find_if(checks_.begin(), checks_.end(),
+                                    [](const auto& each) { return each.second->fails_everywhere(); });
+  if (evicted == checks_.end()) return false;
+  evicted_ms_[evicted->first] = context_.loop.clock().mono_ms();
+  checks_.erase(evicted);
+  return true;
+}
+
+void SiteFaultDetector::mark_suspect(std::uint64_t token, const std::string& url) {
+  const health::ProbedSite* const site = directory_->find(token);
+  if (site == nullptr || !may_serve(*site, region_)) return;
+  auto check = checks_.find(site->tokens.front());
+  if (check == checks_.end()) {
+    const std::int64_t oldest_ms =
+        context_.loop.clock().mono_ms() - kEvictedIntervals * context_.rules.interval_ms;
+    std::erase_if(evicted_ms_, [oldest_ms](const auto& each) { return each.second < oldest_ms; });
+    if (evicted_ms_.contains(site->tokens.front()) || !ensure_check_slot()) return;
+    auto made =
+        std::make_unique<SiteFaultCheck>(context_, *site, directory_->urls_for(*site, region_), changed_);
+    check = checks_.emplace(site->tokens.front(), std::move(made)).first;
+  }
+  check->second->mark_suspect(url);
+}
+
+std::vector<wire::AddressFault> SiteFaultDetector::faults() const {
+  std::vector<wire::AddressFault> faults;
+  for (const auto& [token, check] : checks_) check->add_faults(faults);
+  std::map<std::string, std::size_t> sites_by_address;
+  for (const wire::AddressFault& fault : faults) ++sites_by_address[fault.address];
+  for (const auto& [address, sites] : sites_by_address) {
+    if (sites < kMaxChecked) continue;
+    faults.push_back({address, "", wire::AddressState::kFailing,
+                      "all " + std::to_string(sites) + " checked sites fail here, and work elsewhere"});
+  }
+  return faults;
+}
+
+}  // namespace meridian::probe

@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "lib/health/probed_site.h"
+#include "lib/probe/site_fault_check.h"
+
+namespace meridian::probe {
+
+// The sites of a fleet and the URLs of its regions. Immutable.
+class SiteDirectory {
+ public:
+  using Sites = std::vector<health::ProbedSite>;
+  using Urls = std::map<std::string, std::vector<std::string>>;  // URLs by region
+  // `sites` may be nullptr.
+  SiteDirectory(std::shared_ptr<const Sites> sites, Urls urls);
+
+  const Sites& sites() const { return *sites_; }
+  // Returns nullptr if no site has this config::site_host_hash().
+  const health::ProbedSite* find(std::uint64_t token) const;
+  // Returns the URLs of the regions that may serve the site, interleaved by region. The URLs of region `last`
+  // are at the end.
+  std::vector<std::string> urls_for(const health::ProbedSite& site, const std::string& last) const;
+
+ private:
+  const std::shared_ptr<const Sites> sites_;
+  const Urls urls_;
+  std::unordered_map<std::uint64_t, const health::ProbedSite*> by_token_;
+};
+
+// Finds the sites that fail at addresses of one region while they work elsewhere. A site is suspected if an
+// edge reports many 5xx responses for it, or if its certificate has expired; a SiteFaultCheck then decides. A
+// healthy region causes no request to any origin. On one loop.
+class SiteFaultDetector {
+ public:
+  // Maximum number of sites checked at once. If that many fail at one address, the address counts as failing
+  // for all sites.
+  static constexpr std::size_t kMaxChecked = wire::EdgeCondition::kMaxSites;
+
+  // `context` must outlive this object. `changed` is called when the result of faults() changes.
+  SiteFaultDetector(const ProbeContext& context, std::string region, std::function<void()> changed);
+  SiteFaultDetector(const SiteFaultDetector&) = delete;
+  SiteFaultDetector& operator=(const SiteFaultDetector&) = delete;
+
+  void configure(std::shared_ptr<const SiteDirectory> directory, const std::vector<std::string>& urls);
+  // Handles an edge's response to a regular health probe.
+  void on_probe_response(const std::string& url, const wire::EdgeCondition& condition);
+  std::vector<wire::AddressFault> faults() const;
+
+ private:
+  // The state of one URL that has answered.
+  struct Endpoint {
+    std::size_t next_site = 0;  // index of the next site whose certificate is checked
+    std::uint64_t checked_token = 0;
+    std::unique_ptr<PeriodicProber> certificates;  // certificate prober; nullptr for plain HTTP
+  };
+  void check_certificates(const std::string& url, Endpoint& endpoint);
+  bool ensure_check_slot();
+  void mark_suspect(std::uint64_t token, const std::string& url);
+
+  const ProbeContext& context_;
+  const std::string region_;
+  const std::function<void()> changed_;
+  std::shared_ptr<const SiteDirectory> directory_;
+  std::map<std::string, Endpoint> endpoints_;                        // keyed by URL
+  std::map<std::uint64_t, std::unique_ptr<SiteFaultCheck>> checks_;  // keyed by the site's first token
+  // Eviction times of sites that fail everywhere, keyed like `checks_`.
+  std::map<std::uint64_t, std::int64_t> evicted_ms_;
+};
+
+}  // namespace meridian::probe

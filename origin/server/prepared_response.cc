@@ -1,0 +1,168 @@
+#include "origin/server/prepared_response.h"
+
+#include <utility>
+
+#include "lib/http/conditional.h"
+#include "lib/http/date.h"
+#include "lib/http/range.h"
+
+namespace meridian::origin {
+namespace {
+
+using http::FieldId;
+
+// Limit the number of ranges, because many ranges indicate an attack (RFC 9110 section 17.15).
+constexpr http::RangeLimits kRangeLimits{16};
+
+HeaderBlock whole_headers(const Representation& representation) {
+  HeaderBlock headers = representation.headers;
+  if (!representation.content_type.empty()) headers.set("Content-Type", representation.content_type);
+  if (!representation.etag.empty()) headers.set("ETag", representation.etag);
+  if (!representation.last_modified.empty()) headers.set("Last-Modified", representation.last_modified);
+  headers.set("Accept-Ranges", "bytes");
+  return headers;
+}
+
+PreparedResponse not_modified(Representation representation) {
+  PreparedResponse answer;
+  answer.status = 304;
+  // Omit headers that describe the body; they would only overwrite those that the client has stored (RFC 9110
+  // section 15.4.5).
+  answer.headers = std::move(representation.headers);
+  for (const char* name : {"Content-Encoding", "Content-Language", "Content-Type"})
+    answer.headers.remove(name);
+  if (!representation.etag.empty())
+    answer.headers.set("ETag", representation.etag);
+  else if (!representation.last_modified.empty())
+    answer.headers.set("Last-Modified", representation.last_modified);
+  return answer;
+}
+
+PreparedResponse full_response(Representation representation) {
+  PreparedResponse answer;
+  answer.headers = whole_headers(representation);
+  answer.length = representation.content->size();
+  std::vector<BodySegment> segments{{{}, 0, *answer.length}};
+  answer.body = std::make_unique<SegmentBody>(std::move(representation.content), std::move(segments));
+  return answer;
+}
+
+PreparedResponse single_range(Representation representation, const http::ByteRange& range) {
+  PreparedResponse answer;
+  answer.status = 206;
+  answer.headers = whole_headers(representation);
+  char text[70];
+  answer.headers.set("Content-Range",
+                     http::format_content_range(range, representation.content->size(), text));
+  answer.length = range.size();
+  std::vector<BodySegment> segments{{{}, range.first, range.size()}};
+  answer.body = std::make_unique<SegmentBody>(std::move(representation.content), std::move(segments));
+  return answer;
+}
+
+PreparedResponse several_ranges(Representation representation, std::vector<http::ByteRange> ranges,
+                                std::string_view boundary) {
+  const http::MultipartRanges parts(std::move(ranges), representation.content->size(),
+                                    representation.content_type, boundary);
+  PreparedResponse answer;
+  answer.status = 206;
+  answer.headers = whole_headers(representation);
+  answer.headers.set("Content-Type", parts.media_type());
+  answer.length = parts.total_bytes();
+  std::vector<BodySegment> segments;
+  for (std::size_t i = 0; i < parts.count(); ++i) {
+    segments.push_back({parts.part_header(i), 0, 0});
+    segments.push_back({{}, parts.range(i).first, parts.range(i).size()});
+  }
+  segments.push_back({parts.closing_boundary(), 0, 0});
+  answer.body = std::make_unique<SegmentBody>(std::move(representation.content), std::move(segments));
+  return answer;
+}
+
+PreparedResponse unsatisfiable(const Representation& representation) {
+  PreparedResponse answer = text_response(416, "None of the requested ranges lies within this resource.\n");
+  char text[70];
+  answer.headers.set("Content-Range", http::format_unsatisfied_range(representation.content->size(), text));
+  return answer;
+}
+
+// Returns true if the Range header applies. If-Range with a date requires a strong Last-Modified, which is
+// determined from Date (RFC 9110 section 8.8.2.2); the current time serves as Date.
+bool may_be_partial(const http::RequestHead& request, http::Validators validators, std::int64_t now_s) {
+  const bool asked = request.method == http::Method::kGet && request.fields.count(FieldId::kRange) == 1;
+  char date[http::kHttpDateBytes];
+  http::format_http_date(now_s, date);
+  validators.date = {date, sizeof date};
+  return asked && http::if_range_matches(request.fields, validators, now_s);
+}
+
+PreparedResponse apply_range(const http::RequestHead& request, Representation representation,
+                             const http::Validators& validators, std::int64_t now_s,
+                             std::string_view boundary) {
+  if (!may_be_partial(request, validators, now_s)) return full_response(std::move(representation));
+  http::RangeSelection range = http::select_ranges(request.fields.value(FieldId::kRange),
+                                                   representation.content->size(), kRangeLimits);
+  switch (range.kind) {
+    case http::RangeSelection::Kind::kWhole:
+      return full_response(std::move(representation));
+    case http::RangeSelection::Kind::kSingle:
+      return single_range(std::move(representation), range.single);
+    case http::RangeSelection::Kind::kMultiple:
+      return several_ranges(std::move(representation), std::move(range.ranges), boundary);
+    case http::RangeSelection::Kind::kUnsatisfiable:
+      return unsatisfiable(representation);
+  }
+  return full_response(std::move(representation));
+}
+
+}  // namespace
+
+void send_head(http::Exchange& exchange, const PreparedResponse& answer) {
+  const std::string block = answer.headers.serialize();
+  const std::string_view blocks[] = {block};
+  http::ResponseStart start;
+  start.status = answer.status;
+  start.blocks = blocks;
+  start.has_length = answer.length.has_value();
+  start.length = answer.length.value_or(0);
+  exchange.send_head(start);
+}
+
+PreparedResponse text_response(int status, std::string_view text) {
+  PreparedResponse answer;
+  answer.status = status;
+  answer.headers.set("Content-Type", "text/plain; charset=utf-8");
+  answer.headers.set("X-Content-Type-Options", "nosniff");
+  answer.length = text.size();
+  std::vector<BodySegment> segments{{std::string(text), 0, 0}};
+  answer.body = std::make_unique<SegmentBody>(nullptr, std::move(segments));
+  return answer;
+}
+
+PreparedResponse unsupported_method_response(http::Method method, std::string_view allowed) {
+  const bool unknown = method == http::Method::kOther;
+  PreparedResponse answer =
+      unknown ? text_response(501, "This server does not know the method of the request.\n")
+              : text_response(405, "This resource does not allow the method of the request.\n");
+  answer.headers.set("Allow", allowed);
+  return answer;
+}
+
+PreparedResponse respond_with_representation(const http::RequestHead& request, Representation representation,
+                                             std::int64_t now_s, std::string_view boundary) {
+  // Copy the validators, because `representation` is moved while they are still in use.
+  const std::string etag = representation.etag;
+  const std::string last_modified = representation.last_modified;
+  const http::Validators validators{etag, last_modified, {}, 200};
+  switch (http::evaluate_preconditions(request, validators, http::EvaluationRole::kOrigin, now_s, now_s)) {
+    case http::PreconditionResult::kNotModified:
+      return not_modified(std::move(representation));
+    case http::PreconditionResult::kPreconditionFailed:
+      return text_response(412, "The resource does not match the preconditions of the request.\n");
+    case http::PreconditionResult::kProceed:
+      break;
+  }
+  return apply_range(request, std::move(representation), validators, now_s, boundary);
+}
+
+}  // namespace meridian::origin

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <unordered_map>
+
+#include "origin/upstream/concurrency_limiter.h"
+
+namespace meridian::upstream {
+
+// Chooses the origin connection class for one fetch. An HTTP/2 client connection may run as many fetches on
+// the main connections as a browser opens HTTP/1.1 connections; further fetches use the reserved connections.
+// Used on one event loop.
+class ClientFetchQuota {
+ public:
+  // Fetches on the main connections, by Request::client_connection. Must outlive the objects that refer to
+  // it.
+  using Counts = std::unordered_map<std::uint64_t, unsigned>;
+  static constexpr unsigned kMaxInMainLane = 6;
+
+  ClientFetchQuota(Counts& counts, std::uint64_t connection) : counts_(counts) {
+    if (connection == 0) return;
+    unsigned& count = counts_[connection];
+    if (count == kMaxInMainLane) {
+      lane_ = QueueClass::kSide;
+      return;
+    }
+    ++count;
+    counted_ = connection;
+  }
+  ~ClientFetchQuota() {
+    if (counted_ != 0 && --counts_[counted_] == 0) counts_.erase(counted_);
+  }
+  ClientFetchQuota(const ClientFetchQuota&) = delete;
+  ClientFetchQuota& operator=(const ClientFetchQuota&) = delete;
+
+  QueueClass lane() const { return lane_; }
+
+ private:
+  Counts& counts_;
+  std::uint64_t counted_ = 0;  // client connection that this fetch is counted for; 0 if not counted
+  QueueClass lane_ = QueueClass::kMain;
+};
+
+}  // namespace meridian::upstream

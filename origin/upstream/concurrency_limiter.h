@@ -1,0 +1,125 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <utility>
+
+#include "lib/base/mutex.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian::upstream {
+
+class ConcurrencyLimiter;
+
+// Queue class of a request. Each class has its own queue, and free slots alternate between them. kSide is for
+// clients with many concurrent requests, and is limited to three quarters of the slots.
+enum class QueueClass : std::uint8_t { kMain, kSide };
+
+// RAII permit to run one request at a target. Destroying it releases the slot.
+class ConcurrencySlot {
+ public:
+  ConcurrencySlot() = default;
+  ConcurrencySlot(ConcurrencySlot&& other) noexcept
+      : slots_(std::exchange(other.slots_, nullptr)), lane_(other.lane_) {}
+  ConcurrencySlot& operator=(ConcurrencySlot&& other) noexcept {
+    std::swap(slots_, other.slots_);
+    std::swap(lane_, other.lane_);
+    return *this;
+  }
+  ~ConcurrencySlot() { reset(); }
+  void reset();
+  explicit operator bool() const { return slots_ != nullptr; }
+
+ private:
+  friend class ConcurrencyLimiter;
+  ConcurrencySlot(ConcurrencyLimiter* slots, QueueClass lane) : slots_(slots), lane_(lane) {}
+  ConcurrencyLimiter* slots_ = nullptr;
+  QueueClass lane_ = QueueClass::kMain;
+};
+
+// Receives a concurrency slot, on its own event loop, when a slot becomes free.
+class SlotWaiter {
+ public:
+  virtual void on_slot_granted(ConcurrencySlot slot) = 0;
+
+ protected:
+  ~SlotWaiter() = default;
+};
+
+// RAII position in the slot queue. Destroying it leaves the queue and passes any slot already granted to the
+// next waiter. Used on the waiter's event loop.
+class SlotQueueTicket {
+ public:
+  SlotQueueTicket() = default;
+  SlotQueueTicket(SlotQueueTicket&& other) noexcept = default;
+  SlotQueueTicket& operator=(SlotQueueTicket&& other) noexcept {
+    leave_queue();
+    entry_ = std::move(other.entry_);
+    return *this;
+  }
+  ~SlotQueueTicket() { leave_queue(); }
+  explicit operator bool() const { return entry_ != nullptr; }
+
+ private:
+  friend class ConcurrencyLimiter;
+  struct QueueEntry;
+  explicit SlotQueueTicket(std::shared_ptr<QueueEntry> entry) : entry_(std::move(entry)) {}
+  void leave_queue();
+  std::shared_ptr<QueueEntry> entry_;
+};
+
+// Limits concurrent requests to one target across all workers, and queues the rest in a FIFO per QueueClass.
+// Acquiring a free slot for kMain is one compare-and-swap. A freed slot is posted to the first waiter's event
+// loop, so a later request cannot steal it. No wake-up is lost, because a waiter checks again after it is
+// counted as waiting. Thread-safe; held by shared_ptr, and outlives its slots and tickets.
+class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimiter> {
+ public:
+  ConcurrencyLimiter(unsigned running_max, unsigned waiting_max)
+      : running_max_(running_max), waiting_max_(waiting_max) {}
+  ConcurrencyLimiter(const ConcurrencyLimiter&) = delete;
+  ConcurrencyLimiter& operator=(const ConcurrencyLimiter&) = delete;
+
+  // Returns an empty slot if all are taken, or others are already waiting.
+  ConcurrencySlot try_acquire(QueueClass lane = QueueClass::kMain) EXCLUDES(mutex_);
+  // Queues a waiter. Returns an empty ticket if the queue is full. Never calls on_slot_granted()
+  // synchronously.
+  SlotQueueTicket enqueue_waiter(EventLoop& loop, SlotWaiter& waiter, QueueClass lane = QueueClass::kMain)
+      EXCLUDES(mutex_);
+
+  // Changes the concurrency limit. Running requests continue; a higher limit starts waiting requests.
+  void set_limit(unsigned running_max) EXCLUDES(mutex_);
+
+  unsigned running() const { return running_.load(std::memory_order_relaxed); }
+  unsigned waiting() const { return waiting_.load(std::memory_order_relaxed); }
+
+ private:
+  friend class ConcurrencySlot;
+  friend class SlotQueueTicket;
+  using QueueEntry = SlotQueueTicket::QueueEntry;
+  using Queue = std::list<std::shared_ptr<QueueEntry>>;
+  struct Grant;
+
+  bool try_increment_running();
+  void release(QueueClass lane) EXCLUDES(mutex_);
+  bool side_queue_has_capacity() const REQUIRES(mutex_);
+  Queue& queue_of(QueueClass lane) REQUIRES(mutex_) { return queues_[static_cast<std::size_t>(lane)]; }
+  void grant_free_slots() REQUIRES(mutex_);
+  void remove_waiter(QueueEntry& entry) EXCLUDES(mutex_);
+
+  std::atomic<unsigned> running_max_;
+  const unsigned waiting_max_;
+  std::atomic<unsigned> running_{0};
+  std::atomic<unsigned> waiting_{0};
+  // Guards the wait queues. Held while a waiter is pushed, or popped and posted to. Acquiring a free slot for
+  // kMain needs no lock.
+  Mutex mutex_;
+  std::array<Queue, 2> queues_ GUARDED_BY(mutex_);
+  unsigned running_in_side_ GUARDED_BY(mutex_) = 0;
+  QueueClass last_granted_ GUARDED_BY(mutex_) = QueueClass::kSide;
+};
+
+}  // namespace meridian::upstream

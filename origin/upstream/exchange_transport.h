@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "lib/base/bytes.h"
+#include "lib/base/error.h"
+#include "lib/http/message.h"
+#include "origin/upstream/outgoing_request.h"
+
+namespace meridian::upstream {
+
+// Describes a failed request/response exchange with an origin.
+struct ExchangeFailure {
+  // Whether the origin processed the request. Only HTTP/2 can guarantee that it did not (RFC 9113 section
+  // 8.7).
+  enum class Processing : std::uint8_t {
+    kUnknown,
+    kNotReceived,     // not processed: the connection was closing
+    kRefused,         // not processed: the origin refused the stream
+    kMaybeProcessed,  // possibly processed: the origin reset the stream on a healthy connection
+  };
+  Error error;
+  bool response_begun = false;  // at least one response byte was received
+  Processing processing = Processing::kUnknown;
+};
+
+// Receives the events of an upstream exchange. on_complete(), on_failed() and on_protocol_switched() end the
+// exchange and are the transport's last action. The transport may be destroyed or reused inside these
+// callbacks.
+class ExchangeCallbacks {
+ public:
+  // Called before a response head from which `count` malformed header lines were removed. Must not destroy
+  // the transport.
+  virtual void on_header_lines_dropped(std::size_t count) = 0;
+  virtual void on_informational(const http::ResponseHead& head) = 0;
+  virtual void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) = 0;
+  virtual void on_body(SharedBytes bytes) = 0;
+  // Called when the response is complete. `reusable` is true if the connection can serve another exchange.
+  virtual void on_complete(const http::FieldList& trailers, bool reusable) = 0;
+  virtual void on_failed(ExchangeFailure failure) = 0;
+  virtual void on_protocol_switched(const http::ResponseHead& head, SharedBytes early) = 0;
+  virtual void on_request_progress() = 0;
+
+ protected:
+  ~ExchangeCallbacks() = default;
+};
+
+struct ExchangeTimeouts {
+  std::int64_t first_byte_ms = 0;
+  std::int64_t between_bytes_ms = 0;
+};
+
+// Transport for one exchange with an origin: an HTTP/1.1 connection or an HTTP/2 stream. Used on one event
+// loop; destroying it cancels the exchange.
+class ExchangeTransport {
+ public:
+  struct Exchange {
+    ExchangeCallbacks* callbacks = nullptr;
+    OutgoingRequest* request = nullptr;
+    bool is_head_request = false;  // the request method is HEAD
+    bool upgrade = false;          // whether a 101 response is accepted
+    ExchangeTimeouts timeouts;
+    // Maximum number of 1xx responses before the final response. More indicate an attack or a bug.
+    unsigned interim_responses = 32;
+    // The next two fields apply to HTTP/2 only; see Request.
+    bool takes_trailers = false;
+    std::optional<GrpcCall> call = {};
+  };
+  virtual ~ExchangeTransport() = default;
+  // Starts the exchange and sends the available part of the request. Invokes no callbacks.
+  virtual void begin(const Exchange& exchange) = 0;
+  // Sends newly available request data. Invokes no callbacks.
+  virtual void send_more() = 0;
+  // Suspends on_body() callbacks until resume(), applying backpressure to the origin.
+  virtual void pause() = 0;
+  virtual void resume() = 0;
+};
+
+// Returns the Content-Length, or nullopt if it is missing or not a number.
+std::optional<std::uint64_t> declared_content_length(const http::ResponseHead& head);
+// Returns true for server-sent events, which may be idle indefinitely.
+bool is_event_stream(const http::ResponseHead& head);
+
+// Returns the timeout that currently applies: for the origin to read more of the request, to send the first
+// response byte, or to send the next bytes. Returns nullopt while the edge is waiting for the client's
+// request body.
+std::optional<std::int64_t> current_timeout_ms(const ExchangeTransport::Exchange& exchange, bool has_head);
+// Returns the error message for an expired current_timeout_ms() timeout.
+const char* timeout_reason(const ExchangeTransport::Exchange& exchange, bool has_head);
+
+}  // namespace meridian::upstream

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lib/base/bytes.h"
+#include "lib/http/http1.h"
+#include "origin/upstream/read_buffer_pool.h"
+
+namespace meridian::upstream {
+
+// Buffers the undelivered parts of a response on one HTTP/2 stream. Copies them out of the connection's read
+// buffer, so that a stalled response pins no memory of other responses.
+class H2ResponseBuffer {
+ public:
+  struct Head {
+    int status = 0;
+    std::string block;     // serialized header lines
+    bool is_last = false;  // the head had END_STREAM set
+  };
+  enum class FieldError : std::uint8_t { kNone, kBadField, kTooLarge };
+
+  explicit H2ResponseBuffer(const http::HeadLimits& limits) : limits_(limits) {}
+
+  // Adds a header or trailer field. Call end_fields() after the last field.
+  [[nodiscard]] FieldError add_field(std::string_view name, std::string_view value);
+  void end_fields(bool is_last);
+  void add_body(std::string_view bytes);
+  void end_body() { is_complete_ = true; }
+
+  std::optional<Head> pop_head();
+  // Pops the next body piece. Returns an empty buffer if none is available.
+  SharedBytes pop_body();
+  std::string take_trailers() { return std::move(fields_.block); }
+
+  bool has_begun() const { return interim_heads_ > 0 || has_head_ || field_count_ > 0; }
+  bool has_head() const { return has_head_; }  // the final (non-1xx) head has arrived
+  unsigned interim_heads() const { return interim_heads_; }
+  bool has_body() const { return !body_.empty(); }
+  bool is_complete() const { return is_complete_; }
+
+ private:
+  void ensure_capacity(std::size_t bytes);
+
+  const http::HeadLimits& limits_;
+  Head fields_;  // header block being received
+  std::size_t field_count_ = 0;
+  std::vector<Head> heads_;
+  unsigned interim_heads_ = 0;
+  bool has_head_ = false;
+  bool is_complete_ = false;
+  std::uint64_t length_ = 0;  // Content-Length; 0 if unknown
+  std::uint64_t received_ = 0;
+  ReadBuffer buffer_;
+  std::vector<SharedBytes> body_;
+};
+
+}  // namespace meridian::upstream

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "origin/upstream/worker_group_state.h"
+
+namespace meridian::upstream {
+
+// Connections to one upstream group that are pinned to a single client, which may have authenticated them
+// (NTLM, Negotiate). They never enter the shared pools, and close when the client and its last fetch release
+// this object. Used on one event loop.
+class PinnedConnectionPool {
+ public:
+  enum class KeepPolicy : std::uint8_t {
+    kAlways,
+    kDuringLogin,  // keep only after a 401, for a client connection that may carry several users
+  };
+  explicit PinnedConnectionPool(KeepPolicy keep) : keep_(keep) {}
+
+  // Associates the pool with its upstream group. Each fetch calls this first, always with the same group.
+  void bind(const std::shared_ptr<WorkerGroupState>& core);
+  // Returns the target of the last response, or nullopt if no connection to it was kept.
+  std::optional<std::size_t> target() const;
+  // Returns nullptr if no HTTP/1.1 connection to the target is idle.
+  std::unique_ptr<Connection> take_idle(std::size_t target);
+  H2Pool& h2_pool(std::size_t target);
+  // Records a complete response. `connection` is the reusable HTTP/1.1 connection that carried it, or
+  // nullptr.
+  void on_response_complete(std::size_t target, std::unique_ptr<Connection> connection);
+  // Returns true if authentication has finished and the connections must not be reused.
+  bool is_retired() const { return is_retired_; }
+  // Call this when a response head arrives.
+  void record_status(int status) {
+    is_retired_ = is_retired_ || (keep_ == KeepPolicy::kDuringLogin && status != 401);
+  }
+
+ private:
+  const KeepPolicy keep_;
+  std::shared_ptr<WorkerGroupState> core_;  // outlives the connections, which use its buffers and options
+  std::optional<IdleConnectionPool> idle_;  // idle HTTP/1.1 connections to `target_`
+  std::map<std::size_t, std::unique_ptr<H2Pool>> h2_pools_;  // keyed by target index
+  std::size_t target_ = 0;
+  bool is_retired_ = false;
+};
+
+}  // namespace meridian::upstream

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+
+#include "lib/net/event_loop.h"
+#include "origin/upstream/worker_group_state.h"
+
+namespace meridian::upstream {
+
+// Triggers a TCP probe of the target while an attempt gets no response, because packet loss looks like a slow
+// target. Does nothing in a group with one target. Used on one event loop.
+class StallDetector {
+ public:
+  // `on_unreachable` is called repeatedly while the target is unreachable, until stop(). `core` outlives the
+  // watch.
+  StallDetector(WorkerGroupState& core, std::function<void()> on_unreachable);
+
+  void start(std::size_t target);
+  void stop() { timer_.cancel(); }
+  // Records a new connection, which proves that the target is reachable and needs no probe.
+  void record_connected() { has_connected_ = true; }
+  void record_response();
+  // Probes the target now, if another target could replace it.
+  void probe();
+
+ private:
+  void on_stalled();
+
+  WorkerGroupState& core_;
+  const std::function<void()> on_unreachable_;
+  std::size_t target_ = 0;
+  bool has_connected_ = false;
+  Timer timer_;
+};
+
+}  // namespace meridian::upstream

@@ -1,0 +1,201 @@
+#include "origin/upstream/worker_group_state.h"
+
+#include <algorithm>
+
+namespace meridian::upstream {
+namespace {
+
+// Limits on the number and size of spare request head buffers kept for reuse.
+constexpr std::size_t kHeadMemoryMax = 64;
+constexpr std::size_t kHeadMemoryBytes = 16 * 1024;
+
+}  // namespace
+
+WorkerGroupState::WorkerGroupState(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedGroup> shared)
+    : loop_(loop),
+      resolver_(resolver),
+      shared_(std::move(shared)),
+      balance_(make_balance_policy(shared_->options().balance)),
+      random_(static_cast<std::uint64_t>(loop.clock().mono_ns()) ^ reinterpret_cast<std::uintptr_t>(this)) {
+  for (std::size_t i = 0; i < shared_->size(); ++i) {
+    pools_.push_back(
+        std::make_unique<IdleConnectionPool>(options().idle_connections, options().idle_timeout_ms));
+    if (options().http2) h2_pools_.push_back(make_h2_pool(i));
+  }
+}
+
+std::unique_ptr<H2Pool> WorkerGroupState::make_h2_pool(std::size_t target) {
+  const H2Connection::Context setting{loop_, blocks_, options(), shared_->target(target)};
+  return std::make_unique<H2Pool>(setting, resolver_, shared_->tls());
+}
+
+void WorkerGroupState::add_candidates(Rank rank, Health health, const std::vector<std::size_t>& tried,
+                                      std::uint64_t path) {
+  const std::int64_t now_ms = loop_.now_ms();
+  const auto may_be_asked = [&](SharedTarget& target) {
+    if (skips_down_targets_ && target.is_down()) return false;
+    if (path != 0 && target.failing_path().is_avoided(path, now_ms)) return false;
+    if (health == Health::kAny) return true;
+    if (health == Health::kBreakerOnly) return target.breaker_allows(now_ms);
+    return target.is_usable(now_ms) && (health == Health::kHealthy || passes_slow_start(target));
+  };
+  for (std::size_t i = 0; i < shared_->size(); ++i) {
+    SharedTarget& target = shared_->target(i);
+    if (target.options().backup != (rank == Rank::kBackup)) continue;
+    if (std::find(tried.begin(), tried.end(), i) != tried.end()) continue;
+    if (!may_be_asked(target)) continue;
+    candidates_.push_back(
+        {i, std::max(target.options().weight, 1U), target.slots().running(), target.seed()});
+  }
+}
+
+// Returns true if a target in slow start is eligible for this selection. All targets use the same draw, so
+// that several recovering together do not exceed their share. With consistent hashing, the draw depends only
+// on the key.
+bool WorkerGroupState::passes_slow_start(const SharedTarget& target) {
+  const double share = target.slow_start_share(loop_.now_ms());
+  if (share >= 1) return true;
+  if (draw_ < 0) {
+    const bool is_by_key = options().balance == GroupOptions::Balance::kConsistentHash;
+    const std::uint64_t bits = is_by_key ? Random(hash_).next() : random_.next();
+    draw_ = static_cast<double>(bits >> 11U) * 0x1.0p-53;
+  }
+  return draw_ < share;
+}
+
+void WorkerGroupState::collect_best_candidates(const std::vector<std::size_t>& tried, std::uint64_t path) {
+  candidates_.clear();
+  add_candidates(Rank::kPrimary, Health::kFull, tried, path);
+  if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kHealthy, tried, path);
+  if (candidates_.empty()) add_candidates(Rank::kPrimary, Health::kHealthy, tried, path);
+  // Ejection is only an estimate from error rates. If all targets are ejected, that must not be the reason to
+  // refuse the request.
+  if (candidates_.empty()) add_candidates(Rank::kPrimary, Health::kBreakerOnly, tried);
+  if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kBreakerOnly, tried);
+}
+
+void WorkerGroupState::collect_any_candidates(const std::vector<std::size_t>& tried) {
+  candidates_.clear();
+  add_candidates(Rank::kPrimary, Health::kAny, tried);
+  if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kAny, tried);
+}
+
+// Returns the index of the selected entry in `candidates_`, which must not be empty.
+std::size_t WorkerGroupState::pick_candidate(std::uint64_t hash) {
+  return candidates_.size() == 1 ? 0 : balance_->pick(candidates_, hash, random_.next());
+}
+
+std::optional<TargetChoice> WorkerGroupState::choose_single_target() {
+  const CircuitBreaker::Admission pass = shared_->target(0).breaker().try_admit(loop_.now_ms());
+  if (pass != CircuitBreaker::Admission::kRefused) return TargetChoice{0, pass};
+  if (!options().last_resort) return std::nullopt;
+  return TargetChoice{0, CircuitBreaker::Admission::kLastResort};
+}
+
+std::optional<TargetChoice> WorkerGroupState::choose_target(const SelectionInput& input,
+                                                            const std::vector<std::size_t>& tried) {
+  if (shared_->size() == 1) return choose_single_target();
+  handle_unreachable();
+  skips_down_targets_ = true;
+  hash_ = input.hash;
+  draw_ = -1;
+  collect_best_candidates(tried, input.path);
+  if (candidates_.empty() && shared_->is_all_down()) {
+    skips_down_targets_ = false;
+    collect_best_candidates(tried, input.path);
+  }
+  if (candidates_.empty() && input.last_unreachable && options().last_resort) {
+    // A target with an open breaker may have recovered, whereas the previous target is known to be
+    // unreachable.
+    collect_any_candidates(tried);
+    if (!candidates_.empty())
+      return TargetChoice{candidates_[pick_candidate(input.hash)].index,
+                          CircuitBreaker::Admission::kLastResort};
+  }
+  if (candidates_.empty() && !tried.empty()) collect_best_candidates({}, input.path);
+  while (!candidates_.empty()) {
+    const std::size_t at = pick_candidate(input.hash);
+    const std::size_t index = candidates_[at].index;
+    const CircuitBreaker::Admission pass = shared_->target(index).breaker().try_admit(loop_.now_ms());
+    if (pass != CircuitBreaker::Admission::kRefused) return TargetChoice{index, pass};
+    // Another worker claimed the breaker's half-open trial in the meantime.
+    candidates_.erase(candidates_.begin() + static_cast<std::ptrdiff_t>(at));
+  }
+  if (!options().last_resort) return std::nullopt;
+  // A single failing URL can open a breaker for all URLs, so breakers may divert requests but never exclude
+  // the last target.
+  collect_any_candidates(tried);
+  if (candidates_.empty()) collect_any_candidates({});
+  if (candidates_.empty()) {
+    // The last healthy server went down during this selection.
+    skips_down_targets_ = false;
+    collect_any_candidates({});
+  }
+  return TargetChoice{candidates_[pick_candidate(input.hash)].index, CircuitBreaker::Admission::kLastResort};
+}
+
+bool WorkerGroupState::has_untried_target(const std::vector<std::size_t>& tried, std::size_t current) const {
+  const bool is_all_down = shared_->is_all_down();
+  for (std::size_t i = 0; i < shared_->size(); ++i) {
+    const bool is_tried = i == current || std::find(tried.begin(), tried.end(), i) != tried.end();
+    if (!is_tried && (is_all_down || !shared_->target(i).is_down())) return true;
+  }
+  return false;
+}
+
+bool WorkerGroupState::has_healthy_untried_target(const std::vector<std::size_t>& tried,
+                                                  std::size_t current) const {
+  for (std::size_t i = 0; i < shared_->size(); ++i) {
+    if (i == current || std::find(tried.begin(), tried.end(), i) != tried.end()) continue;
+    if (!shared_->target(i).is_down() && shared_->target(i).is_usable(loop_.now_ms())) return true;
+  }
+  return false;
+}
+
+void WorkerGroupState::probe(std::size_t target) {
+  if (closed_) return;
+  probers_.resize(shared_->size());
+  std::unique_ptr<TargetProber>& prober = probers_[target];
+  if (!prober) prober = std::make_unique<TargetProber>(loop_, resolver_, shared_->target(target), options());
+  prober->start();
+}
+
+// Closes idle connections to unreachable targets, which may not survive the outage. Takes over probing if the
+// probing worker has dropped the group.
+void WorkerGroupState::handle_unreachable() {
+  for (std::size_t i = 0; i < shared_->size(); ++i) {
+    if (!shared_->target(i).reachability().is_unreachable()) continue;
+    pools_[i]->clear();
+    probe(i);
+  }
+}
+
+void WorkerGroupState::return_to_pool(std::size_t target, std::unique_ptr<Connection> connection) {
+  if (may_pool_connection(*connection)) pools_[target]->put(std::move(connection));
+}
+
+bool WorkerGroupState::may_pool_connection(Connection& connection) const {
+  return !closed_ && connection.stream().fd() <= max_idle_fd_;
+}
+
+void WorkerGroupState::close() {
+  closed_ = true;
+  probers_.clear();
+  for (auto& pool : pools_) pool->clear();
+  for (auto& pool : h2_pools_) pool->close();
+}
+
+std::string WorkerGroupState::acquire_head_buffer() {
+  if (spare_head_buffers_.empty()) return {};
+  std::string memory = std::move(spare_head_buffers_.back());
+  spare_head_buffers_.pop_back();
+  return memory;
+}
+
+void WorkerGroupState::recycle_head_buffer(std::string memory) {
+  if (spare_head_buffers_.size() < kHeadMemoryMax && memory.capacity() <= kHeadMemoryBytes) {
+    spare_head_buffers_.push_back(std::move(memory));
+  }
+}
+
+}  // namespace meridian::upstream

@@ -1,0 +1,113 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "lib/net/descriptors.h"
+#include "origin/upstream/balance.h"
+#include "origin/upstream/client_fetch_quota.h"
+#include "origin/upstream/h2_pool.h"
+#include "origin/upstream/idle_connection_pool.h"
+#include "origin/upstream/read_buffer_pool.h"
+#include "origin/upstream/shared_group.h"
+#include "origin/upstream/target_prober.h"
+
+namespace meridian::upstream {
+
+// The target selected for an attempt, and how its circuit breaker admitted the request.
+struct TargetChoice {
+  std::size_t target = 0;
+  CircuitBreaker::Admission pass = CircuitBreaker::Admission::kNormal;
+};
+
+// One worker's state for an upstream group: idle connections and reusable buffers. Shared by the Group and
+// each running fetch, so that fetches can outlive a replaced group. Used on one event loop.
+class WorkerGroupState {
+ public:
+  WorkerGroupState(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedGroup> shared);
+
+  EventLoop& loop() { return loop_; }
+  Resolver& resolver() { return resolver_; }
+  SharedGroup& shared() { return *shared_; }
+  const GroupOptions& options() const { return shared_->options(); }
+  ReadBufferPool& read_buffers() { return blocks_; }
+  Random& random() { return random_; }
+  ClientFetchQuota::Counts& client_fetch_counts() { return client_fetch_counts_; }
+
+  // The request properties that affect target selection.
+  struct SelectionInput {
+    std::uint64_t hash = 0;         // key for consistent hashing
+    std::uint64_t path = 0;         // hash of the URL path; see SharedGroup::needs_path_hash()
+    bool last_unreachable = false;  // the previously tried target is unreachable
+  };
+  // Selects a target, avoiding those in `tried` if possible. Prefers healthy primaries, then healthy backups,
+  // then any target that its breaker allows, and as a last resort any target. Recently recovered targets get
+  // only part of the traffic (SharedTarget::slow_start_share()). Targets that fail health checks are skipped,
+  // unless all do. Returns nullopt only in a group without `last_resort`.
+  std::optional<TargetChoice> choose_target(const SelectionInput& input,
+                                            const std::vector<std::size_t>& tried);
+
+  // Returns true if a target other than `tried` and `current` can be selected.
+  bool has_untried_target(const std::vector<std::size_t>& tried, std::size_t current) const;
+  // Like has_untried_target(), but the target must not be down, ejected, or behind an open circuit breaker.
+  bool has_healthy_untried_target(const std::vector<std::size_t>& tried, std::size_t current) const;
+  // Checks in the background whether packets reach the target; see TargetProber.
+  void probe(std::size_t target);
+
+  std::unique_ptr<Connection> take_idle_connection(std::size_t target) { return pools_[target]->take(); }
+  // Pools a connection whose response is complete. Closes it instead if the pool is full or file descriptors
+  // run short.
+  void return_to_pool(std::size_t target, std::unique_ptr<Connection> connection);
+  // Returns false if the group is closed or file descriptors run short.
+  bool may_pool_connection(Connection& connection) const;
+  // Creates an HTTP/2 pool for the target. Requires a group with `http2`.
+  std::unique_ptr<H2Pool> make_h2_pool(std::size_t target);
+  H2Pool& h2_pool(std::size_t target) { return *h2_pools_[target]; }
+  // Closes idle connections now, and the others after their exchange. Call when the group is destroyed.
+  void close();
+
+  void set_phase_histograms(std::shared_ptr<PhaseHistograms> cells) { phase_histograms_ = std::move(cells); }
+  // Nullptr if phase timings are not recorded.
+  PhaseHistograms* phase_histograms() const { return phase_histograms_.get(); }
+
+  std::string acquire_head_buffer();
+  void recycle_head_buffer(std::string memory);
+
+ private:
+  enum class Rank : std::uint8_t { kPrimary, kBackup };
+  // Health required of a candidate. kFull means healthy and not skipped by slow start.
+  enum class Health : std::uint8_t { kFull, kHealthy, kBreakerOnly, kAny };
+  void add_candidates(Rank rank, Health health, const std::vector<std::size_t>& tried,
+                      std::uint64_t path = 0);
+  void collect_best_candidates(const std::vector<std::size_t>& tried, std::uint64_t path);
+  void collect_any_candidates(const std::vector<std::size_t>& tried);
+  bool passes_slow_start(const SharedTarget& target);
+  std::size_t pick_candidate(std::uint64_t hash);
+  std::optional<TargetChoice> choose_single_target();
+  void handle_unreachable();
+
+  EventLoop& loop_;
+  Resolver& resolver_;
+  const std::shared_ptr<SharedGroup> shared_;
+  ReadBufferPool blocks_;
+  ClientFetchQuota::Counts client_fetch_counts_;
+  std::vector<std::unique_ptr<IdleConnectionPool>> pools_;  // indexed by target
+  std::vector<std::unique_ptr<H2Pool>> h2_pools_;           // indexed by target; empty without `http2`
+  std::vector<std::unique_ptr<TargetProber>> probers_;      // indexed by target; created on first use
+  std::unique_ptr<BalancePolicy> balance_;
+  Random random_;
+  std::vector<BalanceCandidate> candidates_;  // scratch space for choose_target()
+  bool skips_down_targets_ = true;  // whether the current selection skips targets that fail health checks
+  std::uint64_t hash_ = 0;          // request hash of the current selection
+  double draw_ = -1;                // slow-start random draw in [0, 1); negative until drawn
+  std::shared_ptr<PhaseHistograms> phase_histograms_;
+  std::vector<std::string> spare_head_buffers_;
+  const int max_idle_fd_ = descriptor_limit() / 8 * 7;
+  bool closed_ = false;
+};
+
+}  // namespace meridian::upstream
