@@ -17,7 +17,7 @@ constexpr std::string_view kFooter =
     "program; a second one ends it at once. SIGUSR2 starts a new process, which takes over, and then ends "
     "this one.\n"
     "The program prints its addresses as 'listening on ADDRESS:PORT' and 'admin on ADDRESS:PORT'. See "
-    "docs/serve/guide.md.";
+    "docs/start/app.md.";
 
 void add_options(CLI::App& app, Flags& flags) {
   app.footer(std::string(kFooter));

@@ -28,10 +28,10 @@ listen:
     #   # folder: certificates
     #   # The oldest TLS version that the listener accepts.
     #   min_version: "1.2"
-    #   # Offers HTTP/2 beside HTTP/1.1 in the TLS handshake (ALPN). See serve/http2.md.
+    #   # Offers HTTP/2 beside HTTP/1.1 in the TLS handshake (ALPN). See serve/protocols.md.
     #   http2: true
     # A listener without TLS also accepts clients that begin with HTTP/2 (prior knowledge), as gRPC
-    # clients and load balancers do. See serve/http2.md.
+    # clients and load balancers do. See serve/protocols.md.
     h2c: false
     # Networks of the proxies in front of this listener. Only from these does the edge accept the
     # client's address (see `client_address_header`), the scheme (X-Forwarded-Proto) and request
@@ -498,7 +498,7 @@ sites:
         # with weight 1.
         weight: 1
         # Limits of the load that the whole fleet puts on the origin. Each edge keeps to its share.
-        # See serve/guide.md.
+        # See serve/origins.md.
         budget:
           # Requests per second that the origin gets at most from all edges together. 0: no limit.
           requests: 0
@@ -549,7 +549,7 @@ sites:
     # asking the origin. Empty: every region asks the origin.
     # shield: us-east
     # The edge probes the site's origins, and skips those that are down. `{}` turns it on with the
-    # defaults. See serve/guide.md. In a fleet, add it only when every edge runs a release that knows it.
+    # defaults. See serve/origins.md. In a fleet, add it only when every edge runs a release that knows it.
     # health_check:
     #   # Path that the edge requests from each origin, by GET. The path of the origin's url is put
     #   # in front of it, as for every request.
@@ -649,7 +649,7 @@ sites:
       slow_start: 0
       # Whether the edge speaks HTTP/2 to the origins. An https origin chooses between HTTP/2 and
       # HTTP/1.1 (ALPN); an http origin must speak HTTP/2 (h2c). WebSockets always use HTTP/1.1. See
-      # serve/grpc.md. In a fleet, add it only when every edge runs a release that knows it.
+      # serve/protocols.md. In a fleet, add it only when every edge runs a release that knows it.
       http2: false
       # Requests that share one HTTP/2 connection, or fewer if the origin says so. Further requests
       # get another connection.
@@ -828,10 +828,10 @@ sites:
     # forwarded. Off: the edge answers such a request without the upgrade.
     upgrade: true
     # Whether the origins serve gRPC. The edge then speaks HTTP/2 to them, keeps the deadlines of
-    # calls, and lets calls be silent. See serve/grpc.md. In a fleet, add it only when every edge runs a
+    # calls, and lets calls be silent. See serve/protocols.md. In a fleet, add it only when every edge runs a
     # release that knows it.
     grpc: false
-    # Which clients get 103 Early Hints. See serve/early-hints.md. In a fleet, add it only when every edge
+    # Which clients get 103 Early Hints. See serve/protocols.md. In a fleet, add it only when every edge
     # runs a release that knows it.
     early_hints:
       # Clients that get the origin's own 103. `browsers`: requests over HTTP/2 with
@@ -1111,7 +1111,7 @@ sites:
     #     # same name share their counts. Default: the rate, and the counts are not shared.
     #     # name: api
     # Whether an overloaded edge may refuse these requests. Turn it off in a rule, for the few paths
-    # that must always be answered. See operate/overload.md. In a fleet, add it only when every edge runs a
+    # that must always be answered. See operate/capacity.md. In a fleet, add it only when every edge runs a
     # release that knows it.
     shed: true
 # The metrics of single sites. See operate/monitoring.md.
@@ -1203,7 +1203,7 @@ limits:
   # Client connections that may be open at the same time. Further connections are closed at once and
   # counted. 0: as many as the limit on open files allows.
   connections: 0
-# Further limits of client connections that speak HTTP/2. See serve/http2.md.
+# Further limits of client connections that speak HTTP/2. See serve/protocols.md.
 http2:
   # Requests that may run at the same time on one connection. Clients know the number and wait with
   # further requests.
@@ -1223,7 +1223,7 @@ http2:
 # Clients, or other keys, that the rate limits of all sites remember together. Each takes 100 to 600
 # bytes. See serve/rate-limits.md. Changes at a restart.
 rate_limit_keys: 200000
-# When the edge refuses some requests to serve the others. See operate/overload.md.
+# When the edge refuses some requests to serve the others. See operate/capacity.md.
 overload:
   # Processor time that a worker may need for the requests that wait for it. If the lag stays above
   # this value for twenty times as long, the worker offers fewer streams. From twice this lag the

@@ -1,4 +1,4 @@
-# HTTP/2 for browsers by TLS, and without TLS for a load balancer or gRPC clients in a private network. See docs/serve/http2.md.
+# HTTP/2 for browsers by TLS, and without TLS for a load balancer or gRPC clients in a private network. See docs/serve/protocols.md.
 listen:
   - address: 127.0.0.1:8443
     tls: { certificate: cert.pem, key: key.pem }

@@ -146,7 +146,7 @@ std::optional<ApiResponse> EdgeRoutes::check_joining_enabled() const {
   if (authority_ == nullptr) {
     return problem_response(
         409, "no-authority",
-        "Edges join over TLS: set `tls` and a cluster key on this node (docs/control-plane.md).");
+        "Edges join over TLS: set `tls` and a cluster key on this node (docs/operate/control-plane.md).");
   }
   if (log_.state()->members().signing_ca() == nullptr)
     return problem_response(

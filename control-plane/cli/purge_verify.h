@@ -11,7 +11,7 @@
 #include "lib/wire/peer_headers.h"
 
 // A purge to verify by requesting its URLs from each edge, as a client would. A response's fill_seq
-// (docs/purge.md) shows whether it was fetched before or after the purge, without relying on clocks.
+// (docs/serve/purging.md) shows whether it was fetched before or after the purge, without relying on clocks.
 namespace meridian::cli {
 
 struct PurgeToVerify {

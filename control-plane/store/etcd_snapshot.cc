@@ -13,7 +13,7 @@ namespace {
 // Chunk size. Even in base64, it stays well below etcd's request limit of 1.5 MiB.
 constexpr std::size_t kPieceBytes = 768 * 1024;
 // Each chunk needs one comparison in the transaction, and etcd allows 128 by default. The total of 90 MiB
-// exceeds the state's size limits (docs/control-plane.md, "Compaction").
+// exceeds the state's size limits (docs/internals/control-log.md).
 constexpr std::size_t kMaxPieces = 120;
 // Timeout for requests that transfer a megabyte or delete a hundred thousand keys.
 constexpr std::int64_t kLongAttemptMs = 5000;

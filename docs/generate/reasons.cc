@@ -46,7 +46,7 @@ std::string reasons_page() {
   append_head("Why a request was limited",
               "The word appears as `detail` in Cache-Status and in the access log, also where a stale copy "
               "answers in place of the status. See [serve/rate-limits.md](../serve/rate-limits.md) and "
-              "[operate/overload.md](../operate/overload.md).",
+              "[operate/capacity.md](../operate/capacity.md#overload).",
               "| reason | status | meaning |\n| --- | --- | --- |", page);
 #define SHED(id, word, status, explanation) append_row({code(word), #status, explanation}, page);
 #include "edge/limits/refusal.def"

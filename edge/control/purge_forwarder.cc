@@ -83,7 +83,7 @@ void PurgeForwarder::on_response(PendingIterator pending, const Result<http::Cli
   const Logged logged = answer->status / 100 == 2 ? parse_logged(answer->body) : Logged();
   pending->seq = logged.seq;
   // On a retry, "repeated" may only refer to this request's own earlier attempt.
-  asked->repeated = logged.repeated && pending->tries == 1;
+  pending->repeated = logged.repeated && pending->tries == 1;
   if (pending->seq == 0)
     return finish(pending, {PurgeResult::Kind::kRefused, 0, answer->status, detail_of(answer->body)});
   // A sequence number that this edge has already passed means that the purge was logged earlier, or that the

@@ -26,7 +26,7 @@ struct DrainTarget {
 };
 
 // Prefetches the most requested responses of a draining region or edge before its clients move here
-// (docs/steering.md). Requests each draining edge's hot list, then fetches from that edge the listed
+// (docs/concepts/steering.md). Requests each draining edge's hot list, then fetches from that edge the listed
 // responses that this edge owns and lacks. The lists are processed round-robin, most requested first. Never
 // contacts an origin. Bounded by `peers.prefetch` and `peers.prefetch_rate`. Destroying the object stops
 // prefetching. Used on one event loop only.

@@ -20,9 +20,9 @@
 
 namespace meridian::edge {
 
-// Fetches one slice that is missing from the body of a cached response (docs/tiers.md). All requests that
-// wait for the slice share the fetch. Every response must have the cached response's validator. An
-// interrupted fetch resumes with the remaining range. Owned by its event loop; outlives the request that
+// Fetches one slice that is missing from the body of a cached response (docs/internals/storage.md). All
+// requests that wait for the slice share the fetch. Every response must have the cached response's validator.
+// An interrupted fetch resumes with the remaining range. Owned by its event loop; outlives the request that
 // started it.
 class SliceFetch final : public RunningFetch, public upstream::FetchHandler, public FillProducer {
  public:

@@ -7,7 +7,8 @@
 #include "lib/http/server.h"
 #include "lib/wire/health_path.h"
 
-// The health URL on the client listeners (docs/dns-providers.md). It is answered from memory, for any Host.
+// The health URL on the client listeners (docs/operate/dns-providers.md). It is answered from memory, for any
+// Host.
 namespace meridian::edge {
 
 class ControlThread;

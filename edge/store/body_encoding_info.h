@@ -11,9 +11,9 @@
 
 namespace meridian::edge {
 
-// Describes which encoded variant of a response body an object holds (docs/compression.md). Stored after the
-// response head, whose header fields always describe the body as the origin sent it. Plain data, written
-// verbatim to disk and memcached.
+// Describes which encoded variant of a response body an object holds (docs/serve/compression.md). Stored
+// after the response head, whose header fields always describe the body as the origin sent it. Plain data,
+// written verbatim to disk and memcached.
 struct BodyEncodingInfo {
   coding::Digest digest = {};     // digest of the body as the origin sent it
   std::uint64_t stored_hash = 0;  // hash of the stored bytes

@@ -22,9 +22,9 @@ namespace meridian::edge {
 std::optional<wire::HotObject> to_hot_object(const Object& object);
 
 // Lists the most requested responses in RAM for edges in other regions that take over this region's clients
-// (docs/steering.md). Objects have only a small saturating hit counter. If the list cannot hold all objects,
-// the highest counters are lowered once, and objects requested again within half a second rank first. Runs on
-// the main event loop.
+// (docs/concepts/steering.md). Objects have only a small saturating hit counter. If the list cannot hold all
+// objects, the highest counters are lowered once, and objects requested again within half a second rank
+// first. Runs on the main event loop.
 class HotObjectLister {
  public:
   static constexpr std::size_t kMaxObjects = 10'000;

@@ -6,9 +6,9 @@
 #include "lib/http/message.h"
 #include "lib/http/range.h"
 
-// A large body that is requested by ranges is fetched and stored in aligned slices (docs/tiers.md). These
-// pure functions compute slice boundaries, decide which bodies may be sliced, and classify responses to slice
-// requests.
+// A large body that is requested by ranges is fetched and stored in aligned slices
+// (docs/internals/storage.md). These pure functions compute slice boundaries, decide which bodies may be
+// sliced, and classify responses to slice requests.
 namespace meridian::edge {
 
 // Bytes [begin, end) of a body.

@@ -11,9 +11,9 @@
 #include "lib/base/bytes.h"
 #include "lib/base/hash.h"
 
-// The format of a body between edges (docs/peers.md#body-digests): a sequence of records. A record's header
-// has the size of its payload (4 bytes) and the XXH3 of the body up to the end of that payload (8 bytes),
-// both big-endian. A record without payload ends the body.
+// The format of a body between edges (docs/internals/peer-protocol.md#body-digests): a sequence of records. A
+// record's header has the size of its payload (4 bytes) and the XXH3 of the body up to the end of that
+// payload (8 bytes), both big-endian. A record without payload ends the body.
 namespace meridian::wire {
 
 inline constexpr std::size_t kRecordHeaderBytes = 12;

@@ -12,7 +12,7 @@
 #include "origin/server/prepared_response.h"
 #include "origin/server/target_path.h"
 
-// Generated resources for tests, benchmarks and demos (docs/origin.md):
+// Generated resources for tests, benchmarks and demos (docs/serve/file-server.md):
 //
 //   /_bytes/N      N deterministic bytes      ?seed= &version= &etag= &last-modified=
 //   /_echo         the request as JSON, with the size and digest of its body; any method

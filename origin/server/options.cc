@@ -16,7 +16,7 @@ constexpr std::string_view kDescription =
     "'{\"faults\":[{\"name\":\"slow\",\"path\":\"/**\",\"delay\":\"300ms\"}]}'\n";
 
 constexpr std::string_view kFooter =
-    "\nGenerated resources: /_bytes/N  /_echo  /_status/N  /_sse  /_chunked/N (docs/origin.md).\n"
+    "\nGenerated resources: /_bytes/N  /_echo  /_status/N  /_sse  /_chunked/N (docs/serve/file-server.md).\n"
     "Signals: SIGTERM and SIGINT finish running requests and end the program; SIGHUP opens the access log "
     "again.\n"
     "The program prints its addresses as 'listening on ADDRESS:PORT' and 'admin on ADDRESS:PORT'.";

@@ -145,3 +145,16 @@ def test_every_path_that_the_docs_name_exists():
             if not any((ROOT / candidate).exists() for candidate in candidates):
                 lost.append(f"{page.relative_to(ROOT)}: {path}")
     assert not lost, lost
+
+
+def test_every_page_that_the_sources_name_exists():
+    """Comments, messages and dashboards name pages from the root, and tables name them from docs/."""
+    lost = []
+    for folder in ("bench", "config", "control-plane", "deploy", "edge", "lib", "origin"):
+        for file in (ROOT / folder).rglob("*"):
+            if file.suffix not in (".h", ".cc", ".def", ".ts", ".tsx", ".html", ".yaml", ".py") or "node_modules" in file.parts:
+                continue
+            pattern = r"(?:docs/)?([\w-]+/[\w-]+\.md)" if file.suffix == ".def" else r"\bdocs/([\w/-]+\.md)"
+            pages = re.findall(pattern, file.read_text(encoding="utf-8"))
+            lost += [f"{file.relative_to(ROOT)}: {page}" for page in pages if not (ROOT / "docs" / page).exists()]
+    assert not lost, lost

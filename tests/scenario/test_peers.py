@@ -1,4 +1,4 @@
-"""Several edges as one cache: owners and shields, and what passes through them (docs/peers.md). What happens when an edge is gone,
+"""Several edges as one cache: owners and shields, and what passes through them (docs/internals/peer-protocol.md). What happens when an edge is gone,
 frozen or lies is in test_peers_failing.py."""
 
 import asyncio

@@ -1,4 +1,4 @@
-"""Bodies between edges carry digests: a damaged body reaches no client and no tier (docs/peers.md#body-digests)."""
+"""Bodies between edges carry digests: a damaged body reaches no client and no tier (docs/internals/peer-protocol.md#body-digests)."""
 
 import gzip
 import socket

@@ -1,4 +1,4 @@
-"""Edges that are gone, frozen, overloaded or lie: their neighbours go on (docs/peers.md)."""
+"""Edges that are gone, frozen, overloaded or lie: their neighbours go on (docs/internals/peer-protocol.md)."""
 
 import contextlib
 import itertools

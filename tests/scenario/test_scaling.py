@@ -1,4 +1,4 @@
-"""Edges that come to a region, and edges that drain, cost the origin nothing for what the region has stored (docs/peers.md)."""
+"""Edges that come to a region, and edges that drain, cost the origin nothing for what the region has stored (docs/internals/peer-protocol.md)."""
 
 import itertools
 import time

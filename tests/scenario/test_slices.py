@@ -1,4 +1,4 @@
-"""Large bodies that are asked for by ranges: what is asked of the origin, and that it is asked once (docs/tiers.md)."""
+"""Large bodies that are asked for by ranges: what is asked of the origin, and that it is asked once (docs/internals/storage.md)."""
 
 from concurrent.futures import ThreadPoolExecutor
 

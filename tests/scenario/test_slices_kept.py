@@ -1,4 +1,4 @@
-"""Slices in memory and on the disk: films that are seeked in, many clients at once, restarts and damage (docs/tiers.md)."""
+"""Slices in memory and on the disk: films that are seeked in, many clients at once, restarts and damage (docs/internals/storage.md)."""
 
 import collections
 import fcntl

@@ -1,4 +1,4 @@
-"""Slices between edges: the owner of a key slices it, behind the shield, and the origin is asked once for each (docs/peers.md)."""
+"""Slices between edges: the owner of a key slices it, behind the shield, and the origin is asked once for each (docs/internals/peer-protocol.md)."""
 
 import random
 from concurrent.futures import ThreadPoolExecutor

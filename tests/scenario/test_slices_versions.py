@@ -1,4 +1,4 @@
-"""Slices are of one version: changes, confirmations, and origins that fail or lie (docs/tiers.md)."""
+"""Slices are of one version: changes, confirmations, and origins that fail or lie (docs/internals/storage.md)."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Traces of requests, as a collector and the app behind an edge see them (docs/tracing.md)."""
+"""Traces of requests, as a collector and the app behind an edge see them (docs/operate/tracing.md)."""
 
 import json
 import re

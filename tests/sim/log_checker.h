@@ -27,7 +27,7 @@ class Findings {
   std::vector<std::string> found_;
 };
 
-// Holds the nodes of a control plane to their promises: "Guarantees" in docs/operate/control-plane.md, and
+// Holds the nodes of a control plane to their promises: "Guarantees" in docs/concepts/control-plane.md, and
 // nothing of how they are kept. The checker knows the store's true history, what each node published, and
 // what was answered to whom.
 class LogChecker final : public NodeWatcher {

@@ -86,7 +86,7 @@ export const region: Board = {
     {
       title: "Does it refuse requests?",
       panels: [
-        lines(70, "Refused for overload", "reqps", "The edge gets more than it can take. docs/operate/overload.md explains the words.",
+        lines(70, "Refused for overload", "reqps", "The edge gets more than it can take. docs/operate/capacity.md explains the words.",
           [query("{{edge}} {{instance}} {{shed}} ({{cause}})", edge.rate("meridian_edge_overload_shed_total", "edge, instance, shed, cause"))]),
         lines(71, "Overloaded workers", "short", "A worker first offers fewer streams, then refuses misses, and last hits.",
           [query("{{step}}", edge.sum("meridian_edge_overloaded_workers", "step"))]),
@@ -104,7 +104,7 @@ export const region: Board = {
     {
       title: "What do clients ask for?",
       panels: [
-        lines(20, "Requests by result", "reqps", "What the cache did. docs/serve/guide.md explains the words, under \"The access log\".",
+        lines(20, "Requests by result", "reqps", "What the cache did. docs/reference/access-log.md explains the words.",
           [query("{{result}}", edge.rate("meridian_edge_requests_total", "result"))], { stacked: true }),
         lines(21, "Requests by tier", "reqps", "Where the body came from.",
           [query("{{tier}}", edge.rate("meridian_edge_served_total", "tier"))], { stacked: true }),
@@ -121,9 +121,9 @@ export const region: Board = {
           [query("HTTP/{{version}} {{transport}}", edge.rate("meridian_edge_requests_by_version_total", "version, transport"))]),
         lines(25, "Received from clients", "Bps", "Requests with their bodies. A jump is an upload, or an attack.",
           [query("{{edge}} {{instance}}", edge.rate("meridian_edge_client_received_bytes_total", "edge, instance"))]),
-        lines(28, "Calls of gRPC", "reqps", "`unavailable`: the origin fails, or `upstream.connections` is too low. docs/serve/grpc.md explains the codes.",
+        lines(28, "Calls of gRPC", "reqps", "`unavailable`: the origin fails, or `upstream.connections` is too low. docs/serve/protocols.md explains the codes.",
           [query("{{code}}", edge.rate("meridian_edge_grpc_calls_total", "code"))], { stacked: true }),
-        lines(29, "Early hints", "reqps", "None from the edge: the pages are hits, or name no links. See docs/serve/early-hints.md.",
+        lines(29, "Early hints", "reqps", "None from the edge: the pages are hits, or name no links. See docs/serve/protocols.md.",
           [query("from the {{source}}", edge.rate("meridian_edge_early_hints_total", "source"))]),
       ],
     },

@@ -17,7 +17,7 @@
 namespace meridian::edge {
 
 // Serves requests from other edges: admits them, and adds the response metadata that only edges get
-// (docs/peers.md).
+// (docs/internals/peer-protocol.md).
 class PeerRequestService {
  public:
   PeerRequestService(LoopContext& context, const RequestState& request_state, const RequestOutcome& outcome,

@@ -10,7 +10,7 @@
 #include "edge/tiers/ssd/record_location.h"
 
 // The format of one record of the log on disk (little-endian): how a record is written and how it is
-// recognised. docs/concepts/tiers.md has the table.
+// recognised. docs/internals/ssd-format.md has the table.
 namespace meridian::ssd {
 
 enum class RecordKind : std::uint8_t {

@@ -12,7 +12,7 @@
 #include "edge/tiers/ssd/record_location.h"
 
 // The format around the records: the first pages of the file, the first page of a segment, and at a segment's
-// end the table of contents and the page that describes it. docs/concepts/tiers.md has the tables.
+// end the table of contents and the page that describes it. docs/internals/ssd-format.md has the tables.
 namespace meridian::ssd {
 
 // The layout of the cache file. Two copies are stored in its first two pages.

@@ -69,7 +69,7 @@ struct SsdOptions {
 
 // The cold tier: a log of segments in one preallocated file, shared by all workers. Any thread may write, and
 // never waits for the disk. Each worker reads through its own SsdReader. Writes and removals take effect in
-// order, also after a crash. docs/concepts/tiers.md describes the format on disk and the guarantees.
+// order, also after a crash. docs/internals/ssd-format.md describes the format on disk and the guarantees.
 //
 // Owns the file, the index and three kinds of thread: that of the log, that of the cleaner, and those that
 // read if io_uring cannot be used. Outlives its readers and fills.

@@ -27,7 +27,7 @@ ObjectMeta fresh_for(std::uint32_t lifetime_s) {
 }
 
 TEST(WorthCopying, WhatCanStillAnswerAfterARestart) {
-  using enum CopyTime;
+  using enum CopyPhase;
   EXPECT_TRUE(is_worth(fresh_for(3600), kBackground));
   EXPECT_FALSE(is_worth(fresh_for(10), kBackground)) << "it would be written again and again";
   EXPECT_TRUE(is_worth(fresh_for(10), kDrain));
@@ -45,7 +45,7 @@ TEST(WorthCopying, WhatCanStillAnswerAfterARestart) {
 }
 
 TEST(WorthCopying, ByWhatPurgesAndOlderCopiesSay) {
-  using enum CopyTime;
+  using enum CopyPhase;
   EXPECT_FALSE(is_worth(fresh_for(3600), kDrain, {.status = PurgeStatus::kHardPurged}));
   EXPECT_FALSE(
       is_worth(fresh_for(3600), kDrain, {.status = PurgeStatus::kSoftPurged, .stale_since_s = kToday}));
