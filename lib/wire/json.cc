@@ -106,7 +106,7 @@ void append_escaped(unsigned char c, std::string& to) {
   }
 }
 
-bool is_plain(char c) { return c >= 0x20 && c != '"' && c != '\\' && c != 0x7F; }
+bool is_plain(char c) { return c >= 0x20 && c < 0x7F && c != '"' && c != '\\'; }
 
 }  // namespace
 
