@@ -49,7 +49,7 @@ struct LocatedRegion {
   geo::Coordinates at;
 };
 
-const std::string& nearest_region_to(const geo::Coordinates& at, const std::vector<LocatedRegion>& regions) {
+const std::string& nearest_region_to(geo::Coordinates at, const std::vector<LocatedRegion>& regions) {
   const auto is_nearer = [&at](const LocatedRegion& a, const LocatedRegion& b) {
     return geo::distance_km(at, a.at) < geo::distance_km(at, b.at);
   };
