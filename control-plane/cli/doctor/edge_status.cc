@@ -30,7 +30,7 @@ constexpr StatusProblemRule kOwn[] = {
     {"geo", "trouble", "file", "the database file", "The edge uses the data that it read before, if any.",
      "Correct the file, or fetch it again: `meridian geo fetch`."},
     {"announce", "trouble", "", "the announcement of addresses", "Routers send clients to other edges.",
-     "Run `birdc show protocols` on the edge's machine; see \"Watch it\" in docs/operate/bgp.md."},
+     "Run `birdc show protocols` on the edge's machine; see \"Monitoring\" in docs/operate/bgp.md."},
     {"control", "trouble", "", "the journal of the control plane", "Purges may be forgotten at a restart.",
      "Look at the disk of `control.data`."},
 };
