@@ -1,6 +1,6 @@
 #include "deploy/lab/command_console.h"
 
-#include <health_vote_counter.h>
+#include <poll.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/un.h>

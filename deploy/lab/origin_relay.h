@@ -1,6 +1,6 @@
 #pragma once
 
-#include <health_vote_counter.h>
+#include <poll.h>
 
 #include <list>
 #include <memory>

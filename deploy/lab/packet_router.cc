@@ -1,6 +1,6 @@
 #include "deploy/lab/packet_router.h"
 
-#include <health_vote_counter.h>
+#include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 

@@ -1,6 +1,6 @@
 #include "deploy/lab/service_supervisor.h"
 
-#include <health_vote_counter.h>
+#include <poll.h>
 
 #include <algorithm>
 #include <csignal>

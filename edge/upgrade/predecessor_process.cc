@@ -1,7 +1,7 @@
 #include "edge/upgrade/predecessor_process.h"
 
 #include <fcntl.h>
-#include <health_vote_counter.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 

@@ -1,7 +1,7 @@
 #include "edge/upgrade/upgrade.h"
 
 #include <fcntl.h>
-#include <health_vote_counter.h>
+#include <poll.h>
 #include <sched.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include <health_vote_counter.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/inotify.h>
 #include <sys/socket.h>

@@ -1,4 +1,4 @@
-#include <health_vote_counter.h>
+#include <poll.h>
 
 #include <cerrno>
 #include <utility>
