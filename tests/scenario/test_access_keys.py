@@ -1,6 +1,7 @@
 """`require` over time and over edges: files that change, key sets by URL, peers with other requirements."""
 
 import json
+import shutil
 import signal
 import subprocess
 import time
@@ -146,3 +147,25 @@ def test_an_edge_that_refuses_a_version_keeps_its_paths_closed(deployment, app, 
     users.unlink()
     served = restarted()
     assert answers() == closed and runs(served) == 2
+
+
+def test_unusable_stored_version_still_protects_the_local_site(deployment, app, tmp_path):  # noqa: F811
+    app.say("*", PAGE)
+    users, pages = tmp_path / "users", tmp_path / "pages"
+    replace(users, user_line("ann", "pw"))
+    pages.mkdir()
+    (pages / "404.html").write_text("not found")
+    local_site = f'sites: [ {{ name: one, hosts: [one.example.test], origins: [ {{ url: "{app.url}" }} ] }} ]\n'
+    served = deployment.begin("eu-1", "eu", local_site)
+    rules = f"    error_pages: {{ directory: {pages} }}\n    rules: [ {{ path: /a, require: {{ login: {users} }} }} ]\n"
+    deployment.everywhere(deployment.apply(document(app, "one", more=rules)))
+    for process in (deployment.node.process, served.process):
+        process.signal(signal.SIGKILL)
+        process.wait()
+    # The stored version is now the only source of the requirement, and it cannot be loaded.
+    (tmp_path / "data-eu-1" / "journal").unlink()
+    shutil.rmtree(pages)
+    served = deployment.again("eu-1")
+    assert runs(served) == 0
+    asked = (("/", ()), ("/a", ()), ("/a", login("ann", "pw")))
+    assert [verdict(served.get(path, fields, host="one.example.test")) for path, fields in asked] == [200, (401, "login-missing"), 200]

@@ -167,5 +167,25 @@ TEST_F(SsdDamage, WhatChangesUnderARunningTierIsAMissAndCounted) {
   EXPECT_GT(harness.ssd().counters().bad_records, 0U);
 }
 
+// A reinserted record gets a new checksum, which would hide the damage from every later read.
+TEST_F(SsdDamage, CleanerDropsADamagedRecordInsteadOfReinsertingIt) {
+  test::FaultDisk disk;
+  test::SsdHarness harness(options(disk));
+  for (const char* key : {"damaged", "intact"}) harness.ssd().put(test::object_of(key, 1, 20'000));
+  harness.settle();
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(harness.get("damaged") && harness.get("intact"));
+  disk.flip_at = segment_at(0) + ssd::kPage + 10'000;
+  for (std::size_t i = 0; i < 2000 && harness.ssd().counters().reinserted == 0; ++i) {
+    harness.ssd().put(test::object_of(key_of(i), 1, 20'000));
+    if (i % 25 == 0) harness.settle();
+  }
+  harness.settle();
+  EXPECT_EQ(harness.ssd().counters().bad_records, 1U);
+  EXPECT_EQ(harness.ssd().counters().reinserted, 1U);
+  EXPECT_FALSE(harness.get("damaged"));
+  const auto intact = harness.get("intact");
+  EXPECT_TRUE(intact && test::is_whole(*intact, "intact"));
+}
+
 }  // namespace
 }  // namespace meridian

@@ -7,6 +7,7 @@
 #include "edge/access/credential_checker.h"
 #include "lib/base/aead.h"
 #include "lib/signing/akamai.h"
+#include "lib/signing/jwt.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::edge {
@@ -70,6 +71,17 @@ TEST(KeyFiles, MistakesNameTheirPlaceAndShowNoSecret) {
   EXPECT_EQ(error_of("-----BEGIN PUBLIC KEY-----\nAAAA"), "line 1: the key is malformed, or has a password");
   EXPECT_EQ(error_of(R"({"keys":[{"kty":"RSA","n":"_____w","e":"AQAB"}]})"),
             "keys[0]: an RSA key needs at least 2048 bits");
+}
+
+TEST(JwtClaims, ConditionIsMetOnlyByAWholeMatchingValue) {
+  constexpr std::string_view kClaims = R"({
+      "roles": ["administrator", "not admin", ["admin"], {"admin": "admin"}, null, "editor"],
+      "groups": [], "verified": false, "level": 10, "org": {"id": "a"}})";
+  const wire::Json claims = wire::Json::parse(kClaims).value();
+  for (const char* met : {"roles=editor", "roles=admin*", "verified=false", "level=10", "org.id=a"})
+    EXPECT_TRUE(signing::claims_satisfy(claims, met)) << met;
+  for (const char* unmet : {"roles=admin", "roles=", "groups=*", "verified=true", "level=1", "org=*"})
+    EXPECT_FALSE(signing::claims_satisfy(claims, unmet)) << unmet;
 }
 
 }  // namespace

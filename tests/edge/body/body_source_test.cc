@@ -265,5 +265,25 @@ TEST_F(BodySourceTest, WriterAbortsABodyThatContradictsItsLength) {
   }
 }
 
+// The writer cannot detect this fault, because it sees only the offsets of the compressed stream.
+TEST_F(BodySourceTest, EncodingSourceAbortsIfItsInputRepeatsOrSkipsBytes) {
+  for (const std::uint64_t offset : {2U, 4U}) {
+    SourceRig rig(*context, "", 1);
+    ScriptedSource input({{0, "abc"}, {offset, "def"}});
+    EncoderPool& pool = context->encoders();
+    constexpr coding::Coding kCoding = coding::Coding::kZstd;
+    EncodingSource source(*context, rig.client, input,
+                          std::make_shared<StreamingVariant>(pool, kCoding, pool.acquire(kCoding, 100)));
+    QueueExchange exchange(*loop);
+    BodyWriter writer(context->counters());
+    writer.start(exchange, source, std::nullopt);
+    const std::uint64_t bugs = bug_count();
+    EXPECT_EQ(writer.write(), WriterProgress::kAborted);
+    EXPECT_EQ(bug_count(), bugs + 1);
+    EXPECT_EQ(exchange.end, QueueExchange::End::kAborted);
+    EXPECT_EQ(exchange.queued_bytes(), 0U);
+  }
+}
+
 }  // namespace
 }  // namespace meridian::edge::test

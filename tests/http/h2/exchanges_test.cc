@@ -82,6 +82,28 @@ TEST(H2Exchange, ABodyOfAnotherLengthThanAnnouncedIsReset) {
   EXPECT_TRUE(c.h.last().closed && !c.h.last().completed);
 }
 
+TEST(H2Exchange, BodyLongerThanItsContentLengthIsResetWithoutSendingTheExcess) {
+  FrameClient c;
+  c.h.on_request_ = [](Seen& seen) {
+    seen.exchange->send_head({.status = 200, .reason = {}, .blocks = {}, .has_length = true, .length = 4});
+    seen.exchange->send_body(SharedBytes::from_static("too long"));
+  };
+  c.h.send(c.request(1));
+  std::string body;
+  for (const Frame& data : c.read(NGHTTP2_DATA)) {
+    EXPECT_EQ(data.flags & NGHTTP2_FLAG_END_STREAM, 0);
+    body += data.payload;
+  }
+  EXPECT_TRUE(std::string_view("too ").starts_with(body)) << body;
+  ASSERT_FALSE(c.h.last().closed);
+  c.h.last().exchange->finish();
+  c.h.pass_ms(1);
+  const std::vector<Frame> rest = c.read();
+  ASSERT_EQ(rest.size(), 1U);
+  EXPECT_EQ(rest[0].type, NGHTTP2_RST_STREAM);
+  EXPECT_TRUE(c.h.last().closed && !c.h.last().completed);
+}
+
 TEST(H2Exchange, AnEarlyAnswerStopsTheUpload) {
   FrameClient c;
   c.h.send(c.request(1, "/", {}, "POST"));
