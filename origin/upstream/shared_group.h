@@ -182,7 +182,7 @@ class SharedGroup {
   std::shared_ptr<TlsClientContext> http1_tls_;  // nullptr if `tls_` already offers only HTTP/1.1
   bool has_backups_ = false;
   std::atomic<bool> has_failing_path_{false};  // set once a failure has been attributed to a URL path
-  // Serializes ejection decisions, because concurrent decisions could eject too many targets.
+  // Held during an ejection decision, because concurrent decisions could eject too many targets.
   Mutex ejection_mutex_;
 };
 
