@@ -12,6 +12,7 @@
 #include "lib/base/bounded_file.h"
 #include "lib/http/authority.h"
 #include "lib/http/message.h"
+#include "lib/http/url_parts.h"
 #include "lib/wire/json.h"
 #include "lib/wire/text.h"
 
@@ -77,12 +78,6 @@ void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
   if (token->empty()) problems.add_error("admin.token_file", "the file has no token in its first line");
 }
 
-// Returns the authority (host and port) of an origin's URL.
-std::string_view authority_of(std::string_view url) {
-  url.remove_prefix(std::min(url.find("://") + 3, url.size()));
-  return url.substr(0, url.find('/'));
-}
-
 void check_origins(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
                    Diagnostics& problems) {
   DuplicateChecker urls(problems);
@@ -94,7 +89,7 @@ void check_origins(const EdgeConfig& config, const SiteConfig& site, const std::
     if (origin.url.empty()) continue;
     urls.add(origin.url, origin_path + ".url", "origin");
     for (const ListenConfig& listen : config.listen) {
-      if (listen.address.valid() && authority_of(origin.url) == listen.address.to_string()) {
+      if (listen.address.valid() && http::split_url(origin.url).authority == listen.address.to_string()) {
         problems.add_error(origin_path + ".url",
                            "is the address of this edge itself, so every request would return to it; use the "
                            "origin's address");

@@ -3,6 +3,7 @@
 
 #include "config/check_parts.h"
 #include "config/values.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::config {
 namespace {
@@ -12,7 +13,7 @@ std::optional<std::string> parse_server(const std::string& text) {
   std::optional<std::string> url = parse(Url{}, text);
   if (!url) return url;
   if (url->ends_with('/')) url->pop_back();
-  return url->find('/', url->find("://") + 3) == std::string::npos ? url : std::nullopt;
+  return http::split_url(*url).rest.empty() ? url : std::nullopt;
 }
 
 void check_link(ControlLinkConfig& control, Diagnostics& problems) {

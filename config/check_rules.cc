@@ -8,6 +8,7 @@
 #include "config/values.h"
 #include "lib/coding/dictionary_fields.h"
 #include "lib/http/message.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::config {
 namespace {
@@ -56,17 +57,15 @@ void check_redirect(const RedirectConfig& redirect, std::size_t stars, const std
                     Diagnostics& problems) {
   const std::string_view to = redirect.to;
   if (to.empty()) return;
-  const std::size_t scheme = to.find("://");
-  const std::string_view scheme_name = to.substr(0, std::min(scheme, to.size()));
-  const bool is_url = scheme != std::string_view::npos &&
-                      (scheme_name == "http" || scheme_name == "https" || scheme_name == "{scheme}");
+  const http::UrlParts parts = http::split_url(to);
+  const bool is_url = parts.scheme == "http" || parts.scheme == "https" || parts.scheme == "{scheme}";
   if (!is_url && !to.starts_with('/') && !to.starts_with("{path}")) {
     return problems.add_invalid_value(
         path, in_quotes(to), "a path that begins with /, or a URL that begins with http:// or https://");
   }
   // Only {host} may appear in the host part, because clients control the other variables (open redirect).
   const std::size_t path_begin =
-      std::min({to.find('/', is_url ? scheme + 3 : 0), to.find("{path}"), to.size()});
+      std::min({is_url ? parts.origin.size() : to.find('/'), to.find("{path}"), to.size()});
   for (std::size_t at = to.find('{'); at != std::string_view::npos; at = to.find('{', at + 1)) {
     const std::string_view name = variable_at(to, at);
     const bool is_number = name.size() == 1 && name[0] >= '1' && name[0] <= '9';

@@ -8,6 +8,7 @@
 #include "config/yaml_reader.h"
 #include "lib/http/authority.h"
 #include "lib/http/message.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::config {
 namespace {
@@ -24,11 +25,10 @@ bool is_localhost(std::string_view host) {
 // Returns the address in a URL, or an invalid address if its host needs DNS resolution.
 SocketAddress address_in(std::string_view url) {
   const bool is_tls = url.starts_with("https");
-  const std::size_t begin = url.find("://");
-  if (begin == std::string_view::npos) return {};
-  const std::string_view rest = url.substr(begin + 3);
+  const http::UrlParts parts = http::split_url(url);
+  if (!parts.has_scheme) return {};
   std::string_view host, port_text;
-  if (!http::split_authority(rest.substr(0, rest.find('/')), host, port_text)) return {};
+  if (!http::split_authority(parts.authority, host, port_text)) return {};
   std::uint16_t port = is_tls ? 443 : 80;
   std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
   if (is_localhost(host)) return *SocketAddress::from_ip("127.0.0.1", port);

@@ -10,6 +10,7 @@
 #include "config/values.h"
 #include "lib/http/chars.h"
 #include "lib/http/http1.h"
+#include "lib/http/percent_decoding.h"
 
 namespace meridian::config {
 namespace {
@@ -222,9 +223,8 @@ TranslatedPatterns translate_invalid_path(std::string_view pattern, PathPatternP
 }
 
 bool has_percent_escape(std::string_view text) {
-  for (std::size_t at = text.find('%'); at != kNotFound && at + 2 < text.size();
-       at = text.find('%', at + 1)) {
-    if (http::hex_value(text[at + 1]) >= 0 && http::hex_value(text[at + 2]) >= 0) return true;
+  for (std::size_t at = text.find('%'); at != kNotFound; at = text.find('%', at + 1)) {
+    if (http::percent_escape_at(text, at) >= 0) return true;
   }
   return false;
 }

@@ -7,6 +7,7 @@
 
 #include "lib/http/http1.h"
 #include "lib/http/target_uri.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::config {
 namespace {
@@ -154,14 +155,11 @@ std::optional<geo::Country> parse(CountryCode, std::string_view text) {
   return country.is_unknown() ? std::nullopt : std::optional(country);
 }
 std::optional<std::string> parse(Url, std::string_view text) {
-  const std::size_t mark = text.find("://");
-  if (mark == std::string_view::npos) return std::nullopt;
-  const std::string scheme = lower(text.substr(0, mark));
+  const http::UrlParts parts = http::split_url(text);
+  const std::string scheme = lower(parts.scheme);
   if (scheme != "http" && scheme != "https") return std::nullopt;
-  const std::string_view rest = text.substr(mark + 3);
-  const std::size_t slash = std::min(rest.find('/'), rest.size());
-  const std::string_view authority = rest.substr(0, slash);
-  const std::string_view path = rest.substr(slash);
+  const std::string_view authority = parts.authority;
+  const std::string_view path = parts.rest;
   const std::size_t bracket = authority.find(']');
   const std::size_t host_end =
       std::min(authority.find(':', bracket == std::string_view::npos ? 0 : bracket), authority.size());

@@ -8,6 +8,7 @@
 #include "control-plane/api/problem.h"
 #include "control-plane/api/routes.h"
 #include "lib/http/authority.h"
+#include "lib/http/url_parts.h"
 #include "lib/net/address.h"
 
 namespace meridian::control {
@@ -56,10 +57,9 @@ std::optional<ApiResponse> check_region_exists(const std::string& region, const 
 }  // namespace
 
 std::optional<MetricsTarget> metrics_target(const std::string& metrics, const std::string& reports_from) {
-  constexpr std::string_view kScheme = "://";
-  const std::size_t mark = metrics.find(kScheme);
-  if (mark == std::string::npos) return std::nullopt;
-  MetricsTarget target{metrics.substr(0, mark), metrics.substr(mark + kScheme.size())};
+  const http::UrlParts parts = http::split_url(metrics);
+  if (!parts.rest.empty()) return std::nullopt;
+  MetricsTarget target{std::string(parts.scheme), std::string(parts.authority)};
   std::string_view host, port;
   const bool is_address = http::split_authority(target.address, host, port) && !host.empty() && !port.empty();
   if (!is_address || (target.scheme != "http" && target.scheme != "https")) return std::nullopt;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/http/target_uri.h"
+#include "lib/http/url_parts.h"
 #include "lib/wire/json_object_reader.h"
 
 namespace meridian::control {
@@ -50,18 +51,16 @@ Result<PurgeTarget> parse_target(const Json& json, const std::string& path) {
 }  // namespace
 
 Result<std::string> normalize_purge_url(std::string_view url) {
-  const std::size_t scheme_end = url.find("://");
-  if (scheme_end == std::string_view::npos) return invalid("must begin with http:// or https://");
-  std::string scheme(url.substr(0, scheme_end));
+  const http::UrlParts parts = http::split_url(url, http::AuthorityEnd::kSlashQueryOrFragment);
+  if (!parts.has_scheme) return invalid("must begin with http:// or https://");
+  std::string scheme(parts.scheme);
   std::transform(scheme.begin(), scheme.end(), scheme.begin(),
                  [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  const std::string_view rest = url.substr(scheme_end + 3);
-  const std::size_t path_begin = std::min(rest.find_first_of("/?#"), rest.size());
-  if (path_begin == 0) return invalid("has no host");
-  std::string path(rest.substr(path_begin));
+  if (parts.authority.empty()) return invalid("has no host");
+  std::string path(parts.rest);
   if (path.empty() || path[0] == '?') path.insert(0, "/");
   http::TargetKey key;
-  const http::UriError error = http::make_cache_key(scheme, rest.substr(0, path_begin), path, {}, key);
+  const http::UriError error = http::make_cache_key(scheme, parts.authority, path, {}, key);
   if (error != http::UriError::kNone)
     return invalid("is not an http(s) URL: " + std::string(token_of(error)));
   return key.text;

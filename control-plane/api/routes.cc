@@ -3,7 +3,7 @@
 #include <array>
 #include <limits>
 
-#include "lib/http/chars.h"
+#include "lib/http/percent_decoding.h"
 #include "lib/live/query_result.h"
 #include "lib/wire/parameters.h"
 #include "lib/wire/report.h"
@@ -40,21 +40,6 @@ constexpr auto kRoutes = std::to_array<Route>({
 
 constexpr std::string_view kIdPlaceholder = "{id}";
 
-bool decode(std::string_view text, std::string& to) {
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      to += text[i];
-      continue;
-    }
-    const int high = i + 2 < text.size() ? http::hex_value(text[i + 1]) : -1;
-    const int low = i + 2 < text.size() ? http::hex_value(text[i + 2]) : -1;
-    if (high < 0 || low < 0) return false;
-    to += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return true;
-}
-
 // Returns true if `path` matches the route pattern, and stores the value of {id} in `id`.
 bool matches(std::string_view pattern, std::string_view path, std::string& id) {
   const std::size_t place = pattern.find(kIdPlaceholder);
@@ -65,7 +50,11 @@ bool matches(std::string_view pattern, std::string_view path, std::string& id) {
     return false;
   const std::string_view between = path.substr(place, path.size() - place - behind.size());
   id.clear();
-  return between.find('/') == std::string_view::npos && decode(between, id);
+  if (between.find('/') != std::string_view::npos) return false;
+  std::optional<std::string> decoded = http::percent_decode_strict(between);
+  if (!decoded) return false;
+  id = *std::move(decoded);
+  return true;
 }
 
 std::string_view method_name(http::Method method) {
@@ -119,9 +108,9 @@ QueryParam query_value(std::string_view query, std::string_view name) {
     query.remove_prefix(std::min(pair.size() + 1, query.size()));
     const std::size_t equals = std::min(pair.find('='), pair.size());
     if (pair.substr(0, equals) != name) continue;
-    std::string value;
-    if (found.value || !decode(pair.substr(std::min(equals + 1, pair.size())), value)) return {{}, true};
-    found.value = std::move(value);
+    if (found.value) return {{}, true};
+    found.value = http::percent_decode_strict(pair.substr(std::min(equals + 1, pair.size())));
+    if (!found.value) return {{}, true};
   }
   return found;
 }
@@ -132,8 +121,8 @@ std::optional<std::map<std::string, std::string>> query_values(std::string_view 
     std::string_view pair = wire::consume_until("&", query);
     if (pair.empty()) continue;
     const std::string name(wire::consume_until("=", pair));
-    std::string value;
-    if (!decode(pair, value) || !values.emplace(name, std::move(value)).second) return std::nullopt;
+    std::optional<std::string> value = http::percent_decode_strict(pair);
+    if (!value || !values.emplace(name, *std::move(value)).second) return std::nullopt;
   }
   return values;
 }

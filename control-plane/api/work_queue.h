@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "lib/base/cancellation.h"
 #include "lib/net/blocking_thread.h"
 
 namespace meridian::control {
@@ -23,7 +24,7 @@ class WorkQueue {
 
   // `max_waiting` does not count the running job.
   explicit WorkQueue(std::size_t max_waiting) : max_waiting_(max_waiting) {}
-  ~WorkQueue() { *alive_ = false; }
+  ~WorkQueue() { cancellation_.cancel(); }
   WorkQueue(const WorkQueue&) = delete;
   WorkQueue& operator=(const WorkQueue&) = delete;
 
@@ -33,8 +34,8 @@ class WorkQueue {
   template <class Result>
   [[nodiscard]] bool submit(IsWanted is_wanted, std::function<void(Done<Result>)> begin, Done<Result> done) {
     return push({std::move(is_wanted), [this, begin = std::move(begin), done = std::move(done)]() mutable {
-                   begin([this, here = alive_, done = std::move(done)](Result result) {
-                     if (!*here) return;
+                   begin([this, token = cancellation_.token(), done = std::move(done)](Result result) {
+                     if (token.is_cancelled()) return;
                      finish_job();
                      done(std::move(result));
                    });
@@ -71,7 +72,7 @@ class WorkQueue {
   std::deque<Job> waiting_;
   bool is_busy_ = false;
   std::uint64_t rejected_count_ = 0;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  CancellationSource cancellation_;
 };
 
 }  // namespace meridian::control

@@ -4,6 +4,7 @@
 #include "control-plane/cli/fleet_map.h"
 #include "control-plane/cli/output.h"
 #include "control-plane/cli/table.h"
+#include "lib/http/url_parts.h"
 #include "lib/wire/join.h"
 
 namespace meridian::cli {
@@ -44,8 +45,8 @@ std::string certificate_time(const wire::Json& certificate, std::string_view nam
 // Returns the host name of the issuing CA's ACME directory URL.
 std::string issuer_of(const wire::Json& certificate) {
   const std::string url = json_member_text(certificate, "authority");
-  const std::size_t scheme = url.find("://");
-  return scheme == std::string::npos ? "-" : url.substr(scheme + 3, url.find('/', scheme + 3) - scheme - 3);
+  const http::UrlParts parts = http::split_url(url);
+  return std::string(parts.has_scheme ? parts.authority : "-");
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "control-plane/cli/output.h"
 #include "lib/base/version.h"
 #include "lib/http/client.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::cli {
 namespace {
@@ -22,8 +23,7 @@ struct Downloaded {
 
 // Returns the length of "scheme://authority".
 std::size_t origin_length(std::string_view url) {
-  const std::size_t scheme = url.find("://");
-  return std::min(url.find_first_of("/?", scheme == std::string_view::npos ? 0 : scheme + 3), url.size());
+  return http::split_url(url, http::AuthorityEnd::kSlashOrQuery).origin.size();
 }
 
 Result<http::ServerEndpoint> server_of_url(const std::string& url, const std::string& ca_file) {

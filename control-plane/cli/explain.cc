@@ -15,6 +15,7 @@
 #include "control-plane/steering/reasons.h"
 #include "control-plane/steering/steering_model.h"
 #include "lib/http/target_uri.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::cli {
 namespace {
@@ -24,10 +25,9 @@ using control::steering::SteeringMap;
 using control::steering::SteeringSnapshot;
 
 Result<std::string> host_in(const std::string& url) {
-  const std::size_t mark = url.find("://");
-  const std::string_view rest = std::string_view(url).substr(mark == std::string::npos ? 0 : mark + 3);
+  const http::UrlParts parts = http::split_url(url, http::AuthorityEnd::kSlashQueryOrFragment);
   std::string host;
-  if (!http::extract_host(rest.substr(0, rest.find_first_of("/?#")), host) || host.empty())
+  if (!http::extract_host(parts.authority, host) || host.empty())
     return user_error("'" + url +
                       "' has no host; allowed: a URL such as https://www.example.test/shop, or a host");
   return host;
@@ -67,7 +67,7 @@ Result<void> name_edges(ApiSession& session, const std::string& region, const st
     return state != "up" && state != "late";
   });
   if (edges->empty()) to.emplace_back("edges", "no edge of the region reports");
-  if (url.find("://") == std::string::npos) {
+  if (!http::split_url(url).has_scheme) {
     for (const wire::Json& edge : *edges)
       to.emplace_back("edge " + json_member_text(edge, "name"), "may get the request");
     return {};

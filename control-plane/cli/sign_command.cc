@@ -10,6 +10,7 @@
 #include "lib/base/bounded_file.h"
 #include "lib/base/clock.h"
 #include "lib/http/target_uri.h"
+#include "lib/http/url_parts.h"
 #include "lib/signing/akamai.h"
 #include "lib/signing/cloudfront.h"
 #include "lib/wire/percent.h"
@@ -44,15 +45,13 @@ Result<signing::Key> read_signing_key(const std::string& path) {
 // Normalizes the URL so that browsers send it unchanged, because the signature covers the exact bytes.
 // Escapes "*", which would be a wildcard in a policy.
 Result<http::TargetKey> url_to_sign(std::string_view url) {
-  const std::size_t mark = url.find("://");
-  if (mark == std::string_view::npos) return user_error("the URL must begin with https:// or http://");
-  const std::size_t path = std::min(url.find_first_of("/?", mark + 3), url.size());
-  std::string target = url.substr(path).starts_with('/') ? "" : "/";
-  for (const char c : url.substr(path))
+  const http::UrlParts parts = http::split_url(url, http::AuthorityEnd::kSlashOrQuery);
+  if (!parts.has_scheme) return user_error("the URL must begin with https:// or http://");
+  std::string target = parts.rest.starts_with('/') ? "" : "/";
+  for (const char c : parts.rest)
     target += c == ' ' || c == '\'' || c == '*' ? wire::percent_encoded({&c, 1}) : std::string(1, c);
   http::TargetKey key;
-  const http::UriError error =
-      http::make_cache_key(url.substr(0, mark), url.substr(mark + 3, path - mark - 3), target, {}, key);
+  const http::UriError error = http::make_cache_key(parts.scheme, parts.authority, target, {}, key);
   if (error != http::UriError::kNone)
     return user_error("the URL is invalid: " + std::string(http::token_of(error)));
   return key;

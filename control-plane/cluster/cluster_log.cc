@@ -91,8 +91,8 @@ void ClusterLog::refresh(std::function<void()> done) {
   const std::int64_t pause_ms = refreshed_ms_ + kRefreshMs - loop_.clock().mono_ms();
   if (pause_ms > 0) return refresh_.arm(pause_ms);
   // Post the work so that `done` never runs synchronously, even if reading has stopped permanently.
-  loop_.post([this, here = std::weak_ptr<bool>(alive_)] {
-    if (!here.expired()) poll_for_refreshes();
+  loop_.post([this, token = cancellation_.token()] {
+    if (!token.is_cancelled()) poll_for_refreshes();
   });
 }
 

@@ -11,6 +11,7 @@
 
 #include "control-plane/log/cluster_state.h"
 #include "control-plane/log/log_store.h"
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::control {
@@ -185,7 +186,7 @@ class ClusterLog {
   std::int64_t refreshed_ms_ = -kRefreshMs;  // start time of the last poll triggered by refresh()
   std::vector<LogObserver*> observers_;
   Counts counts_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  CancellationSource cancellation_;
   DeferredCall pump_soon_;
   std::shared_ptr<Batch> in_flight_;  // the batch being appended; set only while `appending_` is true
   std::int64_t append_began_ns_ = 0;

@@ -1,18 +1,17 @@
 #include <cstdio>
 #include <fstream>
-#include <sstream>
 
 #include "docs/generate/pages.h"
+#include "lib/base/bounded_file.h"
 
 // meridian-docs --write ROOT | --check ROOT: writes the generated pages under ROOT, or reports which are out
 // of date.
 namespace {
 
 std::string content_of(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
+  constexpr std::size_t kMaxPageBytes = std::size_t{16} * 1024 * 1024;
+  const meridian::Result<std::string> text = meridian::read_bounded_file(path, kMaxPageBytes);
+  return text ? *text : std::string();
 }
 
 }  // namespace

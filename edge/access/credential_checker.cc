@@ -6,6 +6,7 @@
 #include "lib/base/check.h"
 #include "lib/base/digest.h"
 #include "lib/http/bearer.h"
+#include "lib/http/percent_decoding.h"
 #include "lib/signing/akamai.h"
 #include "lib/signing/cloudfront.h"
 #include "lib/signing/encodings.h"
@@ -95,7 +96,7 @@ bool has_other_token(const config::RequireJwtConfig& jwt, const http::RequestHea
   bool has_other = false;
   const auto compare_named = [&](std::string_view wanted) {
     return [&has_other, token, wanted](std::string_view name, std::string_view value, std::string_view) {
-      has_other = has_other || (value != token && signing::percent_decoded(name) == wanted);
+      has_other = has_other || (value != token && http::percent_decode(name) == wanted);
     };
   };
   if (!jwt.query.empty()) for_each_query_parameter(head.path, compare_named(jwt.query));

@@ -1,11 +1,9 @@
 #include "edge/access/key_source.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
-#include <system_error>
 
 #include "lib/base/aead.h"
+#include "lib/base/bounded_file.h"
 #include "lib/base/digest.h"
 
 namespace meridian::edge {
@@ -17,12 +15,11 @@ Result<std::string> text_of_file(const std::string& path, std::int64_t size) {
   };
   if (size > static_cast<std::int64_t>(KeySource::kMaxFileBytes))
     return failed("the file has more than 16 MiB");
-  std::FILE* const file = std::fopen(path.c_str(), "rbe");
-  if (file == nullptr) return failed(std::generic_category().message(errno));
-  std::string text(static_cast<std::size_t>(std::max<std::int64_t>(size, 0)), '\0');
-  const bool is_whole = std::fread(text.data(), 1, text.size(), file) == text.size();
-  std::fclose(file);
-  if (!is_whole) return failed("the file cannot be read to its end");
+  const auto bytes = static_cast<std::size_t>(std::max<std::int64_t>(size, 0));
+  Result<std::string> text = read_file_prefix(path, bytes);
+  // The caller names the file, so keep only the reason from "cannot read PATH: REASON".
+  if (!text) return failed(text.error().context.substr(text.error().context.rfind(": ") + 2));
+  if (text->size() < bytes) return failed("the file cannot be read to its end");
   return text;
 }
 

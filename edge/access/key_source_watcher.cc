@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/base/version.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::edge {
 namespace {
@@ -60,7 +61,7 @@ void KeySourceWatcher::reload_file_if_changed(KeySource& source) {
 
 Result<void> KeySourceWatcher::fetch(const KeySource::Location& place) {
   const std::string& url = place.name;
-  const std::size_t path = std::min(url.find_first_of("/?", url.find("://") + 3), url.size());
+  const std::size_t path = http::split_url(url, http::AuthorityEnd::kSlashOrQuery).origin.size();
   std::shared_ptr<TlsClientContext> tls;
   if (url.starts_with("https")) {
     TlsClientOptions options;

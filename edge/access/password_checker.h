@@ -4,12 +4,12 @@
 #include <functional>
 #include <list>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "config/edge_config.h"
 #include "edge/access/credential_cache.h"
 #include "lib/base/mutex.h"
+#include "lib/base/thread_pool.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -19,7 +19,6 @@ namespace meridian::edge {
 class PasswordChecker {
  public:
   PasswordChecker() = default;
-  ~PasswordChecker();
   PasswordChecker(const PasswordChecker&) = delete;
   PasswordChecker& operator=(const PasswordChecker&) = delete;
 
@@ -47,23 +46,17 @@ class PasswordChecker {
   struct Job {
     CheckRequest request;
     std::vector<Waiter> waiters = {};
-    bool is_begun = false;
   };
   static constexpr std::size_t kMaxWaiters = 4096;  // maximum waiters per job
   static constexpr std::uint64_t kCacheBytes = 4 * config::kMiB;
 
-  void run() EXCLUDES(mutex_);
-  // Blocks until a job can start. Returns nullptr on shutdown.
-  Job* await_job() EXCLUDES(mutex_);
+  void run_job(Job& job) EXCLUDES(mutex_);
 
-  // Guards the jobs and their results. Held to add, start and finish a job, but not while hashing.
+  // Guards the jobs and their results. Held to add and finish a job, but not while hashing.
   Mutex mutex_;
-  CondVar changed_;
   std::list<Job> jobs_ GUARDED_BY(mutex_);
   CredentialCache verified_ GUARDED_BY(mutex_);
-  unsigned max_running_ GUARDED_BY(mutex_) = 1;
-  bool is_ending_ GUARDED_BY(mutex_) = false;
-  std::vector<std::thread> threads_ GUARDED_BY(mutex_);
+  ThreadPool pool_;
 };
 
 }  // namespace meridian::edge

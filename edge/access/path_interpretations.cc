@@ -4,6 +4,7 @@
 
 #include "lib/http/chars.h"
 #include "lib/http/pattern.h"
+#include "lib/http/percent_decoding.h"
 
 namespace meridian::edge {
 namespace {
@@ -22,13 +23,8 @@ bool is_unambiguous_path(std::string_view path) {
 // Percent-decodes once, converts to lower case, and replaces "\" with "/".
 void fold_path(std::string_view text, std::string& to) {
   to.clear();
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    char c = text[i];
-    if (c == '%' && i + 2 < text.size() && http::hex_value(text[i + 1]) >= 0 &&
-        http::hex_value(text[i + 2]) >= 0) {
-      c = static_cast<char>(http::hex_value(text[i + 1]) * 16 + http::hex_value(text[i + 2]));
-      i += 2;
-    }
+  while (!text.empty()) {
+    const char c = http::consume_percent_decoded(text);
     to += c == '\\' ? '/' : http::to_lower(c);
   }
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/http/authority.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::edge {
 namespace {
@@ -10,11 +11,9 @@ namespace {
 using config::RoutePreference;
 
 bool url_has_address(std::string_view url, const SocketAddress& address) {
-  const std::size_t mark = url.find("://");
-  if (mark == std::string_view::npos) return false;
-  std::string_view authority = url.substr(mark + 3), host, port;
-  if (authority.ends_with('/')) authority.remove_suffix(1);
-  if (!http::split_authority(authority, host, port)) return false;
+  const http::UrlParts parts = http::split_url(url);
+  std::string_view host, port;
+  if (!parts.is_bare_origin() || !http::split_authority(parts.authority, host, port)) return false;
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   const auto ip = SocketAddress::from_ip(host, 0);
   return ip && *ip == address;

@@ -98,8 +98,8 @@ void EncodingSource::wake() {
 }
 
 std::function<void()> EncodingSource::guarded_callback(void (EncodingSource::*function)()) {
-  return [this, function, alive = std::weak_ptr<bool>(alive_)] {
-    if (!alive.expired()) (this->*function)();
+  return [this, function, token = cancellation_.token()] {
+    if (!token.is_cancelled()) (this->*function)();
   };
 }
 

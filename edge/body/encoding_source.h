@@ -12,6 +12,7 @@
 #include "edge/body/body_source.h"
 #include "edge/fill/loop_context.h"
 #include "edge/fill/streaming_variant.h"
+#include "lib/base/cancellation.h"
 
 namespace meridian::edge {
 
@@ -48,7 +49,7 @@ class EncodingSource final : public BodySource {
   BodyListener& listener_;
   BodySource& input_;
   const std::shared_ptr<StreamingVariant> variant_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  CancellationSource cancellation_;
   std::vector<SharedBytes> pending_;  // input that has not been compressed yet
   std::uint64_t pending_offset_ = 0;
   std::uint64_t input_bytes_ = 0;

@@ -1,6 +1,7 @@
 #include "edge/encodings/variant_encoder.h"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 namespace meridian::edge {
@@ -25,15 +26,7 @@ std::size_t max_threads(const config::EdgeConfig& config) {
 }  // namespace
 
 VariantEncoder::~VariantEncoder() {
-  std::vector<std::thread> threads;
-  {
-    MutexLock lock(mutex_);
-    is_ending_ = true;
-    for (JobQueue& queue : queues_)
-      std::move(queue.threads.begin(), queue.threads.end(), std::back_inserter(threads));
-  }
-  for (CondVar& changed : changed_) changed.notify_all();
-  for (std::thread& thread : threads) thread.join();
+  for (ThreadPool& pool : pools_) pool.request_stop();
 }
 
 bool VariantEncoder::submit(EncodingJob order, const config::EdgeConfig& config, EventLoop& loop, Done done) {
@@ -53,50 +46,45 @@ bool VariantEncoder::submit(EncodingJob order, const config::EdgeConfig& config,
                          (!queue.jobs.empty() && held_bytes > config.cache.fill_bytes);
     if (is_full && !is_plain) return false;
     job = queue.jobs.insert(is_plain ? queue.jobs.begin() : queue.jobs.end(), Job{std::move(order)});
-    if (queue.threads.size() < std::min<std::size_t>(queue.jobs.size(), is_best ? 1 : max_threads(config)))
-      queue.threads.emplace_back([this, effort] { run(effort); });
-    changed_[static_cast<std::size_t>(effort)].notify_one();
+    ThreadPool& pool = pools_[static_cast<std::size_t>(effort)];
+    const std::size_t threads = std::min<std::size_t>(queue.jobs.size(), is_best ? 1 : max_threads(config));
+    if (threads > pool.size()) pool.resize(threads);
+    pool.submit({.run = [this, &added = *job] { run_job(added); },
+                 .is_urgent = is_plain,
+                 .exclusion_key = std::string(job->order.response->key())});
   }
   if (done) job->waiters.emplace_back(&loop, std::move(done));
   return true;
 }
 
-void VariantEncoder::run(coding::CompressionEffort effort) {
-  VariantWriter writer(ram_, purges_, pages_, [this](coding::Coding coding, coding::CompressionEffort with) {
-    made_[static_cast<std::size_t>(coding)][static_cast<std::size_t>(with)].fetch_add(1);
-  });
-  while (const Job* const job = wait_for_job(effort)) finish_job(*job, writer.create_variant(job->order));
-}
-
-VariantEncoder::Job* VariantEncoder::wait_for_job(coding::CompressionEffort effort) {
-  MutexLock lock(mutex_);
-  std::list<Job>& jobs = queue_for(effort).jobs;
-  std::vector<std::string_view> busy;
-  while (!is_ending_) {
-    busy.clear();
-    for (const Job& job : jobs) {
-      if (job.is_running) busy.push_back(job.order.response->key());
+std::unique_ptr<VariantWriter> VariantEncoder::acquire_writer(coding::CompressionEffort effort) {
+  {
+    MutexLock lock(mutex_);
+    std::vector<std::unique_ptr<VariantWriter>>& idle = queue_for(effort).idle_writers;
+    if (!idle.empty()) {
+      std::unique_ptr<VariantWriter> writer = std::move(idle.back());
+      idle.pop_back();
+      return writer;
     }
-    for (Job& job : jobs) {
-      if (std::find(busy.begin(), busy.end(), job.order.response->key()) != busy.end()) continue;
-      job.is_running = true;
-      return &job;
-    }
-    changed_[static_cast<std::size_t>(effort)].wait(mutex_);
   }
-  return nullptr;
+  return std::make_unique<VariantWriter>(
+      ram_, purges_, pages_, [this](coding::Coding coding, coding::CompressionEffort with) {
+        made_[static_cast<std::size_t>(coding)][static_cast<std::size_t>(with)].fetch_add(1);
+      });
 }
 
-void VariantEncoder::finish_job(const Job& job, const Ref<const Object>& form) {
+void VariantEncoder::run_job(const Job& job) {
+  std::unique_ptr<VariantWriter> writer = acquire_writer(job.order.effort);
+  const Ref<const Object> form = writer->create_variant(job.order);
   std::list<Job> ended;
   {
     MutexLock lock(mutex_);
-    std::list<Job>& jobs = queue_for(job.order.effort).jobs;
-    ended.splice(ended.end(), jobs,
-                 std::find_if(jobs.begin(), jobs.end(), [&job](const Job& each) { return &each == &job; }));
+    JobQueue& queue = queue_for(job.order.effort);
+    queue.idle_writers.push_back(std::move(writer));
+    ended.splice(ended.end(), queue.jobs,
+                 std::find_if(queue.jobs.begin(), queue.jobs.end(),
+                              [&job](const Job& each) { return &each == &job; }));
   }
-  // Wake a thread, because other jobs for the same response may have waited for this job.
-  changed_[static_cast<std::size_t>(job.order.effort)].notify_one();
   for (auto& [loop, done] : ended.front().waiters) loop->post([done = std::move(done), form] { done(form); });
 }
 

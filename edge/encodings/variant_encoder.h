@@ -6,18 +6,18 @@
 #include <functional>
 #include <list>
 #include <memory>
-#include <thread>
 #include <vector>
 
 #include "config/edge_config.h"
 #include "edge/encodings/stored_variants.h"
 #include "lib/base/mutex.h"
+#include "lib/base/thread_pool.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/sourced_values.h"
 
 namespace meridian::edge {
 
-// A thread pool that creates encoded variants of cached responses for all workers. Jobs for one response run
+// Creates encoded variants of cached responses for all workers. Jobs for one response run
 // sequentially, so each variant is created once. Maximum-compression jobs have their own thread and delay no
 // others. Threads start on demand. Thread-safe; must be destroyed before the event loops that it posts to.
 class VariantEncoder {
@@ -40,20 +40,18 @@ class VariantEncoder {
   struct Job {
     EncodingJob order;
     std::vector<std::pair<EventLoop*, Done>> waiters = {};
-    bool is_running = false;
   };
-  // The job queue and threads of one compression effort level.
+  // The queued and running jobs of one compression effort level.
   struct JobQueue {
     std::list<Job> jobs;
-    std::vector<std::thread> threads;
+    // A writer keeps its codec state between jobs. There is at most one writer for each thread.
+    std::vector<std::unique_ptr<VariantWriter>> idle_writers;
   };
   JobQueue& queue_for(coding::CompressionEffort effort) REQUIRES(mutex_) {
     return queues_[static_cast<std::size_t>(effort)];
   }
-  void run(coding::CompressionEffort effort);
-  // Waits for a job and marks it as running. Returns nullptr on shutdown.
-  Job* wait_for_job(coding::CompressionEffort effort);
-  void finish_job(const Job& job, const Ref<const Object>& form);
+  std::unique_ptr<VariantWriter> acquire_writer(coding::CompressionEffort effort) EXCLUDES(mutex_);
+  void run_job(const Job& job) EXCLUDES(mutex_);
 
   RamTier& ram_;
   const PurgeIndex& purges_;
@@ -62,9 +60,8 @@ class VariantEncoder {
   std::array<std::array<std::atomic<std::uint64_t>, 2>, coding::kCodings> made_ = {};
   // Guards the jobs. Held while the list of jobs is searched or a thread starts; a job runs outside.
   Mutex mutex_;
-  std::array<CondVar, 2> changed_;  // one per effort level
   std::array<JobQueue, 2> queues_ GUARDED_BY(mutex_);
-  bool is_ending_ GUARDED_BY(mutex_) = false;
+  std::array<ThreadPool, 2> pools_;  // one per effort level
 };
 
 }  // namespace meridian::edge

@@ -12,6 +12,7 @@
 #include "lib/http/cookies.h"
 #include "lib/http/forwarding.h"
 #include "lib/http/location.h"
+#include "lib/http/url_parts.h"
 #include "lib/http/vary.h"
 #include "lib/steering/map.h"
 #include "lib/wire/rendezvous_hash.h"
@@ -57,7 +58,7 @@ void OriginRequest::make_destination_relative(std::optional<http::RequestHead>& 
   const std::string scheme = std::string(request_.scheme) + "://";
   for (const config::OriginConfig& origin : site.origins) {
     is_known_otherwise = is_known_otherwise || !origin.url.starts_with(scheme);
-    if (origin.url.find('/', origin.url.find("://") + 3) != std::string::npos) return;
+    if (!http::split_url(origin.url).rest.empty()) return;
   }
   const auto path =
       http::strip_origin_prefix(destination->value, scheme + std::string(request_.authority), {});

@@ -7,6 +7,7 @@
 #include "lib/http/conditional.h"
 #include "lib/http/cookies.h"
 #include "lib/http/http1.h"
+#include "lib/http/url_parts.h"
 #include "lib/wire/rendezvous_hash.h"
 
 namespace meridian::edge {
@@ -15,15 +16,12 @@ namespace {
 // Reconstructs the request for which the other edge cached the response. Returns false unless it is an
 // anonymous, unconditional request for the whole response.
 bool make_request(const wire::HotObject& object, http::RequestHead& to) {
-  const std::string_view url = object.url;
-  const std::size_t scheme_end = url.find("://");
-  if (scheme_end == std::string_view::npos) return false;
-  const std::size_t path = url.find('/', scheme_end + 3);
-  if (path == std::string_view::npos) return false;
+  const http::UrlParts parts = http::split_url(object.url);
+  if (!parts.has_scheme || parts.rest.empty()) return false;
   to.method_name = "GET";
-  to.scheme = url.substr(0, scheme_end);
-  to.authority = url.substr(scheme_end + 3, path - scheme_end - 3);
-  to.path = url.substr(path);
+  to.scheme = parts.scheme;
+  to.authority = parts.authority;
+  to.path = parts.rest;
   for (const auto& [name, value] : object.fields) {
     if (!http::is_token(name) || !http::is_field_value(value)) return false;
     to.fields.add(name, value);

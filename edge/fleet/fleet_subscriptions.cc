@@ -28,8 +28,8 @@ std::vector<ControlSubscriber*> FleetSubscriptions::subscribers() {
 }
 
 void FleetSubscriptions::post(std::function<void()> work) {
-  main_loop_.post([alive = std::weak_ptr<bool>(alive_), work = std::move(work)] {
-    if (!alive.expired()) work();
+  main_loop_.post([token = cancellation_.token(), work = std::move(work)] {
+    if (!token.is_cancelled()) work();
   });
 }
 

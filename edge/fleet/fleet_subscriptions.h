@@ -13,6 +13,7 @@
 #include "edge/control/steering_map_tracker.h"
 #include "edge/health/fleet_health.h"
 #include "edge/peers/region_drain_tracker.h"
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -57,7 +58,7 @@ class FleetSubscriptions {
 
   EventLoop& main_loop_;
   const Callbacks callbacks_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  CancellationSource cancellation_;
   FleetConfigTracker config_follower_;
   SteeringMapTracker map_;
   FleetHealth health_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/http/authority.h"
+#include "lib/http/url_parts.h"
 #include "lib/steering/map.h"
 
 namespace meridian::edge {
@@ -111,9 +112,8 @@ HealthStatus health_status(const config::EdgeConfig& config, const FleetState& f
 }
 
 std::string_view host_of_url(std::string_view url) {
-  if (const std::size_t mark = url.find("://"); mark != std::string_view::npos) url.remove_prefix(mark + 3);
   std::string_view host, port;
-  if (!http::split_authority(url.substr(0, url.find('/')), host, port)) return {};
+  if (!http::split_authority(http::split_url(url).authority, host, port)) return {};
   return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
 }
 

@@ -1,11 +1,11 @@
 #include "edge/listen/listener_tls.h"
 
 #include <algorithm>
-#include <fstream>
 #include <utility>
 
 #include "config/certificate_expiry.h"
 #include "edge/certificates/crl_expiry.h"
+#include "lib/base/bounded_file.h"
 
 namespace meridian::edge {
 namespace {
@@ -106,9 +106,8 @@ Result<std::shared_ptr<const SniSettings>> build_sni_config(const config::Listen
 Result<std::string> read_ticket_secret(const config::EdgeConfig& config) {
   constexpr std::size_t kMinBytes = 32, kMaxBytes = 4096;
   if (config.ticket_secret_file.empty()) return std::string();
-  std::string secret(kMaxBytes, '\0');
-  std::ifstream file(config.ticket_secret_file, std::ios::binary);
-  secret.resize(static_cast<std::size_t>(file.read(secret.data(), kMaxBytes).gcount()));
+  const Result<std::string> content = read_file_prefix(config.ticket_secret_file, kMaxBytes);
+  std::string secret = content ? *content : std::string();
   // Some tools append a newline when they copy a file.
   secret.erase(secret.find_last_not_of("\r\n") + 1);
   if (secret.size() >= kMinBytes) return secret;

@@ -51,12 +51,12 @@ void DigestVerifier::fail(wire::RecordError error) {
 }
 
 void DigestVerifier::deliver() {
-  const std::weak_ptr<bool> alive = alive_;
+  const CancellationToken token = cancellation_.token();
   while (!has_ended_ && !is_paused_ && !verified_.empty()) {
     SharedBytes next = std::move(verified_.front());
     verified_.pop_front();
     handler_.on_body(std::move(next));
-    if (alive.expired()) return;
+    if (token.is_cancelled()) return;
   }
   if (has_ended_ || !verified_.empty()) return;
   if (!trailers_) {

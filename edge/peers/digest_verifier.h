@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 #include "lib/wire/body_records.h"
 #include "origin/upstream/upstream.h"
@@ -55,7 +56,7 @@ class DigestVerifier final : public upstream::FetchHandler {
   bool is_fetch_paused_ = false;
   bool has_ended_ = false;  // true once the handler has received on_done() or on_error()
   DeferredCall resumed_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  CancellationSource cancellation_;
 };
 
 }  // namespace meridian::edge

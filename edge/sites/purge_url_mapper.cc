@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "lib/http/target_uri.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::edge {
 namespace {
@@ -12,19 +13,17 @@ bool changes_queries(const http::UriPolicy& policy) {
   return policy.sort_query || policy.drop_query || !policy.drop_parameters.empty();
 }
 
-struct UrlParts {
+struct PurgeUrl {
   std::string_view scheme;
   std::string_view authority;
   std::string host;  // normalized host name, without the port
   std::string_view path;
 };
 
-std::optional<UrlParts> parts_of(std::string_view url) {
-  const std::size_t scheme = url.find("://");
-  if (scheme == std::string_view::npos) return std::nullopt;
-  const std::size_t host_begin = scheme + 3;
-  const std::size_t path = std::min(url.find('/', host_begin), url.size());
-  UrlParts parts{url.substr(0, scheme), url.substr(host_begin, path - host_begin), {}, url.substr(path)};
+std::optional<PurgeUrl> parts_of(std::string_view url) {
+  const http::UrlParts split = http::split_url(url);
+  if (!split.has_scheme) return std::nullopt;
+  PurgeUrl parts{split.scheme, split.authority, {}, split.rest};
   if (!http::extract_host(parts.authority, parts.host)) return std::nullopt;
   return parts;
 }
@@ -32,7 +31,7 @@ std::optional<UrlParts> parts_of(std::string_view url) {
 }  // namespace
 
 std::string PurgeUrlMapper::canonical_host_url(std::string_view url) const {
-  const std::optional<UrlParts> parts = parts_of(url);
+  const std::optional<PurgeUrl> parts = parts_of(url);
   std::string own = parts ? table_->region_hosts().to_site_authority(parts->authority) : std::string();
   if (own.empty()) return own;
   std::string at_own(parts->scheme);
@@ -42,7 +41,7 @@ std::string PurgeUrlMapper::canonical_host_url(std::string_view url) const {
 
 bool PurgeUrlMapper::rewrites_query(std::string_view url, std::string& key) const {
   if (url.find('?') == std::string_view::npos) return false;
-  const std::optional<UrlParts> parts = parts_of(url);
+  const std::optional<PurgeUrl> parts = parts_of(url);
   if (!parts) return false;
   const std::size_t site = table_->find(parts->host);
   if (site >= SiteTable::kRegionHost) return false;

@@ -6,6 +6,7 @@
 #include "lib/http/chars.h"
 #include "lib/http/message.h"
 #include "lib/http/pattern.h"
+#include "lib/http/percent_decoding.h"
 
 namespace meridian::edge {
 namespace {
@@ -14,16 +15,7 @@ namespace {
 std::string_view form_decoded(std::string_view text, std::string& buffer) {
   if (text.find_first_of("%+") == std::string_view::npos) return text;
   buffer.clear();
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const int high = text[i] == '%' && i + 2 < text.size() ? http::hex_value(text[i + 1]) : -1;
-    const int low = high >= 0 ? http::hex_value(text[i + 2]) : -1;
-    if (low >= 0) {
-      buffer += static_cast<char>(high * 16 + low);
-      i += 2;
-    } else {
-      buffer += text[i] == '+' ? ' ' : text[i];
-    }
-  }
+  while (!text.empty()) buffer += http::consume_percent_decoded(text, http::PlusSign::kSpace);
   return buffer;
 }
 

@@ -5,6 +5,7 @@
 
 #include "config/site_settings.h"
 #include "edge/purge/purge_hash.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::edge {
 namespace {
@@ -174,10 +175,9 @@ Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
   site->compresses = config.compress && std::none_of(config.response_headers.begin(),
                                                      config.response_headers.end(), forbids_compression);
   site->limits = limits::RateLimit::build_for_site(config, nullptr);
-  site->has_base_path =
-      std::any_of(config.origins.begin(), config.origins.end(), [](const config::OriginConfig& origin) {
-        return origin.url.find('/', origin.url.find("://") + 3) != std::string::npos;
-      });
+  site->has_base_path = std::any_of(
+      config.origins.begin(), config.origins.end(),
+      [](const config::OriginConfig& origin) { return !http::split_url(origin.url).rest.empty(); });
   auto authority =
       files.load_client_ca(config.client_certificate.ca_file, config.client_certificate.crl_file);
   if (!authority) return Failure(authority.error());

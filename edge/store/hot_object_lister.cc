@@ -7,6 +7,7 @@
 #include "edge/store/stored_object.h"
 #include "lib/http/cookies.h"
 #include "lib/http/target_uri.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::edge {
 namespace {
@@ -53,8 +54,7 @@ std::optional<wire::HotObject> to_hot_object(const Object& object) {
   if (!add_fields(key.substr(entry_end), to)) return std::nullopt;
   to.url = key.substr(0, primary_end);
   if (!is_spelled) return to;
-  const std::size_t path = to.url.find('/', to.url.find("://") + 3);
-  to.url.resize(std::min(path, to.url.size()));
+  to.url.resize(http::split_url(to.url).origin.size());
   to.url += http::original_target_of(key.substr(0, entry_end));
   return to;
 }
@@ -66,11 +66,11 @@ HotObjectLister::HotObjectLister(EventLoop& loop, RamTier& ram, PurgeIndex& purg
       find_secret_sites_(std::move(secret_sites)),
       timer_(loop, [this] { on_timer(); }) {}
 
-HotObjectLister::~HotObjectLister() { *self_ = nullptr; }
+HotObjectLister::~HotObjectLister() { cancellation_.cancel(); }
 
 void HotObjectLister::request_list(EventLoop& loop, Done done) {
-  loop_.post([self = self_, &loop, done = std::move(done)]() mutable {
-    if (*self != nullptr) (*self)->handle_request({loop, std::move(done)});
+  loop_.post([this, token = cancellation_.token(), &loop, done = std::move(done)]() mutable {
+    if (!token.is_cancelled()) handle_request({loop, std::move(done)});
   });
 }
 

@@ -11,6 +11,7 @@
 
 #include "edge/purge/purge_index.h"
 #include "edge/tiers/ram_tier.h"
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 #include "lib/wire/hot_object.h"
 
@@ -69,7 +70,7 @@ class HotObjectLister {
   std::vector<Requester> requesters_;
   Text last_;
   std::int64_t last_ms_ = 0;
-  const std::shared_ptr<HotObjectLister*> self_ = std::make_shared<HotObjectLister*>(this);
+  CancellationSource cancellation_;
   Timer timer_;
 };
 

@@ -31,7 +31,7 @@ PurgeSweep::PurgeSweep(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeInde
   timer_.arm(kIdleMs);
 }
 
-PurgeSweep::~PurgeSweep() { *self_ = nullptr; }
+PurgeSweep::~PurgeSweep() { cancellation_.cancel(); }
 
 void PurgeSweep::tick() {
   const bool has_new = purges_.newest_purge() > std::max(walked_seq_, purges_.floor());
@@ -47,8 +47,8 @@ void PurgeSweep::begin_scan() {
   walked_seq_ = purges_.newest_purge();
   min_fill_seq_ = std::min(purges_.applied_seq(), min_ssd_fill_seq());
   query_pending_ = true;
-  query_oldest_fetch_([this, self = self_](std::uint64_t running) {
-    if (*self == nullptr) return;
+  query_oldest_fetch_([this, token = cancellation_.token()](std::uint64_t running) {
+    if (token.is_cancelled()) return;
     min_fill_seq_ = std::min(min_fill_seq_, running);
     query_pending_ = false;
     walking_ = true;

@@ -8,6 +8,7 @@
 #include "edge/purge/purge_index.h"
 #include "edge/store/cold_tiers.h"
 #include "edge/tiers/ram_tier.h"
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -55,7 +56,7 @@ class PurgeSweep {
   std::uint64_t completed_scans_ = 0;
   RamTier::ScanCursor scan_cursor_;
   std::vector<Ref<const Object>> batch_;
-  std::shared_ptr<PurgeSweep*> self_ = std::make_shared<PurgeSweep*>(this);
+  CancellationSource cancellation_;
   Timer timer_;
 };
 

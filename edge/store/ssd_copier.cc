@@ -52,7 +52,7 @@ SsdCopier::SsdCopier(EventLoop& loop, RamTier& ram, ColdTiers& cold, Options opt
   if (options_.bytes_per_s > 0) timer_.arm(std::min(options_.pause_ms, kSsdPollMs));
 }
 
-SsdCopier::~SsdCopier() { *self_ = nullptr; }
+SsdCopier::~SsdCopier() { cancellation_.cancel(); }
 
 void SsdCopier::resume() {
   renew_callback_guard();
@@ -62,8 +62,8 @@ void SsdCopier::resume() {
 
 // Starts afresh after a drain, ignoring flushes requested before that drain ended.
 void SsdCopier::renew_callback_guard() {
-  if (*self_ != nullptr) return;
-  self_ = std::make_shared<SsdCopier*>(this);
+  if (!cancellation_.is_cancelled()) return;
+  cancellation_.renew();
   flushes_ = 0;
 }
 
@@ -96,9 +96,9 @@ void SsdCopier::on_timer() {
 // Flushes the SSD tier: copies count as written only once they are on disk.
 void SsdCopier::flush(SsdTier& ssd) {
   ++flushes_;
-  ssd.flush([&loop = loop_, self = self_](bool is_written) {
-    loop.post([self, is_written] {
-      if (*self != nullptr) (*self)->on_flushed(is_written);
+  ssd.flush([this, &loop = loop_, token = cancellation_.token()](bool is_written) {
+    loop.post([this, token, is_written] {
+      if (!token.is_cancelled()) on_flushed(is_written);
     });
   });
 }
@@ -137,7 +137,7 @@ void SsdCopier::begin_scan() {
 void SsdCopier::end_drain(bool is_written) {
   // This was the last scan, unless the shutdown is cancelled.
   timer_.cancel();
-  *self_ = nullptr;
+  cancellation_.cancel();
   Counts& counts = this->counts();
   const std::uint64_t objects = walking_ ? ram_.stats().objects : 0;
   counts.left += objects - std::min(objects, seen_) + (copy_ ? 1 : 0);

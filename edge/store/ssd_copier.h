@@ -12,6 +12,7 @@
 #include "edge/store/cold_tiers.h"
 #include "edge/tiers/ram_tier.h"
 #include "edge/tiers/ssd/ssd_fill.h"
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/registry.h"
 
@@ -112,7 +113,7 @@ class SsdCopier {
 
   std::int64_t until_ms_ = 0;   // drain deadline
   std::function<void()> done_;  // set while draining
-  std::shared_ptr<SsdCopier*> self_ = std::make_shared<SsdCopier*>(this);
+  CancellationSource cancellation_;
   Timer timer_;
 };
 

@@ -1,29 +1,14 @@
 #include "edge/telemetry/query_redactor.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "lib/http/percent_decoding.h"
 
 namespace meridian::edge {
 namespace {
 
 char ascii_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
-
-// Consumes and percent-decodes the next character of a parameter name: applications read "%74oken" as
-// "token".
-char take_decoded(std::string_view& text) {
-  unsigned char code = 0;
-  if (text[0] == '%' && text.size() >= 3) {
-    const auto [end, error] = std::from_chars(text.data() + 1, text.data() + 3, code, 16);
-    if (error == std::errc() && end == text.data() + 3) {
-      text.remove_prefix(3);
-      return static_cast<char>(code);
-    }
-  }
-  const char plain = text[0] == '+' ? ' ' : text[0];
-  text.remove_prefix(1);
-  return plain;
-}
 
 }  // namespace
 
@@ -33,8 +18,10 @@ QueryRedactor::QueryRedactor(std::vector<std::string> names) : names_(std::move(
 
 bool QueryRedactor::is_sensitive(std::string_view name) const {
   return std::any_of(names_.begin(), names_.end(), [name](std::string_view hidden) {
+    // Applications read "%74oken" as "token".
     std::string_view rest = name;
-    while (!rest.empty() && !hidden.empty() && ascii_lower(take_decoded(rest)) == hidden[0])
+    while (!rest.empty() && !hidden.empty() &&
+           ascii_lower(http::consume_percent_decoded(rest, http::PlusSign::kSpace)) == hidden[0])
       hidden.remove_prefix(1);
     return rest.empty() && hidden.empty();
   });

@@ -7,6 +7,7 @@
 #include "edge/telemetry/label_text.h"
 #include "edge/telemetry/span_json_builder.h"
 #include "lib/http/authority.h"
+#include "lib/http/url_parts.h"
 
 // Attribute names and values follow OpenTelemetry's semantic conventions for HTTP where possible.
 namespace meridian::edge {
@@ -137,12 +138,9 @@ void Trace::export_attempt_span(const http::TraceParent& parent, const upstream:
                         .ended_ns = unix_ns(attempt.ended_us)},
                        SpanJsonBuilder::Kind::kClient, name_of_span(method_));
   add_method(method_, span);
-  const std::size_t mark = attempt.target.find("://");
-  const std::string_view scheme = attempt.target.substr(0, mark);
-  std::string_view authority = attempt.target.substr(std::min(mark + 3, attempt.target.size()));
-  authority = authority.substr(0, authority.find('/'));
+  const http::UrlParts parts = http::split_url(attempt.target);
   span.add_string("url.full", std::string(attempt.target).append(path_));
-  add_server(authority, scheme, span);
+  add_server(parts.authority, parts.scheme, span);
   if (attempt.status != 0) span.add_int("http.response.status_code", attempt.status);
   if (attempt.repeats > 0) span.add_int("http.request.resend_count", attempt.repeats);
   span.add_string("meridian.tier", attempt.tier);

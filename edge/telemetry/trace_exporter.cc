@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "config/resolver_options.h"
+#include "lib/http/url_parts.h"
 #include "lib/net/tls.h"
 #include "lib/wire/json.h"
 
@@ -41,9 +42,8 @@ void write_envelope(const RequestLogFormatter& records, std::string_view service
 
 // Splits an endpoint such as "http://host:4318/v1/traces" into server and request target.
 Result<void> choose_server(const config::TracingConfig& config, SpanSender::Options& to) {
-  const std::size_t path = config.endpoint.find('/', config.endpoint.find("://") + 3);
-  to.target = path == std::string::npos ? "/" : config.endpoint.substr(path);
-  if (to.target == "/") to.target = "/v1/traces";
+  const http::UrlParts parts = http::split_url(config.endpoint);
+  to.target = parts.rest.size() > 1 ? parts.rest : "/v1/traces";
   std::shared_ptr<TlsClientContext> tls;
   if (config.endpoint.starts_with("https:")) {
     TlsClientOptions options;
@@ -52,7 +52,7 @@ Result<void> choose_server(const config::TracingConfig& config, SpanSender::Opti
     if (!context) return Failure(context.error());
     tls = *std::move(context);
   }
-  auto server = http::parse_server_url(std::string_view(config.endpoint).substr(0, path), std::move(tls));
+  auto server = http::parse_server_url(parts.origin, std::move(tls));
   if (!server) return Failure(server.error());
   to.server = *std::move(server);
   return {};

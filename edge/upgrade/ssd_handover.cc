@@ -19,7 +19,7 @@ SsdHandover::SsdHandover(EventLoop& loop, ColdTiers& cold, SsdCopier& copier)
       retry_(loop, [this] { try_reclaim_tier(); }) {}
 
 SsdHandover::~SsdHandover() {
-  *self_ = nullptr;
+  cancellation_.cancel();
   removals().stop_recording();
   if (writer_.joinable()) writer_.join();
 }
@@ -33,8 +33,8 @@ void SsdHandover::release(std::int64_t copy_ms, std::function<void(bool)> done) 
   released_ = std::move(done);
   is_wanted_ = true;
   if (cold_.ssd() == nullptr) {
-    loop_.post([self = self_] {
-      if (*self != nullptr) (*self)->reply_to_successor(false);
+    loop_.post([this, token = cancellation_.token()] {
+      if (!token.is_cancelled()) reply_to_successor(false);
     });
     return;
   }
@@ -55,14 +55,14 @@ void SsdHandover::flush() {
   timeout_.arm(kDiskFlushTimeoutMs);
   // The feed starts before the log is closed, so that every later removal reaches the log, the successor, or
   // both.
-  removals().start_recording([&loop = loop_, self = self_] {
-    loop.post([self] {
-      if (*self != nullptr && (*self)->removed_) (*self)->removed_();
+  removals().start_recording([this, &loop = loop_, token = cancellation_.token()] {
+    loop.post([this, token] {
+      if (!token.is_cancelled() && removed_) removed_();
     });
   });
-  writer_ = std::thread([&loop = loop_, self = self_, ssd = cold_.ssd()] {
-    loop.post([self, is_written = ssd->stop_writing()] {
-      if (*self != nullptr) (*self)->on_written(is_written);
+  writer_ = std::thread([this, &loop = loop_, token = cancellation_.token(), ssd = cold_.ssd()] {
+    loop.post([this, token, is_written = ssd->stop_writing()] {
+      if (!token.is_cancelled()) on_written(is_written);
     });
   });
 }

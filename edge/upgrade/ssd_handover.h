@@ -7,6 +7,7 @@
 
 #include "edge/store/cold_tiers.h"
 #include "edge/store/ssd_copier.h"
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -51,7 +52,7 @@ class SsdHandover {
   Timer timeout_;  // limits the time for flushing the tier to disk
   Timer retry_;    // retries the lock until the kernel has closed the other process's file
   std::thread writer_;
-  const std::shared_ptr<SsdHandover*> self_ = std::make_shared<SsdHandover*>(this);
+  CancellationSource cancellation_;
 };
 
 }  // namespace meridian::edge

@@ -7,6 +7,7 @@
 #include "lib/acme/messages.h"
 #include "lib/base/version.h"
 #include "lib/http/date.h"
+#include "lib/http/url_parts.h"
 #include "lib/wire/managed_certificate.h"
 
 namespace meridian::acme {
@@ -72,17 +73,16 @@ Result<http::Client*> UrlClient::client_for(const std::string& server) {
 
 std::unique_ptr<Operation> UrlClient::send(std::string method, const std::string& url, std::string body,
                                            Done done) {
-  const std::size_t scheme = url.find("://");
-  if (scheme == std::string::npos || url.size() > wire::kMaxAcmeTextBytes ||
+  const http::UrlParts parts = http::split_url(url, http::AuthorityEnd::kSlashOrQuery);
+  if (!parts.has_scheme || url.size() > wire::kMaxAcmeTextBytes ||
       std::any_of(url.begin(), url.end(), [](char c) { return c <= ' ' || c > '~'; }))
     return std::make_unique<FailedRequest>(loop_, "'" + sanitize_text(url) + "' is not a url",
                                            std::move(done));
-  const std::size_t path = std::min(url.find_first_of("/?", scheme + 3), url.size());
-  const Result<http::Client*> client = client_for(url.substr(0, path));
+  const Result<http::Client*> client = client_for(std::string(parts.origin));
   if (!client) return std::make_unique<FailedRequest>(loop_, client.error().context, std::move(done));
   http::ClientRequest request;
   request.method = std::move(method);
-  request.target = url.substr(path);
+  request.target = parts.rest;
   if (!request.target.starts_with('/')) request.target.insert(0, "/");
   request.timeout_ms = request.idle_timeout_ms = timeout_ms_;
   http::append_field(request.fields, "User-Agent", user_agent("meridian"));

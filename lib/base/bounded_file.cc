@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdint>
@@ -13,7 +14,7 @@
 namespace meridian {
 namespace {
 
-enum class ReadUntil : std::uint8_t { kEndOfFile, kEndOfLine };
+enum class ReadUntil : std::uint8_t { kEndOfFile, kEndOfLine, kLimit };
 
 Failure unreadable_file(const std::string& name) {
   const std::string reason = std::generic_category().message(errno);
@@ -37,11 +38,15 @@ Result<std::string> read_fd_until(int fd, const std::string& name, std::size_t m
   const bool is_line = until == ReadUntil::kEndOfLine;
   struct stat info {};
   if (::fstat(fd, &info) != 0) return unreadable_file(name);
-  if (!is_line && is_file_larger(info, max_bytes)) return oversized_file(name, "the file", max_bytes);
+  if (until == ReadUntil::kEndOfFile && is_file_larger(info, max_bytes))
+    return oversized_file(name, "the file", max_bytes);
   std::string text;
   std::array<char, 16384> buffer{};
   while (true) {
-    const ssize_t got = ::read(fd, buffer.data(), buffer.size());
+    const std::size_t size =
+        until == ReadUntil::kLimit ? std::min(buffer.size(), max_bytes - text.size()) : buffer.size();
+    if (size == 0) return text;
+    const ssize_t got = ::read(fd, buffer.data(), size);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return unreadable_file(name);
     const std::string_view read(buffer.data(), static_cast<std::size_t>(got));
@@ -53,8 +58,9 @@ Result<std::string> read_fd_until(int fd, const std::string& name, std::size_t m
   }
 }
 
-Result<std::string> read_path_until(const std::string& path, std::size_t max_bytes, ReadUntil until) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY);
+Result<std::string> read_path_until(const std::string& path, std::size_t max_bytes, ReadUntil until,
+                                    int open_flags = 0) {
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY | open_flags);
   if (fd < 0) return unreadable_file(path);
   Result<std::string> text = read_fd_until(fd, path, max_bytes, until);
   ::close(fd);
@@ -69,6 +75,10 @@ Result<std::string> read_bounded_file(const std::string& path, std::size_t max_b
 
 Result<std::string> read_bounded_fd(int fd, const std::string& name, std::size_t max_bytes) {
   return read_fd_until(fd, name, max_bytes, ReadUntil::kEndOfFile);
+}
+
+Result<std::string> read_file_prefix(const std::string& path, std::size_t max_bytes, bool may_wait) {
+  return read_path_until(path, max_bytes, ReadUntil::kLimit, may_wait ? 0 : O_NONBLOCK);
 }
 
 Result<std::string> read_first_line(const std::string& path) {

@@ -18,6 +18,11 @@ inline constexpr std::size_t kMaxPemFileBytes = std::size_t{256} * 1024 * 1024;
 // Reads an open descriptor until EOF. `name` identifies it in error messages.
 [[nodiscard]] Result<std::string> read_bounded_fd(int fd, const std::string& name, std::size_t max_bytes);
 
+// Returns the first `max_bytes` bytes, or the whole file if it is shorter. With `may_wait` false, does not
+// wait for the writer of a pipe.
+[[nodiscard]] Result<std::string> read_file_prefix(const std::string& path, std::size_t max_bytes,
+                                                   bool may_wait = true);
+
 // Returns the first line without its newline, or "" for an empty file. Does not wait for the end of a pipe.
 [[nodiscard]] Result<std::string> read_first_line(const std::string& path);
 [[nodiscard]] Result<std::string> read_first_line_fd(int fd, const std::string& name);

@@ -1,5 +1,7 @@
 #include "lib/coding/cross_site.h"
 
+#include "lib/http/url_parts.h"
+
 namespace meridian::coding {
 namespace {
 
@@ -16,10 +18,8 @@ bool is_cross_site_subrequest(const http::FieldList& request, std::string_view a
   std::string_view page = request.value(http::FieldId::kOrigin);
   if (page.empty()) page = request.value(http::FieldId::kReferer);
   if (page.empty()) return false;
-  const std::size_t scheme_end = page.find("://");
-  if (scheme_end == std::string_view::npos) return true;
-  page.remove_prefix(scheme_end + 3);
-  return !http::equals_ignoring_case(page.substr(0, page.find('/')), authority);
+  const http::UrlParts parts = http::split_url(page);
+  return !parts.has_scheme || !http::equals_ignoring_case(parts.authority, authority);
 }
 
 bool may_serve_delta(const http::FieldList& request, std::string_view allowed_origin) {

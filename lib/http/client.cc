@@ -5,6 +5,7 @@
 
 #include "lib/base/check.h"
 #include "lib/http/authority.h"
+#include "lib/http/url_parts.h"
 #include "lib/net/destruction_guard.h"
 #include "lib/wire/report.h"
 
@@ -34,17 +35,16 @@ std::string ServerEndpoint::authority() const {
 }
 
 Result<ServerEndpoint> parse_server_url(std::string_view url, std::shared_ptr<TlsClientContext> tls) {
-  const bool is_tls = url.starts_with("https://");
+  const UrlParts parts = split_url(url);
+  const bool is_tls = parts.scheme == "https";
   const auto wrong = [&] {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 "'" + std::string(url) + "' is not a url of the form http(s)://host[:port]");
   };
-  if (!is_tls && !url.starts_with("http://")) return wrong();
-  std::string_view authority = url.substr(is_tls ? 8 : 7);
-  if (authority.ends_with('/')) authority.remove_suffix(1);
+  if ((!is_tls && parts.scheme != "http") || !parts.is_bare_origin()) return wrong();
   std::string_view host;
   std::string_view port;
-  if (!split_authority(authority, host, port) || host.empty()) return wrong();
+  if (!split_authority(parts.authority, host, port) || host.empty()) return wrong();
   if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
   ServerEndpoint server{std::string(host), static_cast<std::uint16_t>(is_tls ? 443 : 80),
                         is_tls ? std::move(tls) : nullptr};

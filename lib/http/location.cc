@@ -1,9 +1,8 @@
 #include "lib/http/location.h"
 
-#include <algorithm>
-
 #include "lib/http/authority.h"
 #include "lib/http/message.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::http {
 namespace {
@@ -18,15 +17,12 @@ struct Url {
 };
 
 // Returns false if the text is not an http(s) URL.
-bool split_url(std::string_view text, Url& to) {
-  const std::size_t scheme_end = text.find("://");
-  if (scheme_end == std::string_view::npos) return false;
-  to.scheme = text.substr(0, scheme_end);
+bool parse_http_url(std::string_view text, Url& to) {
+  const UrlParts parts = split_url(text, AuthorityEnd::kSlashQueryOrFragment);
+  to.scheme = parts.scheme;
   if (!equals_ignoring_case(to.scheme, "http") && !equals_ignoring_case(to.scheme, "https")) return false;
-  text.remove_prefix(scheme_end + 3);
-  const std::size_t end = std::min(text.find_first_of("/?#"), text.size());
-  to.rest = text.substr(end);
-  return split_authority(text.substr(0, end), to.host, to.port) && !to.host.empty();
+  to.rest = parts.rest;
+  return split_authority(parts.authority, to.host, to.port) && !to.host.empty();
 }
 
 }  // namespace
@@ -37,7 +33,7 @@ std::optional<std::string_view> strip_origin_prefix(std::string_view location, s
   Url origin;
   std::string_view client_host;
   std::string_view client_port;
-  if (!split_url(location, target) || !split_url(origin_url, origin)) return std::nullopt;
+  if (!parse_http_url(location, target) || !parse_http_url(origin_url, origin)) return std::nullopt;
   if (!equals_ignoring_case(target.scheme, origin.scheme) || target.port_number() != origin.port_number())
     return std::nullopt;
   // The client's host counts only with an explicit port. Without one, the origin may really mean the public

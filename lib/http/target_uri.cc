@@ -8,6 +8,7 @@
 #include "lib/http/chars.h"
 #include "lib/http/fast_equals.h"
 #include "lib/http/pattern.h"
+#include "lib/http/percent_decoding.h"
 
 namespace meridian::http {
 namespace {
@@ -52,14 +53,6 @@ void append_encoded(char c, std::string& to) {
   to += kHex[byte & 15U];
 }
 
-// Decodes the percent-encoding at text[i]. Returns -1 unless two hex digits follow.
-int encoded_byte(std::string_view text, std::size_t i) {
-  if (i + 2 >= text.size()) return -1;
-  const int high = hex_value(text[i + 1]);
-  const int low = hex_value(text[i + 2]);
-  return high < 0 || low < 0 ? -1 : high * 16 + low;
-}
-
 // Appends `text` with normalized percent-encodings (RFC 3986 section 6.2.2). A "%" that starts no valid
 // encoding is treated as a literal and sets `broken`.
 UriError append_normal(std::string_view text, bool is_query, std::string& to, bool& broken) {
@@ -71,7 +64,7 @@ UriError append_normal(std::string_view text, bool is_query, std::string& to, bo
     const Class found = class_of(text[i]);
     if (found == kRefuse) return UriError::kControl;
     if (found == kHash) return UriError::kFragment;
-    const int byte = found == kPercent ? encoded_byte(text, i) : -1;
+    const int byte = found == kPercent ? percent_escape_at(text, i) : -1;
     if (byte == 0 && !is_query) return UriError::kNul;
     broken = broken || (found == kPercent && byte < 0);
     const char c = byte < 0 ? text[i] : static_cast<char>(byte);
@@ -243,12 +236,7 @@ std::string_view original_target_of(std::string_view spelled) {
 }
 
 bool escapes_root(std::string_view target) {
-  std::string path;
-  for (std::size_t i = 0; i < target.size() && target[i] != '?'; ++i) {
-    const int byte = target[i] == '%' ? encoded_byte(target, i) : -1;
-    path += byte < 0 ? target[i] : static_cast<char>(byte);
-    if (byte >= 0) i += 2;
-  }
+  const std::string path = percent_decode(target.substr(0, target.find('?')));
   int depth = 0;
   for (std::size_t at = 0; at <= path.size() && depth >= 0;) {
     const std::size_t end = std::min(path.find('/', at), path.size());

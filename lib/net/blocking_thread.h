@@ -1,12 +1,10 @@
 #pragma once
 
-#include <deque>
-#include <functional>
 #include <memory>
-#include <thread>
 #include <utility>
 
-#include "lib/base/mutex.h"
+#include "lib/base/cancellation.h"
+#include "lib/base/thread_pool.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian {
@@ -15,35 +13,27 @@ namespace meridian {
 // object on that loop. The destructor finishes the queued jobs and drops undelivered results.
 class BlockingThread {
  public:
-  explicit BlockingThread(EventLoop& loop);
-  ~BlockingThread();
+  explicit BlockingThread(EventLoop& loop)
+      : loop_(loop), pool_(ThreadPool::Options{.threads = 1, .drains_on_stop = true}) {}
+  ~BlockingThread() { cancellation_.cancel(); }
   BlockingThread(const BlockingThread&) = delete;
   BlockingThread& operator=(const BlockingThread&) = delete;
 
   // Runs `work` on the thread, then calls `done` with its result on the event loop.
   template <class Work, class Done>
   void submit_job(Work work, Done done) {
-    enqueue_job([this, work = std::move(work), done = std::move(done)]() mutable {
+    pool_.submit({[this, work = std::move(work), done = std::move(done)]() mutable {
       auto result = std::make_shared<decltype(work())>(work());
-      loop_.post([here = is_alive_, result = std::move(result), done = std::move(done)] {
-        if (*here) done(std::move(*result));
+      loop_.post([token = cancellation_.token(), result = std::move(result), done = std::move(done)] {
+        if (!token.is_cancelled()) done(std::move(*result));
       });
-    });
+    }});
   }
 
  private:
-  void enqueue_job(std::function<void()> job);
-  void run();
-
   EventLoop& loop_;
-  // False after destruction; accessed only on the event loop.
-  std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);
-  // Guards the job queue. Held to push or pop a job, never while a job runs.
-  Mutex mutex_;
-  CondVar changed_;
-  std::deque<std::function<void()>> jobs_ GUARDED_BY(mutex_);
-  bool ending_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  CancellationSource cancellation_;
+  ThreadPool pool_;
 };
 
 }  // namespace meridian

@@ -1,32 +1,22 @@
 #include "lib/net/certificate_index.h"
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <set>
 #include <utility>
 
+#include "lib/base/bounded_file.h"
+
 namespace meridian {
 namespace {
 
 // Stops reading once the text exceeds kMaxPemBytes, so that the parser rejects it as too long.
 Result<std::string> read_pem_file(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  std::string text;
-  std::array<char, 16384> piece;
-  ssize_t got = -1;
-  while (fd >= 0 && text.size() <= kMaxPemBytes && (got = ::read(fd, piece.data(), piece.size())) > 0)
-    text.append(piece.data(), static_cast<std::size_t>(got));
-  const int error = errno;
-  if (fd >= 0) ::close(fd);
-  if (got < 0)
-    return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot read " + path + ": " + std::strerror(error));
-  return text;
+  return read_file_prefix(path, kMaxPemBytes + 1, /*may_wait=*/false);
 }
 
 void add_subfolder(const std::string& folder, std::vector<CertificateFiles>& to) {

@@ -68,9 +68,9 @@ NodeObserver::NodeObserver(Options options, Dependencies parts)
                .self = options_.self.name,
                .lost_requests = nullptr,
                .changed =
-                   [this, here = std::weak_ptr<bool>(alive_token_)] {
-                     parts_.loop.post([this, here] {
-                       if (here.expired()) return;
+                   [this, token = cancellation_.token()] {
+                     parts_.loop.post([this, token] {
+                       if (token.is_cancelled()) return;
                        if (neighbours_ != nullptr) neighbours_->broadcast_view();
                        parts_.on_update();
                      });

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "lib/base/cancellation.h"
 #include "lib/health/unreached_regions.h"
 #include "lib/probe/neighbour_gossip.h"
 #include "lib/probe/observer_thread.h"
@@ -75,7 +76,7 @@ class NodeObserver {
   const Options options_;
   const Dependencies parts_;
   std::vector<health::ObserverCandidate> nodes_;  // nodes among which the probing is divided
-  std::shared_ptr<bool> alive_token_ = std::make_shared<bool>(true);
+  CancellationSource cancellation_;
   health::UnreachedRegions unreached_;
   OriginReachabilityCheck origins_;
   ObserverThread thread_;

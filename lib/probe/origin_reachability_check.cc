@@ -5,17 +5,17 @@
 #include <utility>
 
 #include "lib/http/authority.h"
+#include "lib/http/url_parts.h"
 #include "lib/net/service_records.h"
 #include "lib/probe/filtering_resolver.h"
 
 namespace meridian::probe {
 
 OriginReachabilityCheck::Server OriginReachabilityCheck::parse_origin_url(std::string_view url) {
-  const std::size_t mark = url.find("://");
-  if (mark == std::string_view::npos) return {};
-  const std::string_view rest = url.substr(mark + 3);
+  const http::UrlParts parts = http::split_url(url);
+  if (!parts.has_scheme) return {};
   std::string_view host, port;
-  if (!http::split_authority(rest.substr(0, rest.find('/')), host, port)) return {};
+  if (!http::split_authority(parts.authority, host, port)) return {};
   if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
   const int default_port = is_service_name(host) ? 0 : url.starts_with("https") ? 443 : 80;
   Server server{std::string(host), static_cast<std::uint16_t>(default_port)};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/http/authority.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::probe {
 namespace {
@@ -14,11 +15,9 @@ constexpr std::int64_t kStandstillMs = 1000;
 }  // namespace
 
 std::string host_of(const std::string& url) {
-  const std::size_t mark = url.find("://");
-  if (mark == std::string::npos) return {};
-  std::string_view authority = std::string_view(url).substr(mark + 3), host, port;
-  if (authority.ends_with('/')) authority.remove_suffix(1);
-  if (!http::split_authority(authority, host, port)) return {};
+  const http::UrlParts parts = http::split_url(url);
+  std::string_view host, port;
+  if (!parts.is_bare_origin() || !http::split_authority(parts.authority, host, port)) return {};
   if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
   const Result<SocketAddress> address = SocketAddress::from_ip(host, 0);
   return address ? address->ip() : std::string(host);

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "lib/http/authority.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::probe {
 namespace {
@@ -12,13 +13,10 @@ namespace {
 // Returns `url` (such as "https://edge.example:8443") with its host replaced by `address`, or "" if it is not
 // a valid URL.
 std::string replace_url_host(const std::string& address, std::string_view url) {
-  const std::size_t mark = url.find("://");
+  const http::UrlParts parts = http::split_url(url);
   std::string_view host, port;
-  if (mark == std::string_view::npos) return {};
-  std::string_view authority = url.substr(mark + 3);
-  if (authority.ends_with('/')) authority.remove_suffix(1);
-  if (!http::split_authority(authority, host, port)) return {};
-  return std::string(url.substr(0, mark + 3)) + address + (port.empty() ? "" : ":" + std::string(port));
+  if (!parts.is_bare_origin() || !http::split_authority(parts.authority, host, port)) return {};
+  return std::string(parts.scheme) + "://" + address + (port.empty() ? "" : ":" + std::string(port));
 }
 
 }  // namespace

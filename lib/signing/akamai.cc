@@ -7,6 +7,7 @@
 
 #include "lib/base/digest.h"
 #include "lib/http/chars.h"
+#include "lib/http/percent_decoding.h"
 #include "lib/signing/encodings.h"
 
 namespace meridian::signing {
@@ -31,7 +32,7 @@ bool read_token_field(std::string_view name, std::string_view value, AccessGrant
     return time_s.has_value();
   }
   if (name == "ip") {
-    const Result<Cidr> network = Cidr::parse(percent_decoded(value));
+    const Result<Cidr> network = Cidr::parse(http::percent_decode(value));
     if (network) to.network = *network;
     return network.has_value();
   }
@@ -80,7 +81,7 @@ bool has_acl(std::string_view token) {
 Expected<AccessGrant, SignatureError> verify_akamai(std::string_view token, std::string_view target,
                                                     const Keys& keys) {
   const std::string text =
-      token.find(kHmacField) == std::string_view::npos ? percent_decoded(token) : std::string(token);
+      token.find(kHmacField) == std::string_view::npos ? http::percent_decode(token) : std::string(token);
   const Unexpected<SignatureError> malformed(SignatureError::kMalformed);
   const std::size_t mark = text.rfind(kHmacField);
   if (mark == std::string::npos) return malformed;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lib/http/chars.h"
+#include "lib/http/percent_decoding.h"
 #include "lib/signing/encodings.h"
 #include "lib/wire/json.h"
 
@@ -64,7 +65,7 @@ bool read_condition(std::string_view name, const wire::Json& condition, AccessGr
 std::string as_before_browser(std::string_view target) {
   std::string written;
   for (std::size_t i = 0; i < target.size(); ++i) {
-    const std::string decoded = target[i] == '%' ? percent_decoded(target.substr(i, 3)) : std::string();
+    const std::string decoded = target[i] == '%' ? http::percent_decode(target.substr(i, 3)) : std::string();
     const bool is_by_browser = decoded.size() == 1 && (decoded[0] == ' ' || decoded[0] == '\'' ||
                                                        static_cast<unsigned char>(decoded[0]) >= 0x80);
     written += is_by_browser ? decoded[0] : target[i];
@@ -102,7 +103,8 @@ Expected<AccessGrant, SignatureError> verify_cloudfront(const CloudFrontParamVal
                                                         const Keys& keys) {
   const Unexpected<SignatureError> malformed(SignatureError::kMalformed);
   // Some clients percent-encode "~".
-  const std::optional<std::string> signature = from_cloudfront_base64(percent_decoded(parts[kSignature]));
+  const std::optional<std::string> signature =
+      from_cloudfront_base64(http::percent_decode(parts[kSignature]));
   const std::string_view hash = parts[kHashAlgorithm];
   if (!signature || signature->empty() || parts[kKeyPairId].empty() ||
       (!hash.empty() && hash != "SHA1" && hash != "SHA256"))
@@ -111,7 +113,7 @@ Expected<AccessGrant, SignatureError> verify_cloudfront(const CloudFrontParamVal
   const std::optional<std::int64_t> expires_s = parse_unix_seconds(parts[kExpires]);
   std::optional<std::string> policy;
   if (!is_canned)
-    policy = from_cloudfront_base64(percent_decoded(parts[kPolicy]));
+    policy = from_cloudfront_base64(http::percent_decode(parts[kPolicy]));
   else if (expires_s)
     policy = policy_text(origin_of(url).append(url.target), *expires_s, {});
   if (!policy) return malformed;

@@ -55,14 +55,4 @@ std::optional<std::int64_t> parse_unix_seconds(std::string_view text) {
   return seconds;
 }
 
-std::string percent_decoded(std::string_view text) {
-  std::string plain;
-  while (!text.empty()) {
-    const int byte = text[0] == '%' ? hex_byte(text.substr(1)) : -1;
-    plain += byte < 0 ? text[0] : static_cast<char>(byte);
-    text.remove_prefix(byte < 0 ? 1 : 3);
-  }
-  return plain;
-}
-
 }  // namespace meridian::signing

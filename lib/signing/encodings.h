@@ -20,7 +20,4 @@ std::optional<std::string> from_hex(std::string_view text);
 // Parses a decimal Unix time in seconds.
 std::optional<std::int64_t> parse_unix_seconds(std::string_view text);
 
-// Decodes percent-escapes. A "%" that is not followed by two hex digits is left unchanged.
-std::string percent_decoded(std::string_view text);
-
 }  // namespace meridian::signing

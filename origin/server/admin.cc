@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "config/origin_server_config.h"
+#include "lib/base/cancellation.h"
 #include "origin/server/body_pump.h"
 #include "origin/server/faults_json.h"
 
@@ -78,7 +79,7 @@ class AdminApi::RequestHandler final : public http::ExchangeHandler {
     const auto found = admin_.commands_.find(this);
     std::shared_ptr<RequestHandler> last = std::move(found->second);
     admin_.commands_.erase(found);
-    here_.reset();
+    cancellation_.cancel();
     admin_.loop_.at_end_of_iteration([last = std::move(last)] {});
   }
 
@@ -97,8 +98,8 @@ class AdminApi::RequestHandler final : public http::ExchangeHandler {
 
   void reply_with_metrics() {
     admin_.metrics_.request_page(http::negotiate_metrics_format(exchange_.request().fields),
-                                 [this, here = std::weak_ptr<bool>(here_)](const http::MetricsPage& page) {
-                                   if (!here.expired()) http::send_metrics_page(exchange_, page);
+                                 [this, token = cancellation_.token()](const http::MetricsPage& page) {
+                                   if (!token.is_cancelled()) http::send_metrics_page(exchange_, page);
                                  });
   }
 
@@ -106,8 +107,7 @@ class AdminApi::RequestHandler final : public http::ExchangeHandler {
   http::Exchange& exchange_;
   std::string body_;
   std::optional<BodyPump> pump_;
-  // Liveness token for callbacks; reset when the exchange closes.
-  std::shared_ptr<bool> here_ = std::make_shared<bool>(true);
+  CancellationSource cancellation_;
 };
 
 AdminApi::AdminApi(EventLoop& loop, ListenSocket socket, Dependencies parts)

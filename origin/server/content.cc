@@ -29,7 +29,7 @@ void GeneratedContent::read(std::uint64_t offset, std::uint64_t size, ReadCallba
   done(whole(std::move(block), block_of(size)));
 }
 
-FileContent::FileContent(EventLoop& loop, IoPool& pool, PrefetchedFile ready)
+FileContent::FileContent(EventLoop& loop, ThreadPool& pool, PrefetchedFile ready)
     : loop_(loop),
       pool_(pool),
       file_(std::make_shared<OpenFile>(std::move(ready.file))),
@@ -44,7 +44,7 @@ void FileContent::read(std::uint64_t offset, std::uint64_t size, ReadCallback do
   auto work = [file = file_, offset, size = block_of(size)] {
     return read_if_unchanged(*file, offset, size);
   };
-  if (!run_on_pool(pool_, loop_, alive_, std::move(work), done)) {
+  if (!run_on_pool(pool_, loop_, cancellation_.token(), std::move(work), done)) {
     done(fail(ErrorCode::kUnavailable, ErrorSource::kOrigin,
               "reading a file: the queue of file operations is full"));
   }

@@ -6,7 +6,9 @@
 #include <string>
 
 #include "lib/base/bytes.h"
+#include "lib/base/cancellation.h"
 #include "lib/base/result.h"
+#include "lib/base/thread_pool.h"
 #include "origin/server/document_root.h"
 #include "origin/server/io_pool.h"
 
@@ -59,18 +61,18 @@ struct PrefetchedFile {
 // reads fail and the response is aborted, so the client cannot mistake it for complete.
 class FileContent final : public SeekableContent {
  public:
-  FileContent(EventLoop& loop, IoPool& pool, PrefetchedFile ready);
+  FileContent(EventLoop& loop, ThreadPool& pool, PrefetchedFile ready);
   std::uint64_t size() const override { return size_; }
   void read(std::uint64_t offset, std::uint64_t size, ReadCallback done) override;
 
  private:
   EventLoop& loop_;
-  IoPool& pool_;
+  ThreadPool& pool_;
   // Shared with the pending read on the I/O pool, which may outlive this object.
   std::shared_ptr<const OpenFile> file_;
   SharedBytes head_;
   std::uint64_t size_;
-  std::shared_ptr<void> alive_ = std::make_shared<char>();
+  CancellationSource cancellation_;
 };
 
 // Reads a range of a file, and fails if the file has changed since it was opened. Call on I/O threads only.

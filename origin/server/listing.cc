@@ -1,42 +1,17 @@
+#include "lib/base/markup.h"
 #include "lib/http/date.h"
 #include "origin/server/static_files.h"
 
 namespace meridian::origin {
 namespace {
 
-std::string escape_html(std::string_view text) {
-  std::string escaped;
-  for (char c : text) {
-    switch (c) {
-      case '&':
-        escaped += "&amp;";
-        break;
-      case '<':
-        escaped += "&lt;";
-        break;
-      case '>':
-        escaped += "&gt;";
-        break;
-      case '"':
-        escaped += "&quot;";
-        break;
-      case '\'':
-        escaped += "&#39;";
-        break;
-      default:
-        escaped += c;
-    }
-  }
-  return escaped;
-}
-
 std::string row(const ListingEntry& entry) {
   const std::string slash = entry.directory ? "/" : "";
   char date[http::kHttpDateBytes];
   http::format_http_date(entry.mtime_s, date);
   // The "./" prefix prevents a name with a colon from being parsed as a URL scheme.
-  return "<tr><td><a href=\"./" + escape_html(percent_encode_segment(entry.name)) + slash + "\">" +
-         escape_html(entry.name) + slash + "</a></td><td class=\"n\">" +
+  return "<tr><td><a href=\"./" + escape_markup(percent_encode_segment(entry.name)) + slash + "\">" +
+         escape_markup(entry.name) + slash + "</a></td><td class=\"n\">" +
          (entry.directory ? std::string() : std::to_string(entry.size)) + "</td><td>" +
          std::string(date, sizeof date) + "</td></tr>\n";
 }
@@ -50,7 +25,7 @@ constexpr std::string_view kStyle =
 
 std::string render_directory_listing(std::string_view path, const std::vector<ListingEntry>& entries,
                                      bool cut_off) {
-  const std::string title = escape_html(path);
+  const std::string title = escape_markup(path);
   std::string page =
       "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
       "<meta name=\"viewport\" content=\"width=device-width\"><title>" +

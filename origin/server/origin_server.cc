@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <random>
 #include <utility>
 
@@ -63,7 +64,8 @@ Result<void> OriginServer::open_resources() {
 }
 
 Result<void> OriginServer::create_workers() {
-  pool_ = std::make_unique<IoPool>(config_.io_threads, config_.io_queue);
+  pool_ = std::make_unique<ThreadPool>(ThreadPool::Options{
+      .threads = std::max<std::size_t>(config_.io_threads, 1), .max_queued = config_.io_queue});
   shared_ = std::make_unique<SharedServerState>(SharedServerState{
       config_, rules_, files_.get(), *pool_, faults_, log_.get(), content_version_, refused_connections_});
   source_ = registry_->add_source([this](stats::MetricSink& scrape) { report_limit_metrics(scrape); });

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "config/origin_server_config.h"
+#include "lib/base/thread_pool.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/registry.h"
 #include "origin/server/admin.h"
@@ -50,7 +51,7 @@ class OriginServer {
   std::unique_ptr<SharedServerState> shared_;
   std::vector<std::unique_ptr<Worker>> workers_;
   // Declared after the workers so that it is destroyed first, because its threads post to their event loops.
-  std::unique_ptr<IoPool> pool_;
+  std::unique_ptr<ThreadPool> pool_;
   std::unique_ptr<stats::Registry::SourceHandle> source_;
   std::unique_ptr<AdminApi> admin_;
   SocketAddress address_;

@@ -108,7 +108,8 @@ void Responder::serve_file() {
                   request.method == Method::kGet};
   auto work = [files = services_.shared.files, query = std::move(query)] { return files->find(query); };
   auto done = [this](Result<FileLookupResult> found) { on_file_lookup_done(std::move(found)); };
-  if (!run_on_pool(services_.shared.pool, services_.loop, alive_, std::move(work), std::move(done))) {
+  if (!run_on_pool(services_.shared.pool, services_.loop, cancellation_.token(), std::move(work),
+                   std::move(done))) {
     send_response(file_error_response(
         {ErrorCode::kUnavailable, ErrorSource::kOrigin, false, "the file queue is full"}));
   }
@@ -177,7 +178,7 @@ void Responder::on_drained() {
 
 void Responder::on_closed(bool completed) {
   closed_ = true;
-  alive_.reset();
+  cancellation_.cancel();
   timer_.cancel();
   if (pump_) pump_->stop();
   const int status = completed ? status_ : 0;

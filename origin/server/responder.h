@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "lib/base/cancellation.h"
 #include "lib/http/server.h"
 #include "origin/server/body_pump.h"
 #include "origin/server/generated.h"
@@ -51,7 +52,7 @@ class Responder final : public http::ExchangeHandler {
   int status_ = 0;
   bool hung_ = false;
   bool closed_ = false;
-  std::shared_ptr<void> alive_ = std::make_shared<char>();
+  CancellationSource cancellation_;
 };
 
 }  // namespace meridian::origin

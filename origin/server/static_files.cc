@@ -111,7 +111,7 @@ Result<PrefetchedFile> StaticFiles::prefetch_file(const std::string& relative, O
   }
 }
 
-Representation make_file_representation(FoundFile found, EventLoop& loop, IoPool& pool) {
+Representation make_file_representation(FoundFile found, EventLoop& loop, ThreadPool& pool) {
   Representation representation;
   const FileStamp stamp = found.ready.file.stamp;
   representation.etag = entity_tag(stamp, found.coding);

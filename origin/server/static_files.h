@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/origin_server_config.h"
+#include "lib/base/thread_pool.h"
 #include "origin/server/coding.h"
 #include "origin/server/document_root.h"
 #include "origin/server/io_pool.h"
@@ -65,7 +66,7 @@ class StaticFiles {
 };
 
 // Builds the HTTP representation of a file. Call on the event loop.
-Representation make_file_representation(FoundFile found, EventLoop& loop, IoPool& pool);
+Representation make_file_representation(FoundFile found, EventLoop& loop, ThreadPool& pool);
 // Returns the error response for a failed find(): 404, 403, 503 or 500.
 PreparedResponse file_error_response(const Error& error);
 // Returns the HTML listing of a directory, with names escaped for HTML and URLs.

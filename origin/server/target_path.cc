@@ -1,16 +1,11 @@
 #include "origin/server/target_path.h"
 
+#include "lib/http/percent_decoding.h"
+
 namespace meridian::origin {
 namespace {
 
 constexpr std::size_t kLongestSegment = 255;  // NAME_MAX of all common file systems
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 bool is_unreserved_in_segment(char c) {
   const bool alphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
@@ -26,7 +21,7 @@ bool is_hidden(const std::vector<std::string>& segments) {
 
 // Decodes one raw segment and applies it to `segments`, resolving `.` and `..`.
 PathError add_segment(std::string_view raw, std::vector<std::string>& segments, bool& wants_directory) {
-  std::optional<std::string> segment = percent_decode(raw);
+  std::optional<std::string> segment = http::percent_decode_strict(raw);
   if (!segment || segment->find('\0') != std::string::npos) return PathError::kMalformed;
   wants_directory = segment->empty() || *segment == "." || *segment == "..";
   if (*segment == "..") {
@@ -84,26 +79,6 @@ std::string encode_path(const TargetPath& path, bool as_directory) {
   return encoded;
 }
 
-std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '+' && plus_is_space) {
-      decoded += ' ';
-    } else if (text[i] != '%') {
-      decoded += text[i];
-    } else {
-      if (text.size() - i < 3) return std::nullopt;
-      const int high = hex_digit(text[i + 1]);
-      const int low = hex_digit(text[i + 2]);
-      if (high < 0 || low < 0) return std::nullopt;
-      decoded += static_cast<char>(high * 16 + low);
-      i += 2;
-    }
-  }
-  return decoded;
-}
-
 std::string percent_encode_segment(std::string_view text) {
   static constexpr char kHex[] = "0123456789ABCDEF";
   std::string encoded;
@@ -128,9 +103,12 @@ std::optional<QueryParameters> parse_query(std::string_view query) {
     query.remove_prefix(end == std::string_view::npos ? query.size() : end + 1);
     if (pair.empty()) continue;
     const std::size_t equals = pair.find('=');
-    std::optional<std::string> name = percent_decode(pair.substr(0, equals), true);
+    std::optional<std::string> name =
+        http::percent_decode_strict(pair.substr(0, equals), http::PlusSign::kSpace);
     std::optional<std::string> value =
-        equals == std::string_view::npos ? std::string() : percent_decode(pair.substr(equals + 1), true);
+        equals == std::string_view::npos
+            ? std::string()
+            : http::percent_decode_strict(pair.substr(equals + 1), http::PlusSign::kSpace);
     if (!name || !value) return std::nullopt;
     parameters.emplace_back(*std::move(name), *std::move(value));
   }

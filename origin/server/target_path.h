@@ -31,8 +31,6 @@ PathError decode_target(std::string_view target, TargetPath& path);
 // cannot be parsed as //another-host.
 std::string encode_path(const TargetPath& path, bool as_directory);
 
-// Percent-decodes `text`. Returns nullopt if it is malformed. Set `plus_is_space` for query strings.
-std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space = false);
 std::string percent_encode_segment(std::string_view text);
 
 // Decoded query parameters in order. parse_query() returns nullopt if any is malformed.

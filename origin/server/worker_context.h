@@ -6,6 +6,7 @@
 
 #include "config/origin_server_config.h"
 #include "lib/base/line_writer.h"
+#include "lib/base/thread_pool.h"
 #include "lib/http/date.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/metrics.h"
@@ -21,7 +22,7 @@ struct SharedServerState {
   const config::OriginServerConfig& config;
   const HeaderRules& rules;
   const StaticFiles* files = nullptr;  // nullptr if no document root is configured
-  IoPool& pool;
+  ThreadPool& pool;
   FaultTable& faults;
   LineWriter* log = nullptr;                        // nullptr if there is no access log
   std::atomic<std::uint64_t>& content_version;      // default version of generated bodies

@@ -7,6 +7,7 @@
 #include "control-plane/cli/doctor/check_context.h"
 #include "lib/base/bounded_file.h"
 #include "lib/http/authority.h"
+#include "lib/http/url_parts.h"
 
 // Lists the servers named in a configuration, with the connection settings that the program would use.
 namespace meridian::doctor {
@@ -27,7 +28,7 @@ std::shared_ptr<TlsClientContext> context(const TlsClientOptions& options) {
 // without `tls`.
 std::optional<http::ServerEndpoint> server_of(std::string_view url,
                                               const std::shared_ptr<TlsClientContext>& tls) {
-  url = url.substr(0, url.find('/', url.find("://") + 3));
+  url = http::split_url(url).origin;
   const bool is_tls = url.starts_with("https://");
   if (is_tls && tls == nullptr) return std::nullopt;
   auto server = http::parse_server_url(url, is_tls ? tls : nullptr);
@@ -37,8 +38,7 @@ std::optional<http::ServerEndpoint> server_of(std::string_view url,
 // Treats a name such as _http._tcp.example.test without a port as a DNS SRV name; see Resolver.
 void use_service_name(std::string_view url, http::ServerEndpoint& server) {
   std::string_view host, port;
-  std::string_view authority = url.substr(url.find("://") + 3);
-  authority = authority.substr(0, authority.find('/'));
+  const std::string_view authority = http::split_url(url).authority;
   if (!server.host.starts_with('_') || !http::split_authority(authority, host, port) || !port.empty()) return;
   server.port = 0;
   server.server_name = server.host.substr(server.host.find('.', server.host.find('.') + 1) + 1);

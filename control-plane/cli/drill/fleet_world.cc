@@ -5,6 +5,7 @@
 
 #include "control-plane/cli/drill/fleet_calls.h"
 #include "lib/http/client.h"
+#include "lib/http/url_parts.h"
 
 namespace meridian::drill {
 namespace {
@@ -16,9 +17,10 @@ void add_edge(const wire::Json& edge, Region& to) {
   const wire::Json* const urls = edge.find("addresses");
   for (std::size_t i = 0; urls != nullptr && i < urls->items().size(); ++i) {
     const std::string& url = urls->items()[i].text();
-    const std::size_t scheme = url.find("://");
+    const http::UrlParts parts = http::split_url(url);
+    if (!parts.has_scheme) continue;
     const Result<http::ServerEndpoint> server =
-        http::parse_server_url("http" + url.substr(std::min(scheme, url.size())), nullptr);
+        http::parse_server_url("http" + url.substr(parts.scheme.size()), nullptr);
     if (!server) continue;
     if (const Result<SocketAddress> ip = SocketAddress::from_ip(server->host, 0)) {
       known.address = *ip;

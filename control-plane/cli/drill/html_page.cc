@@ -1,5 +1,7 @@
 #include "control-plane/cli/drill/html_page.h"
 
+#include "lib/base/markup.h"
+
 namespace meridian::drill::html {
 namespace {
 
@@ -73,28 +75,7 @@ std::string table_cell(const Table& table, std::size_t column, const Cell& cell)
 
 }  // namespace
 
-std::string escape_html(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    switch (c) {
-      case '&':
-        out += "&amp;";
-        break;
-      case '<':
-        out += "&lt;";
-        break;
-      case '>':
-        out += "&gt;";
-        break;
-      case '"':
-        out += "&quot;";
-        break;
-      default:
-        out += c;
-    }
-  }
-  return out;
-}
+std::string escape_html(std::string_view text) { return escape_markup(text, Apostrophes::kKeep); }
 
 std::string render_element(std::string_view name, std::string_view with_class, std::string_view text) {
   std::string out = "<" + std::string(name);

@@ -4,10 +4,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <fstream>
-#include <sstream>
 #include <utility>
 
+#include "lib/base/bounded_file.h"
 #include "lib/base/check.h"
 #include "lib/net/resolv_conf.h"
 
@@ -20,10 +19,9 @@ timespec to_timespec(std::int64_t ns) { return {ns / kSecondNs, ns % kSecondNs};
 
 std::vector<SocketAddress> servers_of(const ClientResolver& resolver) {
   if (!resolver.address.empty()) return {SocketAddress::parse(resolver.address).value()};
-  std::ifstream file("/etc/resolv.conf", std::ios::binary);
-  std::ostringstream text;
-  if (file) text << file.rdbuf();
-  return ResolvConf::parse(text.str()).servers;
+  constexpr std::size_t kMaxBytes = std::size_t{1024} * 1024;
+  const Result<std::string> text = read_bounded_file("/etc/resolv.conf", kMaxBytes);
+  return ResolvConf::parse(text ? *text : std::string()).servers;
 }
 
 }  // namespace

@@ -140,12 +140,10 @@ Step AccessCheck::check_logins() {
     if (!question) continue;
     if (context_.passwords() == nullptr) return deny_access(AccessRefusal::kLoginBusy);
     question->client = client_network_hash(caller_.client());
-    ticket_ = std::make_shared<AccessCheck*>(this);
     const PasswordChecker::SubmitResult answer = context_.passwords()->submit_check(
         *std::move(question), request_state_.edge_config().access, context_.loop(),
-        [ticket = std::weak_ptr(ticket_)](bool is_right) {
-          if (const auto held = ticket.lock())
-            (*held)->runner_.resume((*held)->on_password_checked(is_right));
+        [this, wait = cancellation_.emplace().token()](bool is_right) {
+          if (!wait.is_cancelled()) runner_.resume(on_password_checked(is_right));
         });
     if (answer == PasswordChecker::SubmitResult::kPending) return Step::kWait;
     if (answer == PasswordChecker::SubmitResult::kFull) {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "edge/request/peer/peer_request_service.h"
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
+#include "lib/base/cancellation.h"
 
 namespace meridian::edge {
 
@@ -36,7 +38,7 @@ class AccessCheck {
 
   // Starts the check. Requires a site with access requirements.
   Step begin();
-  void reset() { ticket_.reset(); }
+  void reset() { cancellation_.reset(); }
 
  private:
   const AccessRequirement& requirement(std::uint32_t entry) const {
@@ -61,9 +63,9 @@ class AccessCheck {
   StepRunner& runner_;
   CredentialChecker credentials_;
   PathInterpretations readings_;
-  std::vector<std::uint32_t> entries_;    // indexes of the site's requirements that apply to the request
-  std::size_t next_login_ = 0;            // index in `entries_` of the next password requirement to check
-  std::shared_ptr<AccessCheck*> ticket_;  // liveness token for the callback while a password is being hashed
+  std::vector<std::uint32_t> entries_;  // indexes of the site's requirements that apply to the request
+  std::size_t next_login_ = 0;          // index in `entries_` of the next password requirement to check
+  std::optional<CancellationSource> cancellation_;  // set while a password is being hashed
   std::string target_;  // `target_` and `cookies_` are backing storage for the edited request head
   std::string cookies_;
 };

@@ -108,8 +108,8 @@ bool DictionaryLookup::fetch_from_owner() {
 // Defers `done` to the end of the event loop iteration, so that it does not run inside the responder's
 // callback.
 void DictionaryLookup::schedule_done() {
-  context_.loop().at_end_of_iteration([this, here = std::weak_ptr<bool>(alive_)] {
-    if (!here.expired()) std::exchange(done_, nullptr)();
+  context_.loop().at_end_of_iteration([this, token = cancellation_.token()] {
+    if (!token.is_cancelled()) std::exchange(done_, nullptr)();
   });
 }
 

@@ -9,6 +9,7 @@
 #include "edge/fill/loop_context.h"
 #include "edge/fill/peer_prefetch.h"
 #include "edge/request/request_state.h"
+#include "lib/base/cancellation.h"
 #include "lib/http/target_uri.h"
 
 namespace meridian::edge {
@@ -40,7 +41,7 @@ class DictionaryLookup final : private ColdLookupRequester {
 
   LoopContext& context_;
   const RequestState& request_state_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  CancellationSource cancellation_;
   std::function<void()> done_;
   http::TargetKey key_;
   std::string variant_;

@@ -29,30 +29,24 @@ Step PeerQueryHandler::handle_query() {
   const auto chain = wire::parse_chain_checksum(is_whole ? query.substr(chain_at + kChain.size()) : "");
   if (!seq || !chain || context_.control() == nullptr)
     return response_.send_text(404, "text/plain", "this edge does not serve this path to other edges\n");
-  ticket_ = std::make_shared<PeerQueryHandler*>(this);
   context_.control()->events_after(
       {*seq, *chain}, context_.loop(),
-      [ticket = std::weak_ptr(ticket_)](const std::optional<std::string>& events) {
-        const auto held = ticket.lock();
-        if (held == nullptr) return;
-        PeerQueryHandler& self = **held;
-        self.ticket_.reset();
-        self.runner_.resume(
-            events ? self.response_.send_text(200, "application/x-ndjson", *events)
-                   : self.response_.send_text(404, "text/plain", "this edge no longer keeps these events\n"));
+      [this, wait = cancellation_.emplace().token()](const std::optional<std::string>& events) {
+        if (wait.is_cancelled()) return;
+        cancellation_.reset();
+        runner_.resume(
+            events ? response_.send_text(200, "application/x-ndjson", *events)
+                   : response_.send_text(404, "text/plain", "this edge no longer keeps these events\n"));
       });
   return Step::kWait;
 }
 
 Step PeerQueryHandler::send_hot_list() {
-  ticket_ = std::make_shared<PeerQueryHandler*>(this);
   context_.hot_list()->request_list(
-      context_.loop(), [ticket = std::weak_ptr(ticket_)](const HotObjectLister::Text& text) {
-        const auto held = ticket.lock();
-        if (held == nullptr) return;
-        PeerQueryHandler& self = **held;
-        self.ticket_.reset();
-        self.runner_.resume(self.response_.send_text(200, "application/x-ndjson", *text));
+      context_.loop(), [this, wait = cancellation_.emplace().token()](const HotObjectLister::Text& text) {
+        if (wait.is_cancelled()) return;
+        cancellation_.reset();
+        runner_.resume(response_.send_text(200, "application/x-ndjson", *text));
       });
   return Step::kWait;
 }

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "edge/fill/loop_context.h"
 #include "edge/request/request_state.h"
 #include "edge/request/response/response_sender.h"
+#include "lib/base/cancellation.h"
 
 namespace meridian::edge {
 
@@ -20,7 +22,7 @@ class PeerQueryHandler {
   bool is_internal_path() const { return request_state_.head().path.starts_with("/.meridian/"); }
   Step handle_query();
   // Cancels the wait for a pending result.
-  void reset() { ticket_.reset(); }
+  void reset() { cancellation_.reset(); }
 
  private:
   Step send_hot_list();
@@ -28,8 +30,8 @@ class PeerQueryHandler {
   const RequestState& request_state_;
   ResponseSender& response_;
   StepRunner& runner_;
-  // Liveness token for the callback while another thread prepares the result.
-  std::shared_ptr<PeerQueryHandler*> ticket_;
+  // Set while another thread prepares the result.
+  std::optional<CancellationSource> cancellation_;
 };
 
 }  // namespace meridian::edge

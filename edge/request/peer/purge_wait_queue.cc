@@ -13,7 +13,7 @@ PurgeWaitQueue::PurgeWaitQueue(EventLoop& loop, PurgeIndex& purges)
 
 PurgeWaitQueue::~PurgeWaitQueue() {
   purges_.remove_watcher(*this);
-  *self_ = nullptr;
+  cancellation_.cancel();
 }
 
 // The purge writer stores the applied number and then reads `has_waiters_`; this function does the reverse.
@@ -36,8 +36,8 @@ void PurgeWaitQueue::remove_request(const Request& request) {
 
 void PurgeWaitQueue::on_applied() {
   if (!has_waiters_.exchange(false, std::memory_order_seq_cst)) return;
-  loop_.post([self = self_] {
-    if (*self != nullptr) (*self)->resume_due_requests();
+  loop_.post([this, token = cancellation_.token()] {
+    if (!token.is_cancelled()) resume_due_requests();
   });
 }
 

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "edge/purge/purge_index.h"
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -42,8 +43,7 @@ class PurgeWaitQueue final : public PurgeIndex::Watcher {
   std::deque<Waiter> due_;      // requests that are about to be resumed
   std::atomic<bool> has_waiters_{false};
   Timer timer_;
-  // Expires with this object, so that posted work then does nothing.
-  std::shared_ptr<PurgeWaitQueue*> self_ = std::make_shared<PurgeWaitQueue*>(this);
+  CancellationSource cancellation_;
 };
 
 }  // namespace meridian::edge

@@ -117,17 +117,16 @@ Step PurgeRequestHandler::forward_to_control_plane(wire::Purge purge, const std:
       std::move(purge),
       scoped_idempotency_key(key, token.empty() ? client : token, request_state_.site->config.name), client};
   if (!token.empty()) forwarded.client += " token " + token.substr(0, kDigestShown);
-  ticket_ = std::make_shared<PurgeRequestHandler*>(this);
-  context_.control()->purge(std::move(forwarded), context_.loop(),
-                            [ticket = std::weak_ptr(ticket_)](const PurgeForwarder::PurgeResult& answer) {
-                              if (const auto held = ticket.lock())
-                                (*held)->runner_.resume((*held)->send_result(answer));
-                            });
+  context_.control()->purge(
+      std::move(forwarded), context_.loop(),
+      [this, wait = cancellation_.emplace().token()](const PurgeForwarder::PurgeResult& answer) {
+        if (!wait.is_cancelled()) runner_.resume(send_result(answer));
+      });
   return Step::kWait;
 }
 
 Step PurgeRequestHandler::send_result(const PurgeForwarder::PurgeResult& answer) {
-  ticket_.reset();
+  cancellation_.reset();
   PurgeOutcome outcome = outcome_of(answer.kind);
   // 422 means that the client's Idempotency-Key was already used for a different purge.
   if (answer.status == 422) outcome.status = 422;

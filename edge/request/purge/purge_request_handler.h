@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "edge/control/purge_forwarder.h"
@@ -9,6 +10,7 @@
 #include "edge/request/rejection.h"
 #include "edge/request/request_state.h"
 #include "edge/request/response/response_sender.h"
+#include "lib/base/cancellation.h"
 #include "lib/base/result.h"
 #include "lib/stats/metrics.h"
 #include "lib/wire/purge.h"
@@ -30,7 +32,7 @@ class PurgeRequestHandler {
 
   Step begin();
   // Cancels the wait for a pending result.
-  void reset() { ticket_.reset(); }
+  void reset() { cancellation_.reset(); }
 
  private:
   bool is_allowed(const std::string& token_digest) const;
@@ -45,8 +47,8 @@ class PurgeRequestHandler {
   RequestSender& caller_;
   ResponseSender& response_;
   StepRunner& runner_;
-  // Liveness token for the callback while the control thread forwards the purge.
-  std::shared_ptr<PurgeRequestHandler*> ticket_;
+  // Set while the control thread forwards the purge.
+  std::optional<CancellationSource> cancellation_;
 };
 
 }  // namespace meridian::edge

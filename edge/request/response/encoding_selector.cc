@@ -329,9 +329,8 @@ Step EncodingSelector::find_or_request_variant() {
   }
   if (Ref<const Object> variant = find_variant(variant_id_)) return send_variant(std::move(variant));
   if (context_.variant_encoder() == nullptr) return on_variant_created({});
-  job_token_ = std::make_shared<bool>(true);
-  const auto on_made = [this, here = std::weak_ptr<bool>(job_token_)](Ref<const Object> variant) {
-    if (!here.expired()) runner_.resume(clear_unless_waiting(on_variant_created(std::move(variant))));
+  const auto on_made = [this, token = cancellation_.emplace().token()](Ref<const Object> variant) {
+    if (!token.is_cancelled()) runner_.resume(clear_unless_waiting(on_variant_created(std::move(variant))));
   };
   if (!context_.variant_encoder()->submit(std::move(job), request_state_.edge_config(), context_.loop(),
                                           on_made)) {
@@ -455,7 +454,7 @@ Step EncodingSelector::on_wait_timeout() {
 void EncodingSelector::end_wait() {
   phase_ = Phase::kSelected;
   timer_.cancel();
-  job_token_.reset();
+  cancellation_.reset();
 }
 
 void EncodingSelector::clear() {

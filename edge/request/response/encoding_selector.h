@@ -13,6 +13,7 @@
 #include "edge/request/request_state.h"
 #include "edge/request/response/response_delivery.h"
 #include "edge/request/response/response_sender.h"
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -91,8 +92,8 @@ class EncodingSelector {
   coding::AcceptedCodings accepted_;
   EncodedVariantId variant_id_;  // the wanted encoded variant
   std::unique_ptr<DictionaryLookup> dictionary_;
-  // Liveness token for the callback while the request waits for the encoder threads.
-  std::shared_ptr<bool> job_token_;
+  // Set while the request waits for the encoder threads.
+  std::optional<CancellationSource> cancellation_;
   Timer timer_;
   std::string text_;  // scratch buffer
 };

@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "lib/base/markup.h"
+
 namespace meridian::edge {
 namespace {
 
@@ -17,33 +19,6 @@ h1{font-size:1.4rem;margin-bottom:.2rem}p{margin:.4rem 0}small{color:#667}b{font
 )";
 
 constexpr std::string_view kText = "{status} {reason}\n{message} (side: {side}, request id: {request_id})\n";
-
-// Escapes HTML, because a message may contain text from a request or an origin.
-std::string escaped(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    switch (c) {
-      case '<':
-        out.append("&lt;");
-        break;
-      case '>':
-        out.append("&gt;");
-        break;
-      case '&':
-        out.append("&amp;");
-        break;
-      case '"':
-        out.append("&quot;");
-        break;
-      case '\'':
-        out.append("&#39;");
-        break;
-      default:
-        out.push_back(c);
-    }
-  }
-  return out;
-}
 
 using Values = std::array<std::pair<std::string_view, std::string>, 5>;
 
@@ -111,7 +86,7 @@ ErrorPage make_error_page(int status, const Error& error, const std::string& req
   const Values values = {{{"{status}", std::to_string(status)},
                           {"{reason}", std::string(http::reason_phrase(status))},
                           {"{side}", std::string(name_of(error.source))},
-                          {"{message}", html ? escaped(message) : message},
+                          {"{message}", html ? escape_markup(message) : message},
                           {"{request_id}", request_id}}};
   std::string_view page = html ? kPage : kText;
   if (html && site != nullptr) {

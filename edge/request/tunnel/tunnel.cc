@@ -43,7 +43,7 @@ Tunnel::Tunnel(EventLoop& loop, const Options& options, std::unique_ptr<Stream> 
   pump();
 }
 
-Tunnel::~Tunnel() { *alive_ = false; }
+Tunnel::~Tunnel() { cancellation_.cancel(); }
 
 void Tunnel::abort() {
   if (has_ended_) return;
@@ -134,8 +134,8 @@ void Tunnel::end() {
   drain_poll_.cancel();
   client_->set_interest(false, false);
   origin_->set_interest(false, false);
-  loop_.at_end_of_iteration([this, alive = alive_] {
-    if (!*alive) return;
+  loop_.at_end_of_iteration([this, token = cancellation_.token()] {
+    if (token.is_cancelled()) return;
     // Move the callback out first: it destroys the tunnel, and would otherwise destroy itself while running.
     const auto ended = std::move(ended_);
     ended(*this, up_.bytes, down_.bytes);

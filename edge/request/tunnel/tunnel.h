@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "lib/base/bytes.h"
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 #include "lib/net/stream.h"
 
@@ -62,7 +63,7 @@ class Tunnel {
   std::optional<std::uint64_t> delivered_bytes_;  // bytes delivered as of the last call to drain()
   Ended ended_;
   bool has_ended_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  CancellationSource cancellation_;
 };
 
 }  // namespace meridian::edge

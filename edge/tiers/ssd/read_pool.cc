@@ -1,6 +1,8 @@
 #include <utility>
+#include <vector>
 
 #include "edge/tiers/ssd/read_queue.h"
+#include "lib/base/mutex.h"
 
 namespace meridian::ssd {
 
@@ -61,7 +63,13 @@ class ReadThreadPool::Queue final : public ReadQueue {
   ~Queue() override { mailbox_->close(); }
   void read(std::uint32_t slot, std::uint64_t offset, const Ref<AlignedBuffer>& to,
             std::uint32_t bytes) override {
-    pool_.push({mailbox_, slot, offset, to, bytes});
+    pool_.threads_.submit(
+        {[&file = pool_.file_, mailbox = mailbox_, slot, offset, buffer = to, bytes]() mutable {
+          const ReadResult result = file.read(offset, buffer->data(), bytes);
+          buffer.reset();
+          mailbox->leave({slot, result.error != 0 ? -std::int64_t{result.error}
+                                                  : static_cast<std::int64_t>(result.bytes)});
+        }});
   }
 
  private:
@@ -69,46 +77,8 @@ class ReadThreadPool::Queue final : public ReadQueue {
   std::shared_ptr<Mailbox> mailbox_;
 };
 
-ReadThreadPool::ReadThreadPool(const DiskFile& file, unsigned threads) : file_(file) {
-  for (unsigned i = 0; i < threads; ++i) threads_.emplace_back([this] { run(); });
-}
-
-ReadThreadPool::~ReadThreadPool() {
-  {
-    MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  work_.notify_all();
-  for (std::thread& thread : threads_) thread.join();
-}
-
 std::unique_ptr<ReadQueue> ReadThreadPool::make_queue(EventLoop& loop, ReadQueue::CompletionHandler& owner) {
   return std::make_unique<Queue>(*this, loop, owner);
-}
-
-void ReadThreadPool::push(Job job) {
-  {
-    MutexLock lock(mutex_);
-    jobs_.push_back(std::move(job));
-  }
-  work_.notify_one();
-}
-
-void ReadThreadPool::run() {
-  for (;;) {
-    Job job;
-    {
-      MutexLock lock(mutex_);
-      while (jobs_.empty() && !stopping_) work_.wait(mutex_);
-      if (stopping_) return;
-      job = std::move(jobs_.front());
-      jobs_.pop_front();
-    }
-    const ReadResult result = file_.read(job.offset, job.to->data(), job.bytes);
-    job.to.reset();
-    job.mailbox->leave({job.slot, result.error != 0 ? -std::int64_t{result.error}
-                                                    : static_cast<std::int64_t>(result.bytes)});
-  }
 }
 
 }  // namespace meridian::ssd

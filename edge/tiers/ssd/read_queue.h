@@ -1,16 +1,13 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
-#include <thread>
-#include <vector>
 
 #include "edge/tiers/ssd/buffers.h"
 #include "edge/tiers/ssd/disk.h"
-#include "lib/base/mutex.h"
 #include "lib/base/result.h"
+#include "lib/base/thread_pool.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::ssd {
@@ -43,8 +40,8 @@ class ReadQueue {
 // Thread pool that reads for all event loops when io_uring is unavailable. Must outlive its queues.
 class ReadThreadPool {
  public:
-  ReadThreadPool(const DiskFile& file, unsigned threads);
-  ~ReadThreadPool();
+  ReadThreadPool(const DiskFile& file, unsigned threads)
+      : file_(file), threads_(ThreadPool::Options{.threads = threads}) {}
   ReadThreadPool(const ReadThreadPool&) = delete;
   ReadThreadPool& operator=(const ReadThreadPool&) = delete;
   std::unique_ptr<ReadQueue> make_queue(EventLoop& loop, ReadQueue::CompletionHandler& owner);
@@ -52,23 +49,9 @@ class ReadThreadPool {
  private:
   class Queue;
   class Mailbox;
-  struct Job {
-    std::shared_ptr<Mailbox> mailbox;
-    std::uint32_t slot = 0;
-    std::uint64_t offset = 0;
-    Ref<AlignedBuffer> to;
-    std::uint32_t bytes = 0;
-  };
-  void push(Job job) EXCLUDES(mutex_);
-  void run();
 
   const DiskFile& file_;
-  // Guards the reads that wait for a thread. Held while one is pushed or popped.
-  Mutex mutex_;
-  CondVar work_;
-  std::deque<Job> jobs_ GUARDED_BY(mutex_);
-  bool stopping_ GUARDED_BY(mutex_) = false;
-  std::vector<std::thread> threads_;
+  ThreadPool threads_;
 };
 
 }  // namespace meridian::ssd

@@ -212,9 +212,9 @@ void SsdReader::dequeue_read(std::uint32_t slot) {
 void SsdReader::wait_for_capacity(const Read& read) {
   if (reads_in_flight_ >= tier_.options_.reads_per_worker) return;
   const bool waits = tier_.read_buffers_->notify_when_available(
-      read.place.read_bytes(), this, [&loop = loop_, self = std::weak_ptr<SsdReader*>(self_)] {
-        loop.post([self] {
-          if (const auto reader = self.lock()) (*reader)->start_queued_reads();
+      read.place.read_bytes(), this, [this, &loop = loop_, token = cancellation_.token()] {
+        loop.post([this, token] {
+          if (!token.is_cancelled()) start_queued_reads();
         });
       });
   if (!waits) start_queued_soon_.schedule();

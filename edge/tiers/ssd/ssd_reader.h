@@ -11,6 +11,7 @@
 #include "edge/tiers/ssd/ssd_chunked_object.h"
 #include "edge/tiers/ssd/ssd_tier.h"
 #include "edge/tiers/tier.h"
+#include "lib/base/cancellation.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian {
@@ -149,8 +150,7 @@ class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
   bool uses_uring_ = false;
   std::unique_ptr<ssd::ReadQueue> queue_;
   std::unique_ptr<SsdReader> overflow_;
-  // For work posted by other threads; expires with the reader.
-  const std::shared_ptr<SsdReader*> self_ = std::make_shared<SsdReader*>(this);
+  CancellationSource cancellation_;
 };
 
 }  // namespace meridian
