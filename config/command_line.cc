@@ -31,6 +31,23 @@ std::string wrong_command(const CLI::App& app) {
 
 }  // namespace
 
+void add_log_options(CLI::App& app, LogOptions& options) {
+  const auto set_level = [&options](const std::string& name) {
+    options.min_level = LogLevel::kInfo;
+    if (name == "warning") options.min_level = LogLevel::kWarning;
+    if (name == "error") options.min_level = LogLevel::kError;
+  };
+  const auto set_format = [&options](const std::string& name) {
+    options.encoding = name == "json" ? LogEncoding::kJson : LogEncoding::kText;
+  };
+  app.add_option_function<std::string>("--log-level", set_level,
+                                       "lowest level of the messages on standard error (default info)")
+      ->check(CLI::IsMember({"info", "warning", "error"}));
+  app.add_option_function<std::string>("--log-format", set_format,
+                                       "format of the messages on standard error (default text)")
+      ->check(CLI::IsMember({"text", "json"}));
+}
+
 std::optional<CommandLineExit> read_command_line(CLI::App& app, int argc, const char* const* argv) {
   try {
     app.parse(argc, argv);

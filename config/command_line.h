@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "lib/base/logger.h"
 #include "lib/net/address.h"
 
 namespace CLI {
@@ -20,6 +21,7 @@ struct CommandLine {
   std::optional<Config> config;
   std::string print;  // text for standard output if `exit_status` is 0, otherwise for standard error
   int exit_status = 0;
+  LogOptions log = {};
 };
 
 // The result of a command line after which the program should exit at once, such as --help.
@@ -34,6 +36,9 @@ struct CommandLineExit {
 };
 // Returns the result for an invalid command line: the error message and exit status 2.
 CommandLineExit usage_error(std::string_view program, std::string_view message);
+
+// Adds --log-level and --log-format to a server's options. `options` must outlive `app`.
+void add_log_options(CLI::App& app, LogOptions& options);
 
 // Parses the arguments into the variables bound to the options of `app`. Returns a value if the program
 // should exit: for help, the version, or a usage error.

@@ -1,12 +1,12 @@
 #include "control-plane/fleet_settings.h"
 
-#include <cstdio>
 #include <utility>
 
 #include "config/acme_settings.h"
 #include "config/fleet_config.h"
 #include "config/warnings.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
+#include "lib/base/logger.h"
 
 namespace meridian::control {
 namespace {
@@ -15,7 +15,7 @@ Result<FleetSettings> settings_in(const std::string& document) {
   config::Warnings warnings;
   const Result<config::FleetConfig> fleet = config::parse_fleet_config(document, "document", warnings);
   if (!fleet) return Failure(fleet.error());
-  for (const std::string& warning : warnings) std::fprintf(stderr, "meridian-control: %s\n", warning.c_str());
+  for (const std::string& warning : warnings) process_logger().warning(warning);
   FleetSettings settings;
   settings.health = health_probe_settings(*fleet);
   if (fleet->steering && !fleet->regions.empty())
@@ -61,11 +61,10 @@ void FleetSettingsReader::reload_if_changed(const ClusterState& state) {
 // Logs a parse failure. The configuration was validated before, so a node of a newer release must have
 // accepted it.
 void FleetSettingsReader::log_parse_error(const Error& error) const {
-  std::fprintf(
-      stderr,
-      "meridian-control: cannot read version %llu of the configuration, so the last one stays in use for "
-      "the health of regions and for steering; update this node: %s\n",
-      static_cast<unsigned long long>(version_), error.context.c_str());
+  process_logger().error("cannot read version " + std::to_string(version_) +
+                         " of the configuration, so the last one stays in use for the health of regions and "
+                         "for steering; update this node: " +
+                         error.context);
 }
 
 }  // namespace meridian::control

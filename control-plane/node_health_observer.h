@@ -10,6 +10,7 @@
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/observer/health_probe_settings.h"
 #include "control-plane/observer/node_observer_reports.h"
+#include "lib/base/logger.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::control {
@@ -23,7 +24,7 @@ class NodeHealthObserver final : private LogObserver {
     ClusterLog& log;
     std::shared_ptr<const OutboundAddressRules> reach;  // the addresses that edges are allowed to have
     std::function<void()> on_update;
-    std::function<void(const std::string&)> say;
+    Logger logger;
   };
   // Creates the observer. Requires `config.observe` to be set.
   [[nodiscard]] static Result<std::unique_ptr<NodeHealthObserver>> create(const config::ControlConfig& config,

@@ -1,9 +1,9 @@
 #include "control-plane/node_tls_identity.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
+#include "lib/base/logger.h"
 #include "lib/base/private_file.h"
 
 namespace meridian::control {
@@ -66,15 +66,13 @@ void NodeTlsIdentity::refresh_certificates() {
   if (done && trusted != trusted_) {
     trusted_ = std::move(trusted);
     if (const auto written = write_private_file(ca_file_, trusted_); !written)
-      std::fprintf(stderr, "meridian-control: %s\n", written.error().context.c_str());
-    std::fprintf(stderr, "meridian-control: the cluster's authority is %s; its certificate is in %s\n",
-                 fingerprint_text(*members.signing_ca()).c_str(), ca_file_.c_str());
+      process_logger().error(written.error().context);
+    process_logger().info("the cluster's authority is " + fingerprint_text(*members.signing_ca()) +
+                          "; its certificate is in " + std::string(ca_file_));
   }
   if (!done) {
-    std::fprintf(
-        stderr,
-        "meridian-control: cannot renew the listener's certificate, so the old one stays in use: %s\n",
-        done.error().context.c_str());
+    process_logger().error("cannot renew the listener's certificate, so the old one stays in use: " +
+                           done.error().context);
   }
   if (own_ || !done) schedule_refresh(done ? renew_ms_ - loop_.wall_ms() : kMinRenewalPauseMs * 10);
 }

@@ -22,6 +22,7 @@ constexpr std::string_view kFooter =
 struct Flags {
   std::string file, listen, data, node, restore;
   bool check = false;
+  LogOptions log;
 };
 
 using Checked = config::CommandLine<config::ControlConfig>;
@@ -39,13 +40,13 @@ Checked with_flags(config::ControlConfig config, const Flags& flags) {
     config.node = *node;
   }
   if (!flags.restore.empty()) {
-    if (!config.data_folder.empty()) return {std::move(config), "", 0};
+    if (!config.data_folder.empty()) return {std::move(config), "", 0, flags.log};
     return refused("--restore: name the folder of the node with --data, or its file with --config");
   }
   if (const auto checked = config::check_control(config); !checked)
     return {std::nullopt, checked.error().context + "\n", 2};
   if (flags.check) return {std::nullopt, "the configuration is valid\n", 0};
-  return {std::move(config), "", 0};
+  return {std::move(config), "", 0, flags.log};
 }
 
 void add_options(CLI::App& app, Flags& flags) {
@@ -58,6 +59,7 @@ void add_options(CLI::App& app, Flags& flags) {
   app.add_option(
       "--restore", flags.restore,
       "put this backup file in the place of the log of this node, which must be stopped, and exit");
+  config::add_log_options(app, flags.log);
   app.set_version_flag("--version", version_line("meridian-control"));
 }
 

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <optional>
 #include <utility>
@@ -16,6 +15,7 @@
 #include "control-plane/store/etcd_store.h"
 #include "control-plane/store/log_restore.h"
 #include "control-plane/store/sqlite_store.h"
+#include "lib/base/logger.h"
 #include "lib/base/private_file.h"
 #include "lib/base/systemd.h"
 #include "lib/base/version.h"
@@ -55,8 +55,6 @@ Result<void> make_folder(const std::filesystem::path& path) {
 std::string node_name(const config::ControlConfig& config) {
   return config.node.empty() ? machine_name() : config.node;
 }
-
-void say(const std::string& what) { std::fprintf(stderr, "meridian-control: %s\n", what.c_str()); }
 
 TlsClientOptions etcd_tls_options(const config::ControlEtcdConfig& etcd) {
   TlsClientOptions options;
@@ -149,11 +147,12 @@ Result<void> Program::open_store() {
 void Program::begin_era(SqliteLogFile& file) const {
   const Result<std::uint64_t> seq = start_era_after_restore(file, node_name(config_), loop_->wall_ms());
   if (!seq) {
-    say("this log was restored from a backup, and a new era cannot begin before the next start: " +
+    process_logger().error(
+        "this log was restored from a backup, and a new era cannot begin before the next start: " +
         seq.error().context);
   } else if (*seq > 0) {
-    say("this log was restored from a backup; a new era begins with entry " + std::to_string(*seq) +
-        ", and the edges validate what they have stored");
+    process_logger().warning("this log was restored from a backup; a new era begins with entry " +
+                             std::to_string(*seq) + ", and the edges validate what they have stored");
   }
 }
 
@@ -184,7 +183,7 @@ void Program::create_components() {
   purge_thread_ = std::make_unique<BlockingThread>(*loop_);
   map_thread_ = std::make_unique<BlockingThread>(*loop_);
   const auto complain = [](const std::string& why) {
-    say("cannot compact the log, which keeps growing: " + why);
+    process_logger().error("cannot compact the log, which keeps growing: " + why);
   };
   leadership_ = std::make_unique<LeaderElection>(
       *loop_, *store_, *log_, LeaderElection::RetentionWindow{config_.log_window, config_.log_bytes},
@@ -226,7 +225,8 @@ void Program::create_components() {
   live_ = std::make_unique<LiveRoutes>(*loop_, *log_, *reports_);
   edges_ = std::make_unique<EdgeRoutes>(
       *loop_, *log_, *streams_, *reports_, cluster_ca_.get(),
-      EdgeRoutes::Options{config_.certificate_life_ms, config_.join_token_life_ms, reach, say, thread_.get(),
+      EdgeRoutes::Options{config_.certificate_life_ms, config_.join_token_life_ms, reach, process_logger(),
+                          thread_.get(),
                           [this](const std::string& edge) { return live_->queries_for_edge(edge); }});
   receipts_ = std::make_unique<PurgeReceiptRoutes>(*loop_, *log_, *reports_);
   console_ = std::make_unique<ConsoleRoutes>(*loop_, *log_, *sessions_, config_.nodes);
@@ -246,7 +246,7 @@ void Program::create_components() {
                                     LogRoutes::Limits{config_.past_states, config_.log_reads},
                                     config_.config_checks,
                                     reach,
-                                    say,
+                                    process_logger(),
                                     edges_.get(),
                                     receipts_.get(),
                                     copier_,
@@ -272,9 +272,9 @@ void Program::create_acme_components() {
   if (secrets_ == nullptr) return;
   allowed_resolver_ = std::make_unique<probe::FilteringResolver>(
       *resolver_, config::origin_address_rules(config_.listen, config_.allow_origins));
-  certificate_controller_ =
-      std::make_unique<FleetCertificateController>(FleetCertificateController::Dependencies{
-          *loop_, *allowed_resolver_, *log_, *leadership_, *secrets_, certificates_->edges(), say});
+  certificate_controller_ = std::make_unique<FleetCertificateController>(
+      FleetCertificateController::Dependencies{*loop_, *allowed_resolver_, *log_, *leadership_, *secrets_,
+                                               certificates_->edges(), process_logger()});
 }
 
 Result<void> Program::start_health_observer() {
@@ -284,7 +284,7 @@ Result<void> Program::start_health_observer() {
                 .log = *log_,
                 .reach = config::origin_address_rules(config_.listen, config_.allow_origins),
                 .on_update = [this] { health_->on_probe_update(); },
-                .say = say});
+                .logger = process_logger()});
   if (!votes) return Failure(votes.error());
   node_votes_ = *std::move(votes);
   health_->set_node_report_source([this] { return node_votes_->witnesses(); });
@@ -351,7 +351,8 @@ void Program::log_store_problems() {
                                                     std::string(store_->store_full_message().remedy)
                                               : "";
   if (trouble != last_problem_) {
-    say(trouble.empty() ? "the log is current again" : trouble);
+    process_logger().log(trouble.empty() ? LogLevel::kInfo : LogLevel::kError,
+                         trouble.empty() ? "the log is current again" : trouble);
     last_problem_ = trouble;
   }
   watch_->arm(kTroubleMs);
@@ -383,7 +384,8 @@ void Program::run() {
 void Program::reload() {
   const auto complain = [](const Result<void>& reloaded) {
     if (!reloaded)
-      say("cannot reload the certificate, so the old one stays in use: " + reloaded.error().context);
+      process_logger().error("cannot reload the certificate, so the old one stays in use: " +
+                             reloaded.error().context);
   };
   if (etcd_tls_ != nullptr) complain(etcd_tls_->replace_options(etcd_tls_options(*config_.etcd)));
   // A certificate issued by the cluster CA has no file to reload.

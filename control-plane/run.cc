@@ -6,6 +6,7 @@
 #include "control-plane/options.h"
 #include "control-plane/program.h"
 #include "control-plane/restore.h"
+#include "lib/base/logger.h"
 #include "lib/base/systemd.h"
 #include "lib/net/signal_watch.h"
 
@@ -16,7 +17,7 @@ int serve(const config::ControlConfig& config) {
   SignalWatch::block({SIGTERM, SIGINT, SIGHUP});
   auto program = Program::create(config);
   if (!program) {
-    std::fprintf(stderr, "meridian-control: %s\n", program.error().context.c_str());
+    process_logger().error(program.error().context);
     return 1;
   }
   SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
@@ -24,7 +25,7 @@ int serve(const config::ControlConfig& config) {
     notify_systemd("STOPPING=1");
     (*program)->begin_shutdown();
   });
-  std::fprintf(stderr, "meridian-control: the log is in %s\n", (*program)->store_description().c_str());
+  process_logger().info("the log is in " + (*program)->store_description());
   std::printf("listening on %s\n", (*program)->address().to_string().c_str());
   std::fflush(stdout);
   notify_systemd("READY=1");
@@ -48,6 +49,7 @@ int run(int argc, char** argv) {
   // A reload signal that arrives while the configuration is read must not end the process.
   SignalWatch::block({SIGHUP});
   const auto line = parse_command_line(argc, argv);
+  configure_process_logger("meridian-control", line.log);
   if (line.config && !line.restore.empty()) return restore_and_report(*line.config, line.restore);
   if (line.config) return serve(*line.config);
   std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);

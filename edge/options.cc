@@ -32,6 +32,7 @@ void add_options(CLI::App& app, Flags& flags) {
       "--admin", flags.admin, "Address and port for /metrics, /healthz and /readyz, if there is no --config");
   for (CLI::Option* option : {listen, origin, admin}) option->excludes(file);
   app.add_flag("--check", flags.check, "Check the configuration, print all mistakes, and exit");
+  config::add_log_options(app, flags.log);
   app.set_version_flag("--version", version_line("meridian-edge"));
 }
 

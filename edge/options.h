@@ -3,6 +3,7 @@
 #include <string>
 
 #include "config/command_line.h"
+#include "lib/base/logger.h"
 
 namespace meridian::edge {
 
@@ -14,6 +15,7 @@ struct Flags {
   std::string origin;
   std::string admin;
   bool check = false;
+  LogOptions log;
 };
 
 config::CommandLine<Flags> parse_command_line(int argc, const char* const* argv);

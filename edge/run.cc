@@ -1,6 +1,5 @@
 #include "edge/run.h"
 
-#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
@@ -18,6 +17,7 @@
 #include "edge/server/server.h"
 #include "edge/upgrade/predecessor_process.h"
 #include "edge/upgrade/upgrade.h"
+#include "lib/base/logger.h"
 #include "lib/base/systemd.h"
 #include "lib/net/signal_watch.h"
 #include "lib/net/systemd_watchdog.h"
@@ -27,14 +27,14 @@ namespace {
 
 constexpr std::initializer_list<int> kSignals = {SIGHUP, SIGTERM, SIGINT, SIGUSR2};
 
-void say(const std::string& line) { std::fprintf(stderr, "meridian-edge: %s\n", line.c_str()); }
-
 // `logged` holds the warnings of the previous load. They are logged again only if they have changed.
 Result<config::EdgeConfig> load(const Flags& flags, config::Warnings& logged) {
   if (!flags.config.empty()) {
     config::Warnings warnings = logged;
     auto loaded = config::load_edge_config(flags.config, warnings);
-    if (std::exchange(logged, warnings) != warnings) std::for_each(warnings.begin(), warnings.end(), say);
+    if (std::exchange(logged, warnings) != warnings) {
+      for (const std::string& warning : warnings) process_logger().warning(warning);
+    }
     return loaded;
   }
   auto made = config::edge_config_from_flags(flags.listen, flags.origin);
@@ -46,8 +46,8 @@ Result<config::EdgeConfig> load(const Flags& flags, config::Warnings& logged) {
 }
 
 // Logs the line and sets it as the status shown by `systemctl status`.
-void log_status(const std::string& line) {
-  say(line);
+void log_upgrade_error(const std::string& line) {
+  process_logger().error(line);
   notify_systemd("STATUS=" + line);
 }
 
@@ -68,16 +68,18 @@ class SignalHandler {
   void reload() {
     auto reloaded = server_.reload();
     if (!reloaded)
-      return say("reload refused, the old configuration stays in force:\n" + reloaded.error().context);
+      return process_logger().error("reload refused, the old configuration stays in force:\n" +
+                                    reloaded.error().context);
     if (admin_ != nullptr) {
       if (auto token = admin_->reload_token(); !token)
-        say("cannot read a new admin token, the old one stays valid: " + token.error().context);
+        process_logger().error("cannot read a new admin token, the old one stays valid: " +
+                               token.error().context);
     }
-    say(*reloaded);
+    process_logger().info(*reloaded);
   }
 
   void upgrade() {
-    if (server_.draining()) return log_status("upgrade refused: this process is draining");
+    if (server_.draining()) return log_upgrade_error("upgrade refused: this process is draining");
     // The new process claims the sockets in this order, beginning with the admin listener.
     std::vector<const ListenSocket*> sockets;
     if (admin_ != nullptr) sockets.push_back(&admin_->socket());
@@ -86,9 +88,11 @@ class SignalHandler {
     auto started = upgrade_.start(sockets, ssd_copy_limit_ms(server_.config()), [this](bool serves) {
       if (!serves) {
         server_.set_successor_may_serve(false);
-        if (const auto announced = server_.announce_addresses(); !announced) say(announced.error().context);
-        return log_status("upgrade failed: the new process " + std::to_string(upgrade_.successor_pid()) +
-                          " exited before it was ready, so this one continues to serve");
+        if (const auto announced = server_.announce_addresses(); !announced)
+          process_logger().error(announced.error().context);
+        return log_upgrade_error("upgrade failed: the new process " +
+                                 std::to_string(upgrade_.successor_pid()) +
+                                 " exited before it was ready, so this one continues to serve");
       }
       // Stop listening first, because after the handover this process may miss purges and must revalidate
       // every response.
@@ -96,11 +100,11 @@ class SignalHandler {
     });
     if (started) return;
     server_.set_successor_may_serve(upgrade_.running());
-    log_status("upgrade refused: " + started.error().context);
+    log_upgrade_error("upgrade refused: " + started.error().context);
   }
 
   void hand_over() {
-    say("upgraded: the new process serves, and this one drains");
+    process_logger().info("upgraded: the new process serves, and this one drains");
     server_.hand_over_to_successor();
     if (admin_ != nullptr) admin_->hand_over_socket();
     finish();
@@ -109,14 +113,15 @@ class SignalHandler {
   void drain() {
     if (server_.draining()) return loop_.stop();
     notify_systemd("STOPPING=1");
-    if (upgrade_.running()) say("upgrade cancelled: this process was asked to shut down");
+    if (upgrade_.running())
+      process_logger().warning("upgrade cancelled: this process was asked to shut down");
     upgrade_.abandon();
     finish();
   }
 
   void finish() {
     if (server_.draining()) return;
-    say("draining: finishing the running requests before the exit");
+    process_logger().info("draining: finishing the running requests before the exit");
     server_.drain([this] { loop_.stop(); });
   }
 
@@ -145,11 +150,12 @@ int check(const Flags& flags) {
     std::fprintf(stderr, "%s\n", warnings.error().context.c_str());
     return 1;
   }
-  for (const std::string& warning : *warnings) say(warning);
+  for (const std::string& warning : *warnings) process_logger().warning(warning);
   for (const std::string& warning : client_certificate_warnings(**table, system_clock().wall_ms()))
-    say(warning);
-  if (const std::string warning = config::memcached_weight_warning(*config); !warning.empty()) say(warning);
-  for (const std::string& warning : geo_warnings(*config)) say(warning);
+    process_logger().warning(warning);
+  if (const std::string warning = config::memcached_weight_warning(*config); !warning.empty())
+    process_logger().warning(warning);
+  for (const std::string& warning : geo_warnings(*config)) process_logger().warning(warning);
   std::printf("%s is valid\n", config->source.c_str());
   return 0;
 }
@@ -157,7 +163,7 @@ int check(const Flags& flags) {
 int serve(const Flags& flags, const std::string& program, const std::vector<std::string>& arguments) {
   SignalWatch::block(kSignals);
   const auto give_up = [](const Error& error) {
-    say("cannot start:\n" + error.context);
+    process_logger().error("cannot start:\n" + error.context);
     return 1;
   };
   auto loop = EventLoop::create();
@@ -175,15 +181,15 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
     admin_socket = *std::move(socket);
   }
   auto server = Server::start(
-      **loop, [flags, logged]() mutable { return load(flags, logged); }, std::move(inherited), say,
-      &predecessor);
+      **loop, [flags, logged]() mutable { return load(flags, logged); }, std::move(inherited),
+      process_logger(), &predecessor);
   if (!server) return give_up(server.error());
   if (admin_socket) {
     auto opened = AdminApi::open(**loop, **server, *std::move(admin_socket));
     if (!opened) return give_up(opened.error());
     admin = *std::move(opened);
   }
-  if (SsdTierController* ssd = (*server)->cache().ssd()) ssd->set_log_callback(say);
+  if (SsdTierController* ssd = (*server)->cache().ssd()) ssd->set_logger(process_logger());
   Upgrade upgrade(**loop, program, arguments, (*server)->cache().ssd_handover());
   SignalHandler handler(**loop, **server, admin.get(), upgrade);
   SignalWatch signals(**loop, kSignals, [&handler](int signal) { handler.on_signal(signal); });
@@ -210,6 +216,8 @@ int run(int argc, char** argv) {
     std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
     return line.exit_status;
   }
+  // The findings of --check are its result, so the log options do not filter or encode them.
+  configure_process_logger("meridian-edge", line.config->check ? LogOptions{} : line.config->log);
   if (line.config->check) return check(*line.config);
   std::error_code ignored;
   std::string program = std::filesystem::read_symlink("/proc/self/exe", ignored).string();

@@ -67,7 +67,7 @@ void BackupRoutes::handle(RouteId, const ApiRequest& request) {
     if (copy.error().code == ErrorCode::kRefused)
       return request.respond(problem_response(
           503, "overloaded", "This node is making another backup. Try again when that is done."));
-    if (say_) say_("cannot make a backup: " + copy.error().context);
+    logger_.error("cannot make a backup: " + copy.error().context);
     request.respond(
         problem_response(503, "no-copy",
                          "The node cannot copy its log, and its standard error says why. The copy needs as "

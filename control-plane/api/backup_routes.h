@@ -1,11 +1,11 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 
 #include "control-plane/api/api_request.h"
 #include "control-plane/log/log_copy.h"
+#include "lib/base/logger.h"
 #include "lib/net/blocking_thread.h"
 
 namespace meridian::control {
@@ -14,16 +14,16 @@ namespace meridian::control {
 class BackupRoutes final : public RouteHandler {
  public:
   // `copier` is nullptr if the store has its own backup tools. `thread` reads the copies; if it is nullptr,
-  // the event loop does. `say` logs messages for the operator.
-  BackupRoutes(LogCopier* copier, BlockingThread* thread, std::function<void(const std::string&)> say)
-      : copier_(copier), thread_(thread), say_(std::move(say)) {}
+  // the event loop does.
+  BackupRoutes(LogCopier* copier, BlockingThread* thread, Logger logger)
+      : copier_(copier), thread_(thread), logger_(std::move(logger)) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
   LogCopier* const copier_;
   BlockingThread* const thread_;
-  const std::function<void(const std::string&)> say_;
+  const Logger logger_;
 };
 
 }  // namespace meridian::control

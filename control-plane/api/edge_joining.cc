@@ -135,7 +135,7 @@ void EdgeRoutes::record_report(const ApiRequest& request, wire::EdgeStatusReport
     if (!log_.is_current())
       return request.respond(
           problem_response(503, "behind", "This node has not read the log that far yet. Try again soon."));
-    return begin_era(log_, make_caller_command(request, "", ""), at, limits_.say,
+    return begin_era(log_, make_caller_command(request, "", ""), at, limits_.logger,
                      [request, again](const Result<void>& begun) {
                        if (!begun) return request.respond(response_for_error(begun.error()));
                        again();

@@ -14,6 +14,7 @@
 #include "control-plane/cluster/cluster_ca.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/cluster/edge_reports.h"
+#include "lib/base/logger.h"
 #include "lib/net/address_rules.h"
 
 namespace meridian::control {
@@ -28,7 +29,7 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
     // Restricts the peer addresses that edges may declare; nullptr allows any address.
     std::shared_ptr<const OutboundAddressRules> peers = nullptr;
     // Callback that logs a message for the operator.
-    std::function<void(const std::string&)> say = nullptr;
+    Logger logger = {};
     BlockingThread* thread = nullptr;  // worker thread for region checks; see RegionValidator
     // Returns the live-request queries to send in the response to an edge's report, or "" if there are none.
     // See lib/live/live_query.h.

@@ -23,7 +23,7 @@ void LogRoutes::handle(RouteId route, const ApiRequest& request) {
 ApiResponse LogRoutes::read_error_response(const Error& error) {
   if (error.code == ErrorCode::kIo && error.context != last_logged_error_) {
     last_logged_error_ = error.context;
-    if (parts_.say) parts_.say("cannot read the log for a client: " + last_logged_error_);
+    parts_.logger.error("cannot read the log for a client: " + last_logged_error_);
   }
   return response_for_error(error);
 }
@@ -135,7 +135,7 @@ void LogRoutes::follow_stream(const ApiRequest& request, const std::optional<Edg
   // Starting a new era invalidates every cache, so it needs permission to purge everything.
   const bool may_purge_all = request.token.role >= Role::kPurger && request.token.sites.empty();
   if (from && may_purge_all && parts_.streams.has_lost_entries(*from)) {
-    return begin_era(parts_.log, make_caller_command(request, "", ""), *from, parts_.say,
+    return begin_era(parts_.log, make_caller_command(request, "", ""), *from, parts_.logger,
                      [this, request, from](const Result<void>& begun) {
                        if (!begun) return request.respond(response_for_error(begun.error()));
                        if (request.call->is_open()) follow_stream(request, from, true);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 
@@ -10,6 +9,7 @@
 #include "control-plane/api/log_read_queue.h"
 #include "control-plane/api/past_state_reader.h"
 #include "control-plane/cluster/cluster_log.h"
+#include "lib/base/logger.h"
 
 namespace meridian::control {
 
@@ -23,7 +23,7 @@ class LogRoutes final : public RouteHandler {
     EdgeStreams& streams;
     BlockingThread* thread = nullptr;  // runs long computations; if nullptr, the event loop does
     // Callback that logs a message for the operator.
-    std::function<void(const std::string&)> say = nullptr;
+    Logger logger = {};
   };
   struct Limits {
     std::size_t past_states = 8;  // maximum queued requests for a past state

@@ -4,19 +4,17 @@
 
 namespace meridian::control {
 
-void begin_era(ClusterLog& log, LogCommand author, const EdgeStreams::Position& from,
-               const std::function<void(const std::string&)>& say, std::function<void(Result<void>)> done) {
+void begin_era(ClusterLog& log, LogCommand author, const EdgeStreams::Position& from, const Logger& logger,
+               std::function<void(Result<void>)> done) {
   const std::string name = author.author;
   author.kind = "era";
   author.payload = ClusterState::new_era_payload(log.state()->era(), from.era.value_or(0), from.seq);
-  log.append(std::move(author), [&log, name, from, say,
+  log.append(std::move(author), [&log, name, from, logger,
                                  done = std::move(done)](const Result<AppendReceipt>& receipt) {
     if (receipt) {
-      if (say) {
-        say("this log was restored from a backup: " + name + " has applied entry " +
-            std::to_string(from.seq) + ", which the backup does not have; a new era begins with entry " +
-            std::to_string(receipt->seq));
-      }
+      logger.warning(
+          "this log was restored from a backup: " + name + " has applied entry " + std::to_string(from.seq) +
+          ", which the backup does not have; a new era begins with entry " + std::to_string(receipt->seq));
       return done({});
     }
     // Another edge started the era first; re-read the log to see its entry.

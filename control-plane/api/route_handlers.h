@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -10,6 +9,7 @@
 #include "control-plane/api/node_routes.h"
 #include "control-plane/api/purge_routes.h"
 #include "control-plane/api/token_routes.h"
+#include "lib/base/logger.h"
 
 namespace meridian::control {
 
@@ -33,7 +33,7 @@ class RouteHandlers {
     // Restricts origin addresses in the fleet configuration; nullptr allows any address.
     std::shared_ptr<const OutboundAddressRules> origins = nullptr;
     // Callback that logs a message for the operator.
-    std::function<void(const std::string&)> say = nullptr;
+    Logger logger = {};
     // Handlers owned by the caller; nullptr if this node does not serve their routes.
     RouteHandler* edges = nullptr;
     RouteHandler* receipts = nullptr;

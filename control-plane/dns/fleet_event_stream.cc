@@ -41,19 +41,19 @@ std::string fields_with(const std::string& token) {
 
 Result<std::unique_ptr<FleetEventStream>> FleetEventStream::create(EventLoop& loop,
                                                                    const config::DnsControlConfig& config,
-                                                                   Callbacks callbacks, Say say) {
+                                                                   Callbacks callbacks, Logger logger) {
   std::unique_ptr<FleetEventStream> stream(
-      new FleetEventStream(loop, config, std::move(callbacks), std::move(say)));
+      new FleetEventStream(loop, config, std::move(callbacks), std::move(logger)));
   if (Result<void> opened = stream->open(); !opened) return Failure(opened.error());
   return stream;
 }
 
 FleetEventStream::FleetEventStream(EventLoop& loop, const config::DnsControlConfig& config,
-                                   Callbacks callbacks, Say say)
+                                   Callbacks callbacks, Logger logger)
     : loop_(loop),
       config_(config),
       callbacks_(std::move(callbacks)),
-      say_(std::move(say)),
+      logger_(std::move(logger)),
       resolver_(Resolver::create(loop, {})),
       retry_(loop, [this] { connect(); }) {}
 
@@ -114,7 +114,7 @@ void FleetEventStream::on_bytes(std::string_view bytes) {
   is_up_ = true;
   tries_ = 0;
   last_logged_error_.clear();
-  say_("following the log of " + config_.servers[node_]);
+  logger_.info("following the log of " + config_.servers[node_]);
 }
 
 Result<void> FleetEventStream::handle_event(const wire::Event& event) {
@@ -248,7 +248,8 @@ void FleetEventStream::disconnect_and_retry(const std::string& why) {
   stream_.reset();
   is_up_ = false;
   // Log once per reason, not once per attempt.
-  if (why != last_logged_error_) say_("no event stream, so the last document stays in use: " + why);
+  if (why != last_logged_error_)
+    logger_.warning("no event stream, so the last document stays in use: " + why);
   last_logged_error_ = why;
   node_ = (node_ + 1) % nodes_.size();
   const std::uint64_t rounds = std::min<std::uint64_t>(tries_++ / nodes_.size(), kMaxDoublings);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "config/dns_config.h"
+#include "lib/base/logger.h"
 #include "lib/http/client.h"
 #include "lib/net/event_loop.h"
 #include "lib/probe/observed_edges.h"
@@ -39,9 +40,8 @@ class FleetEventStream {
     // Called with the edges that take part in health probing, whenever an edge changes.
     std::function<void(const std::vector<probe::ObservedEdge>&)> edges;
   };
-  using Say = std::function<void(const std::string&)>;
   [[nodiscard]] static Result<std::unique_ptr<FleetEventStream>> create(
-      EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks, Say say);
+      EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks, Logger logger);
   FleetEventStream(const FleetEventStream&) = delete;
   FleetEventStream& operator=(const FleetEventStream&) = delete;
 
@@ -55,7 +55,8 @@ class FleetEventStream {
   std::optional<std::int64_t> entry_time_ms() const { return entry_time_ms_; }
 
  private:
-  FleetEventStream(EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks, Say say);
+  FleetEventStream(EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks,
+                   Logger logger);
   [[nodiscard]] Result<void> open();
   void connect();
   void on_response_head(const http::ResponseHead& head);
@@ -76,7 +77,7 @@ class FleetEventStream {
   EventLoop& loop_;
   const config::DnsControlConfig config_;
   const Callbacks callbacks_;
-  const Say say_;
+  const Logger logger_;
   std::string fields_;
   std::unique_ptr<Resolver> resolver_;
   std::vector<std::unique_ptr<http::Client>> nodes_;

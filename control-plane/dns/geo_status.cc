@@ -15,12 +15,13 @@ const geo::DatabaseReloader::WatchedFile* GeoStatus::file_without_data() const {
 
 void GeoStatus::update(const config::FleetZoneConfig* document) {
   if (file_without_data() != nullptr && !std::exchange(has_incomplete_zone_, true))
-    say_("the node answers queries, but is not ready until it has read every file of `geo.databases`");
+    logger_.warning(
+        "the node answers queries, but is not ready until it has read every file of `geo.databases`");
   const std::optional<geo::DataCoverage> coverage = keeper_.coverage();
   if (document == nullptr || !coverage) return;
   std::vector<std::string> warnings = config::steering_geo_warnings(document->fleet, geo_, *coverage);
   for (const std::string& warning : warnings) {
-    if (std::find(logged_.begin(), logged_.end(), warning) == logged_.end()) say_(warning);
+    if (std::find(logged_.begin(), logged_.end(), warning) == logged_.end()) logger_.warning(warning);
   }
   logged_ = std::move(warnings);
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "config/dns_config.h"
+#include "lib/base/logger.h"
 #include "lib/geo/database_reloader.h"
 #include "lib/stats/registry.h"
 
@@ -13,8 +14,8 @@ namespace meridian::name_server {
 // Reports on a name server's GeoIP files: readiness, metrics and warnings. Main thread only.
 class GeoStatus {
  public:
-  GeoStatus(const geo::DatabaseReloader& keeper, const config::GeoConfig& geo, geo::DatabaseReloader::Say say)
-      : keeper_(keeper), geo_(geo), say_(std::move(say)) {}
+  GeoStatus(const geo::DatabaseReloader& keeper, const config::GeoConfig& geo, Logger logger)
+      : keeper_(keeper), geo_(geo), logger_(std::move(logger)) {}
 
   // Call when the GeoIP data or the fleet configuration has changed. `document` is nullptr while there is no
   // configuration.
@@ -29,7 +30,7 @@ class GeoStatus {
 
   const geo::DatabaseReloader& keeper_;
   const config::GeoConfig& geo_;
-  const geo::DatabaseReloader::Say say_;
+  const Logger logger_;
   bool has_incomplete_zone_ = false;  // the active zone may have been built while a GeoIP file was missing
   std::vector<std::string> logged_;
 };

@@ -4,6 +4,7 @@
 #include "control-plane/dns/options.h"
 #include "control-plane/dns/program.h"
 #include "lib/base/crash_report.h"
+#include "lib/base/logger.h"
 #include "lib/base/systemd.h"
 #include "lib/net/signal_watch.h"
 
@@ -16,7 +17,7 @@ int run(const meridian::config::DnsConfig& config) {
   SignalWatch::block({SIGTERM, SIGINT, SIGHUP});
   auto program = DnsServerProgram::create(config);
   if (!program) {
-    std::fprintf(stderr, "meridian-dns: %s\n", program.error().context.c_str());
+    meridian::process_logger().error(program.error().context);
     return 1;
   }
   SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
@@ -41,6 +42,7 @@ int main(int argc, char** argv) {
   // Block SIGHUP early, so that a reload signal during startup does not terminate the process.
   SignalWatch::block({SIGHUP});
   const auto line = meridian::name_server::parse_command_line(argc, argv);
+  meridian::configure_process_logger("meridian-dns", line.log);
   if (line.config) return run(*line.config);
   std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
   return line.exit_status;

@@ -12,8 +12,8 @@ namespace meridian::name_server {
 Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(EventLoop& loop,
                                                                        const config::DnsConfig& config,
                                                                        probe::NodeObserver& observer,
-                                                                       Say say) {
-  std::unique_ptr<NeighbourDiscovery> self(new NeighbourDiscovery(loop, config, observer, std::move(say)));
+                                                                       Logger logger) {
+  std::unique_ptr<NeighbourDiscovery> self(new NeighbourDiscovery(loop, config, observer, std::move(logger)));
   TlsClientOptions options;
   options.ca_file = self->config_.ca_file;
   auto tls = TlsClientContext::create(options);
@@ -33,12 +33,12 @@ Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(EventLoop
 }
 
 NeighbourDiscovery::NeighbourDiscovery(EventLoop& loop, const config::DnsConfig& config,
-                                       probe::NodeObserver& observer, Say say)
+                                       probe::NodeObserver& observer, Logger logger)
     : loop_(loop),
       config_(*config.control),
       listen_(config.listen),
       observer_(observer),
-      say_(std::move(say)),
+      logger_(std::move(logger)),
       resolver_(Resolver::create(loop, {})),
       timer_(loop, [this] { begin_round(); }) {}
 
@@ -148,7 +148,7 @@ void NeighbourDiscovery::apply_group(probe::ObserverGroup group) {
   } else if (const Result<std::uint16_t> port = open_socket(group)) {
     group.self.set_port(*port);
     has_reported_alone_ = false;
-    say_("observing with other name servers at UDP address " + group.self.to_string());
+    logger_.info("observing with other name servers at UDP address " + group.self.to_string());
   } else {
     group_ = {};
     return log_no_neighbours(port.error().context);
@@ -167,7 +167,7 @@ void NeighbourDiscovery::apply_group(probe::ObserverGroup group) {
   if (text == saved_) return;
   saved_ = std::move(text);
   if (const Result<void> kept = save_observer_group(config_.data_folder, saved_); !kept)
-    say_("cannot save the neighbours for the next start: " + kept.error().context);
+    logger_.error("cannot save the neighbours for the next start: " + kept.error().context);
 }
 
 // Opens the UDP socket, preferably on the port that the neighbours already know. Falls back to the wildcard
@@ -191,7 +191,7 @@ Result<std::uint16_t> NeighbourDiscovery::open_socket(const probe::ObserverGroup
 
 void NeighbourDiscovery::log_no_neighbours(const std::string& why) {
   if (group_.secret.empty() && !std::exchange(has_reported_alone_, true))
-    say_("observing without neighbours: " + why);
+    logger_.warning("observing without neighbours: " + why);
 }
 
 }  // namespace meridian::name_server

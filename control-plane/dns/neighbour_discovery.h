@@ -1,13 +1,13 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "config/dns_config.h"
+#include "lib/base/logger.h"
 #include "lib/http/client.h"
 #include "lib/probe/node_observer.h"
 #include "lib/probe/observer_group.h"
@@ -22,12 +22,11 @@ class NeighbourDiscovery {
   static constexpr std::int64_t kRoundMs = 2000;
   static constexpr std::uint16_t kDefaultPort = 7453;
 
-  using Say = std::function<void(const std::string&)>;
   // `config.control` must be set. `observer` must outlive this object.
   [[nodiscard]] static Result<std::unique_ptr<NeighbourDiscovery>> create(EventLoop& loop,
                                                                           const config::DnsConfig& config,
                                                                           probe::NodeObserver& observer,
-                                                                          Say say);
+                                                                          Logger logger);
   NeighbourDiscovery(const NeighbourDiscovery&) = delete;
   NeighbourDiscovery& operator=(const NeighbourDiscovery&) = delete;
 
@@ -47,7 +46,7 @@ class NeighbourDiscovery {
     std::optional<probe::ObserverGroup> answer = {};  // the control node's response in the current round
   };
   NeighbourDiscovery(EventLoop& loop, const config::DnsConfig& config, probe::NodeObserver& observer,
-                     Say say);
+                     Logger logger);
   void begin_round();
   void send_registration(ControlNode& node);
   void on_response(ControlNode& node, const Result<http::ClientResponse>& response);
@@ -60,7 +59,7 @@ class NeighbourDiscovery {
   const config::DnsControlConfig config_;
   const std::vector<config::DnsListenConfig> listen_;
   probe::NodeObserver& observer_;
-  const Say say_;
+  const Logger logger_;
   const std::unique_ptr<Resolver> resolver_;
   std::vector<ControlNode> nodes_;
   SocketAddress source_;  // a `listen` address that also appears in `steering.name_servers`; may be invalid

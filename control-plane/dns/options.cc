@@ -23,6 +23,7 @@ constexpr std::string_view kFooter =
 struct Flags {
   std::string file;
   bool check = false;
+  LogOptions log;
 };
 
 void add_options(CLI::App& app, Flags& flags) {
@@ -30,6 +31,7 @@ void add_options(CLI::App& app, Flags& flags) {
   app.add_option("--config", flags.file, "configuration file (docs/reference/dns.md)")->required();
   app.add_flag("--check", flags.check,
                "check the configuration and the document that it names, print their errors, and exit");
+  config::add_log_options(app, flags.log);
   app.set_version_flag("--version", version_line("meridian-dns"));
 }
 
@@ -58,7 +60,7 @@ config::CommandLine<config::DnsConfig> parse_command_line(int argc, const char* 
   if (auto end = config::read_command_line(app, argc, argv)) return *end;
   Result<config::DnsConfig> loaded = config::load_dns_config(flags.file);
   if (!loaded) return {std::nullopt, loaded.error().context + "\n", 2};
-  if (!flags.check) return {*std::move(loaded), "", 0};
+  if (!flags.check) return {*std::move(loaded), "", 0, flags.log};
   return check_files_of(*loaded);
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdio>
 #include <iterator>
 #include <set>
 #include <thread>
@@ -12,6 +11,7 @@
 #include "control-plane/dns/admin_page.h"
 #include "control-plane/dns/saved_state.h"
 #include "lib/base/aead.h"
+#include "lib/base/logger.h"
 #include "lib/base/private_file.h"
 #include "lib/base/systemd.h"
 #include "lib/base/version.h"
@@ -22,8 +22,6 @@ namespace {
 
 // Attempts to find an ephemeral port that is free for both TCP and UDP.
 constexpr int kPortTries = 16;
-
-void say(const std::string& text) { std::fprintf(stderr, "meridian-dns: %s\n", text.c_str()); }
 
 std::string serial_folder(const config::DnsConfig& config) {
   if (config.control) return config.control->data_folder;
@@ -72,8 +70,8 @@ Result<void> DnsServerProgram::init_zone() {
         zones_->update_input(std::move(locator));
         geo_status_->update(document_.get());
       },
-      say);
-  geo_status_ = std::make_unique<GeoStatus>(*places_, config_.geo, say);
+      process_logger());
+  geo_status_ = std::make_unique<GeoStatus>(*places_, config_.geo, process_logger());
   if (Result<void> opened = start_health_monitor(); !opened) return opened;
   if (config_.control) return connect_to_control_plane();
   Result<config::FleetZoneConfig> document = config::load_fleet_zone_config(config_.fleet_file);
@@ -93,7 +91,7 @@ Result<void> DnsServerProgram::start_health_monitor() {
       {.loop = *loop_,
        .is_leader_reachable = [this] { return stream_ != nullptr && stream_->is_leader_reachable(); },
        .changed = [this](std::vector<wire::Verdict> in_force) { zones_->update_input(std::move(in_force)); },
-       .say = say});
+       .logger = process_logger()});
   if (!votes) return Failure(votes.error());
   health_monitor_ = *std::move(votes);
   return {};
@@ -115,7 +113,7 @@ Result<void> DnsServerProgram::connect_to_control_plane() {
        .draining = [this](const std::vector<std::string>& regions) { on_draining_regions(regions); },
        .map = [this](const std::shared_ptr<const std::string>& text) { on_steering_map(text); },
        .edges = [this](const std::vector<probe::ObservedEdge>& edges) { apply_update(edges); }},
-      say);
+      process_logger());
   if (!stream) return Failure(stream.error());
   stream_ = *std::move(stream);
   if (health_monitor_ != nullptr) health_monitor_->wait_for_first_probes();
@@ -136,20 +134,21 @@ bool DnsServerProgram::apply_update(std::string_view text, const std::string& na
 void DnsServerProgram::apply_update(const wire::FleetConfigVersion& document) {
   if (!apply_update(*document.text, "version " + std::to_string(document.version))) return;
   if (const Result<void> saved = save_fleet_config(config_.control->data_folder, *document.text); !saved)
-    say("cannot save the document for the next start: " + saved.error().context);
+    process_logger().error("cannot save the document for the next start: " + saved.error().context);
 }
 
 void DnsServerProgram::apply_update(const std::vector<wire::Verdict>& verdicts) {
   set_verdicts(verdicts);
   if (const Result<void> saved = save_verdicts(config_.control->data_folder, verdicts); !saved)
-    say("cannot save the health of regions for the next start: " + saved.error().context);
+    process_logger().error("cannot save the health of regions for the next start: " + saved.error().context);
 }
 
 void DnsServerProgram::apply_update(const std::vector<probe::ObservedEdge>& edges) {
   if (health_monitor_ == nullptr) return;
   health_monitor_->set_edges(edges);
   if (const Result<void> saved = save_observed_edges(config_.control->data_folder, edges); !saved)
-    say("cannot save the probe addresses of regions for the next start: " + saved.error().context);
+    process_logger().error("cannot save the probe addresses of regions for the next start: " +
+                           saved.error().context);
 }
 
 void DnsServerProgram::set_verdicts(std::vector<wire::Verdict> verdicts) {
@@ -160,14 +159,15 @@ void DnsServerProgram::set_verdicts(std::vector<wire::Verdict> verdicts) {
 void DnsServerProgram::on_draining_regions(const std::vector<std::string>& regions) {
   zones_->set_draining_regions(regions);
   if (const Result<void> saved = save_draining_regions(config_.control->data_folder, regions); !saved)
-    say("cannot save the list of drained regions for the next start: " + saved.error().context);
+    process_logger().error("cannot save the list of drained regions for the next start: " +
+                           saved.error().context);
 }
 
 void DnsServerProgram::on_steering_map(const std::shared_ptr<const std::string>& text) {
   const std::string_view map = text == nullptr ? std::string_view() : *text;
   if (!apply_steering_map(map)) return;
   if (const Result<void> saved = save_steering_map(config_.control->data_folder, map); !saved)
-    say("cannot save the map for the next start: " + saved.error().context);
+    process_logger().error("cannot save the map for the next start: " + saved.error().context);
 }
 
 bool DnsServerProgram::apply_steering_map(std::string_view text) {
@@ -175,7 +175,8 @@ bool DnsServerProgram::apply_steering_map(std::string_view text) {
   if (!text.empty()) {
     Result<steering::SteeringMap> map = steering::parse_map(text);
     if (!map) {
-      say("cannot read the control plane's map, so the last one stays in use; update this node: " +
+      process_logger().error(
+          "cannot read the control plane's map, so the last one stays in use; update this node: " +
           map.error().context);
       return false;
     }
@@ -194,7 +195,7 @@ void DnsServerProgram::set_fleet_config(config::FleetZoneConfig document) {
   else
     places_->update_sources(sources);
   if (health_monitor_ != nullptr) health_monitor_->set_fleet_config(document.fleet);
-  for (const std::string& warning : document.warnings) say(warning);
+  for (const std::string& warning : document.warnings) process_logger().warning(warning);
   document.serial = next_serial(document.checksum);
   document_ = std::make_shared<const config::FleetZoneConfig>(std::move(document));
   zones_->update_input(document_);
@@ -213,13 +214,13 @@ std::uint32_t DnsServerProgram::next_serial(std::uint32_t checksum) {
   }
   const std::uint32_t serial = serial_.advance(checksum, changed_ms);
   if (const Result<void> saved = serial_.save(); !saved)
-    say("cannot save the SOA serial for the next start: " + saved.error().context);
+    process_logger().error("cannot save the SOA serial for the next start: " + saved.error().context);
   return serial;
 }
 
 void DnsServerProgram::log_rejected_config(const Error& error) {
   ++zones_refused_;
-  say("cannot use the document, so the old zone stays in use:\n" + error.context);
+  process_logger().error("cannot use the document, so the old zone stays in use:\n" + error.context);
 }
 
 Result<void> DnsServerProgram::load_cookie_secret() {
@@ -302,7 +303,8 @@ void DnsServerProgram::run() {
 
 void DnsServerProgram::reload() {
   if (const Result<void> read = load_cookie_secret(); !read)
-    say("cannot reload the secret for cookies, so the old one stays in use: " + read.error().context);
+    process_logger().error("cannot reload the secret for cookies, so the old one stays in use: " +
+                           read.error().context);
   publish_zone();
   if (config_.control) return;
   if (Result<config::FleetZoneConfig> document = config::load_fleet_zone_config(config_.fleet_file))

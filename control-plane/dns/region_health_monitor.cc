@@ -57,12 +57,12 @@ Result<std::unique_ptr<RegionHealthMonitor>> RegionHealthMonitor::create(const c
   auto observer = control::create_node_observer(
       "meridian-dns", self->config_, own_secret.empty() ? config.cookie_secret_file : own_secret,
       /*trusts_regions=*/true,
-      {.loop = self->deps_.loop, .on_update = [self] { self->count_votes(); }, .say = self->deps_.say});
+      {.loop = self->deps_.loop, .on_update = [self] { self->count_votes(); }, .logger = self->deps_.logger});
   if (!observer) return Failure(observer.error());
   self->observer_ = *std::move(observer);
   if (Result<void> read = self->load_saved_state(); !read) return Failure(read.error());
   if (config.observe) return votes;
-  auto discovery = NeighbourDiscovery::create(self->deps_.loop, config, *self->observer_, self->deps_.say);
+  auto discovery = NeighbourDiscovery::create(self->deps_.loop, config, *self->observer_, self->deps_.logger);
   if (!discovery) return Failure(discovery.error());
   self->discovery_ = *std::move(discovery);
   return votes;
@@ -97,7 +97,7 @@ void RegionHealthMonitor::set_fleet_config(const config::FleetConfig& fleet) {
   if (!orders) {
     startup_ = {};
     if (discovery_ == nullptr)
-      deps_.say(
+      deps_.logger.warning(
           "the fleet's document has no `health`, so `observe` has no effect; add `health: {}` to the "
           "document");
     return observer_->configure(std::nullopt, {});
@@ -181,7 +181,8 @@ void RegionHealthMonitor::persist_reached_regions() {
   if (reached == expected_) return;
   expected_ = std::move(reached);
   if (const Result<void> kept = save_reached_regions(folder_, expected_); !kept)
-    deps_.say("cannot save the list of reachable regions for the next start: " + kept.error().context);
+    deps_.logger.error("cannot save the list of reachable regions for the next start: " +
+                       kept.error().context);
 }
 
 // Returns true if the leader's verdicts take precedence. By default a lone name server does not overrule the
@@ -230,14 +231,15 @@ void RegionHealthMonitor::publish_verdicts() {
     for (const wire::Vote& vote : verdict.votes) {
       if (!vote.why.empty()) why.append(why.empty() ? ": " : "; ").append(vote.why);
     }
-    deps_.say("observers find region " + verdict.region + " " +
-              (verdict.state == wire::RegionState::kDead ? "dead" + why : "alive") +
-              (verdict.faults.empty() ? "" : ", but " + wire::describe(verdict.faults)));
+    deps_.logger.log(verdict.state == wire::RegionState::kDead ? LogLevel::kWarning : LogLevel::kInfo,
+                     "observers find region " + verdict.region + " " +
+                         (verdict.state == wire::RegionState::kDead ? "dead" + why : "alive") +
+                         (verdict.faults.empty() ? "" : ", but " + wire::describe(verdict.faults)));
   }
   saved_verdicts_ = std::move(own);
   if (folder_.empty()) return;
   if (const Result<void> kept = save_local_verdicts(folder_, saved_verdicts_); !kept)
-    deps_.say("cannot save the list of dead regions for the next start: " + kept.error().context);
+    deps_.logger.error("cannot save the list of dead regions for the next start: " + kept.error().context);
 }
 
 void RegionHealthMonitor::report_metrics(stats::MetricSink& scrape) const {

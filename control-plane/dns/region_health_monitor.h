@@ -11,6 +11,7 @@
 #include "control-plane/dns/neighbour_discovery.h"
 #include "control-plane/health/fault_arbiter.h"
 #include "control-plane/health/local_health_verdicts.h"
+#include "lib/base/logger.h"
 #include "lib/health/startup_check.h"
 #include "lib/net/event_loop.h"
 #include "lib/probe/node_observer.h"
@@ -30,7 +31,7 @@ class RegionHealthMonitor {
     std::function<bool()> is_leader_reachable;
     // Called with the effective health verdicts whenever they change.
     std::function<void(std::vector<wire::Verdict>)> changed;
-    std::function<void(const std::string&)> say;
+    Logger logger;
   };
   [[nodiscard]] static Result<std::unique_ptr<RegionHealthMonitor>> create(const config::DnsConfig& config,
                                                                            Dependencies deps);

@@ -1,8 +1,8 @@
 #include "control-plane/leader/admin_token_bootstrap.h"
 
-#include <cstdio>
 #include <utility>
 
+#include "lib/base/logger.h"
 #include "lib/base/private_file.h"
 
 namespace meridian::control {
@@ -36,7 +36,7 @@ void AdminTokenBootstrap::create_token_if_needed() {
     running_ = false;
     // Keep the token file, because the append may have succeeded despite the error.
     if (!receipt) return schedule_retry(receipt.error().context);
-    std::fprintf(stderr, "meridian-control: the first administrator's token is in %s\n", token_file_.c_str());
+    process_logger().info("the first administrator's token is in " + std::string(token_file_));
   });
 }
 
@@ -44,9 +44,7 @@ void AdminTokenBootstrap::schedule_retry(const std::string& why) {
   // Retry by timer: without a token no client can send a command, so no log entry would trigger a retry.
   retry_.arm(kRetryMs);
   if (!std::exchange(has_logged_error_, true))
-    std::fprintf(stderr,
-                 "meridian-control: cannot make the first administrator's token, and keeps trying: %s\n",
-                 why.c_str());
+    process_logger().error("cannot make the first administrator's token, and keeps trying: " + why);
 }
 
 }  // namespace meridian::control

@@ -1,8 +1,9 @@
 #include "control-plane/leader/ca_rotation_controller.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
+
+#include "lib/base/logger.h"
 
 namespace meridian::control {
 namespace {
@@ -51,8 +52,7 @@ void CaRotationController::reconcile() {
   if (members.cas().empty()) {
     Result<CaRecord> first = authority_.create_next_ca(members, loop_.wall_ms());
     if (!first) {
-      std::fprintf(stderr, "meridian-control: cannot make the cluster's certificate authority: %s\n",
-                   first.error().context.c_str());
+      process_logger().error("cannot make the cluster's certificate authority: " + first.error().context);
       return;
     }
     return append_entry("authority-key", ca_key_payload(*first));

@@ -1,8 +1,9 @@
 #include "control-plane/leader/drain_expiry_controller.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
+
+#include "lib/base/logger.h"
 
 namespace meridian::control {
 
@@ -40,8 +41,7 @@ void DrainExpiryController::end_drain(wire::RegionDrain drain) {
   log_.append(std::move(command), [this, region = drain.region](const Result<AppendReceipt>& receipt) {
     is_writing_ = false;
     if (receipt)
-      std::fprintf(stderr, "meridian-control: the drain of region %s has ended, and its clients return\n",
-                   region.c_str());
+      process_logger().info("the drain of region " + region + " has ended, and its clients return");
   });
 }
 

@@ -40,7 +40,7 @@ void FleetCertificateController::reconcile() {
                                                                                    : sync_records_from_log();
   const std::string trouble = done ? "" : done.error().context;
   if (std::exchange(last_logged_error_, trouble) != trouble && !done)
-    deps_.say("cannot order certificates: " + trouble);
+    deps_.logger.error("cannot order certificates: " + trouble);
 }
 
 Result<void> FleetCertificateController::create_acme_account() {
@@ -66,7 +66,7 @@ Result<void> FleetCertificateController::sync_records_from_log() {
     const Result<acme::AccountKey> key = pem ? acme::AccountKey::from_pem(*pem) : Failure(pem.error());
     if (!key) return Failure(key.error());
     acme_controller_ = std::make_unique<acme::RenewalController>(
-        acme::RenewalController::Environment{deps_.loop, deps_.resolver, *this, counts_, deps_.say},
+        acme::RenewalController::Environment{deps_.loop, deps_.resolver, *this, counts_, deps_.logger},
         settings_, *key);
     revision_ = 0;
   }

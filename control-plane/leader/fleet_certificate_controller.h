@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -9,6 +8,7 @@
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/leader/leader_election.h"
 #include "lib/acme/renewal_controller.h"
+#include "lib/base/logger.h"
 
 namespace meridian::control {
 
@@ -24,7 +24,7 @@ class FleetCertificateController final : private LogObserver, private acme::Reco
     LeaderElection& leadership;
     const CertificateSecrets& secrets;
     const CertificateSyncTracker& edges;
-    std::function<void(const std::string&)> say;
+    Logger logger;
   };
   explicit FleetCertificateController(Dependencies deps);
   ~FleetCertificateController();

@@ -1,10 +1,10 @@
 #include "control-plane/leader/health_controller.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <map>
 #include <utility>
 
+#include "lib/base/logger.h"
 #include "lib/wire/fault_summary.h"
 
 namespace meridian::control {
@@ -158,10 +158,12 @@ void HealthController::append_verdict(const wire::Verdict& verdict) {
     if (!receipt) return;
     ++verdicts_written_[static_cast<std::size_t>(verdict.state)];
     const std::string faults = verdict.faults.empty() ? "" : "; " + wire::describe(verdict.faults);
-    std::fprintf(stderr, "meridian-control: region %s is %s%s%s; `meridian why %s` says why\n",
-                 verdict.region.c_str(), std::string(name_of(verdict.state)).c_str(),
-                 verdict.unreachable_from.empty() ? "" : ", but some regions cannot reach it", faults.c_str(),
-                 verdict.region.c_str());
+    const bool is_healthy =
+        verdict.state == wire::RegionState::kUp && verdict.unreachable_from.empty() && faults.empty();
+    process_logger().log(is_healthy ? LogLevel::kInfo : LogLevel::kWarning,
+                         "region " + verdict.region + " is " + std::string(name_of(verdict.state)) +
+                             (verdict.unreachable_from.empty() ? "" : ", but some regions cannot reach it") +
+                             faults + "; `meridian why " + verdict.region + "` says why");
   });
 }
 

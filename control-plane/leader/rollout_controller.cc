@@ -1,9 +1,9 @@
 #include "control-plane/leader/rollout_controller.h"
 
-#include <cstdio>
 #include <utility>
 
 #include "control-plane/cluster/config_versions.h"
+#include "lib/base/logger.h"
 
 namespace meridian::control {
 namespace {
@@ -83,8 +83,7 @@ void RolloutController::apply_decision(const RolloutDecision& decision) {
   if (decision.kind == Kind::kRollBack) {
     const ConfigVersion* const to = config.version(fleet.stable()->version);
     if (to == nullptr || to->text == nullptr) return;
-    std::fprintf(stderr, "meridian-control: version %llu is rolled back: %s\n",
-                 static_cast<unsigned long long>(version), decision.why.c_str());
+    process_logger().warning("version " + std::to_string(version) + " is rolled back: " + decision.why);
     ++counts_.rollbacks;
     appending_ = true;
     LogCommand like;

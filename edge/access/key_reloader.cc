@@ -13,10 +13,10 @@ namespace meridian::edge {
 class KeyReloader::WatcherSet {
  public:
   WatcherSet(EventLoop& loop, const config::ResolverConfig& config, KeySourceRegistry& registry,
-             const Say& say)
+             const Logger& logger)
       : loop_(loop),
         registry_(registry),
-        say_(say),
+        logger_(logger),
         resolver_(Resolver::create(loop, config::resolver_options(config))),
         timer_(loop, [this] { poll_sources(); }) {}
 
@@ -31,7 +31,7 @@ class KeyReloader::WatcherSet {
     for (const std::shared_ptr<KeySource>& source : sources) {
       KeySourceWatcher& watch =
           watches_.try_emplace(source.get(), loop_, *resolver_, stored_, source).first->second;
-      if (const std::string message = watch.refresh_if_due(); !message.empty()) say_(message);
+      watch.refresh_if_due(logger_);
     }
     timer_.arm(kEveryMs);
   }
@@ -39,14 +39,14 @@ class KeyReloader::WatcherSet {
  private:
   EventLoop& loop_;
   KeySourceRegistry& registry_;
-  const Say& say_;
+  const Logger& logger_;
   std::unique_ptr<Resolver> resolver_;
   StoredKeySets stored_{"", KeyFetchSchedule::kMaxKeyAgeMs};
   std::map<const KeySource*, KeySourceWatcher> watches_;
   Timer timer_;
 };
 
-KeyReloader::KeyReloader(Say say) : say_(std::move(say)) {}
+KeyReloader::KeyReloader(Logger logger) : logger_(std::move(logger)) {}
 
 KeyReloader::~KeyReloader() {
   if (!thread_.joinable()) return;
@@ -58,9 +58,9 @@ void KeyReloader::apply_config(const config::EdgeConfig& config) {
   if (!thread_.joinable()) {
     if (key_registry_.sources_in_use().empty()) return;
     auto loop = EventLoop::create();
-    if (!loop) return say_("cannot keep keys and users up to date: " + loop.error().context);
+    if (!loop) return logger_.error("cannot keep keys and users up to date: " + loop.error().context);
     loop_ = *std::move(loop);
-    watches_ = std::make_unique<WatcherSet>(*loop_, config.resolver, key_registry_, say_);
+    watches_ = std::make_unique<WatcherSet>(*loop_, config.resolver, key_registry_, logger_);
     thread_ = std::thread([this] { loop_->run(); });
   }
   std::string folder = config.access.data_folder;

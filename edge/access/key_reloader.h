@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
@@ -9,6 +8,7 @@
 
 #include "config/edge_config.h"
 #include "edge/access/key_source.h"
+#include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -18,8 +18,7 @@ namespace meridian::edge {
 // thread.
 class KeyReloader {
  public:
-  using Say = std::function<void(const std::string&)>;  // called from any thread
-  explicit KeyReloader(Say say);
+  explicit KeyReloader(Logger logger);
   ~KeyReloader();
   KeyReloader(const KeyReloader&) = delete;
   KeyReloader& operator=(const KeyReloader&) = delete;
@@ -36,7 +35,7 @@ class KeyReloader {
  private:
   class WatcherSet;
 
-  const Say say_;
+  const Logger logger_;
   KeySourceRegistry key_registry_;
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<WatcherSet> watches_;

@@ -34,9 +34,9 @@ void KeyFetchSchedule::record_result(std::int64_t now_ms, bool has_succeeded) {
   if (has_succeeded) keep_until_ms_ = now_ms + kMaxKeyAgeMs;
 }
 
-std::string KeySourceWatcher::refresh_if_due() {
+void KeySourceWatcher::refresh_if_due(const Logger& logger) {
   const std::shared_ptr<KeySource> source = source_.lock();
-  if (!source) return {};
+  if (!source) return;
   if (source->location().kind != KeySource::Kind::kUrl) {
     reload_file_if_changed(*source);
   } else if (!fetch_ && schedule_.should_fetch(loop_.now_ms(), source->consume_refresh_request())) {
@@ -46,9 +46,13 @@ std::string KeySourceWatcher::refresh_if_due() {
   if (!problem.empty())
     problem +=
         source->version() == 0 ? "; requests that need it get 503" : "; the keys fetched before stay in use";
-  if (problem == logged_error_) return std::exchange(store_error_, {});
+  if (problem == logged_error_) {
+    if (!store_error_.empty()) logger.error(std::exchange(store_error_, {}));
+    return;
+  }
   logged_error_ = problem;
-  return problem.empty() ? source->location().name + " is in use again" : "cannot use " + problem;
+  if (problem.empty()) return logger.info(source->location().name + " is in use again");
+  logger.error("cannot use " + problem);
 }
 
 // Reads a changed file only once it has been stable since the last poll, because htpasswd truncates the file

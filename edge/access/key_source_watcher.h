@@ -7,6 +7,7 @@
 
 #include "edge/access/key_source.h"
 #include "edge/access/stored_key_sets.h"
+#include "lib/base/logger.h"
 #include "lib/http/client.h"
 #include "lib/net/connect.h"
 #include "lib/net/event_loop.h"
@@ -60,8 +61,8 @@ class KeySourceWatcher {
 
   // Returns false if no site uses the source any more.
   bool is_in_use() const { return !source_.expired(); }
-  // Rereads the file or starts a fetch, if due. Returns a message to log, or "" if nothing has changed.
-  std::string refresh_if_due();
+  // Rereads the file or starts a fetch, if due. Logs new errors and the recovery.
+  void refresh_if_due(const Logger& logger);
 
  private:
   void reload_file_if_changed(KeySource& source);

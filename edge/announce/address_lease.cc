@@ -6,7 +6,7 @@
 
 namespace meridian::edge {
 
-AddressLease::AddressLease(const std::vector<Worker>& workers, Say say) : say_(std::move(say)) {
+AddressLease::AddressLease(const std::vector<Worker>& workers, Logger logger) : logger_(std::move(logger)) {
   for (const Worker& worker : workers) watched_.push_back({worker});
   thread_ = std::thread([this] { run(); });
 }
@@ -27,7 +27,7 @@ void AddressLease::set_addresses(std::vector<LeasedAddresses> leased) {
 
 void AddressLease::make_permanent() {
   MutexLock lock(mutex_);
-  if (const Result<void> renewed = renew(kPermanent, false); !renewed) say_(renewed.error().context);
+  if (const Result<void> renewed = renew(kPermanent, false); !renewed) logger_.error(renewed.error().context);
   leased_.clear();
 }
 
@@ -74,18 +74,19 @@ void AddressLease::run() {
     const std::int64_t now_ms = clock.mono_ms();
     const std::int64_t age_ms = now_ms - renewed_ms;
     if (age_ms >= kLifetimeMs && !std::exchange(has_lapsed, true))
-      say_("the edge or one of its workers has hung, so the announced addresses have expired");
+      logger_.error("the edge or one of its workers has hung, so the announced addresses have expired");
     if (!poll_workers()) continue;
     // Restore missing addresses near the end of their lifetime, because the kernel may remove them slightly
     // early.
     const Result<void> renewed = renew(kLifetimeS, age_ms >= kLifetimeMs - 2 * kRenewMs);
     if (!renewed) {
-      if (std::exchange(trouble, renewed.error().context) != renewed.error().context) say_(trouble);
+      if (std::exchange(trouble, renewed.error().context) != renewed.error().context) logger_.error(trouble);
       continue;
     }
     trouble.clear();
     renewed_ms = now_ms;
-    if (std::exchange(has_lapsed, false)) say_("all workers run again: announcing the addresses again");
+    if (std::exchange(has_lapsed, false))
+      logger_.info("all workers run again: announcing the addresses again");
   }
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "edge/announce/device_addresses.h"
+#include "lib/base/logger.h"
 #include "lib/base/mutex.h"
 #include "lib/net/event_loop.h"
 
@@ -33,10 +34,9 @@ class AddressLease {
     unsigned device;  // interface index
     std::vector<DeviceAddress> addresses;
   };
-  using Say = std::function<void(const std::string&)>;
 
-  // The workers must outlive this object. `say` is called on the lease's thread.
-  AddressLease(const std::vector<Worker>& workers, Say say);
+  // The workers must outlive this object. `logger` is used on the lease's thread.
+  AddressLease(const std::vector<Worker>& workers, Logger logger);
   ~AddressLease();
   AddressLease(const AddressLease&) = delete;
   AddressLease& operator=(const AddressLease&) = delete;
@@ -57,7 +57,7 @@ class AddressLease {
   bool poll_workers();
   [[nodiscard]] Result<void> renew(unsigned lifetime_s, bool restores) REQUIRES(mutex_);
 
-  const Say say_;
+  const Logger logger_;
   std::vector<WorkerLiveness> watched_;  // used only by the renewal thread
   // Guards the addresses. Held during a renewal, so that a renewal cannot restore a withdrawn address.
   Mutex mutex_;

@@ -47,7 +47,8 @@ Result<void> RouteAnnouncer::announce(const std::optional<config::AnnounceConfig
     config_.device = device;
   }
   for (const std::string& why : desired.refused) {
-    if (std::find(desired_.refused.begin(), desired_.refused.end(), why) == desired_.refused.end()) say_(why);
+    if (std::find(desired_.refused.begin(), desired_.refused.end(), why) == desired_.refused.end())
+      logger_.warning(why);
   }
   desired_ = std::move(desired);
   max_preference_ = RoutePreference::kNormal;
@@ -124,7 +125,7 @@ void RouteAnnouncer::update_lease(std::span<const std::vector<DeviceAddress>> by
     device->set_lifetime(AddressLease::kLifetimeS);
     leased.push_back({device->index(), by_preference[index_of(preference)]});
   }
-  if (lease_ == nullptr && !leased.empty()) lease_ = std::make_unique<AddressLease>(workers_, say_);
+  if (lease_ == nullptr && !leased.empty()) lease_ = std::make_unique<AddressLease>(workers_, logger_);
   if (lease_ != nullptr) lease_->set_addresses(std::move(leased));
 }
 
@@ -144,9 +145,9 @@ void RouteAnnouncer::log_changes(const std::vector<AddressState>& before) {
     const RoutePreference was = old == nullptr ? RoutePreference::kNone : old->preference;
     if (state.preference != was) note(state.address, state.preference);
   }
-  if (!changed[0].empty()) say_("no longer announces " + changed[0]);
-  if (!changed[1].empty()) say_("announces with a lower preference: " + changed[1]);
-  if (!changed[2].empty()) say_("announces " + changed[2]);
+  if (!changed[0].empty()) logger_.info("no longer announces " + changed[0]);
+  if (!changed[1].empty()) logger_.info("announces with a lower preference: " + changed[1]);
+  if (!changed[2].empty()) logger_.info("announces " + changed[2]);
   const bool has_changed =
       std::any_of(changed.begin(), changed.end(), [](const std::string& list) { return !list.empty(); });
   if (has_changed) changed_ms_ = loop_.clock().mono_ms();
@@ -160,7 +161,7 @@ void RouteAnnouncer::withdraw_gracefully(std::function<void()> done) {
   if (!is_announced) return done();
   on_withdrawn_ = std::move(done);
   max_preference_ = RoutePreference::kLow;
-  if (auto lowered = reconcile_addresses(); !lowered) say_(lowered.error().context);
+  if (auto lowered = reconcile_addresses(); !lowered) logger_.error(lowered.error().context);
 }
 
 void RouteAnnouncer::on_timer() {
@@ -168,7 +169,7 @@ void RouteAnnouncer::on_timer() {
     if (max_preference_ == RoutePreference::kNone) return std::exchange(on_withdrawn_, nullptr)();
     max_preference_ = RoutePreference::kNone;
   }
-  if (auto arranged = reconcile_addresses(); !arranged) say_(arranged.error().context);
+  if (auto arranged = reconcile_addresses(); !arranged) logger_.error(arranged.error().context);
 }
 
 void RouteAnnouncer::hand_over_devices() {

@@ -13,6 +13,7 @@
 #include "edge/announce/address_lease.h"
 #include "edge/announce/desired_announcements.h"
 #include "edge/announce/tun_device.h"
+#include "lib/base/logger.h"
 #include "lib/base/result.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/registry.h"
@@ -24,9 +25,8 @@ namespace meridian::edge {
 // stays local until routers stop sending clients to it. Main thread only; does nothing unless configured.
 class RouteAnnouncer {
  public:
-  using Say = std::function<void(const std::string&)>;
-  RouteAnnouncer(EventLoop& loop, Say say)
-      : loop_(loop), say_(std::move(say)), timer_(loop, [this] { on_timer(); }) {}
+  RouteAnnouncer(EventLoop& loop, Logger logger)
+      : loop_(loop), logger_(std::move(logger)), timer_(loop, [this] { on_timer(); }) {}
   RouteAnnouncer(const RouteAnnouncer&) = delete;
   RouteAnnouncer& operator=(const RouteAnnouncer&) = delete;
 
@@ -75,7 +75,7 @@ class RouteAnnouncer {
   void log_changes(const std::vector<AddressState>& before);
 
   EventLoop& loop_;
-  const Say say_;
+  const Logger logger_;
   TunDevice::Sharing sharing_ = TunDevice::Sharing::kAlone;
   config::AnnounceConfig config_;  // the most recent announce configuration
   DesiredAnnouncements desired_;

@@ -60,8 +60,7 @@ bool CertificateFolder::has_changed() const {
   return std::filesystem::last_write_time(path_, error) != read_at_;
 }
 
-std::vector<acme::Record> CertificateFolder::read_all(
-    const std::function<void(const std::string&)>& log_error) {
+std::vector<acme::Record> CertificateFolder::read_all(const Logger& logger) {
   std::error_code error;
   read_at_ = std::filesystem::last_write_time(path_, error);
   std::vector<acme::Record> records;
@@ -71,10 +70,10 @@ std::vector<acme::Record> CertificateFolder::read_all(
     if (Result<acme::Record> record = read_record(each->path())) {
       records.push_back(*std::move(record));
     } else {
-      log_error("skipping a stored certificate that cannot be read: " + record.error().context);
+      logger.error("skipping a stored certificate that cannot be read: " + record.error().context);
     }
   }
-  if (error) log_error("cannot read " + path_.string() + ": " + error.message());
+  if (error) logger.error("cannot read " + path_.string() + ": " + error.message());
   return records;
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <filesystem>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,6 +8,7 @@
 #include <vector>
 
 #include "lib/acme/schedule.h"
+#include "lib/base/logger.h"
 #include "lib/base/result.h"
 
 namespace meridian::edge {
@@ -31,8 +31,8 @@ class CertificateFolder {
   // Returns true if a file was written since the last read_all() began.
   bool has_changed() const;
 
-  // Reads all certificate records. Skips unreadable files and reports each to `log_error`.
-  std::vector<acme::Record> read_all(const std::function<void(const std::string&)>& log_error);
+  // Reads all certificate records. Skips unreadable files and logs each.
+  std::vector<acme::Record> read_all(const Logger& logger);
   [[nodiscard]] Result<void> write(const acme::Record& record);
   void remove(std::string_view name);
 

@@ -80,7 +80,7 @@ void CertificateProgressReporter::on_response(std::size_t index, const Result<ht
                     "from `control.servers`";
   }
   if (const std::string now = blocking_reason(); now != before) {
-    if (!now.empty()) deps_.say("the fleet orders no certificates yet: " + now);
+    if (!now.empty()) deps_.logger.warning("the fleet orders no certificates yet: " + now);
     schedule_report();
   }
   if (node.wants_more) send_report(index);

@@ -8,6 +8,7 @@
 
 #include "config/edge_config.h"
 #include "edge/control/control_servers.h"
+#include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -29,7 +30,7 @@ class CertificateProgressReporter {
     ControlServers& servers;
     const config::ControlLinkConfig& link;
     const StreamPosition& holding;
-    std::function<void(const std::string&)> say;
+    Logger logger;
     std::function<void()> opened;  // called when nodes_support_acme() becomes true
   };
   // Reports immediately, and then periodically.

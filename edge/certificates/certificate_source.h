@@ -6,6 +6,7 @@
 
 #include "edge/certificates/certificate_folder.h"
 #include "edge/certificates/managed_certificates.h"
+#include "lib/base/logger.h"
 #include "lib/net/connect.h"
 
 namespace meridian::edge {
@@ -20,7 +21,7 @@ class CertificateSource {
     Resolver& resolver;
     CertificateFolder& folder;
     ManagedCertificates& held;
-    std::function<void(const std::string&)> say;
+    Logger logger;
   };
   // Interval at which a process polls for the directory lock.
   static constexpr std::int64_t kLockPollMs = 200;

@@ -46,7 +46,7 @@ Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const 
   const bool is_needed = is_of_fleet ? nodes != nullptr && config.control : config.acme.has_value();
   if (running_ != nullptr || !is_needed || !has_listener(config, true)) return {};
   if (is_of_fleet && config.acme && !config.has_fleet_sites)
-    say_(
+    logger_.warning(
         "`acme` in this file has no effect: put it into the fleet's configuration, because the control plane "
         "orders the certificates");
   auto running = std::make_unique<ThreadState>();
@@ -68,7 +68,7 @@ Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const 
   if (!folder) return Failure(folder.error());
   running->folder = *std::move(folder);
   const CertificateSource::Parts parts{*running->loop, is_of_fleet ? *running->allowed : *running->resolver,
-                                       *running->folder, certificates_, say_};
+                                       *running->folder, certificates_, logger_};
   if (is_of_fleet) {
     auto servers = ControlServers::create(*running->loop, *running->resolver, config.control->servers,
                                           std::to_string(system_random().u64()), std::move(nodes));
@@ -88,10 +88,10 @@ Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const 
 
 void CertificateThread::apply_config(const config::EdgeConfig& config) {
   crl_expiry_ = CrlExpiry(config);
-  for (const std::string& warning : crl_expiry_.warnings(system_clock().wall_ms())) say_(warning);
+  for (const std::string& warning : crl_expiry_.warnings(system_clock().wall_ms())) logger_.warning(warning);
   has_acme_ = config.acme && has_listener(config, true);
   if (has_acme_ && running_ == nullptr)
-    say_(
+    logger_.warning(
         "this edge gets no certificates by `acme`: the control plane sends keys only to edges with "
         "`control.join_token`");
   if (running_ == nullptr) return;

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
@@ -10,6 +9,7 @@
 #include "edge/certificates/on_demand_authorizer.h"
 #include "edge/control/control_thread.h"
 #include "lib/acme/renewal_controller.h"
+#include "lib/base/logger.h"
 
 namespace meridian::edge {
 
@@ -17,9 +17,8 @@ namespace meridian::edge {
 // request. The thread runs only if needed. Called on the main thread; outlives the workers.
 class CertificateThread {
  public:
-  using Say = std::function<void(const std::string&)>;
-  CertificateThread(std::shared_ptr<CertificateStore> store, Say say)
-      : say_(std::move(say)), certificates_(std::move(store)) {}
+  CertificateThread(std::shared_ptr<CertificateStore> store, Logger logger)
+      : logger_(std::move(logger)), certificates_(std::move(store)) {}
   ~CertificateThread();
   CertificateThread(const CertificateThread&) = delete;
   CertificateThread& operator=(const CertificateThread&) = delete;
@@ -50,7 +49,7 @@ class CertificateThread {
     std::unique_ptr<OnDemandAuthorizer> gate;
   };
 
-  const Say say_;
+  const Logger logger_;
   ManagedCertificates certificates_;
   CrlExpiry crl_expiry_;
   acme::OrderCounts counts_;

@@ -28,7 +28,7 @@ FleetCertificateSource::FleetCertificateSource(Parts parts, config::ControlLinkC
       request_timer_(deps_.loop, [this] { send_pending_hosts(); }),
       store_(deps_.loop, [this] { persist_pending(); }),
       sweep_(deps_.loop, [this] { drop_obsolete_records(); }) {
-  for (acme::Record& record : deps_.folder.read_all(deps_.say)) deps_.held.put(std::move(record));
+  for (acme::Record& record : deps_.folder.read_all(deps_.logger)) deps_.held.put(std::move(record));
   const Result<std::optional<std::string>> kept = deps_.folder.read_file(kSecretsFile);
   if (kept && *kept) {
     const Result<wire::Json> json = wire::Json::parse(**kept);
@@ -49,7 +49,7 @@ void FleetCertificateSource::apply_settings(std::shared_ptr<const acme::Settings
   } else if (progress_reporter_ == nullptr) {
     progress_reporter_ =
         std::make_unique<CertificateProgressReporter>(CertificateProgressReporter::Dependencies{
-            deps_.loop, *servers_, link_, position_, deps_.say, [this] { request_timer_.arm(0); }});
+            deps_.loop, *servers_, link_, position_, deps_.logger, [this] { request_timer_.arm(0); }});
   }
   // Reconnect now, because a new configuration shows that a control node is reachable.
   if (stream_ == nullptr) follow_.arm(0);
@@ -174,8 +174,8 @@ void FleetCertificateSource::on_stream_lost(const std::string& why) {
   // Drop existing connections, because the edge's own client certificate may have been renewed.
   servers_->reset_connections();
   if (++tries_ > servers_->size() && settings_ != nullptr && std::exchange(logged_error_, why) != why)
-    deps_.say("cannot get certificates from any control node, so the edge keeps using its current ones: " +
-              why);
+    deps_.logger.warning(
+        "cannot get certificates from any control node, so the edge keeps using its current ones: " + why);
   ++server_;
   follow_.arm(reconnect_backoff_ms(tries_, servers_->size(), link_.retry_ms, deps_.loop.random().u64()));
 }
@@ -245,7 +245,7 @@ void FleetCertificateSource::persist_pending() {
     if (written) unstored_.erase(unstored_.begin());
   }
   if (!written && std::exchange(logged_error_, written.error().context) != written.error().context)
-    deps_.say("certificates are in use, but cannot be saved for the next start: " + logged_error_);
+    deps_.logger.error("certificates are in use, but cannot be saved for the next start: " + logged_error_);
   if (!written || !unstored_.empty()) store_.arm(written ? 0 : kStoreAgainMs);
 }
 

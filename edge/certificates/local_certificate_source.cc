@@ -24,7 +24,7 @@ Result<std::unique_ptr<LocalCertificateSource>> LocalCertificateSource::open(Par
 }
 
 Result<void> LocalCertificateSource::read_folder() {
-  for (acme::Record& record : deps_.folder.read_all(deps_.say)) deps_.held.put(std::move(record));
+  for (acme::Record& record : deps_.folder.read_all(deps_.logger)) deps_.held.put(std::move(record));
   key_.reset();
   Result<std::optional<std::string>> pem = deps_.folder.read_file(kAccountFile);
   if (!pem) return Failure(pem.error());
@@ -46,7 +46,7 @@ void LocalCertificateSource::watch_folder() {
   if (!owns) watch_.arm(kLockPollMs);
   if (!owns && !deps_.folder.has_changed()) return;
   if (const auto read = read_folder(); !read) {
-    deps_.say("cannot order certificates: " + read.error().context);
+    deps_.logger.error("cannot order certificates: " + read.error().context);
     return watch_.arm(kFolderTroublePauseMs);
   }
   sync_orders();
@@ -63,7 +63,7 @@ void LocalCertificateSource::sync_orders() {
   if (settings_ == nullptr || !key_ || !deps_.folder.holds_lock()) return controller_.reset();
   if (controller_ == nullptr || !controller_->update_settings(settings_)) {
     controller_ = std::make_unique<acme::RenewalController>(
-        acme::RenewalController::Environment{deps_.loop, deps_.resolver, *this, counts_, deps_.say},
+        acme::RenewalController::Environment{deps_.loop, deps_.resolver, *this, counts_, deps_.logger},
         settings_, *key_);
     for (const auto& [name, record] : deps_.held.all()) controller_->add_record(*record);
   }

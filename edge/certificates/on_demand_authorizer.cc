@@ -67,8 +67,8 @@ void OnDemandAuthorizer::on_approval_response(const std::string& host, const acm
   }
   if (last_logged_ms_ == 0 || now_ms - last_logged_ms_ > kComplainAgainMs) {
     last_logged_ms_ = now_ms;
-    deps_.say("the URL in acme.on_demand.ask gave no usable answer for " + host + ": " +
-              (answer.error.empty() ? "status " + std::to_string(answer.status) : answer.error));
+    deps_.logger.warning("the URL in acme.on_demand.ask gave no usable answer for " + host + ": " +
+                         (answer.error.empty() ? "status " + std::to_string(answer.status) : answer.error));
   }
   refuse(host, Outcome::kUnanswered);
 }

@@ -43,7 +43,7 @@ Result<std::unique_ptr<ControlLink>> ControlLink::create(Dependencies parts,
     link->stream_ = std::make_unique<EventStreamClient>(
         loop, *link->servers_, state,
         EventStreamClient::Options{config.timeout_ms, config.silence_ms, config.retry_ms},
-        [self] { self->on_events_applied(); }, link->deps_.say, link->deps_.on_refused);
+        [self] { self->on_events_applied(); }, link->deps_.logger, link->deps_.on_refused);
     if (link->deps_.requests != nullptr) {
       link->live_queries_ = std::make_unique<LiveQueryResponder>(
           loop, *link->servers_, *link->deps_.requests,
@@ -52,7 +52,7 @@ Result<std::unique_ptr<ControlLink>> ControlLink::create(Dependencies parts,
     link->reporter_ = std::make_unique<EdgeStatusReporter>(
         loop, *link->servers_, state,
         EdgeStatusReporter::Options{config.report_interval_ms, config.timeout_ms, link->deps_.count_sites},
-        link->deps_.fill_report, link->deps_.say,
+        link->deps_.fill_report, link->deps_.logger,
         [self](std::size_t server) { self->stream_->skip_backoff(server); },
         [self](std::size_t server, std::string_view body) {
           if (self->live_queries_) self->live_queries_->update_queries(server, body);
@@ -82,7 +82,8 @@ void ControlLink::start(bool has_credentials) {
   if (has_credentials) reconnect();
   if (!stream_) {
     begin_local_history();
-    if (has_left_control_plane()) deps_.say("PURGE requests are refused: " + left_control_plane_message());
+    if (has_left_control_plane())
+      deps_.logger.warning("PURGE requests are refused: " + left_control_plane_message());
   }
   recover_journal();
 }
@@ -110,7 +111,8 @@ void ControlLink::recover_journal() {
   const bool is_better = was_owner ? state.retry_journal_write() : state.try_lock_journal();
   if (is_better) {
     recovery_backoff_ms_ = kFirstMendPauseMs;
-    deps_.say(was_owner ? "the edge can write to its journal again" : "this process now writes the journal");
+    deps_.logger.info(was_owner ? "the edge can write to its journal again"
+                                : "this process now writes the journal");
     if (has_credentials_) stream_->reopen_stream();
     if (!stream_) begin_local_history();
     on_events_applied();
@@ -118,8 +120,9 @@ void ControlLink::recover_journal() {
   if (state.journal_error() != logged_journal_error_) {
     logged_journal_error_ = state.journal_error();
     if (!logged_journal_error_.empty())
-      deps_.say("purges and other changes take effect, but the edge can neither save nor acknowledge them: " +
-                logged_journal_error_);
+      deps_.logger.error(
+          "purges and other changes take effect, but the edge can neither save nor acknowledge them: " +
+          logged_journal_error_);
   }
   if (state.owns_journal() && !state.has_unsaved_events()) return;
   const bool is_waiting = state.is_journal_locked_elsewhere();

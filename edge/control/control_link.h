@@ -15,6 +15,7 @@
 #include "edge/control/live_query_responder.h"
 #include "edge/control/neighbour_event_fetcher.h"
 #include "edge/control/purge_forwarder.h"
+#include "lib/base/logger.h"
 #include "lib/net/connect.h"
 #include "lib/net/event_loop.h"
 
@@ -51,7 +52,7 @@ class ControlLink {
     EventLoop& loop;
     ControlState& state;
     std::function<void(wire::EdgeStatusReport&)> fill_report;
-    std::function<void(const std::string&)> say;
+    Logger logger;
     std::function<void()> on_change;  // called when status() has changed
     // Called when a node rejects this edge's certificate, or the edge rejects the node's.
     std::function<void()> on_refused = nullptr;

@@ -62,7 +62,7 @@ Result<void> ControlThread::prepare() {
   const auto on_refused = [this] {
     if (identity_) identity_->on_certificate_rejected();
   };
-  auto link = ControlLink::create({*loop_, *state_, fill_report, deps_.say, [this] { publish_status(); },
+  auto link = ControlLink::create({*loop_, *state_, fill_report, deps_.logger, [this] { publish_status(); },
                                    on_refused, deps_.requests, deps_.count_sites},
                                   config, deps_.edge_name, std::move(tls), *token);
   if (!link) return Failure(link.error());
@@ -89,13 +89,14 @@ Result<void> ControlThread::open_identity() {
              if (link_) link_->reconnect();
            },
        .peer_identity_changed = [this] { update_peer_credentials(); },
-       .on_error = [say = deps_.say](const std::string& sentence) { say(kNoCertificate + sentence); }});
+       .on_error = [logger = deps_.logger](
+                       const std::string& sentence) { logger.error(kNoCertificate + sentence); }});
   if (!identity) return Failure(identity.error());
   identity_ = *std::move(identity);
   update_peer_credentials();
   trust_ = std::make_unique<TrustedCaTracker>([this](const std::string& authorities) {
     if (const auto trusted = identity_->set_trusted_cas(authorities); !trusted)
-      deps_.say("cannot use the cluster's certificate authorities: " + trusted.error().context);
+      deps_.logger.error("cannot use the cluster's certificate authorities: " + trusted.error().context);
   });
   return {};
 }
@@ -103,9 +104,9 @@ Result<void> ControlThread::open_identity() {
 void ControlThread::warn_on_name_mismatch() const {
   const std::string& name = identity_->name();
   if (name.empty() || name == deps_.edge_name) return;
-  deps_.say("the control plane refuses the reports of this edge, because it knows the edge as " + name +
-            ", while the configuration file says " + deps_.edge_name + ". Set `peers: { self: " + name +
-            " }` and restart the edge");
+  deps_.logger.error("the control plane refuses the reports of this edge, because it knows the edge as " +
+                     name + ", while the configuration file says " + deps_.edge_name +
+                     ". Set `peers: { self: " + name + " }` and restart the edge");
 }
 
 void ControlThread::add_purge_hits(wire::EdgeStatusReport& report) const {
@@ -122,8 +123,8 @@ void ControlThread::update_peer_credentials() {
   const Result<bool> is_other =
       deps_.credentials->set_identity(identity_->peer_identity_pem(), identity_->trusted_cas_pem());
   if (!is_other) {
-    deps_.say("cannot use this edge's certificate for connections with other edges: " +
-              is_other.error().context);
+    deps_.logger.error("cannot use this edge's certificate for connections with other edges: " +
+                       is_other.error().context);
   } else if (*is_other) {
     deps_.on_credentials();
   }

@@ -14,6 +14,7 @@
 #include "edge/control/peer_credentials.h"
 #include "edge/control/trusted_ca_tracker.h"
 #include "edge/purge/purge_index.h"
+#include "lib/base/logger.h"
 #include "lib/base/mutex.h"
 #include "lib/net/event_loop.h"
 #include "lib/net/tls.h"
@@ -33,7 +34,7 @@ class ControlThread {
     bool has_lasting_tiers = false;
     // Called on the control thread, possibly while this object is being destroyed.
     std::function<void(wire::EdgeStatusReport&, const ControlLinkStatus&)> fill_report;
-    std::function<void(const std::string&)> say;
+    Logger logger;
     // Called first on the thread that calls open(), and later on the control thread. Must outlive this
     // object.
     std::vector<ControlSubscriber*> subscribers = {};

@@ -11,15 +11,14 @@ namespace meridian::edge {
 
 EdgeStatusReporter::EdgeStatusReporter(EventLoop& loop, ControlServers& servers, ControlState& state,
                                        const Options& options,
-                                       std::function<void(wire::EdgeStatusReport&)> fill,
-                                       std::function<void(const std::string&)> say,
+                                       std::function<void(wire::EdgeStatusReport&)> fill, Logger logger,
                                        std::function<void(std::size_t)> reached, AcceptedCallback on_accepted)
     : loop_(loop),
       servers_(servers),
       state_(state),
       options_(options),
       fill_(std::move(fill)),
-      say_(std::move(say)),
+      logger_(std::move(logger)),
       reached_(std::move(reached)),
       on_accepted_(std::move(on_accepted)),
       nodes_(servers.size()),
@@ -127,7 +126,7 @@ void EdgeStatusReporter::log_rejection(const http::ClientResponse& answer) {
   const wire::Json* const detail = problem ? problem->find("detail") : nullptr;
   if (type == nullptr || detail == nullptr || !type->text().ends_with(":edge-unknown")) return;
   if (std::exchange(logged_rejection_, detail->text()) == detail->text()) return;
-  say_("this edge keeps serving, but gets no purges and configurations any more: " + detail->text());
+  logger_.error("this edge keeps serving, but gets no purges and configurations any more: " + detail->text());
 }
 
 }  // namespace meridian::edge

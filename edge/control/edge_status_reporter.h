@@ -11,6 +11,7 @@
 #include "edge/control/control_servers.h"
 #include "edge/control/control_state.h"
 #include "edge/control/pending_site_counts.h"
+#include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 #include "lib/wire/report.h"
 
@@ -39,12 +40,11 @@ class EdgeStatusReporter {
   using AcceptedCallback = std::function<void(std::size_t server, std::string_view body)>;
 
   // `fill` adds the data that does not come from the control state: name, region, version, load, counts and
-  // configuration. `say` logs why the cluster no longer accepts this edge. `reached` is called with the index
-  // of a node that starts accepting reports again.
+  // configuration. `logger` is told why the cluster no longer accepts this edge. `reached` is called with the
+  // index of a node that starts accepting reports again.
   EdgeStatusReporter(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
-                     std::function<void(wire::EdgeStatusReport&)> fill,
-                     std::function<void(const std::string&)> say, std::function<void(std::size_t)> reached,
-                     AcceptedCallback on_accepted = nullptr);
+                     std::function<void(wire::EdgeStatusReport&)> fill, Logger logger,
+                     std::function<void(std::size_t)> reached, AcceptedCallback on_accepted = nullptr);
   ~EdgeStatusReporter();
   EdgeStatusReporter(const EdgeStatusReporter&) = delete;
   EdgeStatusReporter& operator=(const EdgeStatusReporter&) = delete;
@@ -77,7 +77,7 @@ class EdgeStatusReporter {
   ControlState& state_;
   const Options options_;
   const std::function<void(wire::EdgeStatusReport&)> fill_;
-  const std::function<void(const std::string&)> say_;
+  const Logger logger_;
   const std::function<void(std::size_t)> reached_;
   const AcceptedCallback on_accepted_;
   std::string logged_rejection_;

@@ -22,15 +22,14 @@ bool is_stream(const http::ResponseHead& head) {
 
 EventStreamClient::EventStreamClient(EventLoop& loop, ControlServers& servers, ControlState& state,
                                      const Options& options, std::function<void()> on_events_applied,
-                                     std::function<void(const std::string&)> say,
-                                     std::function<void()> on_refused)
+                                     Logger logger, std::function<void()> on_refused)
     : loop_(loop),
       servers_(servers),
       state_(state),
       options_(options),
       on_events_applied_(std::move(on_events_applied)),
       on_refused_(std::move(on_refused)),
-      say_(std::move(say)),
+      logger_(std::move(logger)),
       deferred_apply_(loop, [this] { apply_pending_events(); }),
       retry_(loop, [this] { connect(); }),
       stable_timer_(loop, [this] { tries_ = 0; }),
@@ -106,8 +105,8 @@ void EventStreamClient::apply_pending_events() {
     is_up_ = true;
     down_reason_.clear();
     logged_reason_.clear();
-    say_("following the log of " + server() + " from entry " +
-         std::to_string(state_.follower().position().seq));
+    logger_.info("following the log of " + server() + " from entry " +
+                 std::to_string(state_.follower().position().seq));
     stable_timer_.arm(kLastingMs);
   }
   if (!taken.all_applied) {
@@ -160,7 +159,7 @@ void EventStreamClient::close_and_reconnect(std::string why, bool for_next) {
   is_up_ = false;
   stable_timer_.cancel();
   // Log each distinct reason once, not on every retry.
-  if (why != logged_reason_) say_("no event stream: " + why);
+  if (why != logged_reason_) logger_.warning("no event stream: " + why);
   logged_reason_ = why;
   down_reason_ = std::move(why);
   ++tries_;

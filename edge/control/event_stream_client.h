@@ -9,6 +9,7 @@
 
 #include "edge/control/control_servers.h"
 #include "edge/control/control_state.h"
+#include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 #include "lib/wire/event_stream_parser.h"
 
@@ -34,9 +35,9 @@ class EventStreamClient {
     std::uint64_t broken = 0;    // streams closed because of malformed data
     std::uint64_t events = 0;    // events applied, excluding heartbeats
   };
-  // `on_events_applied` is called after events were applied, `say` with messages for the operator.
+  // `on_events_applied` is called after events were applied.
   EventStreamClient(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
-                    std::function<void()> on_events_applied, std::function<void(const std::string&)> say,
+                    std::function<void()> on_events_applied, Logger logger,
                     std::function<void()> on_refused = nullptr);
   ~EventStreamClient();
   EventStreamClient(const EventStreamClient&) = delete;
@@ -81,7 +82,7 @@ class EventStreamClient {
   const std::function<void()> on_events_applied_;
   // Called when a node rejects this edge's certificate, or the edge rejects the node's.
   const std::function<void()> on_refused_;
-  const std::function<void(const std::string&)> say_;
+  const Logger logger_;
   std::size_t server_ = 0;
   std::unique_ptr<Operation> stream_;
   std::unique_ptr<wire::EventStreamParser> lines_;

@@ -1,12 +1,12 @@
 #include "edge/control/fleet_config_loader.h"
 
-#include <cstdio>
 #include <cstring>
 
 #include "config/check.h"
 #include "config/fleet_access.h"
 #include "config/warnings.h"
 #include "lib/base/digest.h"
+#include "lib/base/logger.h"
 #include "lib/wire/json_object_reader.h"
 
 namespace meridian::edge {
@@ -158,7 +158,7 @@ Result<void> FleetConfigLoader::try_version(const std::shared_ptr<const FleetCon
   const Result<config::EdgeConfig> checked =
       merge_with_local(*own, *overlay, is_trying_ ? &warnings : nullptr);
   if (!checked) return Failure(checked.error());
-  for (const std::string& warning : warnings) std::fprintf(stderr, "meridian-edge: %s\n", warning.c_str());
+  for (const std::string& warning : warnings) process_logger().warning(warning);
   if (is_trying_) {
     if (auto found = config::check_access_files(*checked, *overlay->document.text, name_of_version(*overlay));
         !found)

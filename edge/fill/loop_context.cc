@@ -1,6 +1,5 @@
 #include "edge/fill/loop_context.h"
 
-#include <cstdio>
 #include <utility>
 
 #include "config/resolver_options.h"
@@ -33,11 +32,6 @@ LoopContext::LoopContext(EventLoop& loop, const SharedWorkerState& shared, stats
       id_generator_(loop.random()) {}
 
 LoopContext::~LoopContext() = default;
-
-void LoopContext::log(const std::string& line) const {
-  if (shared_.log) return shared_.log(line);
-  std::fprintf(stderr, "meridian-edge: %s\n", line.c_str());
-}
 
 ColdTierLookup& LoopContext::acquire_cold_lookup() {
   if (idle_cold_lookups_.empty()) {

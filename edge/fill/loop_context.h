@@ -21,6 +21,7 @@
 #include "edge/sites/site_view.h"
 #include "edge/store/store.h"
 #include "edge/tiers/miss_ratio_curve.h"
+#include "lib/base/logger.h"
 #include "lib/base/page_file.h"
 #include "lib/base/quick_random.h"
 #include "lib/http/date.h"
@@ -64,7 +65,7 @@ struct SharedWorkerState {
   ManagedCertificates* certificates = nullptr;  // answers ACME challenges; nullptr if they are not answered
   // Used by the health URL; nullptr if the fleet's health is unknown.
   const FleetHealth* fleet_health = nullptr;
-  std::function<void(const std::string&)> log = {};  // if empty, messages go to standard error
+  Logger logger = process_logger();
 };
 
 // The state shared by the requests, fetches and cold-tier lookups of one event loop. Used on that loop only.
@@ -90,8 +91,7 @@ class LoopContext {
   // Returns a reusable buffer for temporary text. The text must be consumed before any other code is called.
   std::string& scratch() { return scratch_; }
 
-  // Writes a line to the operator's log.
-  void log(const std::string& line) const;
+  const Logger& logger() const { return shared_.logger; }
 
   CurrentSites& sites() { return sites_; }
   ClientLocationCache& client_locations() { return client_locations_; }

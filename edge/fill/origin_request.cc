@@ -299,9 +299,11 @@ PeerRequestSpec::Shield OriginRequest::monitored_shield() const {
   if (request_.holder) return {};
   const config::SiteConfig& site = scope_.site().config;
   const auto log_change = [this, &site](bool is_bypassed) {
-    scope_.context.log("site " + site.name + ": the shield " + site.shield +
-                       (is_bypassed ? " gets 5xx from the origin while other regions do not; bypassing it"
-                                    : " works again"));
+    scope_.context.logger().log(
+        is_bypassed ? LogLevel::kWarning : LogLevel::kInfo,
+        "site " + site.name + ": the shield " + site.shield +
+            (is_bypassed ? " gets 5xx from the origin while other regions do not; bypassing it"
+                         : " works again"));
   };
   return {site.shield, scope_.view->peers->table().shield_monitor(site), log_change};
 }

@@ -25,10 +25,10 @@ constexpr int kEntriesPerIteration = 64;
 
 }  // namespace
 
-RegionPrefetch::RegionPrefetch(LoopContext& context, DrainTarget from, Say say)
+RegionPrefetch::RegionPrefetch(LoopContext& context, DrainTarget from, Logger logger)
     : context_(context),
       from_(std::move(from)),
-      say_(std::move(say)),
+      logger_(std::move(logger)),
       begin_timer_(context.loop(), [this] { request_hot_lists(); }),
       timer_(context.loop(), [this] { start_more_fetches(); }) {
   begin_timer_.arm(static_cast<std::int64_t>(context.random() % kMaxFirstMs));
@@ -140,12 +140,12 @@ void RegionPrefetch::finish() {
   };
   const std::string edges =
       std::to_string(answers) + " of its " + std::to_string(lists_.size()) + " edges have listed their";
-  say_((from_.edge.empty()
-            ? "region " + from_.region + " drains: " + edges
-            : "edge " + from_.edge + " drains and has " + (answers == 0 ? "not " : "") + "listed its") +
-       " most requested responses; " + number(Outcome::kStored) + " fetched (" +
-       std::to_string(fetched_bytes_ / 1024) + " KiB), " + number(Outcome::kPresent) + " present, " +
-       number(Outcome::kGone) + " gone");
+  logger_.info((from_.edge.empty() ? "region " + from_.region + " drains: " + edges
+                                   : "edge " + from_.edge + " drains and has " +
+                                         (answers == 0 ? "not " : "") + "listed its") +
+               " most requested responses; " + number(Outcome::kStored) + " fetched (" +
+               std::to_string(fetched_bytes_ / 1024) + " KiB), " + number(Outcome::kPresent) + " present, " +
+               number(Outcome::kGone) + " gone");
   lists_.clear();
 }
 

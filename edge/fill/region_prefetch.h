@@ -4,7 +4,6 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +13,7 @@
 #include "edge/fill/loop_context.h"
 #include "edge/fill/peer_prefetch.h"
 #include "edge/peers/peer_hot_list_fetch.h"
+#include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -33,8 +33,7 @@ struct DrainTarget {
 class RegionPrefetch {
  public:
   // Logs a message for operators.
-  using Say = std::function<void(const std::string&)>;
-  RegionPrefetch(LoopContext& context, DrainTarget from, Say say);
+  RegionPrefetch(LoopContext& context, DrainTarget from, Logger logger);
   ~RegionPrefetch();
   RegionPrefetch(const RegionPrefetch&) = delete;
   RegionPrefetch& operator=(const RegionPrefetch&) = delete;
@@ -59,7 +58,7 @@ class RegionPrefetch {
 
   LoopContext& context_;
   const DrainTarget from_;
-  const Say say_;
+  const Logger logger_;
   std::vector<std::unique_ptr<PeerHotListFetch>> lists_;
   std::size_t awaited_ = 0;       // number of hot lists that have not arrived yet
   std::size_t next_ = 0;          // index of the hot list to read the next entry from

@@ -122,7 +122,8 @@ void ReroutingFetch::accept_direct_response() {
   relay_.reset();
   reachability_.record_response();
   if (reachability_.should_log_relay_end())
-    scope_.context.log("site " + scope_.site().config.name + ": this edge reaches the origin again");
+    scope_.context.logger().info("site " + scope_.site().config.name +
+                                 ": this edge reaches the origin again");
 }
 
 void ReroutingFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length,
@@ -151,9 +152,10 @@ void ReroutingFetch::accept_relay_response(const http::ResponseHead& head) {
   if (direct_fault_ == NetworkPathFault::kNoResponse) reachability_.record_fault(direct_fault_, now_ms());
   if (!reachability_.should_log_relay_start(now_ms())) return;
   const PeerEdge& relay = scope_.view->peers->table().edges()[relays_->steps[next_relay_ - 1].edge];
-  scope_.context.log("site " + scope_.site().config.name + ": this edge cannot reach the origin" +
-                     (direct_error_ ? " (" + direct_error_->context + ")" : "") +
-                     "; fetching through other regions, such as " + relay.region);
+  scope_.context.logger().warning("site " + scope_.site().config.name +
+                                  ": this edge cannot reach the origin" +
+                                  (direct_error_ ? " (" + direct_error_->context + ")" : "") +
+                                  "; fetching through other regions, such as " + relay.region);
 }
 
 void ReroutingFetch::RelayHandler::on_head(const http::ResponseHead& head,

@@ -33,7 +33,7 @@ probe::ObserverThread::Dependencies FleetAgent::observer_dependencies(const conf
           .lost_requests =
               [&counters = deps.counters] { return failed_cross_region_requests(counters.all_counters()); },
           .changed = [this] { control_->report_soon(); },
-          .say = deps.say,
+          .logger = deps.logger,
           .on_results =
               [this, partition = PartitionDetector()](
                   const std::vector<probe::RegionObserver::RegionStatus>& seen) mutable {
@@ -55,7 +55,7 @@ Result<std::unique_ptr<FleetAgent>> FleetAgent::open(const config::EdgeConfig& c
        .fill_report = [self = agent.get()](
                           wire::EdgeStatusReport& report,
                           const ControlLinkStatus& link) { self->fill_report(report, link); },
-       .say = deps.say,
+       .logger = deps.logger,
        .subscribers = std::move(subscribers),
        .credentials = deps.credentials,
        .on_credentials = [&subscriptions =

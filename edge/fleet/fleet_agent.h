@@ -15,6 +15,7 @@
 #include "edge/peers/region_outage_tracker.h"
 #include "edge/sites/site_metric_series.h"
 #include "edge/worker/live_query_dispatcher.h"
+#include "lib/base/logger.h"
 #include "lib/probe/observer_thread.h"
 
 namespace meridian::edge {
@@ -23,7 +24,6 @@ namespace meridian::edge {
 // it, and the observer, which probes other regions for those reports. Main thread only.
 class FleetAgent {
  public:
-  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   // The agent's dependencies. Everything referenced here must outlive the agent.
   struct Dependencies {
     PurgeIndex& purges;
@@ -37,7 +37,7 @@ class FleetAgent {
     const FleetConfigLoader& fleet_config;
     std::function<bool()> is_draining;
     std::string version;
-    Say say;
+    Logger logger;
   };
   // Replays the journal into the purge index, so call it before any stored response can be looked up.
   // `config` must have `control`. `is_upgrade` is true if the previous process still runs.

@@ -30,9 +30,9 @@ constexpr std::int64_t kSlowness = 1;
 
 }  // namespace
 
-ResourceMonitor::ResourceMonitor(EventLoop& loop, Say say, CacheControls cache)
+ResourceMonitor::ResourceMonitor(EventLoop& loop, Logger logger, CacheControls cache)
     : loop_(loop),
-      say_(std::move(say)),
+      logger_(std::move(logger)),
       cache_(std::move(cache)),
       statm_fd_(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)),
       timer_(loop, [this] { sample_usage(); }) {}
@@ -111,8 +111,8 @@ void ResourceMonitor::log_shedding(ShedReason cause, std::int64_t now_ms) {
       cause == ShedReason::kMemory        ? "give the edge more memory, or lower `cache.ram`"
       : cause == ShedReason::kDescriptors ? "raise the limit on open files (ulimit -n, LimitNOFILE)"
                                           : "add edges or, if the machine has idle cores, raise `workers`";
-  say_("the edge is overloaded and refuses requests (" + std::string(reason_token(cause)) +
-       "): " + std::string(advice));
+  logger_.warning("the edge is overloaded and refuses requests (" + std::string(reason_token(cause)) +
+                  "): " + std::string(advice));
 }
 
 void ResourceMonitor::report_metrics(stats::MetricSink& to) const {

@@ -9,6 +9,7 @@
 #include "config/edge_config.h"
 #include "edge/limits/load_shed_policy.h"
 #include "lib/base/log_rate_limiter.h"
+#include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/registry.h"
 
@@ -18,14 +19,13 @@ namespace meridian::edge::limits {
 // usage. Measures on the main thread's event loop.
 class ResourceMonitor {
  public:
-  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   // Callbacks for shrinking the RAM cache when memory is low.
   struct CacheControls {
     std::function<std::uint64_t()> held_bytes;
     // Limits the cache to this many bytes, or to `cache.ram` if that is less.
     std::function<void(std::uint64_t)> bound;
   };
-  ResourceMonitor(EventLoop& loop, Say say, CacheControls cache);
+  ResourceMonitor(EventLoop& loop, Logger logger, CacheControls cache);
   ~ResourceMonitor();
   ResourceMonitor(const ResourceMonitor&) = delete;
   ResourceMonitor& operator=(const ResourceMonitor&) = delete;
@@ -52,7 +52,7 @@ class ResourceMonitor {
   double measure_descriptors() const;
 
   EventLoop& loop_;
-  const Say say_;
+  const Logger logger_;
   const CacheControls cache_;
   std::uint64_t cache_bytes_ = UINT64_MAX;
   const int statm_fd_;  // /proc/self/statm; kept open because no descriptor may be free when it is needed

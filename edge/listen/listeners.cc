@@ -47,11 +47,11 @@ BoundListener::Expiry BoundListener::first_expiry() const {
 }
 
 Listeners::Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> credentials,
-                     std::shared_ptr<CertificateStore> store, Say say)
+                     std::shared_ptr<CertificateStore> store, Logger logger)
     : workers_(workers),
       credentials_(std::move(credentials)),
       store_(std::move(store)),
-      say_(std::move(say)) {}
+      logger_(std::move(logger)) {}
 
 // Several listeners can have the same address with port 0. They are matched by their position.
 const BoundListener* Listeners::predecessor_of(const BoundListener& entry,
@@ -74,13 +74,13 @@ Result<void> Listeners::open_for_clients(BoundListener& entry, const BoundListen
   entry.offer = *std::move(offer);
   for (const std::string& warning :
        certificate_warnings(entry.configured_address, *entry.offer->files, system_clock().wall_ms()))
-    say_(warning);
+    logger_.warning(warning);
   const SniContext::Options options = sni_options(*entry.config.tls);
   if (old != nullptr && old->sni && old->sni->options() == options) {
     entry.sni = old->sni;
     return {};
   }
-  auto context = SniContext::create(options, store_, say_);
+  auto context = SniContext::create(options, store_, logger_);
   if (!context) return Failure(context.error());
   entry.sni = *std::move(context);
   return {};
@@ -98,7 +98,7 @@ Result<void> Listeners::open_for_edges(BoundListener& entry, const config::Peers
   const std::string warning =
       certificate_warning(entry.configured_address, peers.tls->certificate_file,
                           entry.edge_tls->certificate_validity(), system_clock().wall_ms());
-  if (!warning.empty()) say_(warning);
+  if (!warning.empty()) logger_.warning(warning);
   return {};
 }
 
@@ -144,7 +144,7 @@ Result<Listeners::PendingListeners> Listeners::open(const std::shared_ptr<const 
     if (why_not && (!is_for_edges || config.peers->tls)) return Failure(*why_not);
     if (why_not) {
       // The control plane assigned this address. The edge can serve clients without it, so this is no error.
-      say_("other edges cannot reach this one: " + why_not->context);
+      logger_.error("other edges cannot reach this one: " + why_not->context);
       made->pop_back();
       continue;
     }

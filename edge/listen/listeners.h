@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "edge/control/peer_credentials.h"
 #include "edge/listen/inherited_sockets.h"
 #include "edge/sites/site_table.h"
+#include "lib/base/logger.h"
 #include "lib/base/result.h"
 #include "lib/net/listener.h"
 #include "lib/net/sni_context.h"
@@ -47,10 +47,9 @@ struct BoundListener {
 class Listeners {
  public:
   using Set = std::shared_ptr<std::vector<BoundListener>>;
-  using Say = std::function<void(const std::string&)>;
   // `credentials` is nullptr unless the edge joins a cluster.
   Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> credentials,
-            std::shared_ptr<CertificateStore> store, Say say);
+            std::shared_ptr<CertificateStore> store, Logger logger);
 
   struct PendingListeners {
     Set set;
@@ -83,7 +82,7 @@ class Listeners {
   const std::size_t workers_;
   const std::shared_ptr<PeerCredentials> credentials_;
   const std::shared_ptr<CertificateStore> store_;
-  const Say say_;
+  const Logger logger_;
   Set current_ = std::make_shared<std::vector<BoundListener>>();
 };
 

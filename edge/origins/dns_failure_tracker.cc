@@ -35,7 +35,7 @@ void DnsFailureTracker::record_lookup(const Resolver::LookupOutcome& lookup) {
     }
   }
   counts_[static_cast<std::size_t>(lookup.end) - 1].fetch_add(1, std::memory_order_relaxed);
-  if (pacer_.should_log(lookup.now_ms)) say_(failure_message(lookup));
+  if (pacer_.should_log(lookup.now_ms)) logger_.error(failure_message(lookup));
 }
 
 std::vector<DnsFailureTracker::FailingName> DnsFailureTracker::failing_names(std::int64_t now_ms) const {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "lib/base/log_rate_limiter.h"
+#include "lib/base/logger.h"
 #include "lib/base/mutex.h"
 #include "lib/net/connect.h"
 #include "lib/stats/registry.h"
@@ -20,8 +21,7 @@ namespace meridian::edge {
 // go unnoticed. Thread-safe.
 class DnsFailureTracker {
  public:
-  using Say = std::function<void(const std::string&)>;
-  explicit DnsFailureTracker(Say say) : say_(std::move(say)) {}
+  explicit DnsFailureTracker(Logger logger) : logger_(std::move(logger)) {}
 
   void record_lookup(const Resolver::LookupOutcome& lookup) EXCLUDES(mutex_);
 
@@ -46,7 +46,7 @@ class DnsFailureTracker {
     std::int64_t last_ms = 0;
   };
 
-  const Say say_;
+  const Logger logger_;
   LogRateLimiter pacer_;
   // Failure counts, indexed by Resolver::LookupOutcome::Status without kFound.
   std::array<std::atomic<std::uint64_t>, 3> counts_{};

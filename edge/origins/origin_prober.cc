@@ -9,7 +9,7 @@ void OriginProber::configure(const config::EdgeConfig& config) {
   if (thread_.joinable()) return loop_->post([this] { prober_->sync_checks(); });
   if (health_registry_->servers_in_use().empty()) return;
   if (const auto started = start(config.resolver); !started)
-    say_("cannot probe origins: " + started.error().context);
+    logger_.error("cannot probe origins: " + started.error().context);
 }
 
 Result<void> OriginProber::start(const config::ResolverConfig& config) {
@@ -19,7 +19,7 @@ Result<void> OriginProber::start(const config::ResolverConfig& config) {
   Resolver::Options options = config::resolver_options(config);
   options.on_lookup = [this](const Resolver::LookupOutcome& lookup) { lookups_.record_lookup(lookup); };
   resolver_ = Resolver::create(*loop_, options);
-  prober_ = std::make_unique<upstream::HealthProber>(*loop_, *resolver_, *health_registry_, say_);
+  prober_ = std::make_unique<upstream::HealthProber>(*loop_, *resolver_, *health_registry_, logger_);
   thread_ = std::thread([this] { loop_->run(); });
   return {};
 }

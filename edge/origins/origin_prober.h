@@ -1,12 +1,12 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
 
 #include "config/edge_config.h"
 #include "edge/origins/dns_failure_tracker.h"
+#include "lib/base/logger.h"
 #include "lib/base/result.h"
 #include "lib/net/event_loop.h"
 #include "origin/upstream/health_prober.h"
@@ -19,9 +19,8 @@ namespace meridian::edge {
 // and destroyed on the main thread.
 class OriginProber {
  public:
-  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   // `lookups` must outlive the prober.
-  OriginProber(DnsFailureTracker& lookups, Say say) : lookups_(lookups), say_(std::move(say)) {}
+  OriginProber(DnsFailureTracker& lookups, Logger logger) : lookups_(lookups), logger_(std::move(logger)) {}
   ~OriginProber() { stop(); }
   OriginProber(const OriginProber&) = delete;
   OriginProber& operator=(const OriginProber&) = delete;
@@ -36,7 +35,7 @@ class OriginProber {
   [[nodiscard]] Result<void> start(const config::ResolverConfig& config);
 
   DnsFailureTracker& lookups_;
-  const Say say_;
+  const Logger logger_;
   const std::shared_ptr<upstream::ServerHealthRegistry> health_registry_ =
       std::make_shared<upstream::ServerHealthRegistry>();
   std::unique_ptr<EventLoop> loop_;

@@ -1,12 +1,12 @@
 #include "edge/peers/peer_fetch.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include "edge/peers/peer_request_attempt.h"
 #include "edge/peers/shield_monitor.h"
 #include "lib/base/check.h"
+#include "lib/base/logger.h"
 
 namespace meridian::edge {
 namespace {
@@ -256,8 +256,7 @@ Error PeerFetch::report_bad_body(wire::RecordError error, std::uint64_t verified
   std::string message = "a body from edge " + table.edges()[edge].name + " failed its check after " +
                         std::to_string(verified_bytes) + " bytes: " + std::string(wire::describe(error));
   if (table.suspend(edge, peers_->loop().now_ms())) {
-    std::fprintf(stderr, "meridian-edge: %s; that edge is not asked for `peers.breaker_open`\n",
-                 message.c_str());
+    process_logger().warning(message + "; that edge is not asked for `peers.breaker_open`");
   }
   return {ErrorCode::kInvalid, ErrorSource::kOrigin, true, std::move(message)};
 }

@@ -8,12 +8,12 @@
 
 namespace meridian::edge {
 
-ActiveSites::ActiveSites(const Clock& clock, Say say)
+ActiveSites::ActiveSites(const Clock& clock, Logger logger)
     : clock_(clock),
-      say_(std::move(say)),
-      dns_failures_(say_),
-      origin_prober_(dns_failures_, say_),
-      keys_(say_),
+      logger_(std::move(logger)),
+      dns_failures_(logger_),
+      origin_prober_(dns_failures_, logger_),
+      keys_(logger_),
       region_outages_(clock) {}
 
 Result<void> ActiveSites::open(const config::EdgeConfig& config) {
@@ -39,7 +39,8 @@ Result<std::shared_ptr<const SiteTable>> ActiveSites::build(const config::EdgeCo
 void ActiveSites::activate(std::shared_ptr<const SiteTable> table) {
   replace(std::move(table));
   loaded_s_ = clock_.wall_ms() / 1000;
-  for (const std::string& warning : client_certificate_warnings(*table_, clock_.wall_ms())) say_(warning);
+  for (const std::string& warning : client_certificate_warnings(*table_, clock_.wall_ms()))
+    logger_.warning(warning);
 }
 
 void ActiveSites::replace(std::shared_ptr<const SiteTable> table) {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -13,6 +12,7 @@
 #include "edge/peers/region_outage_tracker.h"
 #include "edge/sites/site_metrics.h"
 #include "edge/sites/site_table.h"
+#include "lib/base/logger.h"
 #include "lib/base/result.h"
 #include "lib/stats/registry.h"
 
@@ -22,8 +22,7 @@ namespace meridian::edge {
 // keys, metric series and peer credentials. Main thread only. Outlives every holder of a table.
 class ActiveSites {
  public:
-  using Say = std::function<void(const std::string&)>;  // may be called on any thread
-  ActiveSites(const Clock& clock, Say say);
+  ActiveSites(const Clock& clock, Logger logger);
 
   // Builds and activates the first table. Blocks for a few seconds at most while key sets are fetched.
   [[nodiscard]] Result<void> open(const config::EdgeConfig& config);
@@ -55,7 +54,7 @@ class ActiveSites {
 
  private:
   const Clock& clock_;
-  const Say say_;
+  const Logger logger_;
   DnsFailureTracker dns_failures_;
   OriginProber origin_prober_;
   KeyReloader keys_;

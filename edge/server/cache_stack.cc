@@ -36,10 +36,10 @@ bool has_write_budget(const config::CacheConfig& config) {
 }  // namespace
 
 CacheStack::CacheStack(EventLoop& main_loop, const config::CacheConfig& config, PurgeState& purges,
-                       const Callbacks& callbacks, Say say)
+                       const Callbacks& callbacks, Logger logger)
     : main_loop_(main_loop),
       purges_(purges),
-      say_(std::move(say)),
+      logger_(std::move(logger)),
       configured_ram_bytes_(config.ram_bytes),
       has_write_budget_(has_write_budget(config)),
       ram_(ram_options(config)),
@@ -59,14 +59,14 @@ RamTier::Options CacheStack::ram_options(const config::CacheConfig& config) {
 
 Result<std::unique_ptr<CacheStack>> CacheStack::create(EventLoop& main_loop,
                                                        const config::CacheConfig& config, PurgeState& purges,
-                                                       const Callbacks& callbacks, Say say) {
+                                                       const Callbacks& callbacks, Logger logger) {
   auto stack =
-      std::unique_ptr<CacheStack>(new CacheStack(main_loop, config, purges, callbacks, std::move(say)));
+      std::unique_ptr<CacheStack>(new CacheStack(main_loop, config, purges, callbacks, std::move(logger)));
   RamTier& ram = stack->ram_;
   ColdTiers& cold = stack->cold_tiers_;
   if (config.memcached) {
     memcached::Options options = pool_options(*config.memcached);
-    options.say = stack->say_;
+    options.logger = stack->logger_;
     auto pool = memcached::ServerPool::create(std::move(options));
     if (!pool) return Failure(pool.error());
     cold.set_memcached(*std::move(pool), config.memcached->after_hits);
@@ -149,8 +149,8 @@ void CacheStack::flush_to_ssd(std::int64_t limit_ms, std::function<void()> done)
   if (!copier_ || !handover_->owns_tier()) return done();
   copier_->drain(limit_ms, [this, done = std::move(done)] {
     const SsdCopier::Counts& counts = copier_->counts(CopyPhase::kDrain);
-    say_("cache.ssd: " + std::to_string(counts.written) + " objects were copied from memory, and " +
-         std::to_string(counts.left) + " were left");
+    logger_.info("cache.ssd: " + std::to_string(counts.written) + " objects were copied from memory, and " +
+                 std::to_string(counts.left) + " were left");
     done();
   });
 }

@@ -20,6 +20,7 @@
 #include "edge/tiers/ram_tier.h"
 #include "edge/upgrade/predecessor_process.h"
 #include "edge/upgrade/ssd_handover.h"
+#include "lib/base/logger.h"
 #include "lib/base/page_file.h"
 #include "lib/base/result.h"
 
@@ -29,7 +30,6 @@ namespace meridian::edge {
 // work on them. Main thread only; the workers use the parts in make_worker_state(). Outlives the workers.
 class CacheStack {
  public:
-  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   // Callbacks into the server. All are called on the main thread.
   struct Callbacks {
     std::function<void()> on_ssd_open;
@@ -41,7 +41,7 @@ class CacheStack {
   [[nodiscard]] static Result<std::unique_ptr<CacheStack>> create(EventLoop& main_loop,
                                                                   const config::CacheConfig& config,
                                                                   PurgeState& purges,
-                                                                  const Callbacks& callbacks, Say say);
+                                                                  const Callbacks& callbacks, Logger logger);
   CacheStack(const CacheStack&) = delete;
   CacheStack& operator=(const CacheStack&) = delete;
 
@@ -80,13 +80,13 @@ class CacheStack {
 
  private:
   CacheStack(EventLoop& main_loop, const config::CacheConfig& config, PurgeState& purges,
-             const Callbacks& callbacks, Say say);
+             const Callbacks& callbacks, Logger logger);
   RamTier::Options ram_options(const config::CacheConfig& config);
   void apply_removal(std::string_view key);
 
   EventLoop& main_loop_;
   PurgeState& purges_;
-  const Say say_;
+  const Logger logger_;
   std::uint64_t configured_ram_bytes_;
   bool has_write_budget_;
   // Declaration order matters: each member may use the ones above it.

@@ -7,11 +7,11 @@
 
 namespace meridian::edge {
 
-ConfigLoader::ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCounters& counters, Say say)
+ConfigLoader::ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCounters& counters, Logger logger)
     : fleet_(ssd::system_disk(), std::move(load_file)),
       sites_(sites),
       counters_(counters),
-      say_(std::move(say)) {}
+      logger_(std::move(logger)) {}
 
 Result<config::EdgeConfig> ConfigLoader::load() {
   Result<config::EdgeConfig> config = fleet_.load();
@@ -19,8 +19,9 @@ Result<config::EdgeConfig> ConfigLoader::load() {
   sites_.accept_bad_key_files(fleet_.must_apply_config());
   if (const std::string notice = config::clamp_cache_to_memory(config->cache, config::available_memory());
       !notice.empty())
-    say_(notice);
-  if (const std::string warning = config::memcached_weight_warning(*config); !warning.empty()) say_(warning);
+    logger_.warning(notice);
+  if (const std::string warning = config::memcached_weight_warning(*config); !warning.empty())
+    logger_.warning(warning);
   return config;
 }
 
@@ -37,7 +38,9 @@ void ConfigLoader::apply_fleet_config(const std::shared_ptr<const FleetConfigOve
     summary = *std::move(reloaded);
     return {};
   });
-  say_(applied ? subject + "is in force: " + summary : subject + "is refused:\n" + applied.error().context);
+  logger_.log(
+      applied ? LogLevel::kInfo : LogLevel::kError,
+      applied ? subject + "is in force: " + summary : subject + "is refused:\n" + applied.error().context);
   // Count the failure here only if no reload ran, because a reload counts its own result.
   if (!has_reloaded) counters_.add(stats::kReloads, stats::ReloadResult::kFailed);
   if (!applied) enforce_refused_requirements(subject, actions);
@@ -50,9 +53,11 @@ void ConfigLoader::enforce_refused_requirements(const std::string& subject, cons
   sites_.accept_bad_key_files(true);
   const Result<void> replaced = actions.replace_sites(stricter);
   if (!replaced)
-    return say_(subject + "protects paths, but this edge cannot enforce that: " + replaced.error().context);
+    return logger_.error(subject +
+                         "protects paths, but this edge cannot enforce that: " + replaced.error().context);
   sites_.update_key_sources();
-  say_(subject + "protects further paths; its `require` holds here although the version is refused");
+  logger_.warning(subject +
+                  "protects further paths; its `require` holds here although the version is refused");
 }
 
 }  // namespace meridian::edge

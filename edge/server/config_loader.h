@@ -7,6 +7,7 @@
 #include "config/edge_config.h"
 #include "edge/control/fleet_config_loader.h"
 #include "edge/server/active_sites.h"
+#include "lib/base/logger.h"
 #include "lib/base/result.h"
 #include "lib/stats/metrics.h"
 
@@ -17,7 +18,6 @@ namespace meridian::edge {
 class ConfigLoader {
  public:
   using Load = FleetConfigLoader::Load;
-  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   // Callbacks that activate a configuration.
   struct Actions {
     // Calls load() and applies the result. Returns a summary for operators.
@@ -26,7 +26,7 @@ class ConfigLoader {
     std::function<Result<void>(const config::EdgeConfig&)> replace_sites;
   };
   // `load_file` reads the edge's own file. `counters` holds the main thread's counters.
-  ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCounters& counters, Say say);
+  ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCounters& counters, Logger logger);
 
   // Reads the file again, and combines it with the accepted version of the fleet configuration.
   [[nodiscard]] Result<config::EdgeConfig> load();
@@ -41,7 +41,7 @@ class ConfigLoader {
   FleetConfigLoader fleet_;
   ActiveSites& sites_;
   stats::ThreadCounters& counters_;
-  const Say say_;
+  const Logger logger_;
 };
 
 }  // namespace meridian::edge

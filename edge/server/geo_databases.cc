@@ -29,16 +29,16 @@ std::vector<std::string> site_geo_warnings(const config::EdgeConfig& config, con
 }  // namespace
 
 GeoDatabases::GeoDatabases(EventLoop& main_loop, CurrentConfig config,
-                           geo::DatabaseReloader::LocatorCallback on_change, geo::DatabaseReloader::Say say)
+                           geo::DatabaseReloader::LocatorCallback on_change, Logger logger)
     : config_(std::move(config)),
-      say_(std::move(say)),
+      logger_(std::move(logger)),
       reloader_(
           main_loop,
           [this, on_change = std::move(on_change)](std::shared_ptr<const geo::Locator> locator) {
             on_change(std::move(locator));
             log_new_warnings();
           },
-          say_) {
+          logger_) {
   reloader_.load_initial(config::geo_sources(config_().geo, config_().places));
 }
 
@@ -51,7 +51,7 @@ void GeoDatabases::log_new_warnings() {
   if (!coverage) return;
   std::vector<std::string> warnings = site_geo_warnings(config_(), *coverage);
   for (const std::string& warning : warnings) {
-    if (std::find(logged_.begin(), logged_.end(), warning) == logged_.end()) say_(warning);
+    if (std::find(logged_.begin(), logged_.end(), warning) == logged_.end()) logger_.warning(warning);
   }
   logged_ = std::move(warnings);
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "config/edge_config.h"
+#include "lib/base/logger.h"
 #include "lib/geo/database_reloader.h"
 #include "lib/stats/registry.h"
 
@@ -18,7 +19,7 @@ class GeoDatabases {
   // Reads all files before it returns. `on_change` gets the first locator inside this call, and later ones on
   // the main loop.
   GeoDatabases(EventLoop& main_loop, CurrentConfig config, geo::DatabaseReloader::LocatorCallback on_change,
-               geo::DatabaseReloader::Say say);
+               Logger logger);
 
   // Call after the configuration has changed. Changed files are read in the background.
   void reload();
@@ -29,7 +30,7 @@ class GeoDatabases {
   void log_new_warnings();
 
   const CurrentConfig config_;
-  const geo::DatabaseReloader::Say say_;
+  const Logger logger_;
   std::vector<std::string> logged_;
   geo::DatabaseReloader reloader_;
 };

@@ -6,8 +6,8 @@
 
 namespace meridian::edge {
 
-PurgeState::PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Say say)
-    : say_(std::move(say)),
+PurgeState::PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Logger logger)
+    : logger_(std::move(logger)),
       has_control_(sites->config().control.has_value()),
       owns_files_(!is_upgrade),
       index_(PurgeIndex::Options{sites->config().cache.purge_records}),
@@ -30,7 +30,7 @@ void PurgeState::set_sites(const std::shared_ptr<const SiteTable>& sites) {
 void PurgeState::save_key_rules() {
   if (!owns_files_) return;
   if (const auto saved = key_rules_.save(); !saved)
-    say_("cannot save the cache-key rules of the sites: " + saved.error().context);
+    logger_.error("cannot save the cache-key rules of the sites: " + saved.error().context);
 }
 
 // Without `control`, neither process learns of the other's purges, so both revalidate every response. That is

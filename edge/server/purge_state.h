@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -8,6 +7,7 @@
 #include "edge/purge/purge_index.h"
 #include "edge/sites/key_scheme_history.h"
 #include "edge/sites/site_table.h"
+#include "lib/base/logger.h"
 
 namespace meridian::edge {
 
@@ -15,9 +15,8 @@ namespace meridian::edge {
 // overlap in an upgrade. Main thread only; the index and the local purges are safe on any thread.
 class PurgeState {
  public:
-  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   // `is_upgrade` is true if the previous process still runs.
-  PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Say say);
+  PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Logger logger);
 
   // Compares the sites' cache-key rules with the previous ones. Where they differ, earlier purges may have
   // missed stored responses, and the index is marked accordingly. At the start, call it after the journal has
@@ -39,7 +38,7 @@ class PurgeState {
  private:
   void save_key_rules();
 
-  const Say say_;
+  const Logger logger_;
   const bool has_control_;
   bool owns_files_;  // false while an upgrade to this process can still fail
   PurgeIndex index_;

@@ -9,10 +9,10 @@
 namespace meridian::edge {
 
 RequestLimits::RequestLimits(EventLoop& main_loop, const config::EdgeConfig& config, CacheStack& cache,
-                             Say say)
-    : say_(std::move(say)),
+                             Logger logger)
+    : logger_(std::move(logger)),
       rates_(config.rate_limit_keys),
-      overload_(main_loop, say_,
+      overload_(main_loop, logger_,
                 {.held_bytes = [&cache] { return cache.ram().stats().bytes; },
                  .bound = [&cache](std::uint64_t bytes) { cache.limit_ram(bytes); }}) {}
 
@@ -38,7 +38,7 @@ void RequestLimits::configure(const SiteTable& sites) {
     }
   }
   if (const auto used = rates_.set_peers(std::move(others), std::move(hop)); !used)
-    say_("cannot send the counts of rate limits to other edges: " + used.error().context);
+    logger_.error("cannot send the counts of rate limits to other edges: " + used.error().context);
 }
 
 void RequestLimits::report_metrics(stats::MetricSink& to) const {

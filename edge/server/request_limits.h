@@ -1,12 +1,12 @@
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "edge/limits/rate_limit_counters.h"
 #include "edge/limits/resource_monitor.h"
 #include "edge/server/cache_stack.h"
 #include "edge/sites/site_table.h"
+#include "lib/base/logger.h"
 
 namespace meridian::edge {
 
@@ -14,9 +14,8 @@ namespace meridian::edge {
 // Main thread only; the workers use rates() and overload(). Outlives the workers.
 class RequestLimits {
  public:
-  using Say = std::function<void(const std::string&)>;  // may be called on any thread
   // The RAM tier of `cache` shrinks when the process is short of memory.
-  RequestLimits(EventLoop& main_loop, const config::EdgeConfig& config, CacheStack& cache, Say say);
+  RequestLimits(EventLoop& main_loop, const config::EdgeConfig& config, CacheStack& cache, Logger logger);
 
   // Applies the overload settings, and exchanges counts with the region's edges if a limit is regional.
   void configure(const SiteTable& sites);
@@ -26,7 +25,7 @@ class RequestLimits {
   void report_metrics(stats::MetricSink& to) const;
 
  private:
-  const Say say_;
+  const Logger logger_;
   limits::RateLimitCounters rates_;
   limits::ResourceMonitor overload_;
 };

@@ -9,14 +9,14 @@ namespace meridian::edge {
 
 Result<std::unique_ptr<RequestTelemetry>> RequestTelemetry::open(const config::EdgeConfig& config,
                                                                  stats::ThreadCounters& counters,
-                                                                 TraceExporter::Say say) {
+                                                                 Logger logger) {
   auto telemetry = std::unique_ptr<RequestTelemetry>(new RequestTelemetry(counters));
   auto log = AccessLog::open(config.access_log, edge_name(config), config.region);
   if (!log) return Failure(log.error());
   telemetry->log_ = *std::move(log);
   if (!config.tracing) return telemetry;
   auto tracing =
-      TraceExporter::start(config, telemetry->log_->record_formatter(), build_version(), std::move(say));
+      TraceExporter::start(config, telemetry->log_->record_formatter(), build_version(), std::move(logger));
   if (!tracing) return Failure(tracing.error());
   telemetry->tracing_ = *std::move(tracing);
   return telemetry;

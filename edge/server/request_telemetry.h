@@ -5,6 +5,7 @@
 #include "config/edge_config.h"
 #include "edge/telemetry/access_log.h"
 #include "edge/telemetry/trace_exporter.h"
+#include "lib/base/logger.h"
 #include "lib/base/result.h"
 #include "lib/stats/registry.h"
 
@@ -17,7 +18,7 @@ class RequestTelemetry {
   // `counters` holds the main thread's counters.
   [[nodiscard]] static Result<std::unique_ptr<RequestTelemetry>> open(const config::EdgeConfig& config,
                                                                       stats::ThreadCounters& counters,
-                                                                      TraceExporter::Say say);
+                                                                      Logger logger);
 
   AccessLog& log() { return *log_; }
   // Returns nullptr if tracing is off.

@@ -38,20 +38,20 @@ std::vector<AddressLease::Worker> leasing_workers(const std::vector<EventLoop*>&
 
 // --- Start and shutdown
 
-Server::Server(EventLoop& main_loop, Load load, Say say)
+Server::Server(EventLoop& main_loop, Load load, Logger logger)
     : main_loop_(main_loop),
-      say_(std::move(say)),
+      logger_(std::move(logger)),
       registry_(create_edge_registry()),
       main_counters_(registry_->add_thread_counters()),
-      sites_(main_loop.clock(), say_),
-      loader_(std::move(load), sites_, main_counters_, say_),
-      announcer_(main_loop, say_),
-      certificates_(certificate_store_, say_) {}
+      sites_(main_loop.clock(), logger_),
+      loader_(std::move(load), sites_, main_counters_, logger_),
+      announcer_(main_loop, logger_),
+      certificates_(certificate_store_, logger_) {}
 
 Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, InheritedSockets inherited,
-                                              Say say, PredecessorProcess* predecessor) {
+                                              Logger logger, PredecessorProcess* predecessor) {
   raise_descriptor_limit();
-  auto server = std::unique_ptr<Server>(new Server(main_loop, std::move(load), std::move(say)));
+  auto server = std::unique_ptr<Server>(new Server(main_loop, std::move(load), std::move(logger)));
   if (auto loaded = server->load_sites(); !loaded) return Failure(loaded.error());
   // Apply the persisted purges before any cache tier is opened.
   if (auto joined = server->join_fleet(!inherited.empty()); !joined) return Failure(joined.error());
@@ -72,7 +72,7 @@ Result<void> Server::load_sites() {
   if (!loaded) return Failure(loaded.error());
   if (auto opened = sites_.open(*loaded); !opened) return opened;
   restart_check_ = std::make_unique<RestartCheck>(config());
-  auto telemetry = RequestTelemetry::open(config(), main_counters_, say_);
+  auto telemetry = RequestTelemetry::open(config(), main_counters_, logger_);
   if (!telemetry) return Failure(telemetry.error());
   telemetry_ = *std::move(telemetry);
   return {};
@@ -81,7 +81,7 @@ Result<void> Server::load_sites() {
 Result<void> Server::join_fleet(bool is_upgrade) {
   const auto on_news = [this] {
     probe_status_.set_draining(subscriptions_->fleet_update().is_drained);
-    if (const auto announced = announce_addresses(); !announced) say_(announced.error().context);
+    if (const auto announced = announce_addresses(); !announced) logger_.error(announced.error().context);
   };
   FleetSubscriptions::Callbacks callbacks{.on_config = [this] { apply_fleet_config(); },
                                           .on_steering = [this] { steering_->update_redirects(config()); },
@@ -91,7 +91,7 @@ Result<void> Server::join_fleet(bool is_upgrade) {
   subscriptions_ = std::make_unique<FleetSubscriptions>(main_loop_, config(), std::move(callbacks));
   counters_ = std::make_unique<WorkerCounters>(worker_count(config()), *registry_,
                                                subscriptions_->has_steering_map());
-  purges_ = std::make_unique<PurgeState>(sites_.table(), is_upgrade, say_);
+  purges_ = std::make_unique<PurgeState>(sites_.table(), is_upgrade, logger_);
   if (config().control) {
     auto agent = FleetAgent::open(config(), is_upgrade,
                                   {.purges = purges_->index(),
@@ -104,7 +104,7 @@ Result<void> Server::join_fleet(bool is_upgrade) {
                                    .fleet_config = loader_.fleet(),
                                    .is_draining = [this] { return draining(); },
                                    .version = build_version(),
-                                   .say = say_});
+                                   .logger = logger_});
     if (!agent) return Failure(agent.error());
     agent_ = *std::move(agent);
   }
@@ -122,14 +122,14 @@ Result<void> Server::create_cache() {
       .find_oldest_fetch =
           [this](std::function<void(std::uint64_t)> done) { workers_->find_oldest_fetch(std::move(done)); },
       .region_bound_sites = [this] { return sites_.region_bound_sites(); }};
-  auto cache = CacheStack::create(main_loop_, config().cache, *purges_, callbacks, say_);
+  auto cache = CacheStack::create(main_loop_, config().cache, *purges_, callbacks, logger_);
   if (!cache) return Failure(cache.error());
   cache_ = *std::move(cache);
   return {};
 }
 
 Result<void> Server::create_workers() {
-  limits_ = std::make_unique<RequestLimits>(main_loop_, config(), *cache_, say_);
+  limits_ = std::make_unique<RequestLimits>(main_loop_, config(), *cache_, logger_);
   SharedWorkerState shared = cache_->make_worker_state();
   shared.control = agent_ ? &agent_->control() : nullptr;
   shared.on_lookup = [&lookups = sites_.dns_failures()](const Resolver::LookupOutcome& lookup) {
@@ -147,13 +147,13 @@ Result<void> Server::create_workers() {
                                      .counters = *counters_,
                                      .live_queries = live_queries_,
                                      .probe_status = probe_status_},
-                                    sites_.table(), say_);
+                                    sites_.table(), logger_);
   if (!workers) return Failure(workers.error());
   workers_ = *std::move(workers);
   geo_ = std::make_unique<GeoDatabases>(
       main_loop_, [this]() -> const config::EdgeConfig& { return config(); },
       [this](const std::shared_ptr<const geo::Locator>& locator) { workers_->set_geo_locator(locator); },
-      say_);
+      logger_);
   steering_ = std::make_unique<SteeringRelay>(*subscriptions_, *workers_);
   return {};
 }
@@ -162,8 +162,8 @@ Result<void> Server::open_listeners(InheritedSockets& inherited) {
   // An announced address must be local before a socket can bind to it.
   if (!inherited.empty()) announcer_.share_with_predecessor();
   if (auto prepared = announcer_.add_local_addresses(config().announce); !prepared) return prepared;
-  listeners_ =
-      std::make_unique<Listeners>(counters_->worker_count(), sites_.credentials(), certificate_store_, say_);
+  listeners_ = std::make_unique<Listeners>(counters_->worker_count(), sites_.credentials(),
+                                           certificate_store_, logger_);
   auto opened = listeners_->open(sites_.table(), inherited);
   if (!opened) return Failure(opened.error());
   listeners_->activate(*std::move(opened));
@@ -305,7 +305,7 @@ void Server::update_prefetch() {
 void Server::renew_peer_connections() {
   if (draining()) return;
   if (const auto replaced = replace_sites(config()); !replaced)
-    say_("cannot renew the connections to other edges: " + replaced.error().context);
+    logger_.error("cannot renew the connections to other edges: " + replaced.error().context);
 }
 
 Result<void> Server::announce_addresses() {

@@ -26,6 +26,7 @@
 #include "edge/server/restart_check.h"
 #include "edge/upgrade/predecessor_process.h"
 #include "edge/worker/worker_pool.h"
+#include "lib/base/logger.h"
 #include "lib/base/result.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/registry.h"
@@ -40,12 +41,11 @@ class Server {
   // Reads the edge's configuration file, at the start and for each reload.
   using Load = ConfigLoader::Load;
   // Logs a message for operators. Called on any thread.
-  using Say = std::function<void(const std::string&)>;
 
   // Creates all components, opens the listeners and starts the workers. Leaves nothing behind on failure. In
   // an upgrade, `inherited` holds the sockets of `predecessor`, which also hands over its SSD tier.
   [[nodiscard]] static Result<std::unique_ptr<Server>> start(EventLoop& main_loop, Load load,
-                                                             InheritedSockets inherited, Say say,
+                                                             InheritedSockets inherited, Logger logger,
                                                              PredecessorProcess* predecessor = nullptr);
   ~Server();
   Server(const Server&) = delete;
@@ -98,7 +98,7 @@ class Server {
   ManagedCertificates& managed_certificates() { return certificates_.certificates(); }
 
  private:
-  Server(EventLoop& main_loop, Load load, Say say);
+  Server(EventLoop& main_loop, Load load, Logger logger);
   // The steps of start(), in order.
   [[nodiscard]] Result<void> load_sites();
   [[nodiscard]] Result<void> join_fleet(bool is_upgrade);
@@ -124,7 +124,7 @@ class Server {
   // There are two exceptions. Callbacks may reach downwards: ~Server() first stops all threads, and the main
   // loop does not run afterwards. The workers also use `passwords_` and `certificates_`; see there.
   EventLoop& main_loop_;
-  const Say say_;
+  const Logger logger_;
   const std::unique_ptr<stats::Registry> registry_;
   stats::ThreadCounters& main_counters_;  // the main thread's counters
   ActiveSites sites_;

@@ -51,13 +51,7 @@ SsdTierController::SsdTierController(EventLoop& loop, ColdTiers& cold, const con
   cold_.expect_ssd();
 }
 
-void SsdTierController::set_log_callback(std::function<void(const std::string&)> say) {
-  say_ = std::move(say);
-}
-
-void SsdTierController::say(const std::string& what) const {
-  if (say_) say_("cache.ssd " + what);
-}
+void SsdTierController::set_logger(Logger logger) { logger_ = std::move(logger); }
 
 void SsdTierController::set_write_budget(std::uint64_t bytes_per_day) {
   config_.write_budget_bytes = bytes_per_day;
@@ -107,14 +101,14 @@ void SsdTierController::on_open_result(Result<std::unique_ptr<SsdTier>> opened) 
   opening_.reset();
   if (!opened) return on_open_error(opened.error());
   if (!cold_.set_ssd(*std::move(opened))) {
-    say("starts empty: too many keys were removed while it was not open");
+    logger_.warning("cache.ssd starts empty: too many keys were removed while it was not open");
     start_empty_ = true;
     return open();
   }
   // The write budget may have changed while the tier was opening.
   cold_.ssd()->set_write_budget(config_.write_budget_bytes);
   last_error_.clear();
-  if (!logged_error_.empty()) say("is " + state());
+  if (!logged_error_.empty()) logger_.info("cache.ssd is " + state());
   is_open_();
 }
 
@@ -124,7 +118,7 @@ void SsdTierController::on_open_error(const Error& error) {
   last_error_ = error.context;
   if (last_error_ == logged_error_) return;
   logged_error_ = last_error_;
-  say("is " + state() + "; the edge serves without it and tries again");
+  logger_.error("cache.ssd is " + state() + "; the edge serves without it and tries again");
 }
 
 bool SsdTierController::is_recovering() const {

@@ -7,6 +7,7 @@
 #include "config/edge_config.h"
 #include "edge/store/cold_tiers.h"
 #include "edge/tiers/ssd/ssd_open_operation.h"
+#include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 
 namespace meridian::edge {
@@ -25,8 +26,8 @@ class SsdTierController {
   // start. The tier is read-only until begin_writing(). Returns false on failure.
   [[nodiscard]] bool open_after_handover(std::int64_t max_ms);
   void begin_writing();
-  // Sets the callback that logs tier state changes relevant to operators.
-  void set_log_callback(std::function<void(const std::string&)> say);
+  // Sets the logger for changes of the tier's state. Earlier changes are not logged.
+  void set_logger(Logger logger);
   void set_write_budget(std::uint64_t bytes_per_day);
   // Cancels any further attempts to open the tier.
   void stop();
@@ -39,13 +40,12 @@ class SsdTierController {
   SsdOptions options() const;
   void on_open_result(Result<std::unique_ptr<SsdTier>> opened);
   void on_open_error(const Error& error);
-  void say(const std::string& what) const;
 
   EventLoop& loop_;
   ColdTiers& cold_;
   config::SsdConfig config_;
   const std::function<void()> is_open_;
-  std::function<void(const std::string&)> say_;
+  Logger logger_;
   std::unique_ptr<SsdOpenOperation> opening_;
   Timer retry_;
   std::string last_error_;    // error of the last attempt; empty during the first quick retries

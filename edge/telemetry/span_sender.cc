@@ -100,8 +100,8 @@ void SpanSender::schedule_retry(std::int64_t min_ms, const std::string& why) {
 void SpanSender::finish_batch(std::uint64_t lost, const std::string& why) {
   queue_.complete_batch(batch_, lost);
   batch_ = {};
-  if (lost > 0 && options_.say && pacer_.should_log(loop_.now_ms()))
-    options_.say("spans of traces are lost: " + why);
+  if (lost > 0 && pacer_.should_log(loop_.now_ms()))
+    options_.logger.warning("spans of traces are lost: " + why);
 }
 
 void SpanSender::schedule_next_batch() {

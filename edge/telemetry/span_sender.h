@@ -7,6 +7,7 @@
 
 #include "edge/telemetry/span_queue.h"
 #include "lib/base/log_rate_limiter.h"
+#include "lib/base/logger.h"
 #include "lib/http/client.h"
 #include "lib/net/event_loop.h"
 
@@ -31,7 +32,7 @@ class SpanSender {
     std::string before = {};  // JSON envelope before and after the spans
     std::string behind = {};
     std::int64_t timeout_ms = 5000;
-    std::function<void(const std::string&)> say = {};
+    Logger logger = {};
   };
   SpanSender(EventLoop& loop, Resolver& resolver, SpanQueue& queue, Options options);
 

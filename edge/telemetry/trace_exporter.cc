@@ -68,7 +68,7 @@ TraceExporter::TraceExporter(const config::EdgeConfig& config, const RequestLogF
 
 Result<std::unique_ptr<TraceExporter>> TraceExporter::start(const config::EdgeConfig& config,
                                                             const RequestLogFormatter& records,
-                                                            std::string_view version, Say say) {
+                                                            std::string_view version, Logger logger) {
   std::unique_ptr<TraceExporter> tracing(new TraceExporter(config, records));
   SpanSender::Options options;
   if (auto chosen = choose_server(tracing->config_, options); !chosen) return Failure(chosen.error());
@@ -77,7 +77,7 @@ Result<std::unique_ptr<TraceExporter>> TraceExporter::start(const config::EdgeCo
   for (const config::HeaderValue& header : tracing->config_.headers)
     http::append_field(options.fields, header.name, header.value);
   options.timeout_ms = tracing->config_.timeout_ms;
-  options.say = std::move(say);
+  options.logger = std::move(logger);
   auto loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   tracing->loop_ = *std::move(loop);

@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -13,6 +12,7 @@
 #include "edge/telemetry/request_log_formatter.h"
 #include "edge/telemetry/span_queue.h"
 #include "edge/telemetry/span_sender.h"
+#include "lib/base/logger.h"
 #include "lib/base/result.h"
 #include "lib/net/event_loop.h"
 
@@ -22,11 +22,10 @@ namespace meridian::edge {
 // destroyed on the main thread, before and after the workers; otherwise any thread.
 class TraceExporter {
  public:
-  using Say = std::function<void(const std::string&)>;  // may be called from any thread
   // Starts the sender thread. `config.tracing` must be set, and `records` must outlive the result.
   [[nodiscard]] static Result<std::unique_ptr<TraceExporter>> start(const config::EdgeConfig& config,
                                                                     const RequestLogFormatter& records,
-                                                                    std::string_view version, Say say);
+                                                                    std::string_view version, Logger logger);
   // Flushes the remaining spans, waiting at most one second.
   ~TraceExporter();
   TraceExporter(const TraceExporter&) = delete;

@@ -135,7 +135,7 @@ void Worker::attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& o
                                                          [this] { close_largest_connections(); });
 }
 
-void Worker::prefetch_from(const std::set<DrainTarget>& places, const RegionPrefetch::Say& say) {
+void Worker::prefetch_from(const std::set<DrainTarget>& places, const Logger& logger) {
   const bool has_new_edge = std::any_of(places.begin(), places.end(), [this](const DrainTarget& place) {
     return !place.edge.empty() && !prefetches_.contains(place);
   });
@@ -146,7 +146,7 @@ void Worker::prefetch_from(const std::set<DrainTarget>& places, const RegionPref
   });
   for (const DrainTarget& place : places) {
     std::unique_ptr<RegionPrefetch>& prefetch = prefetches_[place];
-    if (!prefetch) prefetch = std::make_unique<RegionPrefetch>(context_, place, say);
+    if (!prefetch) prefetch = std::make_unique<RegionPrefetch>(context_, place, logger);
   }
 }
 

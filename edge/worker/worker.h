@@ -21,6 +21,7 @@
 #include "edge/worker/probe_status.h"
 #include "edge/worker/rejection_logger.h"
 #include "edge/worker/reserved_connections.h"
+#include "lib/base/logger.h"
 #include "lib/http/server.h"
 #include "lib/net/listener.h"
 #include "lib/net/proxy_header_reader.h"
@@ -71,7 +72,7 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   // Sets the rate limit counters and the overload gauge. Call before the worker runs.
   void attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload);
   // Prefetches the responses that clients moving here from these draining regions or edges will request.
-  void prefetch_from(const std::set<DrainTarget>& places, const RegionPrefetch::Say& say);
+  void prefetch_from(const std::set<DrainTarget>& places, const Logger& logger);
   // Sets the operators' active queries about live requests.
   void set_live_queries(const live::ActiveQueries& questions) { requests_.set_live_queries(questions); }
   std::vector<live::PartialQueryResult> take_live_results() { return requests_.take_live_results(); }

@@ -7,13 +7,13 @@
 
 namespace meridian::edge {
 
-WorkerPool::WorkerPool(EventLoop& main_loop, Say say)
-    : main_loop_(main_loop), say_(std::move(say)), rejections_(say_), load_(main_loop) {}
+WorkerPool::WorkerPool(EventLoop& main_loop, Logger logger)
+    : main_loop_(main_loop), logger_(std::move(logger)), rejections_(logger_), load_(main_loop) {}
 
 Result<std::unique_ptr<WorkerPool>> WorkerPool::create(EventLoop& main_loop, const Dependencies& parts,
                                                        const std::shared_ptr<const SiteTable>& sites,
-                                                       Say say) {
-  auto pool = std::unique_ptr<WorkerPool>(new WorkerPool(main_loop, std::move(say)));
+                                                       Logger logger) {
+  auto pool = std::unique_ptr<WorkerPool>(new WorkerPool(main_loop, std::move(logger)));
   const std::size_t min_file_bytes = measure_sendfile_threshold();
   for (std::size_t i = 0; i < parts.counters.worker_count(); ++i) {
     auto loop = EventLoop::create();
@@ -122,7 +122,7 @@ void WorkerPool::attach_ssd_tier() {
 
 void WorkerPool::prefetch_from(std::set<DrainTarget> places) {
   threads_.front().loop->post(
-      [this, places = std::move(places)] { threads_.front().worker->prefetch_from(places, say_); });
+      [this, places = std::move(places)] { threads_.front().worker->prefetch_from(places, logger_); });
 }
 
 void WorkerPool::find_oldest_fetch(std::function<void(std::uint64_t)> done) {

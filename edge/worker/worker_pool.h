@@ -15,6 +15,7 @@
 #include "edge/worker/worker.h"
 #include "edge/worker/worker_counters.h"
 #include "edge/worker/worker_load.h"
+#include "lib/base/logger.h"
 #include "lib/base/result.h"
 #include "lib/net/event_loop.h"
 #include "lib/stats/registry.h"
@@ -25,7 +26,6 @@ namespace meridian::edge {
 // update to the workers' loops, and its callbacks run on the main loop.
 class WorkerPool {
  public:
-  using Say = std::function<void(const std::string&)>;  // may be called from any thread
   // The pool's dependencies, which must all outlive it.
   struct Dependencies {
     SharedWorkerState shared;
@@ -40,7 +40,7 @@ class WorkerPool {
   // Creates the workers. They run after start().
   [[nodiscard]] static Result<std::unique_ptr<WorkerPool>> create(
       EventLoop& main_loop, const Dependencies& parts, const std::shared_ptr<const SiteTable>& sites,
-      Say say);
+      Logger logger);
   ~WorkerPool();
   WorkerPool(const WorkerPool&) = delete;
   WorkerPool& operator=(const WorkerPool&) = delete;
@@ -92,14 +92,14 @@ class WorkerPool {
     std::thread thread;
   };
 
-  WorkerPool(EventLoop& main_loop, Say say);
+  WorkerPool(EventLoop& main_loop, Logger logger);
   void post_to_all(const std::function<void(Worker&)>& work);
   // Returns a function that each worker calls once. After the last call, `done` runs on the main loop.
   std::function<void()> make_completion_barrier(std::function<void()> done);
   void listen(std::size_t index, const std::vector<BoundListener>& listeners);
 
   EventLoop& main_loop_;
-  const Say say_;
+  const Logger logger_;
   RejectionLogger rejections_;
   std::atomic<std::uint64_t> connections_{0};
   std::vector<Thread> threads_;  // not resized after create(), so the workers may read it

@@ -169,12 +169,12 @@ void RenewalController::on_issued(const Record& record) {
     if (job.expired()) return;
     if (saved) {
       ++parts_.counts.issued;
-      parts_.say("obtained a certificate for " + record.name + " from " + record.authority);
+      parts_.logger.info("obtained a certificate for " + record.name + " from " + record.authority);
       hosts_.at(record.name) = Host{record};
     } else {
       // Keep the order however often the save fails: resuming it downloads the same certificate again.
       ++parts_.counts.failed;
-      parts_.say("cannot store the certificate of " + record.name + ": " + saved.error().context);
+      parts_.logger.error("cannot store the certificate of " + record.name + ": " + saved.error().context);
       hosts_.at(record.name).record.retry_ms = parts_.loop.wall_ms() + settings_->retry_ms;
     }
     end_job(record.name);
@@ -186,7 +186,7 @@ void RenewalController::on_failed(const std::string& name, const OrderFailure& t
   record = record_after_failure(record, *settings_, jobs_.at(name)->authority, trouble, parts_.loop.wall_ms(),
                                 parts_.loop.random().u64());
   ++parts_.counts.failed;
-  parts_.say("cannot obtain a certificate for " + record.name + ": " + record.error);
+  parts_.logger.error("cannot obtain a certificate for " + record.name + ": " + record.error);
   // Hold the job slot until the failure is stored, so that failures cannot flood the log.
   const std::weak_ptr<Job> job = jobs_.at(record.name) = std::make_shared<Job>();
   parts_.record_store.save(record, [this, job, host = record.name](const Result<void>&) {

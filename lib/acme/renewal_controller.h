@@ -13,6 +13,7 @@
 #include "lib/acme/account.h"
 #include "lib/acme/order.h"
 #include "lib/acme/schedule.h"
+#include "lib/base/logger.h"
 
 namespace meridian::acme {
 
@@ -48,7 +49,7 @@ class RenewalController {
     Resolver& resolver;
     RecordStore& record_store;
     OrderCounts& counts;
-    std::function<void(const std::string&)> say;
+    Logger logger;
   };
   RenewalController(Environment parts, std::shared_ptr<const Settings> settings, const AccountKey& key);
 

@@ -3,6 +3,8 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "lib/base/logger.h"
+
 namespace meridian {
 namespace {
 std::atomic<std::uint64_t> bugs{0};
@@ -16,7 +18,8 @@ void check_failed(const char* condition, const char* file, int line) {
 
 void count_bug(const char* file, int line) {
   if (bugs.fetch_add(1, std::memory_order_relaxed) < kBugsPrinted) {
-    std::fprintf(stderr, "%s:%d: internal error, impossible state; the program continues\n", file, line);
+    log_internal_error(std::string(file) + ":" + std::to_string(line) +
+                       ": internal error, impossible state; the program continues");
   }
 }
 

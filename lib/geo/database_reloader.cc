@@ -10,10 +10,10 @@ constexpr std::int64_t kFilePollIntervalMs = 1000;
 
 }  // namespace
 
-DatabaseReloader::DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Say say)
+DatabaseReloader::DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Logger logger)
     : loop_(loop),
       on_locator_(std::move(on_locator)),
-      say_(std::move(say)),
+      logger_(std::move(logger)),
       poll_timer_(loop, [this] { poll_files(); }) {}
 
 void DatabaseReloader::load_initial(const Sources& sources) {
@@ -86,7 +86,7 @@ void DatabaseReloader::apply_load_result(WatchedFile& file, Result<Database> rea
     file.database = *std::move(read);
     file.load_error.clear();
     file.is_age_logged = false;
-    if (!file.database.warning.empty()) say_(file.database.warning);
+    if (!file.database.warning.empty()) logger_.warning(file.database.warning);
     warn_if_old(file);
     return;
   }
@@ -94,8 +94,8 @@ void DatabaseReloader::apply_load_result(WatchedFile& file, Result<Database> rea
   file.load_error = read.error().context;
   // The file is still being written, so retry at the next poll.
   if (read.error().retryable) file.tried = {};
-  say_(file.load_error +
-       (file.database.layer ? "; the previous data stay in use" : "; the places in this file stay unknown"));
+  logger_.error(file.load_error + (file.database.layer ? "; the previous data stay in use"
+                                                       : "; the places in this file stay unknown"));
 }
 
 void DatabaseReloader::warn_if_old(WatchedFile& file) {
@@ -103,7 +103,7 @@ void DatabaseReloader::warn_if_old(WatchedFile& file) {
   const std::optional<std::string> warning = age_warning(file.database, file.path, loop_.wall_ms());
   if (!warning) return;
   file.is_age_logged = true;
-  say_(*warning);
+  logger_.warning(*warning);
 }
 
 std::optional<DataCoverage> DatabaseReloader::coverage() const {

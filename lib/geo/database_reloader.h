@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "lib/base/logger.h"
 #include "lib/geo/database.h"
 #include "lib/geo/location_table.h"
 #include "lib/geo/locator.h"
@@ -39,9 +40,8 @@ class DatabaseReloader {
   // Callback that receives each new Locator.
   using LocatorCallback = std::function<void(std::shared_ptr<const Locator>)>;
   // Logs a message for operators.
-  using Say = std::function<void(const std::string&)>;
 
-  DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Say say);
+  DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Logger logger);
   DatabaseReloader(const DatabaseReloader&) = delete;
   DatabaseReloader& operator=(const DatabaseReloader&) = delete;
 
@@ -66,7 +66,7 @@ class DatabaseReloader {
 
   EventLoop& loop_;
   const LocatorCallback on_locator_;
-  const Say say_;
+  const Logger logger_;
   std::shared_ptr<const LocationTable> configured_layer_;
   std::vector<WatchedFile> files_;
   std::uint64_t max_bytes_ = 0;

@@ -14,14 +14,15 @@
 
 namespace meridian {
 
-SniContext::SniContext(Options options, std::shared_ptr<CertificateStore> store, Say say)
-    : options_(std::move(options)), store_(std::move(store)), say_(std::move(say)) {}
+SniContext::SniContext(Options options, std::shared_ptr<CertificateStore> store, Logger logger)
+    : options_(std::move(options)), store_(std::move(store)), logger_(std::move(logger)) {}
 
 SniContext::~SniContext() { SSL_CTX_free(context_); }
 
 Result<std::shared_ptr<SniContext>> SniContext::create(const Options& options,
-                                                       std::shared_ptr<CertificateStore> store, Say say) {
-  std::shared_ptr<SniContext> made(new SniContext(options, std::move(store), std::move(say)));
+                                                       std::shared_ptr<CertificateStore> store,
+                                                       Logger logger) {
+  std::shared_ptr<SniContext> made(new SniContext(options, std::move(store), std::move(logger)));
   Result<std::vector<unsigned char>> alpn = encode_alpn_list(options.alpn);
   if (!alpn) return Failure(std::move(alpn.error()));
   made->alpn_ = *std::move(alpn);

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "lib/base/logger.h"
 #include "lib/base/mutex.h"
 #include "lib/base/result.h"
 #include "lib/net/certificate_index.h"
@@ -47,12 +48,11 @@ class SniContext : public std::enable_shared_from_this<SniContext> {
     bool operator==(const Options&) const = default;
   };
   // Logs that a certificate is invalid. May be called from any thread.
-  using Say = std::function<void(const std::string&)>;
 
   // Creates the context. Call set_settings() before accepting the first connection.
   [[nodiscard]] static Result<std::shared_ptr<SniContext>> create(const Options& options,
                                                                   std::shared_ptr<CertificateStore> store,
-                                                                  Say say);
+                                                                  Logger logger);
   ~SniContext();
   SniContext(const SniContext&) = delete;
   SniContext& operator=(const SniContext&) = delete;
@@ -70,11 +70,11 @@ class SniContext : public std::enable_shared_from_this<SniContext> {
 
  private:
   friend class SniHandshake;
-  SniContext(Options options, std::shared_ptr<CertificateStore> store, Say say);
+  SniContext(Options options, std::shared_ptr<CertificateStore> store, Logger logger);
 
   const Options options_;
   const std::shared_ptr<CertificateStore> store_;
-  const Say say_;
+  const Logger logger_;
   std::vector<unsigned char> alpn_;
   ssl_ctx_st* context_ = nullptr;
   TlsServerContext::HandshakeCounters handshakes_;

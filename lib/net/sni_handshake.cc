@@ -181,7 +181,7 @@ bool SniHandshake::select_certificates(CertificateIndex::Certificates candidates
   chosen_.clear();
   for (std::shared_ptr<ServerCertificate>& each : candidates) {
     if (!chosen_.empty() && is_valid(chosen_.front()) && !is_valid(each)) break;
-    if (each->load()) context_.say_(each->error_message());
+    if (each->load()) context_.logger_.error(each->error_message());
     if (each->state() != ServerCertificate::State::kLoaded) continue;
     const auto has_its_type = [&](const auto& other) { return other->key_type() == each->key_type(); };
     if (std::none_of(chosen_.begin(), chosen_.end(), has_its_type)) chosen_.push_back(std::move(each));

@@ -82,7 +82,7 @@ void NeighbourGossip::broadcast_view() {
   for (NeighbourState& to : neighbours_) {
     if (to.is_alive && parts_.loop.clock().mono_ms() - to.received_ms > kSilentMs) {
       to.is_alive = false;
-      parts_.say("neighbour " + to.address.to_string() + " is silent");
+      parts_.logger.warning("neighbour " + to.address.to_string() + " is silent");
     }
     // Ignore send errors: UDP is lossy anyway, and the next message follows soon.
     for (const std::string& datagram : datagrams)
@@ -110,8 +110,9 @@ void NeighbourGossip::handle_message(std::string_view datagram, const SocketAddr
                                   [&](const NeighbourState& each) { return each.address == from; });
   if (known == neighbours_.end()) {
     if (message && message->run_id != run_ && !std::exchange(logged_unknown_sender_, true))
-      parts_.say(message->from.name + " sends from " + from.to_string() +
-                 ", which is not among this node's neighbours: its messages are ignored until it is");
+      parts_.logger.warning(
+          message->from.name + " sends from " + from.to_string() +
+          ", which is not among this node's neighbours: its messages are ignored until it is");
     return;
   }
   if (message && message->run_id == run_) {
@@ -120,12 +121,12 @@ void NeighbourGossip::handle_message(std::string_view datagram, const SocketAddr
   }
   const std::string trouble = handle_message(message, *known);
   if (!trouble.empty() && trouble != known->last_error)
-    parts_.say("ignoring messages from neighbour " + from.to_string() + ": " + trouble);
+    parts_.logger.warning("ignoring messages from neighbour " + from.to_string() + ": " + trouble);
   known->last_error = trouble;
   if (!trouble.empty()) return;
   if (!std::exchange(known->is_alive, true))
-    parts_.say("receiving messages from neighbour " + from.to_string() + ": " + known->last.from.name +
-               " in " + known->last.from.region);
+    parts_.logger.info("receiving messages from neighbour " + from.to_string() + ": " +
+                       known->last.from.name + " in " + known->last.from.region);
   parts_.on_message();
 }
 

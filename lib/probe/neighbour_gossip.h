@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "lib/base/logger.h"
 #include "lib/health/observers.h"
 #include "lib/net/address.h"
 #include "lib/net/event_loop.h"
@@ -36,7 +37,7 @@ class NeighbourGossip final : FdHandler {
     EventLoop& loop;
     std::function<wire::HealthView()> local_view;  // returns this node's current observations
     std::function<void()> on_message;              // called after each accepted message
-    std::function<void(const std::string&)> say;
+    Logger logger;
   };
   [[nodiscard]] static Result<std::unique_ptr<NeighbourGossip>> open(Options options, Dependencies parts);
   NeighbourGossip(const NeighbourGossip&) = delete;

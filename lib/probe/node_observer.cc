@@ -41,7 +41,7 @@ Result<void> NodeObserver::open_neighbours(const SocketAddress& listen, const Me
                                           {.loop = parts_.loop,
                                            .local_view = sight,
                                            .on_message = [this] { on_neighbour_update(); },
-                                           .say = parts_.say});
+                                           .logger = parts_.logger});
   if (!neighbours) return Failure(neighbours.error());
   neighbours_ = *std::move(neighbours);
   return {};
@@ -75,7 +75,7 @@ NodeObserver::NodeObserver(Options options, Dependencies parts)
                        parts_.on_update();
                      });
                    },
-               .say = parts_.say}) {}
+               .logger = parts_.logger}) {}
 
 NodeObserver::~NodeObserver() { thread_.stop(); }
 

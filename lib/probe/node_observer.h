@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "lib/base/cancellation.h"
+#include "lib/base/logger.h"
 #include "lib/health/unreached_regions.h"
 #include "lib/probe/neighbour_gossip.h"
 #include "lib/probe/observer_thread.h"
@@ -31,7 +32,7 @@ class NodeObserver {
   struct Dependencies {
     EventLoop& loop;
     std::function<void()> on_update;  // called when this node or a neighbour has new observations
-    std::function<void(const std::string&)> say;
+    Logger logger;
   };
   [[nodiscard]] static Result<std::unique_ptr<NodeObserver>> create(Options options, Dependencies parts);
   ~NodeObserver();

@@ -20,7 +20,7 @@ void ObserverThread::configure(std::optional<Settings> settings) {
   }
   if (!is_on && !thread_.joinable()) return;
   if (const auto started = start(); !started)
-    return parts_.say("cannot observe other regions: " + started.error().context);
+    return parts_.logger.error("cannot observe other regions: " + started.error().context);
   post_config_update();
 }
 
@@ -77,8 +77,8 @@ void ObserverThread::apply_pending_config() {
   }
   if (observer_ == nullptr) {
     auto made = RegionObserver::create({*loop_, parts_.program, parts_.self, parts_.lost_requests,
-                                        [this] { publish_results(); }, parts_.say});
-    if (!made) return parts_.say("cannot observe other regions: " + made.error().context);
+                                        [this] { publish_results(); }, parts_.logger});
+    if (!made) return parts_.logger.error("cannot observe other regions: " + made.error().context);
     observer_ = *std::move(made);
   }
   observer_->configure(orders);

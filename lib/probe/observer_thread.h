@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "lib/base/logger.h"
 #include "lib/base/mutex.h"
 #include "lib/probe/region_observer.h"
 
@@ -23,7 +24,7 @@ class ObserverThread {
     std::string self;
     std::function<std::uint64_t()> lost_requests;  // see RegionObserver; called on the observer thread
     std::function<void()> changed;  // called on the observer thread when a region's state or faults change
-    std::function<void(const std::string&)> say;  // may be called from any thread
+    Logger logger;
     // Receives the results after each probe, on the observer thread. Optional.
     std::function<void(const std::vector<RegionObserver::RegionStatus>&)> on_results = {};
   };

@@ -58,7 +58,8 @@ Result<std::unique_ptr<RegionObserver>> RegionObserver::create(Dependencies part
 RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& region) {
   const auto not_allowed = [this, region, logged = std::set<std::string>()](const std::string& why) mutable {
     if (logged.size() < RegionProber::kMaxProbed && logged.insert(why).second)
-      parts_.say("cannot observe region " + region + ": " + why + "; add the address to `allow_origins`");
+      parts_.logger.warning("cannot observe region " + region + ": " + why +
+                            "; add the address to `allow_origins`");
   };
   const auto probed = [this, region] {
     warn_if_never_reached(region);
@@ -77,8 +78,8 @@ RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& 
 void RegionObserver::warn_if_never_reached(const std::string& region) const {
   const RegionProber& watch = *watches_.find(region)->second.addresses;
   if (!is_node_ || watch.has_ever_succeeded() || watch.counts().silent != kProbesBeforeWarning) return;
-  parts_.say("region " + region + " has never answered this node: " +
-             "unless the region is dead, let the node reach its addresses");
+  parts_.logger.warning("region " + region + " has never answered this node: " +
+                        "unless the region is dead, let the node reach its addresses");
 }
 
 void RegionObserver::configure(const ObserverConfig& config) {

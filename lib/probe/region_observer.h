@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "lib/base/logger.h"
 #include "lib/health/observers.h"
 #include "lib/health/probe_state.h"
 #include "lib/net/address_rules.h"
@@ -44,7 +45,7 @@ class RegionObserver {
     // Optional.
     std::function<std::uint64_t()> lost_requests;
     std::function<void()> probed;
-    std::function<void(const std::string&)> say;
+    Logger logger;
   };
   [[nodiscard]] static Result<std::unique_ptr<RegionObserver>> create(Dependencies parts);
   RegionObserver(const RegionObserver&) = delete;

@@ -27,6 +27,7 @@ struct Flags {
   unsigned seed = 0;
   bool listing = false;
   bool check = false;
+  LogOptions log;
 };
 
 using CommandLine = config::CommandLine<config::OriginServerConfig>;
@@ -46,7 +47,7 @@ CommandLine with_flags(config::OriginServerConfig config, const Flags& flags) {
   if (!config.listen.valid())
     return refused("set --listen, or `listen` in the configuration file; see --help");
   if (flags.check) return {std::nullopt, "the configuration is valid\n", 0};
-  return {std::move(config), "", 0};
+  return {std::move(config), "", 0, flags.log};
 }
 
 void add_options(CLI::App& app, Flags& flags) {
@@ -64,6 +65,7 @@ void add_options(CLI::App& app, Flags& flags) {
   app.add_option("--seed", flags.seed, "seed for the random choices of faults, to repeat a run");
   app.add_flag("--listing", flags.listing, "list folders that have no index file");
   app.add_flag("--check", flags.check, "check the configuration, print all mistakes, and exit");
+  config::add_log_options(app, flags.log);
   app.set_version_flag("--version", version_line("meridian-origin"));
 }
 

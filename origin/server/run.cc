@@ -3,6 +3,7 @@
 #include <csignal>
 #include <cstdio>
 
+#include "lib/base/logger.h"
 #include "lib/base/systemd.h"
 #include "lib/net/signal_watch.h"
 #include "origin/server/options.h"
@@ -15,7 +16,7 @@ int serve(const config::OriginServerConfig& config) {
   SignalWatch::block({SIGTERM, SIGINT, SIGHUP});
   auto program = OriginServer::create(config);
   if (!program) {
-    std::fprintf(stderr, "meridian-origin: %s\n", program.error().context.c_str());
+    process_logger().error(program.error().context);
     return 1;
   }
   SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
@@ -38,6 +39,7 @@ int run(int argc, char** argv) {
   // A reload signal that arrives while the configuration is read must not end the process.
   SignalWatch::block({SIGHUP});
   const auto line = parse_command_line(argc, argv);
+  configure_process_logger("meridian-origin", line.log);
   if (line.config) return serve(*line.config);
   std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
   return line.exit_status;

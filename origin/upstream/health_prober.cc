@@ -9,9 +9,8 @@
 
 namespace meridian::upstream {
 
-HealthProber::HealthProber(EventLoop& loop, Resolver& resolver, ServerHealthRegistry& registry,
-                           std::function<void(const std::string&)> say)
-    : loop_(loop), resolver_(resolver), registry_(registry), say_(std::move(say)), timer_(loop, [this] {
+HealthProber::HealthProber(EventLoop& loop, Resolver& resolver, ServerHealthRegistry& registry, Logger logger)
+    : loop_(loop), resolver_(resolver), registry_(registry), logger_(std::move(logger)), timer_(loop, [this] {
         sync_checks();
       }) {
   sync_checks();
@@ -50,10 +49,10 @@ void HealthProber::log_health_change(const ServerHealth& health) {
   health.copy_health_to(state, loop_.now_ms());
   const std::string& url = health.check_group()->options().targets.front().url;
   if (state.health == TargetState::Health::kDown) {
-    say_("origin " + url + " is down: " + state.why_down +
-         "; requests go to the site's other origins, if any is up");
+    logger_.warning("origin " + url + " is down: " + state.why_down +
+                    "; requests go to the site's other origins, if any is up");
   } else {
-    say_("origin " + url + " is up again");
+    logger_.info("origin " + url + " is up again");
   }
 }
 

@@ -1,10 +1,10 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "lib/base/logger.h"
 #include "lib/net/event_loop.h"
 #include "origin/upstream/health_check.h"
 #include "origin/upstream/server_health_registry.h"
@@ -15,9 +15,8 @@ namespace meridian::upstream {
 // loop.
 class HealthProber {
  public:
-  // `say` logs messages for operators. All references must outlive the prober.
-  HealthProber(EventLoop& loop, Resolver& resolver, ServerHealthRegistry& registry,
-               std::function<void(const std::string&)> say);
+  // All references must outlive the prober.
+  HealthProber(EventLoop& loop, Resolver& resolver, ServerHealthRegistry& registry, Logger logger);
   HealthProber(const HealthProber&) = delete;
   HealthProber& operator=(const HealthProber&) = delete;
 
@@ -33,7 +32,7 @@ class HealthProber {
   EventLoop& loop_;
   Resolver& resolver_;
   ServerHealthRegistry& registry_;
-  const std::function<void(const std::string&)> say_;
+  const Logger logger_;
   std::vector<std::unique_ptr<HealthCheck>> checks_;
   Timer timer_;
 };

@@ -82,7 +82,7 @@ struct Node {
     RouteHandlers::Dependencies parts{loop,  store,   log,     streams,      registry,
                                       rates, rollout, &thread, &purge_thread};
     parts.console = &console;
-    parts.say = [this](const std::string& what) { said.push_back(what); };
+    parts.logger = [this](const std::string& what) { said.push_back(what); };
     return parts;
   }
   // Whatever the fields say of the body.

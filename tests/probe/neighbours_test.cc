@@ -85,7 +85,7 @@ class NeighboursTest : public testing::Test {
                                              return sight;
                                            },
                                        .on_message = [] {},
-                                       .say = [this](const std::string& text) { said_ += text + "\n"; }});
+                                       .logger = [this](const std::string& text) { said_ += text + "\n"; }});
     EXPECT_TRUE(made) << made.error().context;
     return *std::move(made);
   }

@@ -79,7 +79,7 @@ struct EdgeNode::Running {
                                        .pages = nullptr,
                                        .local_purges = local_purges,
                                        .control = nullptr,
-                                       .log =
+                                       .logger =
                                            [&machine = node.machine_](const std::string& line) {
                                              machine.world().tell(machine.name() + ": " + line);
                                            }},

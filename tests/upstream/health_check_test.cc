@@ -50,7 +50,7 @@ class HealthCheckTest : public UpstreamTest {
     for (const std::string& url : urls) options.targets.push_back({.url = url});
     shared = make_shared_group(options, &board).value();
     group = UpstreamGroup::create(*loop, resolver, shared);
-    if (prober == nullptr) prober = std::make_unique<HealthProber>(*loop, resolver, board, say);
+    if (prober == nullptr) prober = std::make_unique<HealthProber>(*loop, resolver, board, logger);
     prober->sync_checks();
   }
   // Moves the clock until the server has got so many probes more, and returns the time that took.
@@ -68,7 +68,7 @@ class HealthCheckTest : public UpstreamTest {
 
   ServerHealthRegistry board;
   std::vector<std::string> said;
-  std::function<void(const std::string&)> say = [this](const std::string& text) { said.push_back(text); };
+  Logger logger = [this](const std::string& text) { said.push_back(text); };
   ScriptedOrigin origin{*loop};
   ScriptedOrigin other{*loop};
   std::unique_ptr<HealthProber> prober;

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cstdio>
 #include <string>
 
+#include "lib/base/logger.h"
 #include "lib/http/forwarding.h"
 
 namespace meridian::edge {
@@ -110,10 +110,9 @@ void log_unknown_client(const ProxiedClient& client, const SocketAddress& proxy,
   std::string line = "the trusted proxy " + proxy.ip() + " sent ";
   line.append(client.header).append(is_missing ? " but no " : " without a valid client address");
   if (is_missing) line.append(believed);
-  std::fprintf(stderr,
-               "meridian-edge: warning: %s, so the client's address is unknown and matches no network; set "
-               "`client_address_header` to the header that the proxy writes (logged once)\n",
-               line.c_str());
+  process_logger().warning("warning: " + line +
+                           ", so the client's address is unknown and matches no network; set "
+                           "`client_address_header` to the header that the proxy writes (logged once)");
 }
 
 }  // namespace meridian::edge

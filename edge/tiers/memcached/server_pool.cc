@@ -65,8 +65,8 @@ bool ServerPool::try_claim_stats_poll(std::int64_t now_ms) {
 void ServerPool::record_refused_connection(Server& server, std::int64_t now_ms) const {
   server.refused_connections.fetch_add(1, std::memory_order_relaxed);
   server.last_refused_ms.store(now_ms, std::memory_order_relaxed);
-  if (options_.say && server.pacer.should_log(now_ms))
-    options_.say("cache.memcached: " + sentence_about_connections(server));
+  if (server.pacer.should_log(now_ms))
+    options_.logger.warning("cache.memcached: " + sentence_about_connections(server));
 }
 
 std::string ServerPool::connection_limit_warnings(std::int64_t now_ms) const {

@@ -3,7 +3,6 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,6 +12,7 @@
 #include "edge/tiers/tier.h"
 #include "lib/base/circuit_breaker.h"
 #include "lib/base/log_rate_limiter.h"
+#include "lib/base/logger.h"
 #include "lib/stats/registry.h"
 
 namespace meridian::memcached {
@@ -29,7 +29,7 @@ struct Options {
   std::int64_t breaker_open_ms = 1000;
   std::uint32_t keep_stale_s = 3600;
   std::int64_t stats_interval_ms = 10'000;
-  std::function<void(const std::string&)> say = {};  // logs messages for operators; called from any thread
+  Logger logger = {};
 };
 
 // The results of a get, a write and a removal. Metrics use these names.

@@ -17,7 +17,7 @@ class SsdKeeping : public ::testing::Test {
   }
   std::unique_ptr<SsdTierController> keep() {
     auto keeper = std::make_unique<SsdTierController>(*loop_, cold_, config_, [this] { ++opened_; });
-    keeper->set_log_callback([this](const std::string& what) { said_.push_back(what); });
+    keeper->set_logger([this](const std::string& what) { said_.push_back(what); });
     keeper->open();
     return keeper;
   }

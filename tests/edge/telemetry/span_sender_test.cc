@@ -42,7 +42,7 @@ class SpanSenderTest : public testing::Test {
     options.target = "/v1/traces";
     options.before = "[";
     options.behind = "]";
-    options.say = [this](const std::string& sentence) { said_.push_back(sentence); };
+    options.logger = [this](const std::string& sentence) { said_.push_back(sentence); };
     sender_.emplace(*loop_, *resolver_, queue_, std::move(options));
     queue_.set_non_empty_callback([this] { sender_->schedule_send(); });
   }

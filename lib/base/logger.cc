@@ -1,0 +1,98 @@
+#include "lib/base/logger.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstdio>
+#include <cstdlib>
+#include <ctime>
+
+#include "lib/base/clock.h"
+#include "lib/base/json_string.h"
+
+namespace meridian {
+namespace {
+
+// Indexed by LogLevel.
+constexpr std::array<std::string_view, 3> kLogLevelNames = {"info", "warning", "error"};
+constexpr std::array<std::string_view, 3> kSyslogPriorities = {"<6>", "<4>", "<3>"};
+
+// Written only before threads start.
+constinit LogFormatter process_log_formatter;
+constinit LogLevel process_log_min_level = LogLevel::kInfo;
+
+// Appends an RFC 3339 time in UTC with milliseconds.
+void append_log_time(std::int64_t wall_ms, std::string& to) {
+  const std::time_t seconds = wall_ms / 1000;
+  std::tm utc{};
+  ::gmtime_r(&seconds, &utc);
+  std::array<char, 32> text{};
+  to.append(text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S.", &utc));
+  to.append(std::to_string(1000 + wall_ms % 1000), 1).append("Z");
+}
+
+void write_log_message(const LogFormatter& formatter, LogLevel level, const std::string& message) {
+  if (level < process_log_min_level) return;
+  const std::string bytes = formatter.format(level, message, system_clock().wall_ms());
+  // stderr is unbuffered, so this is one write. Its lock keeps messages apart that exceed PIPE_BUF.
+  std::fwrite(bytes.data(), 1, bytes.size(), stderr);
+}
+
+}  // namespace
+
+void Logger::log(LogLevel level, const std::string& message) const {
+  if (sink_) sink_(level, message);
+}
+
+std::string LogFormatter::format(LogLevel level, std::string_view message, std::int64_t wall_ms) const {
+  const auto index = static_cast<std::size_t>(level);
+  const std::string_view priority = has_syslog_priority ? kSyslogPriorities[index] : std::string_view();
+  std::string bytes(priority);
+  if (encoding == LogEncoding::kJson) {
+    bytes.append(R"({"time":")");
+    append_log_time(wall_ms, bytes);
+    bytes.append(R"(","level":")").append(kLogLevelNames[index]).append(R"(","program":)");
+    append_json_quoted(program, bytes);
+    bytes.append(R"(,"message":)");
+    append_json_quoted(message, bytes);
+    bytes.append("}\n");
+    return bytes;
+  }
+  if (!program.empty()) bytes.append(program).append(": ");
+  // The text ends at a NUL, which would make tools treat the log as binary.
+  for (const char c : message.substr(0, message.find('\0'))) {
+    bytes.push_back(c);
+    // The journal makes an entry of each line.
+    if (c == '\n') bytes.append(priority);
+  }
+  bytes.push_back('\n');
+  return bytes;
+}
+
+bool is_journal_stream(int fd, std::string_view journal_stream) {
+  struct stat status {};
+  return ::fstat(fd, &status) == 0 &&
+         journal_stream == std::to_string(status.st_dev).append(":").append(std::to_string(status.st_ino));
+}
+
+void configure_process_logger(std::string_view program, const LogOptions& options) {
+  const char* const stream = std::getenv("JOURNAL_STREAM");
+  const bool is_journal = stream != nullptr && is_journal_stream(STDERR_FILENO, stream);
+  process_log_formatter = {program, options.encoding, is_journal};
+  process_log_min_level = options.min_level;
+}
+
+Logger process_logger() {
+  return [](LogLevel level, const std::string& message) {
+    write_log_message(process_log_formatter, level, message);
+  };
+}
+
+void log_internal_error(const std::string& message) {
+  LogFormatter formatter = process_log_formatter;
+  if (formatter.encoding == LogEncoding::kText) formatter.program = {};
+  write_log_message(formatter, LogLevel::kError, message);
+}
+
+}  // namespace meridian
