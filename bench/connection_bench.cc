@@ -62,7 +62,7 @@ class WireStream final : public Stream {
   const TlsInfo* tls() const override { return nullptr; }
   const SocketAddress& peer() const override { return address_; }
   const SocketAddress& local() const override { return address_; }
-  bool stale() const override { return false; }
+  bool is_unfit_for_reuse() const override { return false; }
   int fd() const override { return -1; }
 
  private:

@@ -71,7 +71,7 @@ Ref<Object> object_of(int i, std::size_t body_bytes) {
   ObjectMeta meta;
   meta.lifetime_s = 3600;
   meta.response_time_s = system_clock().wall_ms() / 1000;
-  return Object::from_fill(key_of(i), meta, std::string(kHeadBytes, 'h'), {&slice, 1});
+  return Object::from_fetched_body(key_of(i), meta, std::string(kHeadBytes, 'h'), {&slice, 1});
 }
 
 // Asks for so many keys at once, so many times.
@@ -117,7 +117,7 @@ class Bench {
  public:
   Bench(std::uint16_t port, std::size_t body_bytes)
       : port_(port),
-        value_bytes_(memcached::content_bytes(*object_of(0, body_bytes)) + memcached::kFixedBytes) {
+        value_bytes_(memcached::object_content_bytes(*object_of(0, body_bytes)) + memcached::kFixedBytes) {
     for (int i = 0; i < kKeys; ++i) {
       tier_.put(object_of(i, body_bytes));
       if (i % 50 == 0) settle();
@@ -140,7 +140,7 @@ class Bench {
     memcached_behavior_set(client, MEMCACHED_BEHAVIOR_TCP_NODELAY, 1);
     memcached_server_add(client, "127.0.0.1", port_);
     const Cost cost = measure(runs, [&](int run) {
-      const memcached::WireKey key(key_of(run));
+      const memcached::MemcachedKey key(key_of(run));
       std::size_t size = 0;
       std::uint32_t flags = 0;
       memcached_return_t result{};
@@ -156,8 +156,9 @@ class Bench {
   Cost bare(int runs) {
     const SocketAddress address = SocketAddress::from_ip("127.0.0.1", port_).value();
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
-    if (connect(fd, address.raw(), address.raw_size()) != 0) give_up("cannot connect to memcached");
-    const std::string wire(memcached::WireKey(key_of(0)).view());
+    if (connect(fd, address.as_sockaddr(), address.sockaddr_size()) != 0)
+      give_up("cannot connect to memcached");
+    const std::string wire(memcached::MemcachedKey(key_of(0)).view());
     const std::size_t head = ("VALUE " + wire + " 0 " + std::to_string(value_bytes_) + "\r\n").size();
     const std::size_t whole = head + value_bytes_ + std::strlen("\r\nEND\r\n");
     std::vector<char> buffer(whole);

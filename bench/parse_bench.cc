@@ -42,8 +42,8 @@ void ours(benchmark::State& state, std::string_view bytes) {
   for (auto _ : state) {
     benchmark::DoNotOptimize(bytes.data());
     ParseResult result = parse_request_head(bytes, limits, head);
-    Framing framing;
-    ParseResult framed = request_framing(head, framing);
+    MessageFraming framing;
+    ParseResult framed = parse_request_framing(head, framing);
     benchmark::DoNotOptimize(result);
     benchmark::DoNotOptimize(framed);
     benchmark::ClobberMemory();

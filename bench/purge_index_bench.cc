@@ -37,8 +37,8 @@ Ref<Object> object_of(std::size_t i, std::size_t body_bytes) {
   ObjectMeta meta;
   meta.site = 1;
   const SharedBytes slice = SharedBytes::from_static(std::string_view(body).substr(0, body_bytes));
-  return Object::from_fill(key_of(i), meta,
-                           encode_stored_head("Content-Type: text/html\r\n", own, "edge", meta), {&slice, 1});
+  return Object::from_fetched_body(
+      key_of(i), meta, encode_stored_head("Content-Type: text/html\r\n", own, "edge", meta), {&slice, 1});
 }
 
 // The time of one apply(), with so many objects in memory: each purge by itself, as they come.

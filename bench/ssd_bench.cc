@@ -78,7 +78,7 @@ void measure_index(const Options& options, Figures& figures) {
     };
     for (std::uint64_t i = 0; i < count; ++i) {
       index.put(hash_of(i),
-                ssd::RecordLocation(ssd::kPage + i * 1024, 1024, ssd::RecordLocation::Kind::kObject));
+                ssd::RecordLocation(ssd::kPageBytes + i * 1024, 1024, ssd::RecordLocation::Kind::kObject));
     }
     const auto each = [&](std::size_t bytes) {
       return static_cast<double>(bytes) / static_cast<double>(count);
@@ -230,8 +230,8 @@ class OwnReads {
         .find(hash_of_key(key), key,
               [this](SsdLookupResult found) {
                 if (!found.object) std::fprintf(stderr, "an object is missing\n"), std::exit(1);
-                for (std::size_t i = 0; i < found.object->piece_count(); ++i) {
-                  const SharedBytes piece = found.object->piece(i);
+                for (std::size_t i = 0; i < found.object->body_piece_count(); ++i) {
+                  const SharedBytes piece = found.object->body_piece(i);
                   sink_.send(piece.data, piece.size);
                 }
                 ask();

@@ -27,7 +27,7 @@ Ref<Object> object_of(const std::string& key, std::size_t head_bytes = kHeadByte
   static const std::string head(kHeadBytes, 'h');
   static const std::string body(kBodyBytes, 'b');
   const SharedBytes slice = SharedBytes::from_static(std::string_view(body).substr(0, body_bytes));
-  return Object::from_fill(key, {}, head.substr(0, head_bytes), {&slice, 1});
+  return Object::from_fetched_body(key, {}, head.substr(0, head_bytes), {&slice, 1});
 }
 
 // CPU time of all threads, which other load on the machine disturbs less than the time of day.

@@ -20,9 +20,8 @@ acme::Settings acme_settings(const AcmeConfig& config, const std::vector<SiteCon
   acme::Settings settings;
   settings.contact = config.contact;
   for (const AcmeAuthorityConfig& each : config.authorities)
-    settings.authorities.push_back(
-        {each.directory, each.ca_file, each.eab_id, each.eab_key_file, each.profile});
-  if (settings.authorities.empty()) settings.authorities.emplace_back().directory = kLetsEncrypt;
+    settings.cas.push_back({each.directory, each.ca_file, each.eab_id, each.eab_key_file, each.profile});
+  if (settings.cas.empty()) settings.cas.emplace_back().directory = kLetsEncrypt;
   settings.retry_ms = config.retry_ms;
   settings.timeout_ms = config.timeout_ms;
   if (const auto& demand = config.on_demand)

@@ -16,7 +16,7 @@ std::string device_for_preference(const AnnounceConfig& config, RoutePreference 
   return config.device;
 }
 
-Cidr announced_network(const AnnounceConfig& config, const SocketAddress& address) {
+Cidr bgp_prefix_for_address(const AnnounceConfig& config, const SocketAddress& address) {
   const Cidr* narrowest = nullptr;
   for (const Cidr& network : config.networks) {
     if (network.contains(address) &&
@@ -27,14 +27,14 @@ Cidr announced_network(const AnnounceConfig& config, const SocketAddress& addres
   return Cidr::containing(address, narrowest == nullptr ? all_bits : narrowest->prefix_length());
 }
 
-std::vector<Cidr> announced_networks(const AnnounceConfig& config) {
+std::vector<Cidr> all_bgp_prefixes(const AnnounceConfig& config) {
   std::vector<Cidr> all;
   const auto add = [&](const Cidr& network) {
     if (std::find(all.begin(), all.end(), network) == all.end()) all.push_back(network);
   };
   for (const Cidr& network : config.networks)
     add(Cidr::containing(network.base_address(), network.prefix_length()));
-  for (const SocketAddress& address : config.addresses) add(announced_network(config, address));
+  for (const SocketAddress& address : config.addresses) add(bgp_prefix_for_address(config, address));
   return all;
 }
 

@@ -27,8 +27,8 @@ inline constexpr std::size_t kMaxDeviceBytes = 11;
 std::string device_for_preference(const AnnounceConfig& config, RoutePreference preference);
 // Returns the prefix announced for `address`: the most specific of `networks` that contains it, or else a
 // host route.
-Cidr announced_network(const AnnounceConfig& config, const SocketAddress& address);
+Cidr bgp_prefix_for_address(const AnnounceConfig& config, const SocketAddress& address);
 // Returns all prefixes that may be announced, without duplicates.
-std::vector<Cidr> announced_networks(const AnnounceConfig& config);
+std::vector<Cidr> all_bgp_prefixes(const AnnounceConfig& config);
 
 }  // namespace meridian::config

@@ -11,7 +11,7 @@ constexpr std::int64_t kDayMs = 86'400'000;
 constexpr std::int64_t kSoonMs = 14 * kDayMs;
 constexpr std::int64_t kPartOfLife = 5;
 
-std::string date_of(std::int64_t ms) {
+std::string format_date(std::int64_t ms) {
   std::string date(http::kHttpDateBytes, '\0');
   http::format_http_date(ms / 1000, date.data());
   return date;
@@ -22,11 +22,11 @@ std::string date_of(std::int64_t ms) {
 std::string certificate_validity_warning(const ValidityPeriod& validity, std::int64_t now_ms) {
   const std::int64_t life_ms = validity.not_after_ms - validity.not_before_ms;
   const std::int64_t left_ms = validity.not_after_ms - now_ms;
-  if (left_ms <= 0) return "expired on " + date_of(validity.not_after_ms);
+  if (left_ms <= 0) return "expired on " + format_date(validity.not_after_ms);
   if (now_ms < validity.not_before_ms)
-    return "is not valid before " + date_of(validity.not_before_ms) + "; check the clock";
+    return "is not valid before " + format_date(validity.not_before_ms) + "; check the clock";
   if (left_ms > std::min(kSoonMs, life_ms / kPartOfLife)) return {};
-  return "expires on " + date_of(validity.not_after_ms);
+  return "expires on " + format_date(validity.not_after_ms);
 }
 
 }  // namespace meridian::config

@@ -43,7 +43,7 @@ void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
     const ListenConfig& listen = config.listen[i];
-    const std::string path = indexed_path("listen", i);
+    const std::string path = config_path_with_index("listen", i);
     if (listen.address.valid() && listen.address.port() != 0) {
       addresses.add(listen.address.to_string(), path + ".address", "address");
     }
@@ -66,7 +66,7 @@ void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
   }
   if (admin.has_tls && !admin.address.valid())
     problems.add_error("admin.tls", "has no effect without admin.address");
-  if (admin.has_tls && !joins_cluster(config))
+  if (admin.has_tls && !is_cluster_member(config))
     problems.add_error("admin.tls",
                        "requires control.join_token, because the certificate comes from the cluster");
   if (admin.token_file.empty()) return;
@@ -84,7 +84,7 @@ void check_origins(const EdgeConfig& config, const SiteConfig& site, const std::
   bool all_backup = !site.origins.empty();
   for (std::size_t i = 0; i < site.origins.size(); ++i) {
     const OriginConfig& origin = site.origins[i];
-    const std::string origin_path = indexed_path(path + ".origins", i);
+    const std::string origin_path = config_path_with_index(path + ".origins", i);
     all_backup = all_backup && origin.backup;
     if (origin.url.empty()) continue;
     urls.add(origin.url, origin_path + ".url", "origin");
@@ -105,7 +105,7 @@ void check_upstream_tls(const UpstreamTlsConfig& tls, const std::string& path, F
   if (tls.certificate_file.empty() != tls.key_file.empty()) {
     problems.add_error(path, "certificate and key must be set together");
   }
-  if (files == FileLocation::kElsewhere) return;
+  if (files == FileLocation::kOtherMachine) return;
   if (!tls.ca_file.empty()) check_file_readable(tls.ca_file, path + ".ca", problems);
   if (!tls.certificate_file.empty())
     check_file_readable(tls.certificate_file, path + ".certificate", problems);
@@ -143,14 +143,14 @@ void check_site(const EdgeConfig& config, const SiteConfig& site, const std::str
   check_upstream_tls(site.upstream.tls, path + ".upstream.tls", files, problems);
   for (std::size_t j = 0; j < site.methods.size(); ++j) {
     if (site.methods[j] == "CONNECT" || site.methods[j] == "TRACE") {
-      problems.add_error(indexed_path(path + ".methods", j),
+      problems.add_error(config_path_with_index(path + ".methods", j),
                          "found " + site.methods[j] + ", which the edge always refuses");
     }
   }
   for (std::size_t j = 0; j < site.upgrades.size(); ++j) {
     if (!may_carry_requests(site.upgrades[j])) continue;
     problems.add_error(
-        indexed_path(path + ".upgrades", j),
+        config_path_with_index(path + ".upgrades", j),
         "found " + site.upgrades[j] + ", which would carry requests past the site's rules; remove it");
   }
   if (site.health_check) check_health_check(*site.health_check, path + ".health_check", problems);
@@ -162,14 +162,14 @@ void check_site(const EdgeConfig& config, const SiteConfig& site, const std::str
   // For sites from the fleet configuration, check_access_files() checks the files instead.
   if (site.require)
     check_access_requirement(*site.require, path + ".require",
-                             config.has_fleet_sites ? FileLocation::kElsewhere : files, problems);
+                             config.has_fleet_sites ? FileLocation::kOtherMachine : files, problems);
   const std::uint64_t for_all = config.limits.body_bytes;
   if (for_all != 0 && site.body_limit_bytes > for_all) {
     problems.add_error(path + ".body_limit",
                        "must not exceed limits.body, the limit for all sites; allowed: at most " +
                            std::to_string(for_all) + " bytes");
   }
-  if (!site.error_pages.directory.empty() && files == FileLocation::kHere) {
+  if (!site.error_pages.directory.empty() && files == FileLocation::kThisMachine) {
     check_folder_exists(site.error_pages.directory, path + ".error_pages.directory", problems);
   }
   check_headers_and_redirect(site, path, stars, problems);
@@ -179,9 +179,9 @@ void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems) 
   DuplicateChecker hosts(problems), names(problems);
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     SiteConfig& site = config.sites[i];
-    const std::string path = indexed_path("sites", i);
+    const std::string path = config_path_with_index("sites", i);
     for (std::size_t j = 0; j < site.hosts.size(); ++j) {
-      hosts.add(show(site.hosts[j]), indexed_path(path + ".hosts", j), "host");
+      hosts.add(show(site.hosts[j]), config_path_with_index(path + ".hosts", j), "host");
     }
     if (site.name.empty() && !site.hosts.empty()) site.name = show(site.hosts.front());
     if (!site.name.empty()) names.add(site.name, path + ".name", "name");
@@ -242,18 +242,18 @@ void apply_defaults_and_validate(EdgeConfig& config, Diagnostics& problems) {
   if (config.sites.empty() && !has_control_plane(config) && !problems.has_error_at("sites"))
     problems.add_invalid_value("sites", "nothing", "a list of 1 to 10000 mappings");
   check_listeners(config, problems);
-  check_sites(config, FileLocation::kHere, problems);
+  check_sites(config, FileLocation::kThisMachine, problems);
   check_access_log(config.access_log, problems);
   if (config.tracing && !config.tracing->ca_file.empty())
     check_file_readable(config.tracing->ca_file, "tracing.ca", problems);
-  if (!config.has_fleet_sites) check_places(config.places, problems);
-  check_geo(config, problems);
+  if (!config.has_fleet_sites) check_place_configs(config.places, problems);
+  check_geo_config(config, problems);
   check_memcached(config, problems);
   check_regions(config, problems);
-  check_announce(config, problems);
-  if (config.acme && !config.has_fleet_sites) check_own_acme(config, problems);
+  check_bgp_announce_config(config, problems);
+  if (config.acme && !config.has_fleet_sites) check_edge_acme_config(config, problems);
   if (config.cache.ssd) check_ssd(*config.cache.ssd, problems);
-  check_control(config, problems);
+  check_control_link_config(config, problems);
   if (config.resolver.min_ttl_ms > config.resolver.max_ttl_ms) {
     problems.add_error("resolver.min_ttl", "must not be longer than resolver.max_ttl");
   }

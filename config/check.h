@@ -13,10 +13,10 @@ bool has_control_plane(const EdgeConfig& config);
 // The file in `control.data` that holds the edge's cluster certificate and key. joins_cluster() returns true
 // if the edge has joined its control plane or has a join token, and so gets such a certificate.
 inline constexpr std::string_view kIdentityFile = "identity.pem";
-bool joins_cluster(const EdgeConfig& config);
+bool is_cluster_member(const EdgeConfig& config);
 // Returns true if the edge presents its cluster certificate to other edges, because `peers.tls` configures no
 // other.
-bool presents_cluster_certificate(const EdgeConfig& config);
+bool uses_cluster_cert_for_peers(const EdgeConfig& config);
 
 // Runs the cross-field checks: duplicates, unreadable files and contradictory values. Also fills in defaults
 // that depend on other values, such as a site's name.

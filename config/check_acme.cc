@@ -14,7 +14,7 @@ bool is_mail_address(std::string_view text) {
 void check_acme_file(const std::string& file, const std::string& path, FileLocation files,
                      Diagnostics& problems) {
   if (file.empty()) return;
-  if (files == FileLocation::kHere) return check_file_readable(file, path, problems);
+  if (files == FileLocation::kThisMachine) return check_file_readable(file, path, problems);
   if (file.front() != '/')
     problems.add_invalid_value(path, in_quotes(file),
                                "an absolute path (the leader reads the file on its own disk)");
@@ -26,35 +26,35 @@ void check_acme(const AcmeConfig& acme, FileLocation files, Diagnostics& problem
                                "one mail address, such as ops@example.com");
   DuplicateChecker directories(problems);
   for (std::size_t i = 0; i < acme.authorities.size(); ++i) {
-    const AcmeAuthorityConfig& authority = acme.authorities[i];
-    const std::string path = indexed_path("acme.authorities", i);
-    if (authority.directory.empty()) continue;
-    if (!authority.directory.starts_with("https://"))
-      problems.add_invalid_value(path + ".directory", in_quotes(authority.directory),
+    const AcmeAuthorityConfig& ca = acme.authorities[i];
+    const std::string path = config_path_with_index("acme.authorities", i);
+    if (ca.directory.empty()) continue;
+    if (!ca.directory.starts_with("https://"))
+      problems.add_invalid_value(path + ".directory", in_quotes(ca.directory),
                                  "a url that begins with https://");
-    directories.add(authority.directory, path + ".directory", "directory");
-    if (authority.eab_id.empty() != authority.eab_key_file.empty())
+    directories.add(ca.directory, path + ".directory", "directory");
+    if (ca.eab_id.empty() != ca.eab_key_file.empty())
       problems.add_error(path, "needs both `eab_id` and `eab_key`, or neither");
-    check_acme_file(authority.ca_file, path + ".ca", files, problems);
-    check_acme_file(authority.eab_key_file, path + ".eab_key", files, problems);
+    check_acme_file(ca.ca_file, path + ".ca", files, problems);
+    check_acme_file(ca.eab_key_file, path + ".eab_key", files, problems);
   }
 }
 
 }  // namespace
 
-void check_own_acme(const EdgeConfig& config, Diagnostics& problems) {
+void check_edge_acme_config(const EdgeConfig& config, Diagnostics& problems) {
   if (std::none_of(config.listen.begin(), config.listen.end(),
                    [](const ListenConfig& listen) { return listen.tls.has_value(); }))
     problems.add_error("acme",
                        "has no effect without a listener for HTTPS; add { address: \":443\", tls: {} }");
-  check_acme(*config.acme, FileLocation::kHere, problems);
+  check_acme(*config.acme, FileLocation::kThisMachine, problems);
 }
 
-void check_fleet_acme(const AcmeConfig& acme, Diagnostics& problems) {
+void check_fleet_acme_config(const AcmeConfig& acme, Diagnostics& problems) {
   if (acme.data_folder != kAcmeFolder)
     problems.add_error("acme.data",
                        "has no effect in a fleet, whose edges keep certificates in `control.data`");
-  check_acme(acme, FileLocation::kElsewhere, problems);
+  check_acme(acme, FileLocation::kOtherMachine, problems);
 }
 
 }  // namespace meridian::config

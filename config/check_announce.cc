@@ -35,9 +35,9 @@ void check_bgp(const AnnounceConfig& announce, Diagnostics& problems) {
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < bgp.routers.size(); ++i) {
     const BgpRouterConfig& router = bgp.routers[i];
-    const std::string path = indexed_path("announce.bgp.routers", i);
+    const std::string path = config_path_with_index("announce.bgp.routers", i);
     for (std::size_t j = 0; j < router.addresses.size(); ++j)
-      addresses.add(router.addresses[j].ip(), indexed_path(path + ".addresses", j), "address");
+      addresses.add(router.addresses[j].ip(), config_path_with_index(path + ".addresses", j), "address");
     if (!router.password_file.empty())
       check_file_readable(router.password_file, path + ".password_file", problems);
   }
@@ -55,7 +55,7 @@ void check_bgp(const AnnounceConfig& announce, Diagnostics& problems) {
 
 }  // namespace
 
-void check_announce(const EdgeConfig& config, Diagnostics& problems) {
+void check_bgp_announce_config(const EdgeConfig& config, Diagnostics& problems) {
   if (!config.announce) return;
   const AnnounceConfig& announce = *config.announce;
   if (!is_device_name(announce.device))
@@ -63,14 +63,14 @@ void check_announce(const EdgeConfig& config, Diagnostics& problems) {
                                "at most " + std::to_string(kMaxDeviceBytes) + " letters, digits, - and _");
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < announce.addresses.size(); ++i) {
-    const std::string path = indexed_path("announce.addresses", i), ip = announce.addresses[i].ip();
+    const std::string path = config_path_with_index("announce.addresses", i), ip = announce.addresses[i].ip();
     addresses.add(ip, path, "address");
     if (!may_be_announced(announce.addresses[i]))
       problems.add_invalid_value(path, in_quotes(ip), "an address that clients can reach by a router");
   }
   for (std::size_t i = 0; i < announce.networks.size(); ++i) {
     if (announce.networks[i].prefix_length() == 0)
-      problems.add_invalid_value(indexed_path("announce.networks", i),
+      problems.add_invalid_value(config_path_with_index("announce.networks", i),
                                  in_quotes(announce.networks[i].to_string()),
                                  "a network of your own; this is the whole Internet");
   }

@@ -15,24 +15,24 @@ namespace {
 constexpr std::array<std::string_view, 5> kLaterKeys = {"require", "client_certificate", "limit", "compress",
                                                         "deltas"};
 
-bool sets_later_key(const SiteSettings& settings) {
+bool sets_later_key(const SiteOverrides& settings) {
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](std::string_view key) {
     return std::find(kLaterKeys.begin(), kLaterKeys.end(), key.substr(0, key.find('.'))) != kLaterKeys.end();
   });
 }
 
-bool has_all_hosts_of(const HostPattern& wide, const HostPattern& narrow) {
+bool covers_hosts(const HostPattern& wide, const HostPattern& narrow) {
   return wide == narrow || wide.kind == HostPattern::Kind::kAny ||
          (wide.kind == HostPattern::Kind::kWildcard && narrow.name.ends_with("." + wide.name));
 }
 
-bool has_all_addresses_of(const Cidr& wide, const Cidr& narrow) {
+bool covers_addresses(const Cidr& wide, const Cidr& narrow) {
   return wide.prefix_length() <= narrow.prefix_length() && wide.contains(narrow.base_address());
 }
 
 // Returns true if the `unless` list covers every entry of the `when` list.
 template <class List, class Covers>
-bool is_all_excepted(const List& when, const List& unless, const Covers& covers) {
+bool is_fully_excluded(const List& when, const List& unless, const Covers& covers) {
   return !when.empty() && std::all_of(when.begin(), when.end(), [&](const auto& wanted) {
     return std::any_of(unless.begin(), unless.end(), [&](const auto& each) { return covers(each, wanted); });
   });
@@ -43,26 +43,26 @@ std::string_view contradicting_key(const SiteConfig& site, const RuleConditionCo
                                    const RuleConditionConfig& unless) {
   const std::equal_to<> same;
   if (when.scheme != SchemeCondition::kAny && when.scheme == unless.scheme) return "scheme";
-  if (is_all_excepted(when.hosts.empty() ? site.hosts : when.hosts, unless.hosts, has_all_hosts_of))
+  if (is_fully_excluded(when.hosts.empty() ? site.hosts : when.hosts, unless.hosts, covers_hosts))
     return "host";
-  if (is_all_excepted(when.networks, unless.networks, has_all_addresses_of)) return "network";
-  if (is_all_excepted(when.methods, unless.methods, same)) return "method";
-  if (is_all_excepted(when.headers, unless.headers, same)) return "header";
-  if (is_all_excepted(when.cookies, unless.cookies, same)) return "cookie";
-  if (is_all_excepted(when.query, unless.query, same)) return "query";
-  if (is_all_excepted(when.countries, unless.countries, same)) return "country";
-  if (is_all_excepted(when.continents, unless.continents, same)) return "continent";
-  if (is_all_excepted(when.systems, unless.systems, same)) return "asn";
+  if (is_fully_excluded(when.networks, unless.networks, covers_addresses)) return "network";
+  if (is_fully_excluded(when.methods, unless.methods, same)) return "method";
+  if (is_fully_excluded(when.headers, unless.headers, same)) return "header";
+  if (is_fully_excluded(when.cookies, unless.cookies, same)) return "cookie";
+  if (is_fully_excluded(when.query, unless.query, same)) return "query";
+  if (is_fully_excluded(when.countries, unless.countries, same)) return "country";
+  if (is_fully_excluded(when.continents, unless.continents, same)) return "continent";
+  if (is_fully_excluded(when.systems, unless.systems, same)) return "asn";
   return {};
 }
 
 bool is_host_of_site(const SiteConfig& site, const HostPattern& host) {
   return std::any_of(site.hosts.begin(), site.hosts.end(), [&](const HostPattern& own) {
-    return has_all_hosts_of(own, host) || has_all_hosts_of(host, own);
+    return covers_hosts(own, host) || covers_hosts(host, own);
   });
 }
 
-bool can_come(const std::string& method) {
+bool is_acceptable_method(const std::string& method) {
   return method != "CONNECT" && method != "TRACE" &&
          std::none_of(method.begin(), method.end(), [](char c) { return c >= 'a' && c <= 'z'; });
 }
@@ -107,13 +107,13 @@ void check_rule_can_match(const SiteConfig& site, const RuleConfig& rule, const 
   const RuleConditionConfig& when = rule.when;
   for (std::size_t i = 0; i < when.hosts.size(); ++i) {
     if (!is_host_of_site(site, when.hosts[i]))
-      problems.add_error(indexed_path(path + ".when.host", i),
+      problems.add_error(config_path_with_index(path + ".when.host", i),
                          "can never match, because the site does not have this host");
   }
   for (std::size_t i = 0; i < when.methods.size(); ++i) {
-    if (!can_come(when.methods[i])) {
+    if (!is_acceptable_method(when.methods[i])) {
       problems.add_error(
-          indexed_path(path + ".when.method", i),
+          config_path_with_index(path + ".when.method", i),
           "can never match; allowed: a method in capital letters, other than CONNECT and TRACE");
     }
   }

@@ -21,7 +21,7 @@ void check_link(ControlLinkConfig& control, Diagnostics& problems) {
   bool any_tls = false;
   bool all_tls = true;
   for (std::size_t i = 0; i < control.servers.size(); ++i) {
-    const std::string path = indexed_path("control.servers", i);
+    const std::string path = config_path_with_index("control.servers", i);
     if (const auto server = parse_server(control.servers[i])) {
       control.servers[i] = *server;
     } else {
@@ -51,7 +51,7 @@ bool is_digest(std::string_view text) {
 
 }  // namespace
 
-bool joins_cluster(const EdgeConfig& config) {
+bool is_cluster_member(const EdgeConfig& config) {
   if (!has_control_plane(config)) return false;
   const ControlLinkConfig& control = *config.control;
   std::error_code error;
@@ -59,8 +59,8 @@ bool joins_cluster(const EdgeConfig& config) {
          std::filesystem::exists(std::filesystem::path(control.data_folder) / kIdentityFile, error);
 }
 
-bool presents_cluster_certificate(const EdgeConfig& config) {
-  return joins_cluster(config) && !(config.peers && config.peers->tls);
+bool uses_cluster_cert_for_peers(const EdgeConfig& config) {
+  return is_cluster_member(config) && !(config.peers && config.peers->tls);
 }
 
 void check_purge_access(const PurgeAccessConfig& access, const std::string& path, Diagnostics& problems) {
@@ -68,32 +68,32 @@ void check_purge_access(const PurgeAccessConfig& access, const std::string& path
     problems.add_error(path, "allows no client to purge; set networks, tokens or both");
   for (std::size_t i = 0; i < access.tokens.size(); ++i) {
     if (is_digest(access.tokens[i])) continue;
-    problems.add_error(indexed_path(path + ".tokens", i),
+    problems.add_error(config_path_with_index(path + ".tokens", i),
                        "is not the SHA-256 digest of a token; allowed: 64 hex digits in lower case");
   }
 }
 
-void check_control(EdgeConfig& config, Diagnostics& problems) {
+void check_control_link_config(EdgeConfig& config, Diagnostics& problems) {
   if (config.control) check_link(*config.control, problems);
   if (config.control && !config.control->servers.empty()) return;
-  const bool asks_others = config.peers && (config.peers->members.size() > 1 || !config.regions.empty());
-  if (config.control && asks_others)
+  const bool has_peers = config.peers && (config.peers->members.size() > 1 || !config.regions.empty());
+  if (config.control && has_peers)
     problems.add_error(
         "control",
         "requires `servers` when there are other edges (peers), because these edges must get the "
         "numbers of purges from one control plane");
   // With a persistent cache tier, purges must be persisted too, or a restart would bring back purged objects.
-  const bool is_kept = config.cache.ssd || config.cache.memcached;
+  const bool has_persistent_tier = config.cache.ssd || config.cache.memcached;
   for (std::size_t i = 0; i < config.sites.size() && !config.control; ++i) {
-    const std::string path = indexed_path("sites", i) + ".purge";
+    const std::string path = config_path_with_index("sites", i) + ".purge";
     if (!config.sites[i].purge) continue;
-    if (is_kept)
+    if (has_persistent_tier)
       problems.add_error(
           path,
           "requires `control` with a folder `data` when cache.ssd or cache.memcached is set; the "
           "edge stores purges there, so that a restart does not bring back purged objects");
     // Purges must also reach the peers, or a peer would hand the purged object back to this edge.
-    if (asks_others)
+    if (has_peers)
       problems.add_error(
           path,
           "requires `control` with `servers` when there are other edges (peers), so that the purge "

@@ -6,7 +6,7 @@
 namespace meridian::config {
 namespace {
 
-bool counts_alike(const LimitConfig& a, const LimitConfig& b) {
+bool has_same_counting(const LimitConfig& a, const LimitConfig& b) {
   return a.rate == b.rate && a.by == b.by && a.count == b.count && a.across == b.across && a.burst == b.burst;
 }
 
@@ -19,10 +19,10 @@ void check_rate_limits(const SiteConfig& site, const std::string& path, Diagnost
     for (std::size_t i = 0; i < limits.size(); ++i) {
       const LimitConfig& limit = limits[i];
       if (limit.name.empty()) continue;
-      const std::string place = indexed_path(list, i);
+      const std::string place = config_path_with_index(list, i);
       names.add(limit.name, place + ".name", "name");
       const auto& [first, first_place] = named.try_emplace(limit.name, &limit, place).first->second;
-      if (counts_alike(*first, limit)) continue;
+      if (has_same_counting(*first, limit)) continue;
       problems.add_error(place,
                          "shares its counts with " + first_place + " by the name " + in_quotes(limit.name) +
                              "; give both the same rate, by, count, across and burst, or different names");
@@ -30,7 +30,7 @@ void check_rate_limits(const SiteConfig& site, const std::string& path, Diagnost
   };
   check_list(site.limit, path + ".limit");
   for (std::size_t i = 0; i < site.rules.size(); ++i)
-    check_list(site.rules[i].settings->values.limit, indexed_path(path + ".rules", i) + ".limit");
+    check_list(site.rules[i].settings->values.limit, config_path_with_index(path + ".rules", i) + ".limit");
 }
 
 }  // namespace meridian::config

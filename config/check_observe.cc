@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kName = "1 to 63 lower-case letters, digits, '-', '_' and '.'";
 
-std::string machine_name() {
+std::string local_host_name() {
   std::array<char, 256> name{};
   if (::gethostname(name.data(), name.size() - 1) != 0) return {};
   std::string text(name.data());
@@ -24,10 +24,10 @@ std::string machine_name() {
 }  // namespace
 
 std::string observer_name(const ObserveConfig& config) {
-  return config.name.empty() ? machine_name() : config.name;
+  return config.name.empty() ? local_host_name() : config.name;
 }
 
-std::vector<SocketAddress> neighbour_addresses(const ObserveConfig& config) {
+std::vector<SocketAddress> neighbour_observer_addresses(const ObserveConfig& config) {
   std::vector<SocketAddress> addresses;
   for (const std::string& neighbour : config.neighbours) {
     if (const auto address = SocketAddress::parse(neighbour)) addresses.push_back(*address);
@@ -50,12 +50,13 @@ void check_observe_config(const ObserveConfig& config, bool has_secret, Diagnost
                                "the secret that the node shares with its neighbours");
   for (std::size_t i = 0; i < config.neighbours.size(); ++i) {
     const auto address = SocketAddress::parse(config.neighbours[i]);
-    const bool is_complete = address && address->port() != 0 && !address->is_any();
+    const bool is_complete = address && address->port() != 0 && !address->is_unspecified();
     if (!is_complete) {
-      problems.add_invalid_value(indexed_path("observe.neighbours", i), in_quotes(config.neighbours[i]),
+      problems.add_invalid_value(config_path_with_index("observe.neighbours", i),
+                                 in_quotes(config.neighbours[i]),
                                  "an address and port such as 192.0.2.53:7401");
     } else if (config.listen.valid() && address->family() != config.listen.family()) {
-      problems.add_error(indexed_path("observe.neighbours", i),
+      problems.add_error(config_path_with_index("observe.neighbours", i),
                          "must be an IPv4 address if `observe.listen` is one, and an IPv6 address otherwise");
     }
   }

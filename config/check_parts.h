@@ -13,7 +13,7 @@
 // The individual checks behind config/check.h.
 namespace meridian::config {
 
-inline std::string indexed_path(std::string_view list, std::size_t index) {
+inline std::string config_path_with_index(std::string_view list, std::size_t index) {
   return std::string(list) + "[" + std::to_string(index) + "]";
 }
 
@@ -45,7 +45,7 @@ void check_listener_tls(const EdgeConfig& config, const ListenTlsConfig& tls, co
                         Diagnostics& problems);
 
 // Whether the files that a site names must exist on this machine.
-enum class FileLocation : std::uint8_t { kHere, kElsewhere };
+enum class FileLocation : std::uint8_t { kThisMachine, kOtherMachine };
 void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems);
 // Checks a site, either as configured or with one rule applied. `stars` is the minimum number of "*"
 // wildcards in the rule's paths.
@@ -71,29 +71,29 @@ void check_rule_conditions(const SiteConfig& site, const RuleConfig& rule, const
                            Diagnostics& problems);
 void check_access_requirement(const RequireConfig& require, const std::string& path, FileLocation files,
                               Diagnostics& problems);
-struct RequirementFile {
+struct AccessRequirementFile {
   std::string_view key;  // configuration key, relative to `require`
   std::string file;
 };
-std::vector<RequirementFile> requirement_files(const RequireConfig& require);
+std::vector<AccessRequirementFile> access_requirement_files(const RequireConfig& require);
 // Checks that each shield is a region in `known`, or `own_region`.
-void check_shields(const std::vector<SiteConfig>& sites, std::span<const std::string_view> known,
-                   std::string_view own_region, Diagnostics& problems);
+void check_shield_regions(const std::vector<SiteConfig>& sites, std::span<const std::string_view> known,
+                          std::string_view own_region, Diagnostics& problems);
 // Checks `control` and normalizes its server URLs. Also checks that purges are persisted if cached responses
 // outlive the process.
-void check_control(EdgeConfig& config, Diagnostics& problems);
+void check_control_link_config(EdgeConfig& config, Diagnostics& problems);
 // Checks the rate limits of the site and of its rules.
 void check_rate_limits(const SiteConfig& site, const std::string& path, Diagnostics& problems);
 void check_purge_access(const PurgeAccessConfig& access, const std::string& path, Diagnostics& problems);
 
-void check_places(const std::vector<PlaceConfig>& places, Diagnostics& problems);
+void check_place_configs(const std::vector<PlaceConfig>& places, Diagnostics& problems);
 // Checks `geo`, and that a source of client locations exists if the sites of this file need one.
-void check_geo(const EdgeConfig& config, Diagnostics& problems);
+void check_geo_config(const EdgeConfig& config, Diagnostics& problems);
 void check_memcached(const EdgeConfig& config, Diagnostics& problems);
-void check_announce(const EdgeConfig& config, Diagnostics& problems);
+void check_bgp_announce_config(const EdgeConfig& config, Diagnostics& problems);
 // These check the `acme` block of an edge's own file and of the fleet configuration, respectively.
-void check_own_acme(const EdgeConfig& config, Diagnostics& problems);
-void check_fleet_acme(const AcmeConfig& acme, Diagnostics& problems);
+void check_edge_acme_config(const EdgeConfig& config, Diagnostics& problems);
+void check_fleet_acme_config(const AcmeConfig& acme, Diagnostics& problems);
 // Checks `region`, `peers` and `regions`, and the shields of the sites.
 void check_regions(const EdgeConfig& config, Diagnostics& problems);
 

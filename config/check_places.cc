@@ -3,15 +3,15 @@
 
 namespace meridian::config {
 
-void check_places(const std::vector<PlaceConfig>& places, Diagnostics& problems) {
+void check_place_configs(const std::vector<PlaceConfig>& places, Diagnostics& problems) {
   DuplicateChecker networks(problems);
   for (std::size_t i = 0; i < places.size(); ++i) {
     const PlaceConfig& place = places[i];
-    const std::string path = indexed_path("places", i);
+    const std::string path = config_path_with_index("places", i);
     for (std::size_t j = 0; j < place.networks.size(); ++j) {
       const Cidr& network = place.networks[j];
       networks.add(Cidr::containing(network.base_address(), network.prefix_length()).to_string(),
-                   indexed_path(path + ".networks", j), "network");
+                   config_path_with_index(path + ".networks", j), "network");
     }
     if (place.location && place.country.is_unknown())
       problems.add_error(path + ".location", "needs `country`: say where these clients are");
@@ -20,15 +20,15 @@ void check_places(const std::vector<PlaceConfig>& places, Diagnostics& problems)
   }
 }
 
-void check_geo(const EdgeConfig& config, Diagnostics& problems) {
+void check_geo_config(const EdgeConfig& config, Diagnostics& problems) {
   DuplicateChecker files(problems);
   for (std::size_t i = 0; i < config.geo.databases.size(); ++i)
-    files.add(config.geo.databases[i], indexed_path("geo.databases", i), "file");
+    files.add(config.geo.databases[i], config_path_with_index("geo.databases", i), "file");
   // Sites from the fleet configuration are not an error in this file; the edge warns about them at startup.
   if (config.has_fleet_sites || !config.geo.databases.empty() || !config.places.empty()) return;
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     if (needs_client_location(config.sites[i]))
-      problems.add_error(indexed_path("sites", i),
+      problems.add_error(config_path_with_index("sites", i),
                          "needs the location of clients, and no source provides it; set `geo.databases` (see "
                          "`meridian geo fetch`) or `places`");
   }

@@ -11,7 +11,7 @@
 namespace meridian::config {
 namespace {
 
-constexpr std::string_view kForm =
+constexpr std::string_view kExpectedHostFormat =
     "a name such as {region}.{host}, which begins with {region} and has {host} at its end or not at all";
 
 bool is_well_formed(std::string_view host) {
@@ -24,8 +24,8 @@ bool is_well_formed(std::string_view host) {
 
 // Checks that a host name suffix belongs to only one host, and forms a valid host name with every region's
 // name.
-void check_tail(const FleetConfig& config, const std::string& tail, const std::string& path,
-                std::map<std::string, std::string>& tails, Diagnostics& problems) {
+void check_host_suffix(const FleetConfig& config, const std::string& tail, const std::string& path,
+                       std::map<std::string, std::string>& tails, Diagnostics& problems) {
   const auto [first, is_new] = tails.emplace(tail, path);
   if (!is_new) return problems.add_error(path, "makes the same names as " + first->second);
   for (const FleetRegionConfig& region : config.regions) {
@@ -47,7 +47,7 @@ void check_region_redirect(const SiteConfig& site, const std::string& path, Diag
     if (site.region_redirect.enabled)
       problems.add_error(path + ".region_redirect", "needs `host`, the name of the site in a single region");
   } else if (!is_well_formed(host)) {
-    problems.add_invalid_value(host_path, in_quotes(host), kForm);
+    problems.add_invalid_value(host_path, in_quotes(host), kExpectedHostFormat);
   } else if (!host.ends_with("{host}") && site.hosts.size() != 1) {
     problems.add_error(host_path, "needs {host} at its end, as the site has several hosts");
   }
@@ -57,29 +57,29 @@ void check_region_redirects(const FleetConfig& config, Diagnostics& problems) {
   std::map<std::string, std::string> tails;
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     const SiteConfig& site = config.sites[i];
-    const std::string path = indexed_path("sites", i) + ".region_redirect";
+    const std::string path = config_path_with_index("sites", i) + ".region_redirect";
     if (site.region_redirect.host.empty() || problems.has_error_at(path + ".host")) continue;
-    if (redirects_to_regions(site) && !config.steering)
+    if (has_region_redirects(site) && !config.steering)
       problems.add_error(path, "needs `steering`, which says which region serves whom");
     bool has_any = false;
     for (const HostPattern& host : site.hosts) {
       const std::string tail = region_host_suffix(site, host);
       has_any = has_any || !tail.empty();
-      if (!tail.empty()) check_tail(config, tail, path + ".host", tails, problems);
+      if (!tail.empty()) check_host_suffix(config, tail, path + ".host", tails, problems);
     }
-    if (!has_any && redirects_to_regions(site))
+    if (!has_any && has_region_redirects(site))
       problems.add_error(path + ".host", "needs a host of the site without `*`");
   }
   if (tails.empty()) return;
   std::vector<std::string> regions;
   for (const FleetRegionConfig& region : config.regions) regions.push_back(region.name);
-  const RegionHosts names(config.sites, regions);
+  const RegionalHostNames names(config.sites, regions);
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     for (std::size_t j = 0; j < config.sites[i].hosts.size(); ++j) {
       const HostPattern& host = config.sites[i].hosts[j];
       if (host.kind != HostPattern::Kind::kExact) continue;
       if (const auto meaning = names.find(host.name))
-        problems.add_error(indexed_path(indexed_path("sites", i) + ".hosts", j),
+        problems.add_error(config_path_with_index(config_path_with_index("sites", i) + ".hosts", j),
                            "is the name of " + std::string(meaning->host) + " in the region " +
                                std::string(meaning->region) + " by `region_redirect.host`; remove it");
     }

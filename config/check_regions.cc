@@ -12,11 +12,11 @@ void check_edges(const std::vector<PeerConfig>& edges, const std::string& path, 
                  Diagnostics& problems) {
   DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < edges.size(); ++i) {
-    const std::string edge_path = indexed_path(path, i);
+    const std::string edge_path = config_path_with_index(path, i);
     if (!edges[i].name.empty()) names.add(edges[i].name, edge_path + ".name", "name");
     const SocketAddress& address = edges[i].address;
     if (!address.valid()) continue;
-    if (address.port() == 0 || address.is_any()) {
+    if (address.port() == 0 || address.is_unspecified()) {
       problems.add_error(edge_path + ".address",
                          "found " + in_quotes(address.to_string()) +
                              ", to which other edges cannot connect; allowed: a full address and port");
@@ -25,7 +25,7 @@ void check_edges(const std::vector<PeerConfig>& edges, const std::string& path, 
   }
 }
 
-const PeerConfig* edge_named(const std::vector<PeerConfig>& edges, std::string_view name) {
+const PeerConfig* find_edge_by_name(const std::vector<PeerConfig>& edges, std::string_view name) {
   const auto found =
       std::find_if(edges.begin(), edges.end(), [&](const PeerConfig& e) { return e.name == name; });
   return found == edges.end() ? nullptr : &*found;
@@ -35,12 +35,13 @@ void check_peers(const EdgeConfig& config, Diagnostics& problems) {
   const PeersConfig& peers = *config.peers;
   DuplicateChecker names(problems);
   check_edges(peers.members, "peers.members", names, problems);
-  if (!peers.self.empty() && !peers.members.empty() && edge_named(peers.members, peers.self) == nullptr) {
+  if (!peers.self.empty() && !peers.members.empty() &&
+      find_edge_by_name(peers.members, peers.self) == nullptr) {
     problems.add_error("peers.self",
                        "found " + in_quotes(peers.self) + "; allowed: the name of an edge in peers.members");
   }
   if (!peers.tls) {
-    if (peers.listen.valid() && !presents_cluster_certificate(config))
+    if (peers.listen.valid() && !uses_cluster_cert_for_peers(config))
       problems.add_error("peers.listen",
                          "has no effect without peers.tls or a certificate from a control plane");
     return;
@@ -54,8 +55,8 @@ void check_peers(const EdgeConfig& config, Diagnostics& problems) {
 // listeners.
 void check_edge_listener(const EdgeConfig& config, Diagnostics& problems) {
   const PeersConfig& peers = *config.peers;
-  if (!peers.tls && !presents_cluster_certificate(config)) return;
-  const PeerConfig* self = edge_named(peers.members, peers.self);
+  if (!peers.tls && !uses_cluster_cert_for_peers(config)) return;
+  const PeerConfig* self = find_edge_by_name(peers.members, peers.self);
   const bool is_own = !peers.listen.valid();
   if (is_own && self == nullptr) return;
   const SocketAddress& address = is_own ? self->address : peers.listen;
@@ -63,7 +64,8 @@ void check_edge_listener(const EdgeConfig& config, Diagnostics& problems) {
     if (!(config.listen[i].address == address) || address.port() == 0) continue;
     problems.add_error(is_own ? "peers.self" : "peers.listen",
                        "other edges connect by TLS to " + in_quotes(address.to_string()) + ", which is " +
-                           indexed_path("listen", i) + "; allowed: an address that no other listener uses");
+                           config_path_with_index("listen", i) +
+                           "; allowed: an address that no other listener uses");
   }
 }
 
@@ -73,10 +75,10 @@ void check_own_region(const EdgeConfig& config, const RegionConfig& own, const s
                       Diagnostics& problems) {
   if (!config.peers) return;
   for (std::size_t i = 0; i < own.edges.size(); ++i) {
-    const PeerConfig* same = edge_named(config.peers->members, own.edges[i].name);
+    const PeerConfig* same = find_edge_by_name(config.peers->members, own.edges[i].name);
     if (same != nullptr && same->weight == own.edges[i].weight) continue;
     problems.add_error(
-        indexed_path(path + ".edges", i),
+        config_path_with_index(path + ".edges", i),
         "belongs to this edge's own region, but peers.members has no edge with this name and weight");
   }
 }
@@ -95,14 +97,14 @@ void check_regions(const EdgeConfig& config, Diagnostics& problems) {
   std::vector<std::string_view> known;
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     const RegionConfig& region = config.regions[i];
-    const std::string path = indexed_path("regions", i);
+    const std::string path = config_path_with_index("regions", i);
     if (!region.name.empty()) names.add(region.name, path + ".name", "name");
     known.push_back(region.name);
     check_edges(region.edges, path + ".edges", edges, problems);
     if (region.name == config.region && !region.name.empty())
       check_own_region(config, region, path, problems);
   }
-  check_shields(config.sites, known, config.region, problems);
+  check_shield_regions(config.sites, known, config.region, problems);
   if (!config.region.empty()) return;
   const auto check = [&](const std::string& shield, const std::string& path) {
     if (!shield.empty() && std::find(known.begin(), known.end(), shield) != known.end())
@@ -112,14 +114,15 @@ void check_regions(const EdgeConfig& config, Diagnostics& problems) {
   };
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     const SiteConfig& site = config.sites[i];
-    check(site.shield, indexed_path("sites", i));
+    check(site.shield, config_path_with_index("sites", i));
     for (std::size_t j = 0; j < site.rules.size(); ++j)
-      check(site.rules[j].settings->values.shield, indexed_path(indexed_path("sites", i) + ".rules", j));
+      check(site.rules[j].settings->values.shield,
+            config_path_with_index(config_path_with_index("sites", i) + ".rules", j));
   }
 }
 
-void check_shields(const std::vector<SiteConfig>& sites, std::span<const std::string_view> known,
-                   std::string_view own_region, Diagnostics& problems) {
+void check_shield_regions(const std::vector<SiteConfig>& sites, std::span<const std::string_view> known,
+                          std::string_view own_region, Diagnostics& problems) {
   const auto check = [&](const std::string& shield, const std::string& path) {
     if (shield.empty() || shield == own_region) return;
     if (std::find(known.begin(), known.end(), shield) != known.end()) return;
@@ -129,10 +132,10 @@ void check_shields(const std::vector<SiteConfig>& sites, std::span<const std::st
                            (near.empty() ? "" : " (did you mean " + in_quotes(near) + "?)"));
   };
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    const std::string path = indexed_path("sites", i);
+    const std::string path = config_path_with_index("sites", i);
     check(sites[i].shield, path);
     for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      check(sites[i].rules[j].settings->values.shield, indexed_path(path + ".rules", j));
+      check(sites[i].rules[j].settings->values.shield, config_path_with_index(path + ".rules", j));
   }
 }
 
@@ -167,7 +170,7 @@ void check_memcached(const EdgeConfig& config, Diagnostics& problems) {
   const MemcachedConfig& memcached = *config.cache.memcached;
   DuplicateChecker servers(problems);
   for (std::size_t i = 0; i < memcached.servers.size(); ++i) {
-    servers.add(show(memcached.servers[i]), indexed_path("cache.memcached.servers", i), "server");
+    servers.add(show(memcached.servers[i]), config_path_with_index("cache.memcached.servers", i), "server");
   }
   if (memcached.max_object_bytes > memcached.write_queue_bytes / 2) {
     problems.add_error("cache.memcached.max_object", "must not exceed half of cache.memcached.write_queue");

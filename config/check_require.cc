@@ -36,13 +36,13 @@ void check_jwt(const RequireJwtConfig& jwt, const std::string& path, Diagnostics
 
 }  // namespace
 
-std::vector<RequirementFile> requirement_files(const RequireConfig& require) {
-  std::vector<RequirementFile> files;
+std::vector<AccessRequirementFile> access_requirement_files(const RequireConfig& require) {
+  std::vector<AccessRequirementFile> files;
   if (require.signature) files.push_back({"signature.keys", require.signature->keys_file});
   if (require.login) files.push_back({"login.users", require.login->users_file});
   if (require.jwt) files.push_back({"jwt.keys", require.jwt->keys_file});
   if (require.jwt) files.push_back({"jwt.ca", require.jwt->ca_file});
-  std::erase_if(files, [](const RequirementFile& each) { return each.file.empty(); });
+  std::erase_if(files, [](const AccessRequirementFile& each) { return each.file.empty(); });
   return files;
 }
 
@@ -63,8 +63,8 @@ void check_access_requirement(const RequireConfig& require, const std::string& p
   if (require.login && require.jwt && require.jwt->cookie.empty() && require.jwt->query.empty())
     problems.add_error(
         path, "`login` and `jwt` both need the header Authorization; set `jwt.cookie`, or remove one");
-  if (files == FileLocation::kElsewhere) return;
-  for (const RequirementFile& each : requirement_files(require))
+  if (files == FileLocation::kOtherMachine) return;
+  for (const AccessRequirementFile& each : access_requirement_files(require))
     check_file_readable(each.file, path + "." + std::string(each.key), problems);
 }
 

@@ -14,10 +14,10 @@ namespace meridian::config {
 namespace {
 
 // Hop-by-hop and framing headers, and headers that the edge sets itself.
-constexpr std::array<std::string_view, 11> kOfConnections = {
+constexpr std::array<std::string_view, 11> kReservedHeaders = {
     "Connection",     "Keep-Alive", "Proxy-Connection", "TE",       "Trailer", "Transfer-Encoding",
     "Content-Length", "Upgrade",    "Content-Range",    "CDN-Loop", "Via"};
-constexpr std::array<std::string_view, 7> kOfRequests = {
+constexpr std::array<std::string_view, 7> kReservedRequestHeaders = {
     "Expect", "Range", "If-Range", "If-None-Match", "If-Modified-Since", "If-Match", "If-Unmodified-Since"};
 
 template <std::size_t N>
@@ -26,7 +26,7 @@ bool is_one_of(std::string_view name, const std::array<std::string_view, N>& nam
                      [&](std::string_view each) { return http::equals_ignoring_case(name, each); });
 }
 
-void check_headers(const HeaderValues::Value& headers, bool of_request, const std::string& path,
+void check_headers(const HeaderValues::Value& headers, bool is_request, const std::string& path,
                    Diagnostics& problems) {
   std::unordered_set<std::string> seen;
   for (const HeaderValue& header : headers) {
@@ -35,12 +35,13 @@ void check_headers(const HeaderValues::Value& headers, bool of_request, const st
     for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     if (!seen.insert(std::move(lower)).second)
       problems.add_error(path, "has the header " + in_quotes(name) + " twice");
-    if (of_request && http::equals_ignoring_case(name, "Host")) {
+    if (is_request && http::equals_ignoring_case(name, "Host")) {
       problems.add_error(path, "cannot change Host; use `host_header`");
-    } else if (of_request && (http::equals_ignoring_case(name, "Forwarded") ||
+    } else if (is_request && (http::equals_ignoring_case(name, "Forwarded") ||
                               http::equals_ignoring_case(name.substr(0, 12), "X-Forwarded-"))) {
       problems.add_error(path, "cannot change " + in_quotes(name) + "; use `forwarding`");
-    } else if (is_one_of(name, kOfConnections) || (of_request && is_one_of(name, kOfRequests))) {
+    } else if (is_one_of(name, kReservedHeaders) ||
+               (is_request && is_one_of(name, kReservedRequestHeaders))) {
       problems.add_error(path, "cannot change " + in_quotes(name) + ", which the edge itself sets");
     }
   }
@@ -81,11 +82,12 @@ void check_redirect(const RedirectConfig& redirect, std::size_t stars, const std
   }
 }
 
-std::size_t stars_of(const RuleConfig& rule) {
-  std::size_t least = rule.paths.empty() ? 0 : rule.paths.front().size();
+std::size_t min_wildcard_count(const RuleConfig& rule) {
+  std::size_t min_count = rule.paths.empty() ? 0 : rule.paths.front().size();
   for (const std::string& pattern : rule.paths)
-    least = std::min(least, static_cast<std::size_t>(std::count(pattern.begin(), pattern.end(), '*')));
-  return least;
+    min_count =
+        std::min(min_count, static_cast<std::size_t>(std::count(pattern.begin(), pattern.end(), '*')));
+  return min_count;
 }
 
 // Rejects keys that a rule may not set. Conditional rules cannot change the cache key, because purges
@@ -138,7 +140,7 @@ void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::st
   check_deltas(site, path);
   for (std::size_t i = 0; i < site.rules.size(); ++i) {
     const RuleConfig& rule = site.rules[i];
-    const std::string rule_path = indexed_path(path + ".rules", i);
+    const std::string rule_path = config_path_with_index(path + ".rules", i);
     if (rule.settings->keys.empty()) {
       problems.add_error(rule_path, "sets no key of the site, so that it has no effect");
       continue;
@@ -147,8 +149,8 @@ void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::st
     check_key_settings(rule, rule_path, problems);
     check_rule_conditions(site, rule, rule_path, problems);
     check_deltas(rule.settings->values, rule_path);
-    SiteConfig made = site_with_rules(without, {&rule});
-    check_site(config, made, rule_path, files, stars_of(rule), problems);
+    SiteConfig made = apply_rules_to_site(without, {&rule});
+    check_site(config, made, rule_path, files, min_wildcard_count(rule), problems);
   }
 }
 

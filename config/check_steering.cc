@@ -23,13 +23,13 @@ void check_serve_from(const FleetConfig& config, const ServeFromConfig& from, co
   for (std::size_t i = 0; i < from.regions.size(); ++i) {
     const auto is_it = [&](const FleetRegionConfig& region) { return region.name == from.regions[i]; };
     if (std::any_of(config.regions.begin(), config.regions.end(), is_it)) continue;
-    problems.add_invalid_value(indexed_path(path + ".regions", i), in_quotes(from.regions[i]),
+    problems.add_invalid_value(config_path_with_index(path + ".regions", i), in_quotes(from.regions[i]),
                                "the name of a region in `regions`");
     names_are_right = false;
   }
   for (std::size_t i = 0; i < from.countries.size(); ++i) {
     if (!from.countries[i].is_unknown()) continue;
-    problems.add_invalid_value(indexed_path(path + ".countries", i), in_quotes(kUnknown),
+    problems.add_invalid_value(config_path_with_index(path + ".countries", i), in_quotes(kUnknown),
                                "the country of a region");
     names_are_right = false;
   }
@@ -56,7 +56,7 @@ void check_sites(const FleetConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     if (!config.sites[i].serve_from) continue;
     const ServeFromConfig& from = *config.sites[i].serve_from;
-    const std::string path = indexed_path("sites", i) + ".serve_from";
+    const std::string path = config_path_with_index("sites", i) + ".serve_from";
     check_serve_from(config, from, path, problems);
     constraints.insert(detail::text_of(Texts{}, from.regions) + detail::text_of(Countries{}, from.countries));
     if (constraints.size() == kMaxRegionConstraints + 1) {
@@ -70,7 +70,7 @@ void check_first_for(const FleetRegionConfig& region, const std::string& path, D
   for (std::size_t i = 0; i < region.first_for.size(); ++i) {
     const std::string& name = region.first_for[i];
     if (!geo::Country::parse(name).is_unknown() || geo::find_area(name)) continue;
-    problems.add_invalid_value(indexed_path(path + ".first_for", i), in_quotes(name),
+    problems.add_invalid_value(config_path_with_index(path + ".first_for", i), in_quotes(name),
                                "a country such as DE, or an area as `meridian map show --areas` lists them");
   }
 }
@@ -83,7 +83,7 @@ void check_host_names(const FleetConfig& config, const FleetRegionConfig& region
     const std::string& text = region.listed_addresses[i];
     if (SocketAddress::from_ip(text, 0)) continue;
     problems.add_invalid_value(
-        indexed_path(path + ".addresses", i), "the host name " + in_quotes(text),
+        config_path_with_index(path + ".addresses", i), "the host name " + in_quotes(text),
         has_zone ? "an IP address, because meridian-dns answers for `steering.zone` with addresses; "
                    "host names work without `zone`, with `meridian dns export`"
                  : "an IP address, because `stand_in` announces it by BGP");
@@ -103,7 +103,7 @@ void check_families(const FleetConfig& config, Diagnostics& problems) {
     if (std::none_of(config.regions.begin(), config.regions.end(), has_one)) continue;
     for (std::size_t i = 0; i < config.regions.size(); ++i) {
       if (has_one(config.regions[i]) || config.regions[i].addresses.empty()) continue;
-      problems.add_error(indexed_path("regions", i) + ".addresses",
+      problems.add_error(config_path_with_index("regions", i) + ".addresses",
                          std::string("lacks an ") + name + " address, which other regions have; allowed: " +
                              name + " addresses for all regions or for none");
     }
@@ -118,7 +118,7 @@ void check_steering(const FleetConfig& config, Diagnostics& problems) {
   check_region_redirects(config, problems);
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     const FleetRegionConfig& region = config.regions[i];
-    const std::string path = indexed_path("regions", i);
+    const std::string path = config_path_with_index("regions", i);
     check_first_for(region, path, problems);
     check_host_names(config, region, path, problems);
     if (!config.steering) continue;

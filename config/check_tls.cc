@@ -36,7 +36,7 @@ void check_client_certificate(const ClientCertificateConfig& client, const std::
       problems.add_error(path, "has no effect without `client_certificate.ca` for the site");
     return;
   }
-  if (files == FileLocation::kElsewhere) return;
+  if (files == FileLocation::kOtherMachine) return;
   check_file_readable(client.ca_file, path + ".ca", problems);
   if (!client.crl_file.empty()) check_file_readable(client.crl_file, path + ".crl", problems);
 }
@@ -51,8 +51,9 @@ void check_listener_tls(const EdgeConfig& config, const ListenTlsConfig& tls, co
   check_file(tls.certificate, path + ".certificate");
   check_file(tls.key, path + ".key");
   for (std::size_t i = 0; i < tls.certificates.size(); ++i) {
-    check_file(tls.certificates[i].certificate, indexed_path(path + ".certificates", i) + ".certificate");
-    check_file(tls.certificates[i].key, indexed_path(path + ".certificates", i) + ".key");
+    check_file(tls.certificates[i].certificate,
+               config_path_with_index(path + ".certificates", i) + ".certificate");
+    check_file(tls.certificates[i].key, config_path_with_index(path + ".certificates", i) + ".key");
   }
   if (!tls.folder.empty()) check_folder_exists(tls.folder, path + ".folder", problems);
   if (tls.certificate.empty() != tls.key.empty()) {
@@ -69,7 +70,7 @@ void check_site_tls(const EdgeConfig& config, const SiteConfig& site, const std:
   check_hsts(site.https, path + ".https", problems);
   check_client_certificate(site.client_certificate, path + ".client_certificate", files, problems);
   // Skip the listener checks for fleet sites, because the edges of a fleet may have different listeners.
-  if (files == FileLocation::kElsewhere || config.has_fleet_sites || has_tls_listener(config)) return;
+  if (files == FileLocation::kOtherMachine || config.has_fleet_sites || has_tls_listener(config)) return;
   if (!site.client_certificate.ca_file.empty())
     problems.add_error(path + ".client_certificate.ca", "needs a listener with `tls`");
   if (site.https.only && site.https.port == 0 && !trusts_proxies(config, site)) {

@@ -25,12 +25,12 @@ class ZoneLayoutBuilder {
   ZoneLayoutBuilder(const FleetConfig& config, Diagnostics& problems)
       : config_(config), steering_(*config.steering), problems_(problems) {}
 
-  ZoneLayout build() {
+  DnsZoneLayout build() {
     if (!add_zones()) return {};
     read_owners(steering_.records, zone_name(steering_), "steering.records");
     for (std::size_t i = 0; i < steering_.zones.size(); ++i)
       read_owners(steering_.zones[i].records, layout_.additional_zones[i],
-                  indexed_path("steering.zones", i) + ".records");
+                  config_path_with_index("steering.zones", i) + ".records");
     add_name_servers();
     for (std::size_t i = 0; i < config_.sites.size(); ++i) add_site_name(i);
     for (const OwnedRecord& record : records_) claim_for_record(record);
@@ -41,7 +41,7 @@ class ZoneLayoutBuilder {
 
  private:
   // The configuration paths that define records for one DNS name; each is empty if there is none.
-  struct Uses {
+  struct NameDefinitions {
     std::string addresses;       // the site or name server that supplies the name's addresses
     std::string address_record;  // an A or AAAA record
     std::string alias;
@@ -62,17 +62,17 @@ class ZoneLayoutBuilder {
       problems_.add_invalid_value(path, in_quotes(text), "a domain name such as cdn.example.test");
       return false;
     }
-    const auto [first, is_new] = zones_.emplace(zone->wire(), path);
+    const auto [first, is_new] = zones_.emplace(zone->wire_format(), path);
     if (!is_new)
       problems_.add_error(path, "zone " + in_quotes(text) + " is already used by " + first->second);
-    uses_of(*zone).record = path;
+    definitions_for(*zone).record = path;
     return is_new;
   }
 
   bool add_zones() {
     bool are_valid = add_zone(steering_.zone, "steering.zone");
     for (std::size_t i = 0; i < steering_.zones.size(); ++i) {
-      if (add_zone(steering_.zones[i].name, indexed_path("steering.zones", i) + ".name"))
+      if (add_zone(steering_.zones[i].name, config_path_with_index("steering.zones", i) + ".name"))
         layout_.additional_zones.push_back(*dns::Name::parse(steering_.zones[i].name));
       else
         are_valid = false;
@@ -84,36 +84,37 @@ class ZoneLayoutBuilder {
   }
 
   // Returns the innermost zone that contains the name, in wire format; empty if there is none.
-  std::string_view zone_of(std::string_view name) const {
-    while (name.size() > 1 && !zones_.contains(name)) name = dns::parent_of(name);
+  std::string_view find_enclosing_zone(std::string_view name) const {
+    while (name.size() > 1 && !zones_.contains(name)) name = dns::parent_domain(name);
     return name.size() > 1 ? name : std::string_view();
   }
 
   // Returns the configuration path of the outermost NS record that delegates the name, or "" if there is
   // none.
-  std::string delegation_of(std::string_view name) const {
+  std::string find_delegation_path(std::string_view name) const {
     std::string path;
-    for (; name.size() > 1 && !zones_.contains(name); name = dns::parent_of(name)) {
+    for (; name.size() > 1 && !zones_.contains(name); name = dns::parent_domain(name)) {
       if (const auto found = delegations_.find(name); found != delegations_.end()) path = found->second;
     }
     return path;
   }
 
-  Uses& uses_of(const dns::Name& name) { return uses_[std::string(name.wire())]; }
+  NameDefinitions& definitions_for(const dns::Name& name) { return uses_[std::string(name.wire_format())]; }
 
   void read_owners(const std::vector<DnsRecordConfig>& records, const dns::Name& zone,
                    const std::string& list) {
     for (std::size_t i = 0; i < records.size(); ++i) {
       const std::string& text = records[i].name;
-      const std::string path = indexed_path(list, i), name_path = path + ".name";
+      const std::string path = config_path_with_index(list, i), name_path = path + ".name";
       const dns::Type type = to_dns_type(records[i].type);
-      const Result<dns::Name> owner = dns::Name::parse_owner(text, zone);
+      const Result<dns::Name> owner = dns::Name::parse_owner_name(text, zone);
       if (!owner) {
         problems_.add_invalid_value(name_path, in_quotes(text),
                                     "@, or a name such as _acme-challenge.shop or *.shop");
       } else if (!owner->is_within(zone)) {
         problems_.add_error(name_path, in_quotes(text) + " lies outside of the zone " + zone.text());
-      } else if (const std::string_view inner = zone_of(owner->wire()); inner != zone.wire()) {
+      } else if (const std::string_view inner = find_enclosing_zone(owner->wire_format());
+                 inner != zone.wire_format()) {
         problems_.add_error(name_path, in_quotes(text) + " lies in the zone of " +
                                            zones_.find(inner)->second +
                                            ": move the record there, or remove it if it delegates that zone");
@@ -122,7 +123,7 @@ class ZoneLayoutBuilder {
       } else if (type == dns::Type::kNs && owner->is_wildcard()) {
         problems_.add_error(name_path, "a wildcard cannot be delegated");
       } else {
-        if (type == dns::Type::kNs) delegations_.emplace(owner->wire(), path);
+        if (type == dns::Type::kNs) delegations_.emplace(owner->wire_format(), path);
         warn_of_repeated_zone(text, zone, name_path);
         records_.push_back({&records[i], zone, *owner, type, path});
       }
@@ -130,7 +131,7 @@ class ZoneLayoutBuilder {
   }
 
   void warn_of_repeated_zone(const std::string& text, const dns::Name& zone, const std::string& path) {
-    const Result<dns::Name> absolute = dns::Name::parse_owner(text, dns::Name());
+    const Result<dns::Name> absolute = dns::Name::parse_owner_name(text, dns::Name());
     if (text.ends_with('.') || !absolute || !absolute->is_within(zone)) return;
     problems_.warn(
         path, in_quotes(text) + " has no final dot, so it means " + absolute->text() + "." + zone.text());
@@ -141,14 +142,14 @@ class ZoneLayoutBuilder {
       problems_.add_error("steering.name_servers", "must name the nodes of meridian-dns, as `zone` is set");
     for (std::size_t i = 0; i < steering_.name_servers.size(); ++i) {
       const NameServerConfig& server = steering_.name_servers[i];
-      const std::string path = indexed_path("steering.name_servers", i);
+      const std::string path = config_path_with_index("steering.name_servers", i);
       const Result<dns::Name> name = dns::Name::parse(server.name);
       if (!name) {
         problems_.add_invalid_value(path + ".name", in_quotes(server.name),
                                     "a domain name such as ns1.cdn.example.test");
         continue;
       }
-      const bool is_served = !zone_of(name->wire()).empty();
+      const bool is_served = !find_enclosing_zone(name->wire_format()).empty();
       if (is_served == server.addresses.empty()) {
         problems_.add_error(path + ".addresses",
                             is_served ? "must be set, as the name lies within the zone"
@@ -161,9 +162,9 @@ class ZoneLayoutBuilder {
   // Reserves the addresses of a name for the site or name server at `path`.
   void claim_addresses(const dns::Name& name, const std::string& path) {
     const std::string name_path = path + ".name";
-    std::string& addresses = uses_of(name).addresses;
+    std::string& addresses = definitions_for(name).addresses;
     if (problems_.has_error_at(name_path)) return;
-    if (const std::string delegation = delegation_of(name.wire()); !delegation.empty())
+    if (const std::string delegation = find_delegation_path(name.wire_format()); !delegation.empty())
       problems_.add_error(name_path, name.text() + " is delegated to other name servers by " + delegation);
     else if (!addresses.empty())
       problems_.add_error(name_path, "the addresses of this name come from " + addresses);
@@ -171,28 +172,29 @@ class ZoneLayoutBuilder {
       addresses = path;
   }
 
-  void steer(const dns::Name& name, std::size_t site, const std::string& region, const std::string& path) {
+  void add_steered_name(const dns::Name& name, std::size_t site, const std::string& region,
+                        const std::string& path) {
     claim_addresses(name, path);
-    uses_of(name).site = &config_.sites[site];
+    definitions_for(name).site = &config_.sites[site];
     layout_.steered.push_back({name, site, region});
   }
 
   void add_site_name(std::size_t index) {
     const SiteConfig& site = config_.sites[index];
-    const std::string path = indexed_path("sites", index);
+    const std::string path = config_path_with_index("sites", index);
     const Result<dns::Name> name = parse_name_in_zone(steering_, site.name);
     if (!name || site.name.ends_with('.')) {
       return problems_.add_error(
           path + ".name",
           in_quotes(site.name) + " cannot be a name in `steering.zone`: set `name` to one, such as shop");
     }
-    steer(*name, index, "", path);
+    add_steered_name(*name, index, "", path);
     if (site.region_redirect.host.empty()) return;
     if (name->is_wildcard())
       return problems_.add_error(path + ".region_redirect", "needs a site whose `name` is not a wildcard");
     for (const FleetRegionConfig& region : config_.regions) {
       if (const Result<dns::Name> in_region = dns::Name::parse(region.name, *name))
-        steer(*in_region, index, region.name, path + ".region_redirect");
+        add_steered_name(*in_region, index, region.name, path + ".region_redirect");
       else
         problems_.add_error(path + ".region_redirect", "needs the name " +
                                                            in_quotes(region.name + "." + site.name) +
@@ -202,15 +204,15 @@ class ZoneLayoutBuilder {
 
   void claim_for_record(const OwnedRecord& record) {
     const std::string& path = record.path;
-    const std::string delegation = delegation_of(record.owner.wire());
-    const bool is_at_cut =
-        record.type == dns::Type::kNs && delegation_of(dns::parent_of(record.owner.wire())).empty();
+    const std::string delegation = find_delegation_path(record.owner.wire_format());
+    const bool is_at_cut = record.type == dns::Type::kNs &&
+                           find_delegation_path(dns::parent_domain(record.owner.wire_format())).empty();
     if (!delegation.empty() && !is_at_cut && !is_address_type(record.type)) {
       return problems_.add_error(path, record.owner.text() + " is delegated to other name servers by " +
                                            delegation +
                                            "; allowed there: A and AAAA records of name servers (glue)");
     }
-    Uses& uses = uses_of(record.owner);
+    NameDefinitions& uses = definitions_for(record.owner);
     const bool is_alias = record.type == dns::Type::kCname;
     const std::string& other = !uses.alias.empty()                  ? uses.alias
                                : is_alias && uses.addresses.empty() ? uses.record
@@ -224,7 +226,7 @@ class ZoneLayoutBuilder {
     if (is_address_type(record.type)) uses.address_record = path;
     if (record.type != dns::Type::kNs) return;
     if (const auto server = dns::Name::parse(record.config->value, record.zone))
-      glue_.emplace(server->wire());
+      glue_.emplace(server->wire_format());
   }
 
   void add_hosts(std::size_t index) {
@@ -232,7 +234,7 @@ class ZoneLayoutBuilder {
     for (std::size_t i = 0; i < site.hosts.size(); ++i) {
       const HostPattern& host = site.hosts[i];
       if (host.kind == HostPattern::Kind::kAny) continue;
-      const std::string path = indexed_path(indexed_path("sites", index) + ".hosts", i);
+      const std::string path = config_path_with_index(config_path_with_index("sites", index) + ".hosts", i);
       hosts_.insert(host.name);
       add_host(host.kind == HostPattern::Kind::kWildcard ? "*." + host.name : host.name, index, "", path);
       const std::string tail = region_host_suffix(site, host);
@@ -245,14 +247,14 @@ class ZoneLayoutBuilder {
   // Steers a site's host, unless the fleet configuration defines other records for that name.
   void add_host(const std::string& host, std::size_t site, const std::string& region,
                 const std::string& path) {
-    const Result<dns::Name> name = dns::Name::parse_owner(host, dns::Name());
-    if (!name || zone_of(name->wire()).empty()) return;
-    const Uses& uses = uses_of(*name);
+    const Result<dns::Name> name = dns::Name::parse_owner_name(host, dns::Name());
+    if (!name || find_enclosing_zone(name->wire_format()).empty()) return;
+    const NameDefinitions& uses = definitions_for(*name);
     // An alias usually points to the site's name, which is steered.
     if (uses.site == &config_.sites[site] || !uses.alias.empty()) return;
-    std::string winner = delegation_of(name->wire());
+    std::string winner = find_delegation_path(name->wire_format());
     if (winner.empty()) winner = uses.addresses.empty() ? uses.address_record : uses.addresses;
-    if (winner.empty()) return steer(*name, site, region, path);
+    if (winner.empty()) return add_steered_name(*name, site, region, path);
     problems_.warn(
         path, in_quotes(host) + " is not steered for this site, because " + winner + " takes precedence");
   }
@@ -266,14 +268,14 @@ class ZoneLayoutBuilder {
     if (!is_released_form || !absolute || text.ends_with('.') || text.find('.') == std::string_view::npos)
       return false;
     const Result<dns::Name> relative = dns::Name::parse(text, record.zone);
-    return !relative || *relative == record.owner || !uses_.contains(relative->wire()) ||
-           !zone_of(absolute->wire()).empty() || hosts_.contains(absolute->text());
+    return !relative || *relative == record.owner || !uses_.contains(relative->wire_format()) ||
+           !find_enclosing_zone(absolute->wire_format()).empty() || hosts_.contains(absolute->text());
   }
 
   void add_record(const OwnedRecord& record) {
     const std::string& value = record.config->value;
     const std::string path = record.path + ".value";
-    const std::string_view target = dns::target_text(record.type, value);
+    const std::string_view target = dns::record_target_text(record.type, value);
     const bool lacks_dot = is_absolute_without_dot(record, target);
     const dns::Name origin = lacks_dot ? dns::Name() : record.zone;
     Result<std::string> data = dns::parse_record_data(record.type, value, origin);
@@ -285,18 +287,19 @@ class ZoneLayoutBuilder {
                     std::string(target) + "." + record.zone.text() + ". for the name in this zone");
     } else if (!target.empty()) {
       check_target(record, target, path);
-    } else if (!glue_.contains(record.owner.wire())) {
-      if (const std::string delegation = delegation_of(record.owner.wire()); !delegation.empty())
+    } else if (!glue_.contains(record.owner.wire_format())) {
+      if (const std::string delegation = find_delegation_path(record.owner.wire_format());
+          !delegation.empty())
         problems_.warn(record.path,
                        "has no effect: " + delegation + " delegates the name, and no NS record needs it");
     }
   }
 
   // Returns the uses of a name or of the wildcard that matches it; nullptr if there is neither.
-  const Uses* find_uses(std::string_view name) const {
+  const NameDefinitions* find_definitions(std::string_view name) const {
     auto found = uses_.find(name);
     while (found == uses_.end() && name.size() > 1) {
-      name = dns::parent_of(name);
+      name = dns::parent_domain(name);
       found = uses_.find(std::string("\1*").append(name));
       if (uses_.contains(name)) break;
     }
@@ -305,7 +308,7 @@ class ZoneLayoutBuilder {
 
   void check_target(const OwnedRecord& record, std::string_view text, const std::string& path) {
     const dns::Name target = *dns::Name::parse(text, record.zone);
-    const Uses* const uses = find_uses(target.wire());
+    const NameDefinitions* const uses = find_definitions(target.wire_format());
     const bool is_delegation = record.type == dns::Type::kNs;
     const bool needs_host = is_delegation || record.type == dns::Type::kMx || record.type == dns::Type::kSrv;
     if (needs_host && SocketAddress::from_ip(text, 0)) {
@@ -319,9 +322,9 @@ class ZoneLayoutBuilder {
     } else if (needs_host && uses != nullptr && !uses->alias.empty()) {
       problems_.warn(
           path, target.text() + " is an alias (" + uses->alias + "), which many clients do not follow here");
-    } else if (!text.ends_with('.') && !uses_.contains(target.wire()) &&
+    } else if (!text.ends_with('.') && !uses_.contains(target.wire_format()) &&
                (text.find('.') != std::string_view::npos || uses == nullptr) &&
-               delegation_of(target.wire()).empty()) {
+               find_delegation_path(target.wire_format()).empty()) {
       problems_.warn(path, in_quotes(text) + " has no final dot, so it means " + target.text() +
                                ", which has no records of its own");
     }
@@ -332,16 +335,16 @@ class ZoneLayoutBuilder {
   Diagnostics& problems_;
   ByDnsName<std::string> zones_;        // configuration path of each zone
   ByDnsName<std::string> delegations_;  // configuration path of each delegation's first NS record
-  ByDnsName<Uses> uses_;
+  ByDnsName<NameDefinitions> uses_;
   std::set<std::string, std::less<>> glue_;  // the targets of NS records, in wire format
   std::set<std::string> hosts_;              // host names of all sites
   std::vector<OwnedRecord> records_;
-  ZoneLayout layout_;
+  DnsZoneLayout layout_;
 };
 
 }  // namespace
 
-void check_zone(const FleetConfig& config, Diagnostics& problems) {
+void check_dns_zone_config(const FleetConfig& config, Diagnostics& problems) {
   if (!config.steering) return;
   if (!config.steering->zone.empty())
     ZoneLayoutBuilder(config, problems).build();
@@ -349,7 +352,7 @@ void check_zone(const FleetConfig& config, Diagnostics& problems) {
     problems.add_error("steering.zones", "needs `steering.zone`, the zone that holds the names of the sites");
 }
 
-ZoneLayout zone_layout(const FleetConfig& config) {
+DnsZoneLayout build_zone_layout(const FleetConfig& config) {
   Diagnostics unread("");
   return ZoneLayoutBuilder(config, unread).build();
 }

@@ -15,7 +15,7 @@ CommandLineExit usage_error(std::string_view program, std::string_view message) 
 namespace {
 
 // Returns the unknown command with its parent commands, such as "authority list", or "" if there is none.
-std::string wrong_command(const CLI::App& app) {
+std::string find_unknown_command(const CLI::App& app) {
   const CLI::App* last = &app;
   std::string path;
   for (auto given = app.get_subcommands(); !given.empty(); given = last->get_subcommands()) {
@@ -48,7 +48,7 @@ void add_log_options(CLI::App& app, LogOptions& options) {
       ->check(CLI::IsMember({"text", "json"}));
 }
 
-std::optional<CommandLineExit> read_command_line(CLI::App& app, int argc, const char* const* argv) {
+std::optional<CommandLineExit> parse_cli_arguments(CLI::App& app, int argc, const char* const* argv) {
   try {
     app.parse(argc, argv);
   } catch (const CLI::Success& wanted) {
@@ -56,7 +56,7 @@ std::optional<CommandLineExit> read_command_line(CLI::App& app, int argc, const 
     app.exit(wanted, text, text);
     return CommandLineExit{text.str(), 0};
   } catch (const CLI::ParseError& error) {
-    if (const std::string wrong = wrong_command(app); !wrong.empty())
+    if (const std::string wrong = find_unknown_command(app); !wrong.empty())
       return usage_error(app.get_name(), "'" + wrong + "' is not a command; see --help");
     return usage_error(app.get_name(), std::string(error.what()) + "; see --help");
   }
@@ -70,7 +70,7 @@ std::string OptionDescription::long_name() const {
 
 bool OptionDescription::expects_file_path() const {
   for (const std::string_view word : {"file", "folder", "PEM"}) {
-    if (choices.empty() && !value.empty() && about.find(word) != std::string::npos) return true;
+    if (choices.empty() && !value.empty() && help_text.find(word) != std::string::npos) return true;
   }
   return false;
 }
@@ -95,7 +95,7 @@ OptionDescription describe_option(const CLI::Option& option) {
   OptionDescription text;
   text.is_argument = option.get_positional();
   text.names = option.get_name(text.is_argument, true);
-  text.about = option.get_description();
+  text.help_text = option.get_description();
   text.is_required = option.get_required();
   const std::string type = option.get_type_name();
   if (option.get_items_expected_max() > 0)
@@ -112,7 +112,7 @@ CommandDescription describe(const CLI::App& app) {
   text.name = app.get_name();
   const std::string about = app.get_description();
   const std::size_t end = std::min(about.find('\n'), about.size());
-  text.about = about.substr(0, end);
+  text.summary = about.substr(0, end);
   const std::size_t more = about.find_first_not_of('\n', end);
   if (more != std::string::npos) text.body = about.substr(more) + "\n";
   text.body += app.get_footer();

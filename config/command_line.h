@@ -17,21 +17,21 @@ namespace meridian::config {
 
 // The result of a program's command line: a configuration to run with, or text to print and the exit status.
 template <class Config>
-struct CommandLine {
+struct CommandLineResult {
   std::optional<Config> config;
-  std::string print;  // text for standard output if `exit_status` is 0, otherwise for standard error
+  std::string output_text;  // text for standard output if `exit_status` is 0, otherwise for standard error
   int exit_status = 0;
   LogOptions log = {};
 };
 
 // The result of a command line after which the program should exit at once, such as --help.
 struct CommandLineExit {
-  std::string print;
+  std::string output_text;
   int exit_status = 0;
 
   template <class Config>
-  operator CommandLine<Config>() const {
-    return {std::nullopt, print, exit_status};
+  operator CommandLineResult<Config>() const {
+    return {std::nullopt, output_text, exit_status};
   }
 };
 // Returns the result for an invalid command line: the error message and exit status 2.
@@ -42,13 +42,13 @@ void add_log_options(CLI::App& app, LogOptions& options);
 
 // Parses the arguments into the variables bound to the options of `app`. Returns a value if the program
 // should exit: for help, the version, or a usage error.
-std::optional<CommandLineExit> read_command_line(CLI::App& app, int argc, const char* const* argv);
+std::optional<CommandLineExit> parse_cli_arguments(CLI::App& app, int argc, const char* const* argv);
 
 // Descriptions of a program's options and commands, for manual pages and shell completion.
 struct OptionDescription {
   std::string names;  // such as "--tag" or "-h,--help", or the name of a positional argument
   std::string value;  // the value's placeholder: "FILE", "URL", "TEXT"; "" for a flag
-  std::string about;
+  std::string help_text;
   std::vector<std::string> choices;  // allowed values; empty means any value
   bool is_required = false;
   bool may_repeat = false;
@@ -60,8 +60,8 @@ struct OptionDescription {
 };
 struct CommandDescription {
   std::string name;
-  std::string about;  // one-sentence summary
-  std::string body;   // usage and further notes; set for a program, not for its subcommands
+  std::string summary;  // one-sentence summary
+  std::string body;     // usage and further notes; set for a program, not for its subcommands
   std::vector<OptionDescription> options;
   std::vector<CommandDescription> commands;
 };

@@ -38,7 +38,7 @@ struct DnsConfig {
 // A fleet configuration that defines a DNS zone, with the zone's layout.
 struct FleetZoneConfig {
   FleetConfig fleet;
-  ZoneLayout layout;
+  DnsZoneLayout layout;
   std::vector<std::string> warnings;
   std::uint32_t checksum = 0;  // hash of the configuration text
   std::uint32_t serial = 0;    // SOA serial number, set by the name server

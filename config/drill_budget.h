@@ -31,7 +31,7 @@ struct MaxCount {  // a whole number, such as 0
 struct DrillLimits {
 #include "config/params/drill_limits.def"
 };
-struct DrillBudget : DrillLimits {
+struct FailureDrillBudget : DrillLimits {
 #include "config/params/drill_overall.def"
 };
 
@@ -54,7 +54,7 @@ void visit(Visitor& visitor, DrillLimits& to) {
 #include "config/params/drill_limits.def"
 }
 template <class Visitor>
-void visit(Visitor& visitor, DrillBudget& to) {
+void visit(Visitor& visitor, FailureDrillBudget& to) {
 #include "config/params/drill_limits.def"
 #include "config/params/drill_overall.def"
 }
@@ -62,7 +62,7 @@ void visit(Visitor& visitor, DrillBudget& to) {
 #include "config/table_end.def"
 
 // Loads the budget from a file. Errors have the same format as those of load_edge_config().
-[[nodiscard]] Result<DrillBudget> load_drill_budget(const std::string& path);
-[[nodiscard]] Result<DrillBudget> load_drill_budget_text(std::string_view text, const std::string& name);
+[[nodiscard]] Result<FailureDrillBudget> load_drill_budget(const std::string& path);
+[[nodiscard]] Result<FailureDrillBudget> parse_drill_budget(std::string_view text, const std::string& name);
 
 }  // namespace meridian::config

@@ -151,7 +151,7 @@ struct PeersConfig {
 #include "config/params/peers.def"
   // The draining edges of this region, each with the time at which it stopped owning keys. Set only by the
   // control plane.
-  std::vector<PeerConfig> former;
+  std::vector<PeerConfig> draining_peers;
 };
 struct ControlLinkConfig {
 #include "config/params/control_link.def"
@@ -198,16 +198,16 @@ struct RedirectConfig {
 struct RuleConditionConfig {
 #include "config/params/rule_condition.def"
 };
-struct SiteSettings;  // defined in config/site_settings.h
-std::shared_ptr<const SiteSettings> empty_site_settings();
+struct SiteOverrides;  // defined in config/site_settings.h
+std::shared_ptr<const SiteOverrides> empty_site_settings();
 struct RuleConfig {
 #include "config/params/rule.def"
   // The site settings that the rule overrides. Never nullptr.
-  std::shared_ptr<const SiteSettings> settings = empty_site_settings();
+  std::shared_ptr<const SiteOverrides> settings = empty_site_settings();
 };
 // Default settings for all sites, which each site may override.
 struct SiteDefaultsConfig {
-  std::shared_ptr<const SiteSettings> settings = empty_site_settings();
+  std::shared_ptr<const SiteOverrides> settings = empty_site_settings();
 };
 struct SiteConfig {
 #include "config/params/site.def"
@@ -260,6 +260,6 @@ struct EdgeConfig {
 [[nodiscard]] Result<EdgeConfig> edge_config_from_flags(std::string_view listen, std::string_view origin);
 
 // Converts the configured limits of a connection to the types of lib/http.
-http::ServerLimits server_limits(const LimitsConfig& limits);
+http::ServerLimits to_http_server_limits(const LimitsConfig& limits);
 
 }  // namespace meridian::config

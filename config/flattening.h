@@ -17,7 +17,7 @@ namespace meridian::config {
 using FlatConfig = std::map<std::string, std::string>;
 
 // Returns the values that a rule sets explicitly, including those equal to the defaults.
-FlatConfig flatten_site_settings(const SiteSettings& settings);
+FlatConfig flatten_site_settings(const SiteOverrides& settings);
 
 namespace detail {
 
@@ -58,9 +58,9 @@ std::string text_of(Kind kind, const typename Kind::Value& value) {
 
 // Returns the name that identifies a list member when two configurations are compared. Unnamed members are
 // identified by position.
-inline std::string name_in_list(const OriginConfig& origin) { return origin.url; }
+inline std::string list_element_name(const OriginConfig& origin) { return origin.url; }
 template <class Struct>
-inline std::string name_in_list(const Struct&) {
+inline std::string list_element_name(const Struct&) {
   return {};
 }
 
@@ -89,13 +89,13 @@ class FlatteningVisitor {
   void blocks(std::string_view key, std::vector<Struct>& blocks, std::size_t, std::size_t, std::string_view) {
     std::size_t i = 0;
     for (Struct& block : blocks) {
-      const std::string name = detail::name_in_list(block);
+      const std::string name = detail::list_element_name(block);
       FlatteningVisitor inner(child_path(key) + "[" + (name.empty() ? std::to_string(i) : name) + "]", to_);
       visit(inner, block);
       ++i;
     }
   }
-  void settings(const std::shared_ptr<const SiteSettings>& settings, std::string_view) {
+  void settings(const std::shared_ptr<const SiteOverrides>& settings, std::string_view) {
     for (const auto& [key, value] : flatten_site_settings(*settings)) to_[child_path(key)] = value;
   }
 

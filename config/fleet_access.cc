@@ -13,10 +13,10 @@ namespace meridian::config {
 namespace {
 
 // Returns each of the site's access requirements as a rule that sets nothing else.
-std::vector<RuleConfig> requiring_rules(const SiteConfig& site) {
+std::vector<RuleConfig> requirements_as_rules(const SiteConfig& site) {
   std::vector<RuleConfig> rules;
   const auto add = [&](RuleConfig rule, const RequireConfig& require) {
-    auto settings = std::make_shared<SiteSettings>();
+    auto settings = std::make_shared<SiteOverrides>();
     settings->values.require = require;
     settings->keys = {"require"};
     rule.settings = std::move(settings);
@@ -31,7 +31,7 @@ std::vector<RuleConfig> requiring_rules(const SiteConfig& site) {
 
 // Flattens a requirement without its file names, because a path stays protected when its keys merely move to
 // another file.
-FlatConfig demands_of(const RuleConfig& rule) {
+FlatConfig flatten_requirement(const RuleConfig& rule) {
   FlatConfig keys = flatten_config(rule);
   for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"})
     keys.erase(std::string("require.") + file);
@@ -79,7 +79,7 @@ SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<S
 // Replaces a JWT requirement that fetches its keys by URL with one that denies everybody. An edge restricts
 // the addresses of key URLs only for fleet sites.
 void deny_instead_of_key_fetch(RuleConfig& rule) {
-  auto settings = std::make_shared<SiteSettings>(*rule.settings);
+  auto settings = std::make_shared<SiteOverrides>(*rule.settings);
   std::optional<RequireConfig>& require = settings->values.require;
   if (!require || !require->jwt || require->jwt->keys_url.empty()) return;
   require->jwt.reset();
@@ -87,32 +87,33 @@ void deny_instead_of_key_fetch(RuleConfig& rule) {
   rule.settings = std::move(settings);
 }
 
-bool add_lacking(std::vector<RuleConfig> rules, const std::vector<HostPattern>& hosts, bool may_fetch,
-                 SiteConfig& to) {
+bool add_missing_requirements(std::vector<RuleConfig> rules, const std::vector<HostPattern>& hosts,
+                              bool may_fetch, SiteConfig& to) {
   std::set<FlatConfig> known;
-  for (const RuleConfig& rule : requiring_rules(to)) known.insert(demands_of(rule));
+  for (const RuleConfig& rule : requirements_as_rules(to)) known.insert(flatten_requirement(rule));
   const bool is_for_all = std::all_of(to.hosts.begin(), to.hosts.end(), [&](const HostPattern& host) {
     return std::find(hosts.begin(), hosts.end(), host) != hosts.end();
   });
   const std::size_t before = to.rules.size();
   for (RuleConfig& rule : rules) {
-    if (known.contains(demands_of(rule))) continue;
+    if (known.contains(flatten_requirement(rule))) continue;
     if (!is_for_all && rule.when.hosts.empty()) rule.when.hosts = hosts;
     if (!may_fetch) deny_instead_of_key_fetch(rule);
-    if (known.insert(demands_of(rule)).second) to.rules.push_back(std::move(rule));
+    if (known.insert(flatten_requirement(rule)).second) to.rules.push_back(std::move(rule));
   }
   return to.rules.size() > before;
 }
 
 }  // namespace
 
-bool add_access_requirements(std::string_view document, EdgeConfig& to) {
-  const Result<FleetConfig> fleet = parse_fleet_config(document, "document");
+bool add_access_requirements(std::string_view fleet_config_text, EdgeConfig& to) {
+  const Result<FleetConfig> fleet = parse_fleet_config(fleet_config_text, "document");
   if (!fleet) return false;
   bool has_added = false;
   for (const auto& [sites, hosts] : shared_hosts(to.sites, fleet->sites)) {
-    std::vector<RuleConfig> rules = requiring_rules(fleet->sites[sites.second]);
-    if (!rules.empty() && add_lacking(std::move(rules), hosts, to.has_fleet_sites, to.sites[sites.first]))
+    std::vector<RuleConfig> rules = requirements_as_rules(fleet->sites[sites.second]);
+    if (!rules.empty() &&
+        add_missing_requirements(std::move(rules), hosts, to.has_fleet_sites, to.sites[sites.first]))
       has_added = true;
   }
   return has_added;

@@ -67,9 +67,10 @@ struct FleetMember {
 // Builds the configuration that an edge runs: its own file, plus sites and policy from the fleet
 // configuration `document`, plus peers and regions from `members`. `local` must already be validated.
 // Validates the result, including files; errors give the position in `document`.
-[[nodiscard]] Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view document,
-                                                  const std::string& name, const std::string& self,
-                                                  const std::vector<FleetMember>& members);
+[[nodiscard]] Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local,
+                                                             std::string_view fleet_config_text,
+                                                             const std::string& name, const std::string& self,
+                                                             const std::vector<FleetMember>& members);
 // The addresses that observers probe for each region, besides those of its edges: the ones that clients are
 // sent to. Regions with a stand-in are left out, because the stand-in may answer at their addresses.
 std::map<std::string, std::vector<SocketAddress>> probed_region_addresses(const FleetConfig& fleet);

@@ -10,8 +10,8 @@
 namespace meridian::config {
 namespace {
 
-std::vector<KeyChange> changes_of(const FlatConfig& before, const FlatConfig& after) {
-  std::vector<KeyChange> changes;
+std::vector<ConfigKeyChange> diff_keys(const FlatConfig& before, const FlatConfig& after) {
+  std::vector<ConfigKeyChange> changes;
   for (const auto& [key, value] : after) {
     const auto old = before.find(key);
     const std::string was = old == before.end() ? "" : old->second;
@@ -21,22 +21,22 @@ std::vector<KeyChange> changes_of(const FlatConfig& before, const FlatConfig& af
     if (!after.contains(key) && !value.empty()) changes.push_back({key, value, ""});
   }
   std::sort(changes.begin(), changes.end(),
-            [](const KeyChange& a, const KeyChange& b) { return a.key < b.key; });
+            [](const ConfigKeyChange& a, const ConfigKeyChange& b) { return a.key < b.key; });
   return changes;
 }
 
 // Compares two lists of named sections, matching them by name.
 template <class Struct>
 void compare(std::string_view part, const std::vector<Struct>& before, const std::vector<Struct>& after,
-             std::vector<FleetChange>& to) {
+             std::vector<FleetConfigChange>& to) {
   std::map<std::string_view, const Struct*> old;
   for (const Struct& each : before) old.emplace(each.name, &each);
   for (const Struct& each : after) {
     const auto found = old.find(each.name);
     const bool is_new = found == old.end();
-    std::vector<KeyChange> keys =
-        changes_of(flatten_config(is_new ? Struct() : *found->second), flatten_config(each));
-    if (is_new) std::erase_if(keys, [](const KeyChange& change) { return change.key == "name"; });
+    std::vector<ConfigKeyChange> keys =
+        diff_keys(flatten_config(is_new ? Struct() : *found->second), flatten_config(each));
+    if (is_new) std::erase_if(keys, [](const ConfigKeyChange& change) { return change.key == "name"; });
     if (is_new || !keys.empty())
       to.push_back({std::string(part), each.name, is_new ? ChangeKind::kAdded : ChangeKind::kChanged, keys});
     if (!is_new) old.erase(found);
@@ -48,19 +48,19 @@ void compare(std::string_view part, const std::vector<Struct>& before, const std
 
 template <class Struct>
 void compare_block(std::string_view part, const Struct& before, const Struct& after,
-                   std::vector<FleetChange>& to) {
-  std::vector<KeyChange> keys = changes_of(flatten_config(before), flatten_config(after));
+                   std::vector<FleetConfigChange>& to) {
+  std::vector<ConfigKeyChange> keys = diff_keys(flatten_config(before), flatten_config(after));
   if (!keys.empty()) to.push_back({std::string(part), "", ChangeKind::kChanged, std::move(keys)});
 }
 
 // Compares an optional block whose mere presence enables a feature.
 template <class Struct>
-void compare_switch(std::string_view part, const std::optional<Struct>& before,
-                    const std::optional<Struct>& after, std::vector<FleetChange>& to) {
+void compare_optional_block(std::string_view part, const std::optional<Struct>& before,
+                            const std::optional<Struct>& after, std::vector<FleetConfigChange>& to) {
   if (before && after) return compare_block(part, *before, *after, to);
   if (after)
     to.push_back({std::string(part), "", ChangeKind::kAdded,
-                  changes_of(flatten_config(Struct()), flatten_config(*after))});
+                  diff_keys(flatten_config(Struct()), flatten_config(*after))});
   if (before) to.push_back({std::string(part), "", ChangeKind::kRemoved, {}});
 }
 
@@ -83,27 +83,28 @@ std::string_view name_of(ChangeKind kind) {
   return kNames[static_cast<std::size_t>(kind)];
 }
 
-std::vector<FleetChange> diff_fleet_configs(const FleetConfig& before, const FleetConfig& after) {
-  std::vector<FleetChange> changes;
+std::vector<FleetConfigChange> diff_fleet_configs(const FleetConfig& before, const FleetConfig& after) {
+  std::vector<FleetConfigChange> changes;
   compare("site", before.sites, after.sites, changes);
   compare("region", before.regions, after.regions, changes);
-  std::vector<KeyChange> places = changes_of(keys_of_places(before.places), keys_of_places(after.places));
+  std::vector<ConfigKeyChange> places =
+      diff_keys(keys_of_places(before.places), keys_of_places(after.places));
   if (!places.empty()) changes.push_back({"places", "", ChangeKind::kChanged, std::move(places)});
   compare_block("peers", before.peers, after.peers, changes);
-  compare_switch("health", before.health, after.health, changes);
-  compare_switch("acme", before.acme, after.acme, changes);
+  compare_optional_block("health", before.health, after.health, changes);
+  compare_optional_block("acme", before.acme, after.acme, changes);
   compare_block("rollout", before.rollout, after.rollout, changes);
-  compare_switch("steering", before.steering, after.steering, changes);
+  compare_optional_block("steering", before.steering, after.steering, changes);
   return changes;
 }
 
-bool changes_affect_edges(const std::vector<FleetChange>& changes) {
+bool changes_affect_edges(const std::vector<FleetConfigChange>& changes) {
   return std::any_of(changes.begin(), changes.end(),
-                     [](const FleetChange& change) { return change.part != "rollout"; });
+                     [](const FleetConfigChange& change) { return change.part != "rollout"; });
 }
 
-bool changes_affect_region(const std::vector<FleetChange>& changes, const std::string& region) {
-  return std::any_of(changes.begin(), changes.end(), [&](const FleetChange& change) {
+bool changes_affect_region(const std::vector<FleetConfigChange>& changes, const std::string& region) {
+  return std::any_of(changes.begin(), changes.end(), [&](const FleetConfigChange& change) {
     // Adding or removing a region affects all regions, which may fetch from it. Changing its settings affects
     // only that region.
     const bool is_its_own = change.part == "region" && change.kind == ChangeKind::kChanged;

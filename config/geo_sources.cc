@@ -10,7 +10,7 @@ geo::DatabaseReloader::Sources geo_sources(const GeoConfig& files, const std::ve
     geo::Place place;
     place.country = each.country;
     place.continent = each.country.continent();
-    place.at = each.location;
+    place.coordinates = each.location;
     place.region = each.region;
     for (const Cidr& network : each.networks) sources.configured_networks.push_back({network, place});
   }

@@ -59,7 +59,7 @@ const std::string& nearest_region_to(geo::Coordinates at, const std::vector<Loca
 // Returns the regions that are the nearest one for some area of the country.
 std::set<std::string> nearest_regions_in(geo::Country country, const std::vector<LocatedRegion>& regions) {
   std::set<std::string> names;
-  for (const geo::Area& area : geo::areas()) {
+  for (const geo::Area& area : geo::all_areas()) {
     if (area.country == country) names.insert(nearest_region_to(area.centre, regions));
   }
   return names;
@@ -67,7 +67,7 @@ std::set<std::string> nearest_regions_in(geo::Country country, const std::vector
 
 // Returns the place at which steering assumes the clients for which only the country is known.
 geo::Coordinates default_place_in(geo::Country country) {
-  return geo::areas()[geo::nearest_area(country, std::nullopt)].centre;
+  return geo::all_areas()[geo::nearest_area(country, std::nullopt)].centre;
 }
 
 std::string same_country_text(geo::Country country, const std::string& chosen,
@@ -83,15 +83,15 @@ std::string same_country_text(geo::Country country, const std::string& chosen,
 
 }  // namespace
 
-std::vector<std::string> GeoInspection::all_messages() const {
+std::vector<std::string> GeoFileInspection::all_messages() const {
   std::vector<std::string> all = errors;
-  all.insert(all.end(), old.begin(), old.end());
+  all.insert(all.end(), outdated.begin(), outdated.end());
   all.insert(all.end(), skipped.begin(), skipped.end());
   return all;
 }
 
-GeoInspection inspect_geo_files(const GeoConfig& geo, std::int64_t now_ms) {
-  GeoInspection found;
+GeoFileInspection inspect_geo_files(const GeoConfig& geo, std::int64_t now_ms) {
+  GeoFileInspection found;
   for (const std::string& file : geo.databases) {
     const Result<geo::Database> read = geo::read_database(file, geo.file_limit_bytes);
     if (!read) {
@@ -99,16 +99,16 @@ GeoInspection inspect_geo_files(const GeoConfig& geo, std::int64_t now_ms) {
       continue;
     }
     found.coverage.add(read->coverage);
-    if (const std::optional<std::string> old = geo::age_warning(*read, file, now_ms))
-      found.old.push_back(*old);
+    if (const std::optional<std::string> old = geo::outdated_database_warning(*read, file, now_ms))
+      found.outdated.push_back(*old);
     if (!read->warning.empty()) found.skipped.push_back(read->warning);
   }
   return found;
 }
 
-std::vector<std::string> missing_field_warnings(const std::vector<SiteConfig>& sites,
-                                                const std::vector<PlaceConfig>& places,
-                                                const geo::DataCoverage& files) {
+std::vector<std::string> missing_geo_field_warnings(const std::vector<SiteConfig>& sites,
+                                                    const std::vector<PlaceConfig>& places,
+                                                    const geo::DataCoverage& files) {
   const bool is_placed = std::any_of(places.begin(), places.end(),
                                      [](const PlaceConfig& each) { return !each.country.is_unknown(); });
   std::vector<std::string> warnings;
@@ -118,11 +118,11 @@ std::vector<std::string> missing_field_warnings(const std::vector<SiteConfig>& s
   return warnings;
 }
 
-std::vector<std::string> same_country_warnings(const FleetConfig& fleet, const geo::DataCoverage* files) {
+std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet, const geo::DataCoverage* files) {
   std::map<geo::Country, std::vector<LocatedRegion>> by_country;
   for (const FleetRegionConfig& region : fleet.regions) {
     if (region.country.is_unknown() && !region.location) continue;
-    const geo::Country country = geo::areas()[geo::nearest_area(region.country, region.location)].country;
+    const geo::Country country = geo::all_areas()[geo::nearest_area(region.country, region.location)].country;
     by_country[country].push_back({region.name, region.location.value_or(default_place_in(country))});
   }
   std::vector<std::string> warnings;
@@ -139,8 +139,8 @@ std::vector<std::string> same_country_warnings(const FleetConfig& fleet, const g
 std::vector<std::string> steering_geo_warnings(const FleetConfig& fleet, const GeoConfig& geo,
                                                const geo::DataCoverage& files) {
   if (files.has_countries()) {
-    std::vector<std::string> warnings = same_country_warnings(fleet, &files);
-    if (const std::string family(files.missing_family()); !family.empty() && fleet.regions.size() > 1)
+    std::vector<std::string> warnings = ambiguous_region_warnings(fleet, &files);
+    if (const std::string family(files.missing_address_family()); !family.empty() && fleet.regions.size() > 1)
       warnings.push_back("no loaded file of `geo.databases` locates " + family +
                          " clients; add the file for " + family);
     return warnings;

@@ -12,24 +12,24 @@
 namespace meridian::config {
 
 // The result of reading the files of `geo.databases` once.
-struct GeoInspection {
-  geo::DataCoverage coverage;        // combined coverage of the usable files
-  std::vector<std::string> errors;   // one message per unusable file
-  std::vector<std::string> old;      // one message per file with outdated data
-  std::vector<std::string> skipped;  // one message per geofeed with invalid lines
+struct GeoFileInspection {
+  geo::DataCoverage coverage;         // combined coverage of the usable files
+  std::vector<std::string> errors;    // one message per unusable file
+  std::vector<std::string> outdated;  // one message per file with outdated data
+  std::vector<std::string> skipped;   // one message per geofeed with invalid lines
 
   std::vector<std::string> all_messages() const;
 };
-GeoInspection inspect_geo_files(const GeoConfig& geo, std::int64_t now_ms);
+GeoFileInspection inspect_geo_files(const GeoConfig& geo, std::int64_t now_ms);
 
 // Returns a warning for each of `country`, `continent` and `asn` that sites test and no source provides.
-std::vector<std::string> missing_field_warnings(const std::vector<SiteConfig>& sites,
-                                                const std::vector<PlaceConfig>& places,
-                                                const geo::DataCoverage& files);
+std::vector<std::string> missing_geo_field_warnings(const std::vector<SiteConfig>& sites,
+                                                    const std::vector<PlaceConfig>& places,
+                                                    const geo::DataCoverage& files);
 
 // Returns a warning for each country with several regions between which the data cannot choose. `files` is
 // nullptr if the caller does not know the databases; the warning then says when it applies.
-std::vector<std::string> same_country_warnings(const FleetConfig& fleet, const geo::DataCoverage* files);
+std::vector<std::string> ambiguous_region_warnings(const FleetConfig& fleet, const geo::DataCoverage* files);
 
 // Returns the warnings for a name server with these files: those of same_country_warnings(), or one if there
 // is no source of locations.

@@ -6,7 +6,7 @@
 namespace meridian::config {
 
 // Converts the `health` configuration block to the rules of lib/health.
-inline health::HealthCheckRules health_rules(const HealthConfig& config) {
+inline health::HealthCheckRules to_health_check_rules(const HealthConfig& config) {
   return {config.interval_ms, config.timeout_ms, config.fall, config.rise, config.slow_ms};
 }
 

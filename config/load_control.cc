@@ -43,7 +43,8 @@ void check(const ControlConfig& config, Diagnostics& problems) {
   if (config.data_folder.empty()) problems.add_invalid_value("data", "nothing", "a folder");
   for (std::size_t i = 0; i < config.nodes.size(); ++i) {
     if (!parse(Url{}, config.nodes[i]))
-      problems.add_invalid_value(indexed_path("nodes", i), in_quotes(config.nodes[i]), expected(Url{}));
+      problems.add_invalid_value(config_path_with_index("nodes", i), in_quotes(config.nodes[i]),
+                                 expected(Url{}));
   }
   if (config.etcd) check_etcd(*config.etcd, problems);
   if (config.observe) check_observe_config(*config.observe, false, problems);
@@ -57,10 +58,10 @@ Result<ControlConfig> parse_control_config(std::string_view text, const std::str
 }
 
 Result<ControlConfig> load_control_config(const std::string& path) {
-  return load_file(path, parse_control_config);
+  return load_config_file(path, parse_control_config);
 }
 
-Result<void> check_control(const ControlConfig& config) {
+Result<void> check_control_link_config(const ControlConfig& config) {
   Diagnostics problems("meridian-control");
   check(config, problems);
   if (!problems.empty()) return to_config_failure(problems);

@@ -10,7 +10,7 @@ namespace {
 void check_control(const DnsControlConfig& control, Diagnostics& problems) {
   for (std::size_t i = 0; i < control.servers.size(); ++i) {
     if (!parse(Url{}, control.servers[i]))
-      problems.add_invalid_value(indexed_path("control.servers", i), in_quotes(control.servers[i]),
+      problems.add_invalid_value(config_path_with_index("control.servers", i), in_quotes(control.servers[i]),
                                  expected(Url{}));
   }
   if (control.servers.empty())
@@ -25,7 +25,7 @@ void check_name_server(const DnsConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
     const SocketAddress& address = config.listen[i].address;
     if (address.valid() && address.port() != 0)
-      addresses.add(address.to_string(), indexed_path("listen", i) + ".address", "address");
+      addresses.add(address.to_string(), config_path_with_index("listen", i) + ".address", "address");
   }
   if (config.fleet_file.empty() != config.control.has_value())
     problems.add_error("fleet", "either `fleet` or `control` must be set");
@@ -46,10 +46,12 @@ Result<DnsConfig> parse_dns_config(std::string_view text, const std::string& nam
   return read_config<DnsConfig>(text, name, check_name_server);
 }
 
-Result<DnsConfig> load_dns_config(const std::string& path) { return load_file(path, parse_dns_config); }
+Result<DnsConfig> load_dns_config(const std::string& path) {
+  return load_config_file(path, parse_dns_config);
+}
 
 Result<FleetZoneConfig> load_fleet_zone_config(const std::string& path) {
-  return load_file(path, parse_fleet_zone_config);
+  return load_config_file(path, parse_fleet_zone_config);
 }
 
 Result<FleetZoneConfig> parse_fleet_zone_config(std::string_view text, const std::string& name) {
@@ -60,7 +62,7 @@ Result<FleetZoneConfig> parse_fleet_zone_config(std::string_view text, const std
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 name + ": steering.zone is missing: set it to the zone that meridian-dns is to serve");
   }
-  ZoneLayout layout = zone_layout(*fleet);
+  DnsZoneLayout layout = build_zone_layout(*fleet);
   return FleetZoneConfig{*std::move(fleet), std::move(layout), std::move(warnings),
                          static_cast<std::uint32_t>(hash_bytes(text))};
 }

@@ -5,7 +5,7 @@ namespace meridian::config {
 namespace {
 
 // Parses a non-negative number followed by `unit`.
-std::optional<double> number_with(std::string_view unit, std::string_view text) {
+std::optional<double> parse_number_with_unit(std::string_view unit, std::string_view text) {
   if (!text.ends_with(unit)) return std::nullopt;
   text.remove_suffix(unit.size());
   while (text.ends_with(' ')) text.remove_suffix(1);
@@ -23,13 +23,13 @@ std::optional<MaxDuration::Value> parse(MaxDuration, std::string_view text) {
 }
 
 std::optional<MaxPercentage::Value> parse(MaxPercentage, std::string_view text) {
-  const std::optional<double> percent = number_with("%", text);
+  const std::optional<double> percent = parse_number_with_unit("%", text);
   if (!percent || *percent > 100) return std::nullopt;
   return MaxPercentage::Value(*percent / 100);
 }
 
 std::optional<MaxFactor::Value> parse(MaxFactor, std::string_view text) {
-  const std::optional<double> factor = number_with("x", text);
+  const std::optional<double> factor = parse_number_with_unit("x", text);
   if (!factor) return std::nullopt;
   return MaxFactor::Value(*factor);
 }
@@ -45,12 +45,12 @@ std::string_view expected(MaxPercentage) { return "a percentage such as 0.1%"; }
 std::string_view expected(MaxFactor) { return "a factor such as 1.5x"; }
 std::string_view expected(MaxCount) { return "a whole number such as 0"; }
 
-Result<DrillBudget> load_drill_budget_text(std::string_view text, const std::string& name) {
-  return read_config<DrillBudget>(text, name, [](const DrillBudget&, Diagnostics&) {});
+Result<FailureDrillBudget> parse_drill_budget(std::string_view text, const std::string& name) {
+  return read_config<FailureDrillBudget>(text, name, [](const FailureDrillBudget&, Diagnostics&) {});
 }
 
-Result<DrillBudget> load_drill_budget(const std::string& path) {
-  return load_file(path, load_drill_budget_text);
+Result<FailureDrillBudget> load_drill_budget(const std::string& path) {
+  return load_config_file(path, parse_drill_budget);
 }
 
 }  // namespace meridian::config

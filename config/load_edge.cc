@@ -7,7 +7,7 @@ namespace meridian::config {
 namespace {
 
 // Hashes the text with FNV-1a, which suffices to distinguish versions of a file.
-std::string version_of(std::string_view text) {
+std::string hash_config_text(std::string_view text) {
   std::uint64_t hash = 0xcbf29ce484222325ULL;
   for (char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;
   std::string hex(16, '0');
@@ -20,10 +20,10 @@ Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, War
   ConfigReadState state{problems, parent_directory(name)};
   EdgeConfig config;
   config.source = wire::truncate_utf8(name, name.size());
-  config.version = version_of(text);
-  if (read_document(text, state, config)) apply_defaults_and_validate(config, problems);
+  config.version = hash_config_text(text);
+  if (read_yaml_into(text, state, config)) apply_defaults_and_validate(config, problems);
   if (!problems.empty()) return to_config_failure(problems);
-  warn_of_unused_address_headers(config, problems);
+  warn_unused_client_ip_headers(config, problems);
   warnings = collect_rule_warnings(config.sites, problems);
   return config;
 }
@@ -41,17 +41,19 @@ Result<EdgeConfig> parse_edge_config(std::string_view text, const std::string& n
 }
 
 Result<EdgeConfig> load_edge_config(const std::string& path, Warnings& warnings) {
-  return load_file(
+  return load_config_file(
       path, [&](std::string_view text, const std::string& name) { return read_edge(text, name, warnings); });
 }
 
-Result<EdgeConfig> load_edge_config(const std::string& path) { return load_file(path, parse_edge_config); }
+Result<EdgeConfig> load_edge_config(const std::string& path) {
+  return load_config_file(path, parse_edge_config);
+}
 
 Result<EdgeConfig> edge_config_from_flags(std::string_view listen, std::string_view origin) {
   Diagnostics problems("flags");
   EdgeConfig config;
   config.source = "flags";
-  config.version = version_of(std::string(listen).append("\n").append(origin));
+  config.version = hash_config_text(std::string(listen).append("\n").append(origin));
   if (const auto address = parse(Address{}, listen)) {
     config.listen.emplace_back().address = *address;
   } else {
@@ -69,7 +71,7 @@ Result<EdgeConfig> edge_config_from_flags(std::string_view listen, std::string_v
   return config;
 }
 
-http::ServerLimits server_limits(const LimitsConfig& limits) {
+http::ServerLimits to_http_server_limits(const LimitsConfig& limits) {
   return {.request_line_bytes = limits.request_line_bytes,
           .header_bytes = limits.header_bytes,
           .header_count = limits.header_count,

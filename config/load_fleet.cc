@@ -33,48 +33,49 @@ void check_site_paths(const SiteConfig& site, const std::string& path, Diagnosti
   check_path(site.upstream.tls.certificate_file, path + ".upstream.tls.certificate", problems);
   check_path(site.upstream.tls.key_file, path + ".upstream.tls.key", problems);
   if (!site.require) return;
-  for (const RequirementFile& each : requirement_files(*site.require))
+  for (const AccessRequirementFile& each : access_requirement_files(*site.require))
     check_path(each.file, path + ".require." + std::string(each.key), problems);
 }
 
 void check_paths(const FleetConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     const SiteConfig& site = config.sites[i];
-    check_site_paths(site, indexed_path("sites", i), problems);
+    check_site_paths(site, config_path_with_index("sites", i), problems);
     for (std::size_t j = 0; j < site.rules.size(); ++j)
-      check_site_paths(site.rules[j].settings->values, indexed_path(indexed_path("sites", i) + ".rules", j),
-                       problems);
+      check_site_paths(site.rules[j].settings->values,
+                       config_path_with_index(config_path_with_index("sites", i) + ".rules", j), problems);
   }
 }
 
 void check_files_of_sites(const std::vector<SiteConfig>& sites, Diagnostics& problems) {
   const auto check = [&](const SiteConfig& values, const std::string& path) {
     if (!values.require) return;
-    for (const RequirementFile& each : requirement_files(*values.require))
+    for (const AccessRequirementFile& each : access_requirement_files(*values.require))
       check_file_readable(each.file, path + ".require." + std::string(each.key), problems);
   };
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    check(sites[i], indexed_path("sites", i));
+    check(sites[i], config_path_with_index("sites", i));
     for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      check(sites[i].rules[j].settings->values, indexed_path(indexed_path("sites", i) + ".rules", j));
+      check(sites[i].rules[j].settings->values,
+            config_path_with_index(config_path_with_index("sites", i) + ".rules", j));
   }
 }
 
 void check_stages(const FleetConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.rollout.stages.size(); ++i) {
     const RolloutStageConfig& stage = config.rollout.stages[i];
-    const std::string path = indexed_path("rollout.stages", i);
+    const std::string path = config_path_with_index("rollout.stages", i);
     for (std::size_t j = 0; j < stage.labels.size(); ++j) {
       const std::size_t equals = stage.labels[j].find('=');
       if (equals == 0 || equals == std::string::npos)
-        problems.add_invalid_value(indexed_path(path + ".labels", j), in_quotes(stage.labels[j]),
+        problems.add_invalid_value(config_path_with_index(path + ".labels", j), in_quotes(stage.labels[j]),
                                    "name=value");
     }
     for (std::size_t j = 0; j < stage.regions.size(); ++j) {
       const bool is_known = std::any_of(config.regions.begin(), config.regions.end(),
                                         [&](const auto& region) { return region.name == stage.regions[j]; });
       if (!is_known)
-        problems.add_invalid_value(indexed_path(path + ".regions", j), in_quotes(stage.regions[j]),
+        problems.add_invalid_value(config_path_with_index(path + ".regions", j), in_quotes(stage.regions[j]),
                                    "the name of a region in `regions`");
     }
   }
@@ -84,7 +85,7 @@ void check_stand_ins(const FleetConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     const FleetRegionConfig& region = config.regions[i];
     if (region.stand_in.empty()) continue;
-    const std::string path = indexed_path("regions", i) + ".stand_in";
+    const std::string path = config_path_with_index("regions", i) + ".stand_in";
     const bool is_other = region.stand_in != region.name &&
                           std::any_of(config.regions.begin(), config.regions.end(),
                                       [&](const auto& other) { return other.name == region.stand_in; });
@@ -116,7 +117,8 @@ void warn_of_missing_health(const FleetConfig& config, Diagnostics& problems) {
     problems.warn("steering.zone", kWarning);
   else if (steered != config.regions.end())
     problems.warn(
-        indexed_path("regions", static_cast<std::size_t>(steered - config.regions.begin())) + ".addresses",
+        config_path_with_index("regions", static_cast<std::size_t>(steered - config.regions.begin())) +
+            ".addresses",
         kWarning);
 }
 
@@ -126,28 +128,28 @@ void check_fleet(FleetConfig& config, Diagnostics& problems) {
   std::vector<std::string_view> regions;
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     const std::string& name = config.regions[i].name;
-    if (!name.empty()) names.add(name, indexed_path("regions", i) + ".name", "name");
+    if (!name.empty()) names.add(name, config_path_with_index("regions", i) + ".name", "name");
     regions.push_back(name);
   }
   EdgeConfig edge;
   edge.sites = std::move(config.sites);
-  check_sites(edge, FileLocation::kElsewhere, problems);
-  check_shields(edge.sites, regions, "", problems);
+  check_sites(edge, FileLocation::kOtherMachine, problems);
+  check_shield_regions(edge.sites, regions, "", problems);
   config.sites = std::move(edge.sites);
-  check_places(config.places, problems);
+  check_place_configs(config.places, problems);
   for (std::size_t i = 0; i < config.places.size(); ++i) {
     const std::string& region = config.places[i].region;
     if (!region.empty() && std::find(regions.begin(), regions.end(), region) == regions.end())
-      problems.add_invalid_value(indexed_path("places", i) + ".region", in_quotes(region),
+      problems.add_invalid_value(config_path_with_index("places", i) + ".region", in_quotes(region),
                                  "the name of a region in `regions`");
   }
   check_paths(config, problems);
   check_stages(config, problems);
   check_stand_ins(config, problems);
   warn_of_missing_health(config, problems);
-  if (config.acme) check_fleet_acme(*config.acme, problems);
+  if (config.acme) check_fleet_acme_config(*config.acme, problems);
   check_steering(config, problems);
-  check_zone(config, problems);
+  check_dns_zone_config(config, problems);
 }
 
 void read_fleet(std::string_view text, Diagnostics& problems, FleetConfig& config) {
@@ -157,7 +159,7 @@ void read_fleet(std::string_view text, Diagnostics& problems, FleetConfig& confi
   ConfigReadState state{problems, ""};
   state.misplaced_keys = of_edges;
   state.misplaced_message = "belongs in the configuration file of each edge";
-  if (read_document(text, state, config)) check_fleet(config, problems);
+  if (read_yaml_into(text, state, config)) check_fleet(config, problems);
 }
 
 #define PARAM(key, member, kind, value, allowed, doc) to.member = from.member;
@@ -203,7 +205,7 @@ Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string&
   return parse_fleet_config(text, name, unread);
 }
 
-Result<void> check_access_files(const EdgeConfig& config, std::string_view document,
+Result<void> check_access_files(const EdgeConfig& config, std::string_view fleet_config_text,
                                 const std::string& name) {
   Diagnostics found(name);
   check_files_of_sites(config.sites, found);
@@ -211,7 +213,7 @@ Result<void> check_access_files(const EdgeConfig& config, std::string_view docum
   // Parse the fleet configuration again, only to get source positions for the errors.
   Diagnostics placed(name);
   FleetConfig fleet;
-  read_fleet(document, placed, fleet);
+  read_fleet(fleet_config_text, placed, fleet);
   check_files_of_sites(fleet.sites, placed);
   return to_config_failure(placed.empty() ? found : placed);
 }
@@ -248,13 +250,13 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
   local.regions.clear();
   local.region_addresses = probed_region_addresses(fleet);
   local.region_host_names = region_host_names(fleet);
-  local.probed_sites = fleet.health ? probed_sites(fleet) : nullptr;
+  local.probed_sites = fleet.health ? build_probed_sites(fleet) : nullptr;
   local.stands_in_for.clear();
   local.fleet_regions.clear();
   PeersConfig peers = local.peers.value_or(PeersConfig());
   peers.self = self;
   peers.members.clear();
-  peers.former.clear();
+  peers.draining_peers.clear();
   const PeersPolicyConfig* policy = &fleet.peers;
   for (const FleetRegionConfig& region : fleet.regions) {
     if (region.name == local.region && region.peers) policy = &*region.peers;
@@ -264,18 +266,19 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
       local.stands_in_for[region.name] = region.addresses;
   }
   copy_policy(*policy, peers);
-  const bool needs_certificates = presents_cluster_certificate(local);
+  const bool needs_certificates = uses_cluster_cert_for_peers(local);
   // Apply the address rules to peers too, so that a client who may add an edge cannot use other edges to
   // reach internal addresses (SSRF).
   const std::shared_ptr<const OutboundAddressRules> reach = origin_address_rules(local);
-  const auto may_be_asked = [&](const FleetMember& member) {
-    if (!member.address.valid() || member.address.port() == 0 || member.address.is_any()) return false;
+  const auto is_usable_peer = [&](const FleetMember& member) {
+    if (!member.address.valid() || member.address.port() == 0 || member.address.is_unspecified())
+      return false;
     return member.name == self ||
            (reach->refusal_reason(member.address).empty() && (member.has_joined || !needs_certificates));
   };
   for (const FleetMember& member : members) {
     // Skip an invalid member, so that one bad entry cannot make every edge reject every configuration.
-    if (!may_be_asked(member) || has_address_conflict(member, self, members)) continue;
+    if (!is_usable_peer(member) || has_address_conflict(member, self, members)) continue;
     const PeerConfig peer{member.name, member.address, member.weight, member.since_ms};
     if (member.region == local.region && !local.region.empty()) peers.members.push_back(peer);
     const auto region = std::find_if(local.regions.begin(), local.regions.end(),
@@ -283,8 +286,9 @@ void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::
     if (region != local.regions.end()) region->edges.push_back(peer);
   }
   for (const FleetMember& member : leaving) {
-    if (member.region == local.region && may_be_asked(member) && !is_replaced(member, members))
-      peers.former.push_back({member.name, member.address, member.weight, member.since_ms, member.until_ms});
+    if (member.region == local.region && is_usable_peer(member) && !is_replaced(member, members))
+      peers.draining_peers.push_back(
+          {member.name, member.address, member.weight, member.since_ms, member.until_ms});
   }
   // Keep a shield region without reachable edges, so that another region (if there is one) can stand in for
   // it.
@@ -315,18 +319,18 @@ void remove_peer_config(EdgeConfig& config) {
   config.peers.reset();
 }
 
-Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view document,
-                                    const std::string& name, const std::string& self,
-                                    const std::vector<FleetMember>& members) {
-  return effective_config(local, document, name, self, members, nullptr);
+Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local, std::string_view fleet_config_text,
+                                               const std::string& name, const std::string& self,
+                                               const std::vector<FleetMember>& members) {
+  return build_effective_edge_config(local, fleet_config_text, name, self, members, nullptr);
 }
 
-Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view document,
-                                    const std::string& name, const std::string& self,
-                                    const std::vector<FleetMember>& members, Warnings* warnings) {
+Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local, std::string_view fleet_config_text,
+                                               const std::string& name, const std::string& self,
+                                               const std::vector<FleetMember>& members, Warnings* warnings) {
   Diagnostics problems(name);
   FleetConfig fleet;
-  read_fleet(document, problems, fleet);
+  read_fleet(fleet_config_text, problems, fleet);
   if (!problems.empty()) return to_config_failure(problems);
   EdgeConfig config = local;
   merge_fleet_config(config, fleet, self, members);

@@ -15,13 +15,13 @@ void check_pattern(const std::string& pattern, const std::string& path, Diagnost
 
 void check_rules(const std::vector<HeaderRuleConfig>& rules, Diagnostics& problems) {
   for (std::size_t i = 0; i < rules.size(); ++i) {
-    check_pattern(rules[i].path, indexed_path("rules", i) + ".path", problems);
+    check_pattern(rules[i].path, config_path_with_index("rules", i) + ".path", problems);
     if (!http::is_field_value(rules[i].cache_control)) {
-      problems.add_invalid_value(indexed_path("rules", i) + ".cache_control",
+      problems.add_invalid_value(config_path_with_index("rules", i) + ".cache_control",
                                  in_quotes(rules[i].cache_control), "a field value");
     }
     if (!http::is_field_value(rules[i].surrogate_key)) {
-      problems.add_invalid_value(indexed_path("rules", i) + ".surrogate_key",
+      problems.add_invalid_value(config_path_with_index("rules", i) + ".surrogate_key",
                                  in_quotes(rules[i].surrogate_key), "a field value");
     }
     for (std::size_t j = 0; j < rules[i].headers.size(); ++j) {
@@ -29,8 +29,8 @@ void check_rules(const std::vector<HeaderRuleConfig>& rules, Diagnostics& proble
       const std::size_t colon = line.find(':');
       if (colon == std::string_view::npos || !http::is_token(line.substr(0, colon)) ||
           !http::is_field_value(http::trim(line.substr(colon + 1)))) {
-        problems.add_invalid_value(indexed_path(indexed_path("rules", i) + ".headers", j), in_quotes(line),
-                                   "'Name: value'");
+        problems.add_invalid_value(config_path_with_index(config_path_with_index("rules", i) + ".headers", j),
+                                   in_quotes(line), "'Name: value'");
       }
     }
   }
@@ -44,10 +44,10 @@ bool does_something(const FaultConfig& fault) {
 void check_faults(const std::vector<FaultConfig>& faults, Diagnostics& problems) {
   for (std::size_t i = 0; i < faults.size(); ++i) {
     const FaultConfig& fault = faults[i];
-    check_pattern(fault.path, indexed_path("faults", i) + ".path", problems);
+    check_pattern(fault.path, config_path_with_index("faults", i) + ".path", problems);
     for (std::size_t j = 0; j < i; ++j) {
       if (faults[j].name == fault.name) {
-        problems.add_invalid_value(indexed_path("faults", i) + ".name", in_quotes(fault.name),
+        problems.add_invalid_value(config_path_with_index("faults", i) + ".name", in_quotes(fault.name),
                                    "a name that no other fault has");
       }
     }
@@ -56,8 +56,8 @@ void check_faults(const std::vector<FaultConfig>& faults, Diagnostics& problems)
                          "has no effect; set delay, jitter, rate, status or cut");
     }
     if (fault.status != 0 && fault.status < 400) {
-      problems.add_invalid_value(indexed_path("faults", i) + ".status", std::to_string(fault.status),
-                                 "a status from 400 to 599");
+      problems.add_invalid_value(config_path_with_index("faults", i) + ".status",
+                                 std::to_string(fault.status), "a status from 400 to 599");
     }
     if ((fault.up_ms > 0) != (fault.down_ms > 0)) {
       problems.add_error("faults[" + std::to_string(i) + "]",
@@ -65,8 +65,8 @@ void check_faults(const std::vector<FaultConfig>& faults, Diagnostics& problems)
     }
     const bool in_body = fault.at == FaultPoint::kBody || fault.cut == FaultAbortMode::kTruncate;
     if (fault.after_bytes > 0 && !in_body) {
-      problems.add_invalid_value(indexed_path("faults", i) + ".after", std::to_string(fault.after_bytes),
-                                 "nothing, unless `at` is body");
+      problems.add_invalid_value(config_path_with_index("faults", i) + ".after",
+                                 std::to_string(fault.after_bytes), "nothing, unless `at` is body");
     }
   }
 }
@@ -82,7 +82,7 @@ Result<OriginServerConfig> parse_origin_server_config(std::string_view text, con
 }
 
 Result<OriginServerConfig> load_origin_server_config(const std::string& path) {
-  return load_file(path, parse_origin_server_config);
+  return load_config_file(path, parse_origin_server_config);
 }
 
 Result<FaultListConfig> parse_fault_list(std::string_view text, const std::string& name) {

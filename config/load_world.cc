@@ -12,10 +12,10 @@ namespace {
 class WorldNames {
  public:
   // With a fleet, region names are only checked for duplicates, because the fleet has its own naming rules.
-  WorldNames(const WorldConfig& config, bool has_fleet, Diagnostics& problems) : problems_(problems) {
+  WorldNames(const LabTopologyConfig& config, bool has_fleet, Diagnostics& problems) : problems_(problems) {
     DuplicateChecker names(problems);
     for (std::size_t i = 0; i < config.regions.size(); ++i) {
-      const std::string path = indexed_path("regions", i) + ".name";
+      const std::string path = config_path_with_index("regions", i) + ".name";
       if (has_fleet) {
         names.add(config.regions[i].name, path, "name");
         regions_.push_back(config.regions[i].name);
@@ -24,7 +24,7 @@ class WorldNames {
       }
     }
     for (std::size_t i = 0; i < config.places.size(); ++i)
-      add(config.places[i].name, indexed_path("places", i) + ".name", all_, names);
+      add(config.places[i].name, config_path_with_index("places", i) + ".name", all_, names);
     all_.insert(all_.end(), regions_.begin(), regions_.end());
   }
 
@@ -64,7 +64,7 @@ class WorldNames {
              const std::string& path, std::string_view allowed) const {
     for (std::size_t i = 0; i < names.size(); ++i) {
       if (std::find(known.begin(), known.end(), names[i]) == known.end())
-        problems_.add_invalid_value(indexed_path(path, i), in_quotes(names[i]), allowed);
+        problems_.add_invalid_value(config_path_with_index(path, i), in_quotes(names[i]), allowed);
     }
   }
 
@@ -78,28 +78,28 @@ void check_resolvers(const WorldPlaceConfig& place, const std::string& path, Dia
   for (std::size_t i = 0; i < place.resolvers.size(); ++i) {
     const std::string& kind = place.resolvers[i];
     if (std::find(std::begin(kResolverKinds), std::end(kResolverKinds), kind) == std::end(kResolverKinds))
-      problems.add_invalid_value(indexed_path(path + ".resolvers", i), in_quotes(kind),
+      problems.add_invalid_value(config_path_with_index(path + ".resolvers", i), in_quotes(kind),
                                  "subnet | plain | late");
-    kinds.add(kind, indexed_path(path + ".resolvers", i), "kind");
+    kinds.add(kind, config_path_with_index(path + ".resolvers", i), "kind");
   }
 }
 
-void check_links(const WorldConfig& config, const WorldNames& names, Diagnostics& problems) {
+void check_links(const LabTopologyConfig& config, const WorldNames& names, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.links.size(); ++i) {
     const WorldLinkConfig& link = config.links[i];
-    names.check_ends(link.between, indexed_path("links", i) + ".between");
+    names.check_ends(link.between, config_path_with_index("links", i) + ".between");
     if (!link.rate.empty() && !parse_bit_rate(link.rate))
-      problems.add_invalid_value(indexed_path("links", i) + ".rate", in_quotes(link.rate),
+      problems.add_invalid_value(config_path_with_index("links", i) + ".rate", in_quotes(link.rate),
                                  "a bandwidth such as 100mbit or 512kbit");
   }
 }
 
-void check_world(const WorldConfig& config, bool has_fleet, Diagnostics& problems) {
+void check_world(const LabTopologyConfig& config, bool has_fleet, Diagnostics& problems) {
   if (config.regions.empty() && !problems.has_error_at("regions"))
     problems.add_error("regions", "needs at least one region, unless the lab is started with --fleet");
   const WorldNames names(config, has_fleet, problems);
   for (std::size_t i = 0; i < config.places.size(); ++i)
-    check_resolvers(config.places[i], indexed_path("places", i), problems);
+    check_resolvers(config.places[i], config_path_with_index("places", i), problems);
   names.check_networks(config.control, "control");
   if (!config.control.empty() && config.control.size() != 1 && config.control.size() != 3)
     problems.add_invalid_value("control", "a list of " + std::to_string(config.control.size()),
@@ -117,21 +117,21 @@ void check_world(const WorldConfig& config, bool has_fleet, Diagnostics& problem
     if (config.regions[i].bgp &&
         ((config.places.empty() && !has_fleet) || config.places.size() > kMaxPlacesWithBgp))
       problems.add_error(
-          indexed_path("regions", i) + ".bgp",
+          config_path_with_index("regions", i) + ".bgp",
           "needs 1 to " + std::to_string(kMaxPlacesWithBgp) + " `places`, whose routers learn the addresses");
   }
 }
 
-void complete_resolvers(WorldConfig& config) {
+void complete_resolvers(LabTopologyConfig& config) {
   for (WorldPlaceConfig& place : config.places) {
     if (place.resolvers.empty()) place.resolvers.assign(std::begin(kResolverKinds), std::end(kResolverKinds));
   }
 }
 
-void complete(WorldConfig& config) {
-  const auto first_regions = [&](std::size_t most, std::vector<std::string>& to) {
+void apply_defaults(LabTopologyConfig& config) {
+  const auto first_regions = [&](std::size_t max_count, std::vector<std::string>& to) {
     if (!to.empty()) return;
-    for (std::size_t i = 0; i < std::min(most, config.regions.size()); ++i)
+    for (std::size_t i = 0; i < std::min(max_count, config.regions.size()); ++i)
       to.push_back(config.regions[i].name);
   };
   first_regions(1, config.control);
@@ -157,17 +157,17 @@ std::optional<std::uint64_t> parse_bit_rate(std::string_view text) {
   return number * factor;
 }
 
-Result<WorldConfig> load_world_text(std::string_view text, const std::string& name) {
-  Result<WorldConfig> config = read_config<WorldConfig>(
+Result<LabTopologyConfig> parse_lab_topology(std::string_view text, const std::string& name) {
+  Result<LabTopologyConfig> config = read_config<LabTopologyConfig>(
       text, name,
-      [](const WorldConfig& world, Diagnostics& problems) { check_world(world, false, problems); });
-  if (config) complete(*config);
+      [](const LabTopologyConfig& world, Diagnostics& problems) { check_world(world, false, problems); });
+  if (config) apply_defaults(*config);
   return config;
 }
 
-Result<WorldConfig> load_world_with_regions(std::vector<WorldRegionConfig> regions, std::string_view text,
-                                            const std::string& name) {
-  return read_config<WorldConfig>(text, name, [&](WorldConfig& world, Diagnostics& problems) {
+Result<LabTopologyConfig> parse_lab_topology_for_fleet(std::vector<WorldRegionConfig> regions,
+                                                       std::string_view text, const std::string& name) {
+  return read_config<LabTopologyConfig>(text, name, [&](LabTopologyConfig& world, Diagnostics& problems) {
     if (!world.regions.empty())
       problems.add_error("regions", "must not be set with --fleet, which takes the regions from the fleet");
     world.regions = std::move(regions);
@@ -176,6 +176,8 @@ Result<WorldConfig> load_world_with_regions(std::vector<WorldRegionConfig> regio
   });
 }
 
-Result<WorldConfig> load_world(const std::string& path) { return load_file(path, load_world_text); }
+Result<LabTopologyConfig> load_lab_topology(const std::string& path) {
+  return load_config_file(path, parse_lab_topology);
+}
 
 }  // namespace meridian::config

@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t kCacheQuarters = 3;
 
 // Reads a limit from a cgroup file. Returns UINT64_MAX (no limit) for "max" or a missing file.
-std::uint64_t limit_in(const std::string& path) {
+std::uint64_t read_cgroup_limit(const std::string& path) {
   std::ifstream file(path);
   std::string text;
   std::uint64_t bytes = 0;
@@ -26,20 +26,20 @@ std::uint64_t limit_in(const std::string& path) {
 }
 
 // Returns the lowest limit of a cgroup and its ancestors.
-std::uint64_t limit_of_group(const std::string& root, std::string group, const std::string& name) {
-  std::uint64_t least = UINT64_MAX;
+std::uint64_t lowest_ancestor_limit(const std::string& root, std::string group, const std::string& name) {
+  std::uint64_t lowest = UINT64_MAX;
   while (true) {
     while (group.ends_with('/')) group.pop_back();
-    least = std::min(least, limit_in(std::string(root).append(group).append(name)));
-    if (group.empty()) return least;
+    lowest = std::min(lowest, read_cgroup_limit(std::string(root).append(group).append(name)));
+    if (group.empty()) return lowest;
     group.resize(std::min(group.rfind('/'), group.size() - 1));
   }
 }
 
 // Each line of /proc/PID/cgroup is "id:controllers:path", with empty controllers for cgroup v2; see
 // cgroups(7).
-std::uint64_t limit_of_groups(std::string_view process) {
-  std::uint64_t least = UINT64_MAX;
+std::uint64_t process_cgroup_limit(std::string_view process) {
+  std::uint64_t lowest = UINT64_MAX;
   std::ifstream file(std::string("/proc/").append(process).append("/cgroup"));
   for (std::string line; std::getline(file, line);) {
     const std::size_t first = line.find(':');
@@ -48,23 +48,24 @@ std::uint64_t limit_of_groups(std::string_view process) {
     const std::string controllers = "," + line.substr(first + 1, second - first - 1) + ",";
     const std::string group = line.substr(second + 1);
     if (controllers == ",,") {
-      least = std::min(least, limit_of_group("/sys/fs/cgroup", group, "/memory.max"));
+      lowest = std::min(lowest, lowest_ancestor_limit("/sys/fs/cgroup", group, "/memory.max"));
     } else if (controllers.find(",memory,") != std::string::npos) {
-      least = std::min(least, limit_of_group("/sys/fs/cgroup/memory", group, "/memory.limit_in_bytes"));
+      lowest =
+          std::min(lowest, lowest_ancestor_limit("/sys/fs/cgroup/memory", group, "/memory.limit_in_bytes"));
     }
   }
-  return least;
+  return lowest;
 }
 
 }  // namespace
 
-std::uint64_t available_memory(std::string_view process) {
+std::uint64_t available_memory_bytes(std::string_view process) {
   const long pages = ::sysconf(_SC_PHYS_PAGES);
   const long page_bytes = ::sysconf(_SC_PAGESIZE);
   const bool is_known = pages > 0 && page_bytes > 0;
   const std::uint64_t machine =
       is_known ? static_cast<std::uint64_t>(pages) * static_cast<std::uint64_t>(page_bytes) : UINT64_MAX;
-  return std::min(machine, limit_of_groups(process));
+  return std::min(machine, process_cgroup_limit(process));
 }
 
 std::string clamp_cache_to_memory(CacheConfig& cache, std::uint64_t memory_bytes) {

@@ -25,7 +25,7 @@ struct DnsObserveConfig : ObserveConfig {
 // `observe.secret`.
 void check_observe_config(const ObserveConfig& config, bool has_secret, Diagnostics& problems);
 // Returns the neighbours' addresses. The configuration must already be validated.
-std::vector<SocketAddress> neighbour_addresses(const ObserveConfig& config);
+std::vector<SocketAddress> neighbour_observer_addresses(const ObserveConfig& config);
 // Returns the configured observer name, or else the machine's host name.
 std::string observer_name(const ObserveConfig& config);
 

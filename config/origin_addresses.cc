@@ -23,7 +23,7 @@ bool is_localhost(std::string_view host) {
 }
 
 // Returns the address in a URL, or an invalid address if its host needs DNS resolution.
-SocketAddress address_in(std::string_view url) {
+SocketAddress url_ip_address(std::string_view url) {
   const bool is_tls = url.starts_with("https");
   const http::UrlParts parts = http::split_url(url);
   if (!parts.has_scheme) return {};
@@ -67,12 +67,12 @@ void check_addresses(const std::vector<OriginConfig>& origins, const OutboundAdd
                      const std::string& path, Diagnostics& problems) {
   for (std::size_t i = 0; i < origins.size(); ++i) {
     const std::string& url = origins[i].url;
-    const SocketAddress address = address_in(url);
+    const SocketAddress address = url_ip_address(url);
     if (!address.valid()) continue;
     const std::string_view refusal = rules.refusal_reason(address);
     if (refusal.empty()) continue;
     problems.add_error(
-        indexed_path(path + ".origins", i) + ".url",
+        config_path_with_index(path + ".origins", i) + ".url",
         "found " + in_quotes(url) + ", which " + std::string(refusal) +
             "; use another address, or add this one to `allow_origins` in this program's own file");
   }
@@ -83,11 +83,11 @@ void check_addresses(const std::vector<OriginConfig>& origins, const OutboundAdd
 void check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
                             Diagnostics& problems) {
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    const std::string path = indexed_path("sites", i);
+    const std::string path = config_path_with_index("sites", i);
     check_addresses(sites[i].origins, rules, path, problems);
     for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      check_addresses(sites[i].rules[j].settings->values.origins, rules, indexed_path(path + ".rules", j),
-                      problems);
+      check_addresses(sites[i].rules[j].settings->values.origins, rules,
+                      config_path_with_index(path + ".rules", j), problems);
   }
 }
 

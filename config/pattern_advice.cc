@@ -134,7 +134,7 @@ constexpr std::string_view kTakenLiterally =
 // `regex` is the part of `pattern` that looks like a regular expression.
 std::string advice_on_regex(std::string_view pattern, std::string_view before, std::string_view regex,
                             std::string_view after) {
-  TranslatedPatterns patterns = translate_regex(regex);
+  TranslatedPatterns patterns = regex_to_wildcard_patterns(regex);
   for (std::string& each : patterns) each = std::string(before).append(each).append(after);
   return advise(pattern, kRegexFault, write_or(patterns, kTakenLiterally));
 }
@@ -151,13 +151,14 @@ bool starts_with_host(std::string_view pattern) {
          (first != pattern && ends_with_any(first, {".com", ".org", ".net", ".io", ".test", ".example"}));
 }
 
-bool is_path_regex(std::string_view pattern, PathPatternPurpose use) {
+bool is_path_regex(std::string_view pattern, PathPatternPurpose purpose) {
   if (has_regex_operator(pattern) || contains_any(pattern, {"\\", "^", "/(*", "*+"})) return true;
-  const bool names_dotfiles = pattern == "*/.*" || pattern == "*/.*/*" || pattern == "/*/.*" ||
-                              (use == PathPatternPurpose::kDeny && (pattern == "/.*" || pattern == "/.*/*"));
+  const bool names_dotfiles =
+      pattern == "*/.*" || pattern == "*/.*/*" || pattern == "/*/.*" ||
+      (purpose == PathPatternPurpose::kDeny && (pattern == "/.*" || pattern == "/.*/*"));
   if (has_regex_wildcard(pattern)) return !names_dotfiles;
   const std::string_view last = pattern.substr(pattern.rfind('/') + 1);
-  return use == PathPatternPurpose::kGuard && last.ends_with(".*") &&
+  return purpose == PathPatternPurpose::kAccessControl && last.ends_with(".*") &&
          last.find_first_of(".*") == last.size() - 2;
 }
 
@@ -166,55 +167,61 @@ struct PathFault {
   TranslatedPatterns translation;
 };
 
-std::optional<PathFault> fault_of_path(std::string_view pattern, PathPatternPurpose use) {
+std::optional<PathFault> find_path_mistake(std::string_view pattern, PathPatternPurpose purpose) {
   if (contains_any(pattern, {"{"}) && contains_any(pattern.substr(pattern.find('{')), {","}))
-    return PathFault{"has braces, but `*` is the only wildcard", translate_glob(pattern)};
-  if (is_path_regex(pattern, use)) return PathFault{kRegexFault, translate_regex(pattern)};
+    return PathFault{"has braces, but `*` is the only wildcard", glob_to_wildcard_patterns(pattern)};
+  if (is_path_regex(pattern, purpose)) return PathFault{kRegexFault, regex_to_wildcard_patterns(pattern)};
   if (contains_any(pattern, {",/", ", ", ",*.", ",*/", ",.", "*;/", "; ", " /", " *.", "|"}) ||
       ends_with_any(pattern, {",", ";"}) || (pattern.starts_with("*.") && contains_any(pattern, {",", ";"})))
     return PathFault{"is one pattern in which `*` is the only special character, not a list",
                      split_pattern_list(pattern, ",;| ")};
   if (has_route_parameter(pattern))
-    return PathFault{"has a placeholder or brackets, but `*` is the only wildcard", translate_route(pattern)};
+    return PathFault{"has a placeholder or brackets, but `*` is the only wildcard",
+                     route_to_wildcard_patterns(pattern)};
   if (contains_any(pattern, {"/**/"}))
     return PathFault{"needs at least one directory at `/**/`, because `**` is the same as `*`",
-                     translate_glob(pattern)};
+                     glob_to_wildcard_patterns(pattern)};
   return std::nullopt;
 }
 
 // Suggests the patterns only if each would load without a warning; otherwise returns `otherwise`.
-std::string write_paths_or(TranslatedPatterns patterns, PathPatternPurpose use, std::string_view otherwise) {
+std::string write_paths_or(TranslatedPatterns patterns, PathPatternPurpose purpose,
+                           std::string_view otherwise) {
   for (std::string& pattern : patterns) {
-    if (is_path_regex(pattern, use)) pattern = with_replaced(pattern, ".*", "%2E*");
-    if (!parse_list_item(PathPatterns{}, pattern) || starts_with_host(pattern) || fault_of_path(pattern, use))
+    if (is_path_regex(pattern, purpose)) pattern = with_replaced(pattern, ".*", "%2E*");
+    if (!parse_list_item(PathPatterns{}, pattern) || starts_with_host(pattern) ||
+        find_path_mistake(pattern, purpose))
       return std::string(otherwise);
   }
   return write_or(patterns, otherwise);
 }
 
 // Returns the advice for an author who means the characters literally.
-std::string literal_alternative(std::string_view pattern, const PathFault& fault, PathPatternPurpose use) {
+std::string literal_alternative(std::string_view pattern, const PathFault& fault,
+                                PathPatternPurpose purpose) {
   if (contains_any(pattern, {"/**/"})) return {};
   const bool has_only_dot_star = fault.description == kRegexFault && !fault.translation.empty() &&
                                  contains_any(pattern, {".*"}) && !has_regex_operator(pattern);
   if (has_only_dot_star) {
-    const std::string encoded = write_paths_or({with_replaced(pattern, ".*", "%2E*")}, use, "");
+    const std::string encoded = write_paths_or({with_replaced(pattern, ".*", "%2E*")}, purpose, "");
     if (!encoded.empty()) return " to match any text there, or percent-encode a literal dot: " + encoded;
   }
   // Only access requirements decode reserved characters before comparing.
-  return use == PathPatternPurpose::kGuard ? "; if the path really has such a character, percent-encode it"
-                                           : "";
+  return purpose == PathPatternPurpose::kAccessControl
+             ? "; if the path really has such a character, percent-encode it"
+             : "";
 }
 
 // Translates a rejected path pattern into equivalent valid patterns, if possible.
-TranslatedPatterns translate_invalid_path(std::string_view pattern, PathPatternPurpose use) {
+TranslatedPatterns translate_invalid_path(std::string_view pattern, PathPatternPurpose purpose) {
   if (pattern.starts_with("= ")) return {std::string(http::trim(pattern.substr(2)))};
   if (pattern.starts_with("^~ ")) return {std::string(http::trim(pattern.substr(3))).append("*")};
   // Outside a regular expression, "?" probably starts a query or is a shell wildcard.
   const bool is_regex = has_regex_operator(pattern) || contains_any(pattern, {")?"});
-  if (is_regex) return translate_regex(pattern);
+  if (is_regex) return regex_to_wildcard_patterns(pattern);
   if (contains_any(pattern, {"?"})) return {};
-  if (std::optional<PathFault> fault = fault_of_path(pattern, use)) return std::move(fault->translation);
+  if (std::optional<PathFault> fault = find_path_mistake(pattern, purpose))
+    return std::move(fault->translation);
   const std::string encoded = with_replaced(pattern, " ", "%20");
   if (starts_with_any(pattern, {"/", "*"})) return {encoded};
   // A first segment with a dot may be a host or a file extension.
@@ -311,27 +318,28 @@ std::string advice_on_value(std::string_view entry, std::string_view value, Cond
 
 }  // namespace
 
-std::string lint_path_pattern(std::string_view pattern, PathPatternPurpose use) {
+std::string lint_path_pattern(std::string_view pattern, PathPatternPurpose purpose) {
   if (std::string advice = advice_on_characters(pattern); !advice.empty()) return advice;
   if (starts_with_host(pattern))
     return advise(pattern, "begins with a host",
                   "write only the path, such as /admin/*, and use `when.host`");
-  if (const std::optional<PathFault> fault = fault_of_path(pattern, use)) {
-    return advise(pattern, fault->description, write_paths_or(fault->translation, use, kTakenLiterally)) +
-           literal_alternative(pattern, *fault, use);
+  if (const std::optional<PathFault> fault = find_path_mistake(pattern, purpose)) {
+    return advise(pattern, fault->description, write_paths_or(fault->translation, purpose, kTakenLiterally)) +
+           literal_alternative(pattern, *fault, purpose);
   }
   if (ends_with_any(pattern, {"\"", "*'"}))
     return advise(pattern, "ends with a quote", write_instead(pattern.substr(0, pattern.size() - 1)));
   return {};
 }
 
-std::string suggest_path_pattern_fix(std::string_view pattern, PathPatternPurpose use) {
+std::string suggest_path_pattern_fix(std::string_view pattern, PathPatternPurpose purpose) {
   pattern = http::trim(pattern);
-  std::string remedy = write_paths_or(translate_invalid_path(pattern, use), use, "");
+  std::string remedy = write_paths_or(translate_invalid_path(pattern, purpose), purpose, "");
   if (remedy.empty())
     return has_regex_operator(pattern) ? "`*` is the only wildcard, and regular expressions are not supported"
                                        : "";
-  if (use != PathPatternPurpose::kGuard && (pattern.starts_with("~*") || contains_any(pattern, {"(?i)"})))
+  if (purpose != PathPatternPurpose::kAccessControl &&
+      (pattern.starts_with("~*") || contains_any(pattern, {"(?i)"})))
     remedy += ", which is case-sensitive in this place";
   return remedy;
 }

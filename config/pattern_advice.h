@@ -11,12 +11,12 @@ namespace meridian::config {
 
 // The purpose of a path pattern, which resolves ambiguous cases: "/.*" is common for denying dotfiles and
 // "/index.*" for caching, but in an access requirement (kGuard) both are probably regular expressions.
-enum class PathPatternPurpose : std::uint8_t { kGuard, kDeny, kOther };
+enum class PathPatternPurpose : std::uint8_t { kAccessControl, kDeny, kOther };
 // Returns a warning for a suspicious path pattern, or "". `pattern` is the text as written, before
 // normalisation.
-std::string lint_path_pattern(std::string_view pattern, PathPatternPurpose use);
+std::string lint_path_pattern(std::string_view pattern, PathPatternPurpose purpose);
 // Returns a suggested fix for a rejected path pattern, such as `write "/admin/*"`, or "" if there is none.
-std::string suggest_path_pattern_fix(std::string_view pattern, PathPatternPurpose use);
+std::string suggest_path_pattern_fix(std::string_view pattern, PathPatternPurpose purpose);
 
 // The request attribute that a "name" or "name=value" condition tests.
 enum class ConditionEntryKind : std::uint8_t { kHeader, kCookie, kQuery, kClaim };

@@ -126,7 +126,7 @@ TranslatedPatterns translate_route_segment(std::string_view segment) {
 
 }  // namespace
 
-TranslatedPatterns translate_regex(std::string_view regex) {
+TranslatedPatterns regex_to_wildcard_patterns(std::string_view regex) {
   if (regex.size() > kLongestTranslated) return {};
   const bool has_modifier = consume_prefix(regex, "~*") || consume_prefix(regex, "~");
   regex = http::trim(regex);
@@ -141,7 +141,7 @@ TranslatedPatterns translate_regex(std::string_view regex) {
   return concatenations(all, {is_search && !has_end ? "*" : ""});
 }
 
-TranslatedPatterns translate_glob(std::string_view glob) {
+TranslatedPatterns glob_to_wildcard_patterns(std::string_view glob) {
   if (glob.size() > kLongestTranslated) return {};
   TranslatedPatterns all = {""};
   while (!glob.empty() && !all.empty()) {
@@ -174,7 +174,7 @@ bool has_route_parameter(std::string_view route) {
   return route.find_first_of("{<[") != std::string_view::npos;
 }
 
-TranslatedPatterns translate_route(std::string_view route) {
+TranslatedPatterns route_to_wildcard_patterns(std::string_view route) {
   if (route.size() > kLongestTranslated) return {};
   std::string joined;
   for (const std::string& segment : parts_between(route, "/")) {

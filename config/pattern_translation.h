@@ -12,15 +12,15 @@ using TranslatedPatterns = std::vector<std::string>;
 
 // Translates a regular expression. If it has "^", "$" or nginx's "~", its unanchored ends match anything;
 // otherwise it must match the whole text.
-TranslatedPatterns translate_regex(std::string_view regex);
+TranslatedPatterns regex_to_wildcard_patterns(std::string_view regex);
 
 // Translates shell braces, as in "*.{css,js}", and "/**/", which matches zero or more directories.
-TranslatedPatterns translate_glob(std::string_view glob);
+TranslatedPatterns glob_to_wildcard_patterns(std::string_view glob);
 
 // These detect and translate the route parameters of web frameworks: ":id", "{id}", "<id>", "[id]", "${id}",
 // "*path", "..." and "%".
 bool has_route_parameter(std::string_view route);
-TranslatedPatterns translate_route(std::string_view route);
+TranslatedPatterns route_to_wildcard_patterns(std::string_view route);
 
 // Returns the non-empty members of a list, without the spaces around them.
 TranslatedPatterns split_pattern_list(std::string_view list, std::string_view separators);

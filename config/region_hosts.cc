@@ -31,7 +31,8 @@ std::string region_host_suffix(const SiteConfig& site, const HostPattern& host) 
   return std::string(tail) + host.name;
 }
 
-RegionHosts::RegionHosts(const std::vector<SiteConfig>& sites, const std::vector<std::string>& regions) {
+RegionalHostNames::RegionalHostNames(const std::vector<SiteConfig>& sites,
+                                     const std::vector<std::string>& regions) {
   for (const SiteConfig& site : sites) {
     for (const HostPattern& host : site.hosts) {
       const std::string tail = region_host_suffix(site, host);
@@ -45,7 +46,7 @@ RegionHosts::RegionHosts(const std::vector<SiteConfig>& sites, const std::vector
   lengths_.erase(std::unique(lengths_.begin(), lengths_.end()), lengths_.end());
 }
 
-std::optional<RegionHosts::RegionAndHost> RegionHosts::find(std::string_view name) const {
+std::optional<RegionalHostNames::RegionAndHost> RegionalHostNames::find(std::string_view name) const {
   for (const std::size_t length : lengths_) {
     if (length >= name.size()) continue;
     const auto region = regions_.find(name.substr(0, length));
@@ -56,7 +57,7 @@ std::optional<RegionHosts::RegionAndHost> RegionHosts::find(std::string_view nam
   return std::nullopt;
 }
 
-std::string RegionHosts::regional_name(std::string_view region, std::string_view host) const {
+std::string RegionalHostNames::regional_name(std::string_view region, std::string_view host) const {
   const auto tail = suffixes_.find(host);
   if (tail == suffixes_.end()) return {};
   std::string name = std::string(region) + tail->second;
@@ -65,14 +66,15 @@ std::string RegionHosts::regional_name(std::string_view region, std::string_view
   return meaning && meaning->region == region && meaning->host == host ? name : std::string();
 }
 
-std::string RegionHosts::to_regional_authority(std::string_view region, std::string_view authority) const {
+std::string RegionalHostNames::to_regional_authority(std::string_view region,
+                                                     std::string_view authority) const {
   std::string host;
   if (!http::extract_host(authority, host)) return {};
   const std::string name = regional_name(region, host);
   return name.empty() ? name : name + port_part(authority);
 }
 
-std::string RegionHosts::to_site_authority(std::string_view authority) const {
+std::string RegionalHostNames::to_site_authority(std::string_view authority) const {
   std::string name;
   if (!http::extract_host(authority, name)) return {};
   const std::optional<RegionAndHost> meaning = find(name);

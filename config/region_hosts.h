@@ -13,11 +13,11 @@ namespace meridian::config {
 
 // Maps between a site's hosts and their per-region host names, as configured by `region_redirect.host`:
 // "eu-west.shop.example.test" for shop.example.test. Wildcard hosts have no regional names. Immutable.
-class RegionHosts {
+class RegionalHostNames {
  public:
   // Creates an empty mapping.
-  RegionHosts() = default;
-  RegionHosts(const std::vector<SiteConfig>& sites, const std::vector<std::string>& regions);
+  RegionalHostNames() = default;
+  RegionalHostNames(const std::vector<SiteConfig>& sites, const std::vector<std::string>& regions);
 
   bool empty() const { return hosts_.empty(); }
 

@@ -6,7 +6,7 @@
 namespace meridian::config {
 
 // Converts the `resolver` configuration block to Resolver::Options.
-inline Resolver::Options resolver_options(const ResolverConfig& config) {
+inline Resolver::Options to_resolver_options(const ResolverConfig& config) {
   Resolver::Options options;
   options.min_ttl_ms = config.min_ttl_ms;
   options.max_ttl_ms = config.max_ttl_ms;

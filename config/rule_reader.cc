@@ -45,51 +45,51 @@ class PresentKeys {
   std::vector<std::string>& to_;
 };
 
-PathPatternPurpose use_of_paths(const YAML::Node& rule) {
+PathPatternPurpose path_pattern_purpose(const YAML::Node& rule) {
   const YAML::Node limit = rule["limit"];
   if (rule["require"].IsDefined() || (limit.IsDefined() && limit.size() > 0) ||
       rule["client_certificate"].IsDefined())
-    return PathPatternPurpose::kGuard;
+    return PathPatternPurpose::kAccessControl;
   return rule["deny"].IsDefined() ? PathPatternPurpose::kDeny : PathPatternPurpose::kOther;
 }
 
-void warn_of_path(const YAML::Node& pattern, PathPatternPurpose use, const std::string& path,
+void warn_of_path(const YAML::Node& pattern, PathPatternPurpose purpose, const std::string& path,
                   Diagnostics& problems) {
-  const std::string advice = lint_path_pattern(pattern.Scalar(), use);
-  if (!advice.empty()) problems.warn_at(position_of(pattern), path, advice);
+  const std::string advice = lint_path_pattern(pattern.Scalar(), purpose);
+  if (!advice.empty()) problems.warn_at(to_file_position(pattern), path, advice);
 }
 
 // Reports an error, with a suggested correction if possible, and returns true if the path pattern is invalid.
-bool report_invalid_path(const YAML::Node& pattern, PathPatternPurpose use, const std::string& path,
+bool report_invalid_path(const YAML::Node& pattern, PathPatternPurpose purpose, const std::string& path,
                          Diagnostics& problems) {
   if (pattern.IsScalar() && parse_list_item(PathPatterns{}, pattern.Scalar())) return false;
   std::string allowed(expected(PathPatterns{}));
-  const std::string remedy = pattern.IsScalar() ? suggest_path_pattern_fix(pattern.Scalar(), use) : "";
+  const std::string remedy = pattern.IsScalar() ? suggest_path_pattern_fix(pattern.Scalar(), purpose) : "";
   if (!remedy.empty()) allowed.append("; ").append(remedy);
-  problems.record_position(path, position_of(pattern));
+  problems.record_position(path, to_file_position(pattern));
   problems.add_invalid_value(path, describe_node(pattern), allowed);
   return true;
 }
 
-bool report_invalid_paths(const YAML::Node& node, PathPatternPurpose use, const std::string& path,
+bool report_invalid_paths(const YAML::Node& node, PathPatternPurpose purpose, const std::string& path,
                           Diagnostics& problems) {
-  if (node.IsScalar()) return report_invalid_path(node, use, path, problems);
+  if (node.IsScalar()) return report_invalid_path(node, purpose, path, problems);
   if (!node.IsSequence() || node.size() > kMaxListMembers) return false;
   bool has_invalid = false;
   std::size_t i = 0;
   for (const YAML::Node& member : node)
-    has_invalid |= report_invalid_path(member, use, path + "[" + std::to_string(i++) + "]", problems);
+    has_invalid |= report_invalid_path(member, purpose, path + "[" + std::to_string(i++) + "]", problems);
   return has_invalid;
 }
 
 }  // namespace
 
-void MappingReader::apply_site_defaults(SiteConfig& site) const {
+void YamlMappingReader::apply_site_defaults(SiteConfig& site) const {
   if (state_.default_site) site = *state_.default_site;
 }
 
-void MappingReader::settings(std::shared_ptr<const SiteSettings>& to, std::string_view) {
-  auto settings = std::make_shared<SiteSettings>();
+void YamlMappingReader::settings(std::shared_ptr<const SiteOverrides>& to, std::string_view) {
+  auto settings = std::make_shared<SiteOverrides>();
   is_partial_ = true;
   visit(*this, settings->values);
   is_partial_ = false;
@@ -103,27 +103,27 @@ void MappingReader::settings(std::shared_ptr<const SiteSettings>& to, std::strin
   to = std::move(settings);
 }
 
-void MappingReader::param(std::string_view key, PathPatterns::Value& to, PathPatterns kind,
-                          const ValueConstraints& allowed, std::string_view) {
+void YamlMappingReader::param(std::string_view key, PathPatterns::Value& to, PathPatterns kind,
+                              const ValueConstraints& allowed, std::string_view) {
   const YAML::Node node = lookup(key);
   if (!node.IsDefined()) return read_scalar_or_list(key, to, kind, allowed);
-  const PathPatternPurpose use = use_of_paths(mapping_);
-  if (report_invalid_paths(node, use, child_path(key), state_.problems)) return known_.push_back(key);
+  const PathPatternPurpose purpose = path_pattern_purpose(mapping_);
+  if (report_invalid_paths(node, purpose, child_path(key), state_.problems)) return known_.push_back(key);
   read_scalar_or_list(key, to, kind, allowed);
   if (to.empty() || !state_.problems.empty()) return;
-  if (node.IsScalar()) return warn_of_path(node, use, child_path(key), state_.problems);
+  if (node.IsScalar()) return warn_of_path(node, purpose, child_path(key), state_.problems);
   std::size_t i = 0;
   for (const YAML::Node& member : node)
-    warn_of_path(member, use, child_path(key) + "[" + std::to_string(i++) + "]", state_.problems);
+    warn_of_path(member, purpose, child_path(key) + "[" + std::to_string(i++) + "]", state_.problems);
 }
 
-void MappingReader::param(std::string_view key, LimitKeys::Value& to, LimitKeys kind,
-                          const ValueConstraints& allowed, std::string_view) {
+void YamlMappingReader::param(std::string_view key, LimitKeys::Value& to, LimitKeys kind,
+                              const ValueConstraints& allowed, std::string_view) {
   read_scalar_or_list(key, to, kind, allowed);
 }
 
-void MappingReader::param(std::string_view key, HeaderValues::Value& to, HeaderValues kind,
-                          const ValueConstraints& allowed, std::string_view) {
+void YamlMappingReader::param(std::string_view key, HeaderValues::Value& to, HeaderValues kind,
+                              const ValueConstraints& allowed, std::string_view) {
   const YAML::Node node = consume_mapping(key, kind, allowed);
   if (!node.IsDefined()) return;
   const std::string path = child_path(key);
@@ -133,11 +133,11 @@ void MappingReader::param(std::string_view key, HeaderValues::Value& to, HeaderV
     const bool has_value = value.IsScalar() || value.IsNull();
     const auto text = value.IsScalar() ? parse(Text{}, value.Scalar()) : std::optional<std::string>("");
     if (!name.IsScalar() || name.Scalar().empty() || !parse(Token{}, name.Scalar())) {
-      state_.problems.add_error_at(position_of(name), path,
+      state_.problems.add_error_at(to_file_position(name), path,
                                    "found " + describe_node(name) + ", allowed: the name of a header");
     } else if (!has_value || !text) {
       state_.problems.add_error_at(
-          position_of(value), path + "." + name.Scalar(),
+          to_file_position(value), path + "." + name.Scalar(),
           "found " + describe_node(value) + ", allowed: the header's value, or \"\" to remove it");
     } else {
       to.push_back({name.Scalar(), *text});

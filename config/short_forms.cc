@@ -11,7 +11,7 @@ namespace {
 bool read_short_path(std::string_view text, const std::string& folder, std::string& to) {
   const auto path = parse(FilePath{}, text);
   if (!path || path->empty()) return false;
-  to = resolved_path(folder, *path);
+  to = resolve_relative_path(folder, *path);
   return true;
 }
 

@@ -14,12 +14,12 @@ namespace {
 template <class Derived>
 class SettingsVisitor {
  public:
-  explicit SettingsVisitor(const SiteSettings& settings) : settings_(settings) {}
+  explicit SettingsVisitor(const SiteOverrides& settings) : settings_(settings) {}
 
   template <class Kind>
   void param(std::string_view key, typename Kind::Value& member, Kind, const ValueConstraints&,
              std::string_view) {
-    take(key, member);
+    visit_if_overridden(key, member);
   }
   template <class Struct>
   void block(std::string_view key, Struct& member, std::string_view) {
@@ -30,20 +30,20 @@ class SettingsVisitor {
   }
   template <class Struct>
   void optional_block(std::string_view key, std::optional<Struct>& member, std::string_view) {
-    take(key, member);
+    visit_if_overridden(key, member);
   }
   template <class Struct>
   void blocks(std::string_view key, std::vector<Struct>& member, std::size_t, std::size_t, std::string_view) {
-    take(key, member);
+    visit_if_overridden(key, member);
   }
 
  private:
   template <class Member>
-  void take(std::string_view key, Member& member) {
+  void visit_if_overridden(std::string_view key, Member& member) {
     if (settings_.has(path_ + std::string(key))) static_cast<Derived&>(*this).member(member);
   }
 
-  const SiteSettings& settings_;
+  const SiteOverrides& settings_;
   std::string path_;
 };
 
@@ -60,7 +60,7 @@ class Source final : public SettingsVisitor<Source> {
 
 class Target final : public SettingsVisitor<Target> {
  public:
-  Target(const SiteSettings& settings, const std::vector<const void*>& from)
+  Target(const SiteOverrides& settings, const std::vector<const void*>& from)
       : SettingsVisitor(settings), from_(from) {}
 
   template <class Member>
@@ -87,7 +87,7 @@ class Target final : public SettingsVisitor<Target> {
 
 }  // namespace
 
-FlatConfig flatten_site_settings(const SiteSettings& settings) {
+FlatConfig flatten_site_settings(const SiteOverrides& settings) {
   FlatConfig values = flatten_config(settings.values);
   std::erase_if(values, [&](const auto& each) {
     const std::string_view key = std::string_view(each.first).substr(0, each.first.find('['));
@@ -112,7 +112,7 @@ bool needs_client_location(const SiteConfig& site) {
   const auto by_itself = [](const SiteConfig& values) {
     return values.client_geo || (values.require && !values.require->countries.empty());
   };
-  return by_itself(site) || redirects_to_regions(site) ||
+  return by_itself(site) || has_region_redirects(site) ||
          std::any_of(site.rules.begin(), site.rules.end(), [&](const RuleConfig& rule) {
            return needs_client_location(rule.when) || needs_client_location(rule.unless) ||
                   by_itself(rule.settings->values);
@@ -123,22 +123,22 @@ bool allows_all_regions(const SiteConfig& site) {
   return !site.serve_from || (site.serve_from->regions.empty() && site.serve_from->countries.empty());
 }
 
-bool redirects_to_regions(const SiteConfig& site) {
+bool has_region_redirects(const SiteConfig& site) {
   return site.region_redirect.enabled ||
          std::any_of(site.rules.begin(), site.rules.end(),
                      [](const RuleConfig& rule) { return rule.settings->values.region_redirect.enabled; });
 }
 
-std::shared_ptr<const SiteSettings> empty_site_settings() {
-  static const auto kNone = std::make_shared<const SiteSettings>();
+std::shared_ptr<const SiteOverrides> empty_site_settings() {
+  static const auto kNone = std::make_shared<const SiteOverrides>();
   return kNone;
 }
 
-bool SiteSettings::has(std::string_view key) const {
+bool SiteOverrides::has(std::string_view key) const {
   return std::binary_search(keys.begin(), keys.end(), key, std::less<>());
 }
 
-void apply(const SiteSettings& settings, SiteConfig& to) {
+void apply(const SiteOverrides& settings, SiteConfig& to) {
   SiteConfig values = settings.values;
   Source source(settings);
   visit(source, values);
@@ -146,7 +146,7 @@ void apply(const SiteSettings& settings, SiteConfig& to) {
   visit(target, to);
 }
 
-SiteConfig site_with_rules(const SiteConfig& site, const std::vector<const RuleConfig*>& rules) {
+SiteConfig apply_rules_to_site(const SiteConfig& site, const std::vector<const RuleConfig*>& rules) {
   SiteConfig made = site;
   for (const RuleConfig* rule : rules) apply(*rule->settings, made);
   return made;

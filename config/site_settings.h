@@ -9,7 +9,7 @@
 namespace meridian::config {
 
 // A subset of a site's keys with their values: the overrides that a rule applies.
-struct SiteSettings {
+struct SiteOverrides {
   SiteConfig values;              // only the members listed in `keys` are meaningful
   std::vector<std::string> keys;  // sorted paths of the overridden keys, such as "cache.enabled"
 
@@ -17,11 +17,11 @@ struct SiteSettings {
 };
 
 // Copies the overridden values into `to`. Headers are merged by name.
-void apply(const SiteSettings& settings, SiteConfig& to);
+void apply(const SiteOverrides& settings, SiteConfig& to);
 
 // Returns a copy of `site` with `rules` applied in order. Pass a `site` without its own rules, because
 // copying thousands of them is expensive.
-SiteConfig site_with_rules(const SiteConfig& site, const std::vector<const RuleConfig*>& rules);
+SiteConfig apply_rules_to_site(const SiteConfig& site, const std::vector<const RuleConfig*>& rules);
 
 // Returns true if the condition has at least one criterion.
 bool has_conditions(const RuleConditionConfig& condition);
@@ -35,6 +35,6 @@ bool needs_client_location(const SiteConfig& site);
 bool allows_all_regions(const SiteConfig& site);
 
 // Returns true if the site, or one of its rules, redirects clients to other regions.
-bool redirects_to_regions(const SiteConfig& site);
+bool has_region_redirects(const SiteConfig& site);
 
 }  // namespace meridian::config

@@ -35,14 +35,14 @@ std::optional<T> parse_number(std::string_view text) {
 
 template <std::size_t N>
 std::optional<std::uint64_t> parse_with_unit(std::string_view text, const Unit (&units)[N],
-                                             std::uint64_t most) {
+                                             std::uint64_t max_value) {
   const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
   const auto number = parse_number<std::uint64_t>(text.substr(0, digits));
   if (!number) return std::nullopt;
   const std::string_view name = text.substr(digits);
   for (const Unit& unit : units) {
     if (unit.name != name) continue;
-    if (*number > most / unit.factor) return std::nullopt;
+    if (*number > max_value / unit.factor) return std::nullopt;
     return *number * unit.factor;
   }
   return *number == 0 && name.empty() ? number : std::nullopt;
@@ -187,7 +187,7 @@ std::optional<std::string> parse_list_item(FilePaths, std::string_view text) {
 }
 std::optional<SocketAddress> parse_list_item(IpAddresses, std::string_view text) {
   const auto address = SocketAddress::from_ip(text, 0);
-  return address && !address->is_any() ? std::optional(*address) : std::nullopt;
+  return address && !address->is_unspecified() ? std::optional(*address) : std::nullopt;
 }
 std::optional<std::string> parse_list_item(AddressesOrNames, std::string_view text) {
   if (const auto address = parse_list_item(IpAddresses{}, text)) return address->ip();
@@ -220,7 +220,7 @@ std::optional<std::string> parse_list_item(PathPatterns, std::string_view text) 
   const bool is_path = text.starts_with('/');
   if (!is_path && !text.starts_with('*')) return std::nullopt;
   if (text.find('?') != std::string_view::npos) return std::nullopt;
-  http::TargetKey key;
+  http::UrlCacheKey key;
   const std::string path = is_path ? std::string(text) : "/" + std::string(text);
   if (http::make_cache_key("http", "host", path, {}, key) != http::UriError::kNone) return std::nullopt;
   return std::string(key.path().substr(is_path ? 0 : 1));
@@ -243,7 +243,7 @@ std::optional<WeightedServer> parse_list_item(Servers, std::string_view text) {
   if (server.host.front() == '[') server.host = server.host.substr(1, server.host.size() - 2);
   return server;
 }
-std::optional<int> parse_status(std::string_view text) {
+std::optional<int> parse_status_code(std::string_view text) {
   const auto status = parse_number<int>(text);
   // 1xx responses are not final, and 206 and 304 have no TTL of their own because they refer to another
   // response.

@@ -46,7 +46,7 @@ std::optional<std::string> parse_list_item(PathPatterns, std::string_view text);
 std::optional<std::string> parse_list_item(LimitKeys, std::string_view text);
 std::optional<WeightedServer> parse_list_item(Servers, std::string_view text);
 // Parses the status code that is the key of a `status: ttl` entry.
-std::optional<int> parse_status(std::string_view text);
+std::optional<int> parse_status_code(std::string_view text);
 
 std::string_view expected(Bytes);
 std::string_view expected(Milliseconds);

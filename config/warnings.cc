@@ -15,7 +15,7 @@ void warn_of_each(const std::vector<std::string>& patterns, const std::string& p
                   Diagnostics& problems) {
   for (std::size_t i = 0; i < patterns.size(); ++i) {
     const std::string advice = advise(patterns[i]);
-    if (!advice.empty()) problems.add_error(indexed_path(path, i), advice);
+    if (!advice.empty()) problems.add_error(config_path_with_index(path, i), advice);
   }
 }
 
@@ -67,7 +67,7 @@ void warn_of_rule(const SiteConfig& site, const RuleConfig& rule, const std::str
 
 }  // namespace
 
-void warn_of_unused_address_headers(const EdgeConfig& config, Diagnostics& problems) {
+void warn_unused_client_ip_headers(const EdgeConfig& config, Diagnostics& problems) {
   constexpr std::string_view kUnused = "has no effect without `trusted_proxies`";
   const auto site_trusts = [](const SiteConfig& site) {
     return !site.forwarding.trusted_proxies.empty() ||
@@ -83,21 +83,21 @@ void warn_of_unused_address_headers(const EdgeConfig& config, Diagnostics& probl
     listeners_trust = listeners_trust || !listen.trusted_proxies.empty();
     if (!sites_trust && listen.trusted_proxies.empty() &&
         listen.client_address_header != ListenConfig().client_address_header)
-      problems.warn(indexed_path("listen", i) + ".client_address_header", kUnused);
+      problems.warn(config_path_with_index("listen", i) + ".client_address_header", kUnused);
   }
   for (std::size_t i = 0; i < config.sites.size() && !listeners_trust; ++i) {
     if (!config.sites[i].forwarding.client_address_header.empty() && !site_trusts(config.sites[i]))
-      problems.warn(indexed_path("sites", i) + ".forwarding.client_address_header", kUnused);
+      problems.warn(config_path_with_index("sites", i) + ".forwarding.client_address_header", kUnused);
   }
 }
 
 Warnings collect_rule_warnings(const std::vector<SiteConfig>& sites, Diagnostics& places) {
   places.promote_warnings();
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    const std::string path = indexed_path("sites", i);
+    const std::string path = config_path_with_index("sites", i);
     warn_of_settings(sites[i], path, places);
     for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      warn_of_rule(sites[i], sites[i].rules[j], indexed_path(path + ".rules", j), places);
+      warn_of_rule(sites[i], sites[i].rules[j], config_path_with_index(path + ".rules", j), places);
   }
   Warnings warnings;
   std::istringstream lines(places.text());

@@ -21,13 +21,14 @@ using Warnings = std::vector<std::string>;
 
 // Overload of effective_config() that also sets `warnings` (may be nullptr) to the fleet configuration's
 // warnings if the result is valid.
-[[nodiscard]] Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view document,
-                                                  const std::string& name, const std::string& self,
-                                                  const std::vector<FleetMember>& members,
-                                                  Warnings* warnings);
+[[nodiscard]] Result<EdgeConfig> build_effective_edge_config(const EdgeConfig& local,
+                                                             std::string_view fleet_config_text,
+                                                             const std::string& name, const std::string& self,
+                                                             const std::vector<FleetMember>& members,
+                                                             Warnings* warnings);
 
 // Adds a warning for each `client_address_header` that no trusted proxy can use.
-void warn_of_unused_address_headers(const EdgeConfig& config, Diagnostics& problems);
+void warn_unused_client_ip_headers(const EdgeConfig& config, Diagnostics& problems);
 
 // Returns the warnings already in `places`, plus warnings for rules and patterns that cannot match as
 // intended. `places` must come from an error-free load, and is consumed.

@@ -24,7 +24,7 @@ struct WorldPlaceConfig {
 struct WorldLinkConfig {
 #include "config/params/world_link.def"
 };
-struct WorldConfig {
+struct LabTopologyConfig {
 #include "config/params/world.def"
 };
 
@@ -42,12 +42,13 @@ inline constexpr std::size_t kMaxPlacesWithBgp = 64;
 
 // Loads and validates a simulated network's file, reporting errors like load_edge_config(). Omitted lists get
 // their defaults.
-[[nodiscard]] Result<WorldConfig> load_world(const std::string& path);
-[[nodiscard]] Result<WorldConfig> load_world_text(std::string_view text, const std::string& name);
+[[nodiscard]] Result<LabTopologyConfig> load_lab_topology(const std::string& path);
+[[nodiscard]] Result<LabTopologyConfig> parse_lab_topology(std::string_view text, const std::string& name);
 // Loads a simulated network that uses a fleet's regions, so the file must have no `regions`. `control`,
 // `name_servers`, `origins` and `places` stay empty if omitted.
-[[nodiscard]] Result<WorldConfig> load_world_with_regions(std::vector<WorldRegionConfig> regions,
-                                                          std::string_view text, const std::string& name);
+[[nodiscard]] Result<LabTopologyConfig> parse_lab_topology_for_fleet(std::vector<WorldRegionConfig> regions,
+                                                                     std::string_view text,
+                                                                     const std::string& name);
 
 // Parses a rate such as "100mbit", "64kbit", "1gbit" or "9600bit" into bits per second.
 std::optional<std::uint64_t> parse_bit_rate(std::string_view text);

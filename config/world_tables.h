@@ -22,7 +22,7 @@ void visit(Visitor& visitor, WorldLinkConfig& to) {
 #include "config/params/world_link.def"
 }
 template <class Visitor>
-void visit(Visitor& visitor, WorldConfig& to) {
+void visit(Visitor& visitor, LabTopologyConfig& to) {
 #include "config/params/world.def"
 }
 

@@ -85,7 +85,7 @@ class DocumentBounds final : public YAML::EventHandler {
 
   void OnDocumentStart(const YAML::Mark& mark) override {
     if (++documents_ > 1)
-      throw LimitExceeded{position_of(mark), "a second document begins here; allowed: one"};
+      throw LimitExceeded{to_file_position(mark), "a second document begins here; allowed: one"};
   }
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override { add_leaf(mark, anchor, {1, 0}); }
@@ -125,9 +125,9 @@ class DocumentBounds final : public YAML::EventHandler {
     input_.reset();
     total_.values += more.values;
     total_.bytes += more.bytes;
-    if (total_.values > kMaxValues) throw too_many_values(position_of(mark));
+    if (total_.values > kMaxValues) throw too_many_values(to_file_position(mark));
     if (total_.bytes > kMaxFileBytes)
-      throw LimitExceeded{position_of(mark),
+      throw LimitExceeded{to_file_position(mark),
                           "up to here the file has more text than allowed, with all aliases expanded: " +
                               show(Bytes{}, kMaxFileBytes)};
   }
@@ -136,7 +136,7 @@ class DocumentBounds final : public YAML::EventHandler {
     if (anchor != YAML::NullAnchor) anchors_.emplace(anchor, size);
   }
   void begin(const YAML::Mark& mark, YAML::anchor_t anchor, const std::string& tag) {
-    if (open_.size() == kMaxNesting) throw too_deep(position_of(mark));
+    if (open_.size() == kMaxNesting) throw too_deep(to_file_position(mark));
     open_.push_back({anchor, total_});
     add(mark, {1, tag_bytes(tag)});
   }
@@ -190,7 +190,7 @@ void check_expanded_size(const YAML::Node& document) {
   ExpandedSize of_defaults;
   if (defaults.IsDefined()) add_expanded_size(defaults, of_defaults);
   if (of_defaults.bytes * site_count > kMaxExpandedDefaultsBytes) {
-    throw LimitExceeded{position_of(defaults),
+    throw LimitExceeded{to_file_position(defaults),
                         "site_defaults: " + std::to_string(site_count) + " sites each get a copy of about " +
                             std::to_string(of_defaults.bytes) + " bytes, together more than allowed: " +
                             show(Bytes{}, kMaxExpandedDefaultsBytes)};
@@ -198,16 +198,16 @@ void check_expanded_size(const YAML::Node& document) {
   const std::string too_many_rules =
       "up to here the file has more rules than allowed: " + std::to_string(kMaxRules);
   std::size_t rules = of_defaults.rules;
-  if (rules > kMaxRules) throw LimitExceeded{position_of(defaults), too_many_rules};
+  if (rules > kMaxRules) throw LimitExceeded{to_file_position(defaults), too_many_rules};
   std::size_t rule_bytes = 0;
   for (std::size_t i = 0; i < site_count; ++i) {
     ExpandedSize site = of_defaults;
     add_expanded_size(sites[i], site);
     rules += site.rules;
     rule_bytes += site.rules * site.bytes;
-    if (rules > kMaxRules) throw LimitExceeded{position_of(sites[i]), too_many_rules};
+    if (rules > kMaxRules) throw LimitExceeded{to_file_position(sites[i]), too_many_rules};
     if (rule_bytes > kMaxExpandedRulesBytes) {
-      throw LimitExceeded{position_of(sites[i]),
+      throw LimitExceeded{to_file_position(sites[i]),
                           "each rule gets a copy of its site; up to here these are larger than allowed: " +
                               show(Bytes{}, kMaxExpandedRulesBytes)};
     }

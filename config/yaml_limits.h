@@ -22,10 +22,10 @@ inline constexpr std::size_t kMaxRules = 100'000;  // total across all sites
 inline constexpr std::size_t kMaxExpandedDefaultsBytes = 64 * kMiB;
 inline constexpr std::size_t kMaxExpandedRulesBytes = 1024 * kMiB;
 
-inline FilePosition position_of(const YAML::Mark& mark) {
+inline FilePosition to_file_position(const YAML::Mark& mark) {
   return mark.is_null() ? FilePosition{} : FilePosition{mark.line + 1, mark.column + 1};
 }
-inline FilePosition position_of(const YAML::Node& node) { return position_of(node.Mark()); }
+inline FilePosition to_file_position(const YAML::Node& node) { return to_file_position(node.Mark()); }
 
 // Parses the YAML document in `text`. If a limit is exceeded, records an error and returns a null node;
 // limits on the text are checked before any node is built. Throws YAML::Exception for a syntax error.

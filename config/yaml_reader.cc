@@ -47,7 +47,7 @@ std::string describe_node(const YAML::Node& node) {
   return "nothing";
 }
 
-std::string resolved_path(const std::string& folder, std::string path) {
+std::string resolve_relative_path(const std::string& folder, std::string path) {
   const bool is_relative = !path.empty() && path.front() != '/' && path != "-";
   return is_relative && !folder.empty() ? folder + "/" + path : path;
 }
@@ -68,9 +68,9 @@ Failure to_config_failure(const Diagnostics& problems) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, problems.text());
 }
 
-MappingReader::MappingReader(ConfigReadState& state, const YAML::Node& mapping, std::string path)
+YamlMappingReader::YamlMappingReader(ConfigReadState& state, const YAML::Node& mapping, std::string path)
     : state_(state), mapping_(mapping), path_(std::move(path)) {
-  state_.problems.record_position(path_, position_of(mapping));
+  state_.problems.record_position(path_, to_file_position(mapping));
   if (mapping.size() > kMaxKeys) {
     state_.problems.add_error(path_, "found a mapping of " + std::to_string(mapping.size()) +
                                          " keys, allowed: at most " + std::to_string(kMaxKeys));
@@ -79,15 +79,15 @@ MappingReader::MappingReader(ConfigReadState& state, const YAML::Node& mapping, 
   for (const auto& pair : mapping) {
     const YAML::Node &key = pair.first, &value = pair.second;
     if (!key.IsScalar()) {
-      state_.problems.add_error_at(position_of(key), path_,
+      state_.problems.add_error_at(to_file_position(key), path_,
                                    "found " + describe_node(key) + " as a key, allowed: a word");
       continue;
     }
     const auto twice =
         std::find_if(entries_.begin(), entries_.end(), [&](const Entry& e) { return e.key == key.Scalar(); });
     if (twice != entries_.end()) {
-      const FilePosition first = position_of(twice->key_node);
-      state_.problems.add_error_at(position_of(key), child_path(twice->key),
+      const FilePosition first = to_file_position(twice->key_node);
+      state_.problems.add_error_at(to_file_position(key), child_path(twice->key),
                                    "duplicate key, first used in line " + std::to_string(first.line));
       continue;
     }
@@ -95,23 +95,23 @@ MappingReader::MappingReader(ConfigReadState& state, const YAML::Node& mapping, 
   }
 }
 
-YAML::Node MappingReader::lookup(std::string_view key) {
+YAML::Node YamlMappingReader::lookup(std::string_view key) {
   for (const Entry& entry : entries_) {
     if (entry.key != key) continue;
     // A null value has no useful position, so use the position of its key.
-    state_.problems.record_position(
-        child_path(key), entry.value.IsNull() ? position_of(entry.key_node) : position_of(entry.value));
+    state_.problems.record_position(child_path(key), entry.value.IsNull() ? to_file_position(entry.key_node)
+                                                                          : to_file_position(entry.value));
     return entry.value;
   }
   return YAML::Node(YAML::NodeType::Undefined);
 }
 
-void MappingReader::finish() {
+void YamlMappingReader::finish() {
   for (const Entry& entry : entries_) {
     if (std::find(known_.begin(), known_.end(), entry.key) != known_.end()) continue;
     const auto& elsewhere = state_.misplaced_keys;
     if (path_.empty() && std::find(elsewhere.begin(), elsewhere.end(), entry.key) != elsewhere.end()) {
-      state_.problems.add_error_at(position_of(entry.key_node), entry.key, state_.misplaced_message);
+      state_.problems.add_error_at(to_file_position(entry.key_node), entry.key, state_.misplaced_message);
       continue;
     }
     std::string sentence = "unknown key " + in_quotes(entry.key);
@@ -124,24 +124,24 @@ void MappingReader::finish() {
       sentence += "; known here:";
       for (std::string_view key : known_) sentence.append(" ").append(key);
     }
-    state_.problems.add_error_at(position_of(entry.key_node), path_, sentence);
+    state_.problems.add_error_at(to_file_position(entry.key_node), path_, sentence);
   }
 }
 
-void MappingReader::param(std::string_view key, StatusTtls::Value& to, StatusTtls kind,
-                          const ValueConstraints& allowed, std::string_view) {
+void YamlMappingReader::param(std::string_view key, StatusTtls::Value& to, StatusTtls kind,
+                              const ValueConstraints& allowed, std::string_view) {
   const YAML::Node node = consume_mapping(key, kind, allowed);
   if (!node.IsDefined()) return;
   const std::string path = child_path(key);
   to.clear();
   for (const auto& pair : node) {
     const YAML::Node &status_node = pair.first, &ttl_node = pair.second;
-    const auto status = status_node.IsScalar() ? parse_status(status_node.Scalar()) : std::nullopt;
+    const auto status = status_node.IsScalar() ? parse_status_code(status_node.Scalar()) : std::nullopt;
     const auto ttl_s = ttl_node.IsScalar() ? parse(Seconds{}, ttl_node.Scalar()) : std::nullopt;
     if (!status || !ttl_s) {
       const YAML::Node& bad = status ? ttl_node : status_node;
       state_.problems.add_error_at(
-          position_of(bad), path,
+          to_file_position(bad), path,
           "found " + describe_node(bad) + ", allowed: " + std::string(expected(kind)));
       continue;
     }
@@ -149,7 +149,7 @@ void MappingReader::param(std::string_view key, StatusTtls::Value& to, StatusTtl
     // above.
     const StatusTtl line{status.value_or(0), ttl_s.value_or(0)};
     if (std::any_of(to.begin(), to.end(), [&](const StatusTtl& t) { return t.status == line.status; })) {
-      state_.problems.add_error_at(position_of(status_node), path,
+      state_.problems.add_error_at(to_file_position(status_node), path,
                                    "status " + std::to_string(line.status) + " is repeated");
     } else {
       to.push_back(line);
@@ -157,14 +157,14 @@ void MappingReader::param(std::string_view key, StatusTtls::Value& to, StatusTtl
   }
 }
 
-void MappingReader::param(std::string_view key, Location::Value& to, Location kind,
-                          const ValueConstraints& allowed, std::string_view) {
+void YamlMappingReader::param(std::string_view key, Location::Value& to, Location kind,
+                              const ValueConstraints& allowed, std::string_view) {
   const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });
   if (!node.IsDefined()) return;
-  const auto degrees = [&](std::size_t i, double most) -> std::optional<double> {
+  const auto degrees = [&](std::size_t i, double max_count) -> std::optional<double> {
     const YAML::Node number = node[i];
     const auto value = number.IsScalar() ? parse(Share{}, number.Scalar()) : std::nullopt;
-    return value && std::abs(*value) <= most ? value : std::nullopt;
+    return value && std::abs(*value) <= max_count ? value : std::nullopt;
   };
   const bool is_pair = node.IsSequence() && node.size() == 2;
   const std::optional<double> latitude = is_pair ? degrees(0, 90) : std::nullopt;
@@ -173,15 +173,16 @@ void MappingReader::param(std::string_view key, Location::Value& to, Location ki
   to = geo::Coordinates{static_cast<float>(*latitude), static_cast<float>(*longitude)};
 }
 
-YAML::Node parse_document(std::string_view text, Diagnostics& problems) {
+YAML::Node parse_yaml_document(std::string_view text, Diagnostics& problems) {
   try {
     YAML::Node document = load_yaml_within_limits(text, problems);
     if (document.IsMap()) return document;
     if (problems.empty())
       problems.add_error("", "found " + describe_node(document) + ", allowed: a mapping (key: value)");
   } catch (const YAML::Exception& error) {
-    const std::string blank = describe_bad_whitespace(text, position_of(error.mark).line);
-    problems.add_error_at(position_of(error.mark), "", "not YAML: " + (blank.empty() ? error.msg : blank));
+    const std::string blank = describe_bad_whitespace(text, to_file_position(error.mark).line);
+    problems.add_error_at(to_file_position(error.mark), "",
+                          "not YAML: " + (blank.empty() ? error.msg : blank));
   }
   return {};
 }

@@ -24,7 +24,7 @@ namespace meridian::config {
 std::string describe_node(const YAML::Node& node);
 // Resolves `path` against `folder`. Returns it unchanged if it is absolute, empty, or "-" (a standard
 // stream).
-std::string resolved_path(const std::string& folder, std::string path);
+std::string resolve_relative_path(const std::string& folder, std::string path);
 
 std::string parent_directory(const std::string& file);
 [[nodiscard]] Result<std::string> read_file(const std::string& path);
@@ -43,9 +43,9 @@ struct ConfigReadState {
 };
 
 // Visitor (see tables.h) that fills one struct from one YAML mapping. finish() reports unknown keys.
-class MappingReader {
+class YamlMappingReader {
  public:
-  MappingReader(ConfigReadState& state, const YAML::Node& mapping, std::string path);
+  YamlMappingReader(ConfigReadState& state, const YAML::Node& mapping, std::string path);
 
   template <class Kind>
   void param(std::string_view key, typename Kind::Value& to, Kind kind, const ValueConstraints& allowed,
@@ -82,25 +82,25 @@ class MappingReader {
     read_mapping(node, child_path(key), to.emplace());
   }
   template <class Struct>
-  void blocks(std::string_view key, std::vector<Struct>& to, std::size_t least, std::size_t most,
+  void blocks(std::string_view key, std::vector<Struct>& to, std::size_t min_count, std::size_t max_count,
               std::string_view) {
     const auto allowed = [&] {
-      return "a list of " + std::to_string(least) + " to " + std::to_string(most) + " mappings";
+      return "a list of " + std::to_string(min_count) + " to " + std::to_string(max_count) + " mappings";
     };
     // The key is optional if `site_defaults` already filled the list.
-    const YAML::Node node = consume_key(key, least > 0 && to.empty(), allowed);
+    const YAML::Node node = consume_key(key, min_count > 0 && to.empty(), allowed);
     if (!node.IsDefined()) return;
     const std::string path = child_path(key);
     if constexpr (std::is_same_v<Struct, LimitConfig>) {
       // A single rate limit may be written without an enclosing list.
       if (node.IsMap()) {
         to.assign(1, {});
-        state_.problems.record_position(path + "[0]", position_of(node));
+        state_.problems.record_position(path + "[0]", to_file_position(node));
         return read_mapping(node, path, to.front());
       }
     }
     if (!node.IsSequence()) return report_invalid(path, node, allowed());
-    if (node.size() < least || node.size() > most) return report_invalid(path, node, allowed());
+    if (node.size() < min_count || node.size() > max_count) return report_invalid(path, node, allowed());
     to.clear();
     std::size_t i = 0;
     for (const YAML::Node& member : node) {
@@ -111,7 +111,7 @@ class MappingReader {
   }
 
   // Reads the site keys in this mapping as overrides.
-  void settings(std::shared_ptr<const SiteSettings>& to, std::string_view);
+  void settings(std::shared_ptr<const SiteOverrides>& to, std::string_view);
 
   void finish();
 
@@ -149,7 +149,7 @@ class MappingReader {
   template <class Struct>
   void read_mapping(const YAML::Node& node, const std::string& path, Struct& to) {
     if (!node.IsMap()) return report_invalid(path, node, kMapping);
-    MappingReader reader(state_, node, path);
+    YamlMappingReader reader(state_, node, path);
     visit(reader, to);
     reader.finish();
     if constexpr (std::is_same_v<Struct, SiteDefaultsConfig>)
@@ -168,7 +168,8 @@ class MappingReader {
     if constexpr (Numeric<Kind>) fits = fits && is_within_bounds(kind, *value, allowed);
     if (!allowed.may_be_empty && node.Scalar().empty()) fits = false;
     if (!fits) return report_invalid(path, node, describe_allowed_values(kind, allowed));
-    if constexpr (std::is_same_v<Kind, FilePath>) *value = resolved_path(state_.folder, std::move(*value));
+    if constexpr (std::is_same_v<Kind, FilePath>)
+      *value = resolve_relative_path(state_.folder, std::move(*value));
     to = std::move(*value);
   }
   // Reads a list; a one-element list may be written as a scalar.
@@ -194,10 +195,10 @@ class MappingReader {
     std::size_t i = 0;
     for (const YAML::Node& member : node) {
       const std::string at = path + "[" + std::to_string(i++) + "]";
-      state_.problems.record_position(at, position_of(member));
+      state_.problems.record_position(at, to_file_position(member));
       auto value = member.IsScalar() ? parse_list_item(kind, member.Scalar()) : std::nullopt;
       if constexpr (std::is_same_v<Kind, FilePaths>) {
-        if (value) *value = resolved_path(state_.folder, std::move(*value));
+        if (value) *value = resolve_relative_path(state_.folder, std::move(*value));
       }
       if (value)
         to.push_back(std::move(*value));
@@ -220,14 +221,14 @@ class MappingReader {
 };
 
 // Parses `text` as one YAML document that must be a mapping. Errors go to `problems`.
-YAML::Node parse_document(std::string_view text, Diagnostics& problems);
+YAML::Node parse_yaml_document(std::string_view text, Diagnostics& problems);
 
 // Reads `text` into `to`. Returns false if the text could not be parsed, so there is nothing to validate.
 template <class Root>
-bool read_document(std::string_view text, ConfigReadState& state, Root& to) {
-  const YAML::Node document = parse_document(text, state.problems);
+bool read_yaml_into(std::string_view text, ConfigReadState& state, Root& to) {
+  const YAML::Node document = parse_yaml_document(text, state.problems);
   if (!state.problems.empty()) return false;
-  MappingReader reader(state, document, "");
+  YamlMappingReader reader(state, document, "");
   visit(reader, to);
   reader.finish();
   return true;
@@ -240,14 +241,14 @@ Result<Root> read_config(std::string_view text, const std::string& name, Check&&
   Diagnostics problems(name);
   ConfigReadState state{problems, parent_directory(name)};
   Root config;
-  if (read_document(text, state, config)) check(config, problems);
+  if (read_yaml_into(text, state, config)) check(config, problems);
   if (!problems.empty()) return to_config_failure(problems);
   return config;
 }
 
 // Reads a file and returns the result of `load(text, path)`.
 template <class Load>
-auto load_file(const std::string& path, Load&& load) -> decltype(load(std::string_view(), path)) {
+auto load_config_file(const std::string& path, Load&& load) -> decltype(load(std::string_view(), path)) {
   const Result<std::string> text = read_file(path);
   if (!text) return Failure(text.error());
   return load(*text, path);

@@ -90,7 +90,7 @@ bool YamlTree::erase(std::string_view key) {
 
 Result<YamlTree> parse_yaml_tree(std::string_view text, const std::string& name) {
   Diagnostics problems(name);
-  const YAML::Node root = parse_document(text, problems);
+  const YAML::Node root = parse_yaml_document(text, problems);
   if (problems.empty()) return tree_of_node(root);
   return to_config_failure(problems);
 }

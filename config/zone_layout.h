@@ -10,7 +10,7 @@
 namespace meridian::config {
 
 // The DNS names of all zones in `steering`, with relative names resolved and precedence applied.
-struct ZoneLayout {
+struct DnsZoneLayout {
   struct SteeredName {
     dns::Name name;
     std::size_t site = 0;  // index into FleetConfig::sites
@@ -22,6 +22,6 @@ struct ZoneLayout {
 };
 
 // Builds the zone layout. `config` must have been validated.
-ZoneLayout zone_layout(const FleetConfig& config);
+DnsZoneLayout build_zone_layout(const FleetConfig& config);
 
 }  // namespace meridian::config

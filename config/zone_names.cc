@@ -24,7 +24,7 @@ Result<dns::Name> parse_zone_contact(const SteeringConfig& steering) {
 }
 
 Result<dns::Name> parse_name_in_zone(const SteeringConfig& steering, const std::string& name) {
-  return dns::Name::parse_owner(name, zone_name(steering));
+  return dns::Name::parse_owner_name(name, zone_name(steering));
 }
 
 }  // namespace meridian::config

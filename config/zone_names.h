@@ -10,7 +10,7 @@
 namespace meridian::config {
 
 class Diagnostics;
-void check_zone(const FleetConfig& config, Diagnostics& problems);
+void check_dns_zone_config(const FleetConfig& config, Diagnostics& problems);
 
 dns::Type to_dns_type(RecordType type);
 

@@ -11,13 +11,13 @@
 namespace meridian::control {
 namespace {
 
-Result<FleetSettings> settings_in(const std::string& document) {
+Result<FleetSettings> parse_fleet_settings(const std::string& document) {
   config::Warnings warnings;
   const Result<config::FleetConfig> fleet = config::parse_fleet_config(document, "document", warnings);
   if (!fleet) return Failure(fleet.error());
   for (const std::string& warning : warnings) process_logger().warning(warning);
   FleetSettings settings;
-  settings.health = health_probe_settings(*fleet);
+  settings.health = extract_health_probe_settings(*fleet);
   if (fleet->steering && !fleet->regions.empty())
     settings.steering =
         std::make_shared<const steering::SteeringSnapshot>(steering::make_steering_snapshot(*fleet));
@@ -46,10 +46,10 @@ FleetSettingsReader::FleetSettingsReader(ClusterLog& log, BlockingThread& thread
 FleetSettingsReader::~FleetSettingsReader() { log_.remove_observer(*this); }
 
 void FleetSettingsReader::reload_if_changed(const ClusterState& state) {
-  const wire::FleetConfigVersion* const document = state.config().fleet().stable();
+  const wire::FleetConfigVersion* const document = state.config().fleet().stable_version();
   if (document == nullptr || document->version == version_) return;
   version_ = document->version;
-  thread_.submit_job([text = document->text] { return settings_in(*text); },
+  thread_.submit_job([text = document->text] { return parse_fleet_settings(*text); },
                      [this, version = version_](Result<FleetSettings> settings) {
                        if (version != version_) return;
                        if (!settings) return log_parse_error(settings.error());

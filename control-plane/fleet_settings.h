@@ -35,10 +35,13 @@ class FleetSettingsReader final : private LogObserver {
   FleetSettingsReader& operator=(const FleetSettingsReader&) = delete;
 
  private:
-  void on_entries(const std::shared_ptr<const ClusterState>& state, std::span<const LogEntry>) override {
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry>) override {
     reload_if_changed(*state);
   }
-  void on_reset(const std::shared_ptr<const ClusterState>& state) override { reload_if_changed(*state); }
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override {
+    reload_if_changed(*state);
+  }
   void reload_if_changed(const ClusterState& state);
   void log_parse_error(const Error& error) const;
 

@@ -8,7 +8,7 @@
 namespace meridian::control {
 namespace {
 
-wire::EdgeRecordView followed(const EdgeRecord& record) {
+wire::EdgeRecordView to_edge_record_view(const EdgeRecord& record) {
   wire::EdgeRecordView edge;
   edge.name = record.name;
   edge.region = record.region;
@@ -37,8 +37,8 @@ NodeHealthObserver::NodeHealthObserver(Dependencies parts) : parts_(std::move(pa
 
 NodeHealthObserver::~NodeHealthObserver() { parts_.log.remove_observer(*this); }
 
-void NodeHealthObserver::on_entries(const std::shared_ptr<const ClusterState>& state,
-                                    std::span<const LogEntry> entries) {
+void NodeHealthObserver::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                                            std::span<const LogEntry> entries) {
   const bool has_edge =
       std::any_of(entries.begin(), entries.end(), [](const LogEntry& entry) { return entry.kind == "edge"; });
   if (has_edge) update_probed_edges(*state);
@@ -46,13 +46,14 @@ void NodeHealthObserver::on_entries(const std::shared_ptr<const ClusterState>& s
 
 void NodeHealthObserver::update_probed_edges(const ClusterState& state) {
   probe::ObservedEdges edges;
-  for (const auto& [name, record] : state.members().edges()) edges.apply_edge_update(followed(record));
+  for (const auto& [name, record] : state.members().edges())
+    edges.apply_edge_update(to_edge_record_view(record));
   observer_->set_edges(edges.participating_edges());
 }
 
-void NodeHealthObserver::report(stats::MetricSink& scrape) const {
-  if (observer_->neighbours() == nullptr) return;
-  for (const auto& [address, is_heard] : observer_->neighbours()->liveness_by_address())
+void NodeHealthObserver::report_metrics(stats::MetricSink& scrape) const {
+  if (observer_->gossip() == nullptr) return;
+  for (const auto& [address, is_heard] : observer_->gossip()->liveness_by_address())
     scrape.set(stats::SourcedMetric::kControlNeighbours, is_heard ? 1 : 0, {address});
 }
 

@@ -33,18 +33,20 @@ class NodeHealthObserver final : private LogObserver {
   NodeHealthObserver(const NodeHealthObserver&) = delete;
   NodeHealthObserver& operator=(const NodeHealthObserver&) = delete;
 
-  void set_health_settings(const std::optional<HealthProbeSettings>& orders) {
-    control::configure_observer(orders, parts_.reach, *observer_);
+  void set_health_settings(const std::optional<HealthProbeSettings>& settings) {
+    control::configure_health_observer(settings, parts_.reach, *observer_);
   }
   // Reports the observations of this node and its neighbours.
-  void report(stats::MetricSink& scrape) const;
-  std::vector<ObserverReport> witnesses() { return collect_node_reports(*observer_); }
+  void report_metrics(stats::MetricSink& scrape) const;
+  std::vector<ObserverReport> observer_reports() { return collect_node_observer_reports(*observer_); }
 
  private:
   explicit NodeHealthObserver(Dependencies parts);
-  void on_entries(const std::shared_ptr<const ClusterState>& state,
-                  std::span<const LogEntry> entries) override;
-  void on_reset(const std::shared_ptr<const ClusterState>& state) override { update_probed_edges(*state); }
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry> entries) override;
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override {
+    update_probed_edges(*state);
+  }
   void update_probed_edges(const ClusterState& state);
 
   const Dependencies parts_;

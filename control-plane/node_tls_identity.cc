@@ -33,11 +33,11 @@ NodeTlsIdentity::~NodeTlsIdentity() { log_.remove_observer(*this); }
 Result<void> NodeTlsIdentity::issue_certificate(const Membership& members, TlsServerOptions& to) {
   Result<std::string> key = make_private_key();
   if (!key) return Failure(key.error());
-  const Result<std::string> request = make_certificate_request(*key, "node");
+  const Result<std::string> request = make_csr(*key, "node");
   if (!request) return Failure(request.error());
   const std::int64_t now_ms = loop_.wall_ms();
   const auto issued =
-      own_->authority.issue_for_node(members, log_.node(), own_->names, *request, now_ms, own_->life_ms);
+      own_->ca.issue_node_certificate(members, log_.node(), own_->names, *request, now_ms, own_->life_ms);
   if (!issued) return Failure(issued.error());
   to.certificate_pem = issued->chain;
   to.key_pem = *std::move(key);
@@ -67,7 +67,7 @@ void NodeTlsIdentity::refresh_certificates() {
     trusted_ = std::move(trusted);
     if (const auto written = write_private_file(ca_file_, trusted_); !written)
       process_logger().error(written.error().context);
-    process_logger().info("the cluster's authority is " + fingerprint_text(*members.signing_ca()) +
+    process_logger().info("the cluster's authority is " + format_ca_fingerprint(*members.signing_ca()) +
                           "; its certificate is in " + std::string(ca_file_));
   }
   if (!done) {

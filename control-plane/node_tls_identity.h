@@ -20,8 +20,8 @@ class NodeTlsIdentity final : private LogObserver {
   // Parameters for a certificate issued by the cluster CA.
   struct ClusterCertOptions {
     ClusterCertOptions(ClusterCa& by, std::vector<std::string> for_names, std::int64_t lives_ms)
-        : authority(by), names(std::move(for_names)), life_ms(lives_ms) {}
-    ClusterCa& authority;
+        : ca(by), names(std::move(for_names)), life_ms(lives_ms) {}
+    ClusterCa& ca;
     std::vector<std::string> names;
     std::int64_t life_ms;
   };
@@ -34,10 +34,10 @@ class NodeTlsIdentity final : private LogObserver {
   NodeTlsIdentity& operator=(const NodeTlsIdentity&) = delete;
 
  private:
-  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
+  void on_entries_applied(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
     refresh_certificates();
   }
-  void on_reset(const std::shared_ptr<const ClusterState>&) override { refresh_certificates(); }
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override { refresh_certificates(); }
   void refresh_certificates();
   void schedule_refresh(std::int64_t pause_ms);
   [[nodiscard]] Result<void> issue_certificate(const Membership& members, TlsServerOptions& to);

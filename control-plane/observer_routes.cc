@@ -18,7 +18,7 @@ ObserverRoutes::ObserverRoutes(EventLoop& loop, const std::optional<Aes256Gcm::K
     : loop_(loop), registry_(observers_secret(cluster_key), loop.clock().mono_ms()) {}
 
 void ObserverRoutes::handle(RouteId, const ApiRequest& request) {
-  if (!request.call->is_open()) return;
+  if (!request.call->is_client_connected()) return;
   if (request.call->session())
     return request.respond(problem_response(403, "role", "A browser cannot register as an observer."));
   const Result<std::uint16_t> port = probe::parse_observer_registration(request.call->body());

@@ -25,7 +25,7 @@ struct Flags {
   LogOptions log;
 };
 
-using Checked = config::CommandLine<config::ControlConfig>;
+using Checked = config::CommandLineResult<config::ControlConfig>;
 
 Checked refused(std::string_view message) { return config::usage_error("meridian-control", message); }
 
@@ -43,7 +43,7 @@ Checked with_flags(config::ControlConfig config, const Flags& flags) {
     if (!config.data_folder.empty()) return {std::move(config), "", 0, flags.log};
     return refused("--restore: name the folder of the node with --data, or its file with --config");
   }
-  if (const auto checked = config::check_control(config); !checked)
+  if (const auto checked = config::check_control_link_config(config); !checked)
     return {std::nullopt, checked.error().context + "\n", 2};
   if (flags.check) return {std::nullopt, "the configuration is valid\n", 0};
   return {std::move(config), "", 0, flags.log};
@@ -69,14 +69,14 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-control"};
   add_options(app, flags);
-  if (auto end = config::read_command_line(app, argc, argv)) return {*end, ""};
+  if (auto end = config::parse_cli_arguments(app, argc, argv)) return {*end, ""};
   if (flags.file.empty()) return {with_flags({}, flags), flags.restore};
   Result<config::ControlConfig> loaded = config::load_control_config(flags.file);
   if (!loaded) return {{std::nullopt, loaded.error().context + "\n", 2}, ""};
   return {with_flags(*std::move(loaded), flags), flags.restore};
 }
 
-config::CommandDescription command_text() {
+config::CommandDescription describe_command_line() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-control"};
   add_options(app, flags);

@@ -7,12 +7,12 @@
 
 namespace meridian::control {
 
-struct CommandLine : config::CommandLine<config::ControlConfig> {
+struct CommandLine : config::CommandLineResult<config::ControlConfig> {
   std::string restore;  // if not empty, restore this backup and exit instead of serving
 };
 // Parses the command line and the configuration file that it names. Flags override the file.
 CommandLine parse_command_line(int argc, const char* const* argv);
 
-config::CommandDescription command_text();
+config::CommandDescription describe_command_line();
 
 }  // namespace meridian::control

@@ -26,7 +26,7 @@ namespace meridian::control {
 namespace {
 
 // Interval at which problems with the log are checked and reported on standard error.
-constexpr std::int64_t kTroubleMs = 2000;
+constexpr std::int64_t kStoreCheckIntervalMs = 2000;
 
 std::string machine_name() {
   std::array<char, 256> name{};
@@ -72,8 +72,8 @@ ClusterLog::Limits log_limits(const config::ControlConfig& config) {
   return limits;
 }
 
-EdgeStreams::Limits stream_limits(const config::ControlConfig& config) {
-  EdgeStreams::Limits limits;
+EdgeEventStreams::Limits stream_limits(const config::ControlConfig& config) {
+  EdgeEventStreams::Limits limits;
   limits.kept_events = config.stream_events;
   limits.kept_bytes = config.stream_bytes;
   limits.queue_bytes = config.stream_queue_bytes;
@@ -119,32 +119,32 @@ Result<std::unique_ptr<Program>> Program::create(const config::ControlConfig& co
   program->loop_ = *std::move(loop);
   program->resolver_ = Resolver::create(*program->loop_, {});
   if (const auto made = make_folder(config.data_folder); !made) return Failure(made.error());
-  if (const auto opened = program->open_store(); !opened) return Failure(opened.error());
+  if (const auto opened = program->open_log_store(); !opened) return Failure(opened.error());
   if (const auto opened = program->load_cluster_key(); !opened) return Failure(opened.error());
   program->create_components();
   if (const auto opened = program->start_health_observer(); !opened) return Failure(opened.error());
   if (const auto opened = program->open_listener(); !opened) return Failure(opened.error());
   program->watch_ =
       std::make_unique<Timer>(*program->loop_, [self = program.get()] { self->log_store_problems(); });
-  program->watch_->arm(kTroubleMs);
+  program->watch_->arm(kStoreCheckIntervalMs);
   program->log_->start();
   program->leadership_->start();
   return program;
 }
 
-Result<void> Program::open_store() {
+Result<void> Program::open_log_store() {
   if (config_.etcd) return open_etcd(*config_.etcd);
   const std::string path = sqlite_log_path(config_);
   Result<std::unique_ptr<SqliteLogFile>> file = SqliteLogFile::open(path);
   if (!file) return Failure(file.error());
-  if ((*file)->is_replaced()) begin_era(**file);
+  if ((*file)->has_replaced_another_log()) begin_era_after_restore(**file);
   auto store = std::make_unique<SqliteStore>(*loop_, *std::move(file), path);
   copier_ = store.get();
   store_ = std::move(store);
   return {};
 }
 
-void Program::begin_era(SqliteLogFile& file) const {
+void Program::begin_era_after_restore(SqliteLogFile& file) const {
   const Result<std::uint64_t> seq = start_era_after_restore(file, node_name(config_), loop_->wall_ms());
   if (!seq) {
     process_logger().error(
@@ -190,7 +190,7 @@ void Program::create_components() {
       LeaderElection::Options{thread_.get(), complain});
   bootstrap_ = std::make_unique<AdminTokenBootstrap>(*loop_, *log_, *leadership_,
                                                      config_.data_folder + "/admin.token");
-  streams_ = std::make_unique<EdgeStreams>(*loop_, *log_, stream_limits(config_));
+  streams_ = std::make_unique<EdgeEventStreams>(*loop_, *log_, stream_limits(config_));
   rollout_ = std::make_unique<RolloutController>(*loop_, *log_, *leadership_, config_.edge_silence_ms,
                                                  [this] { return observed_edges(); });
   rates_ = std::make_unique<ApiRateLimiter>(rate_limits(config_.rates));
@@ -200,10 +200,10 @@ void Program::create_components() {
   }
   reports_ =
       std::make_unique<EdgeReports>(EdgeReports::Limits{config_.edge_silence_ms, config_.edge_late_ms});
-  stats::ThreadCounters& sheet = registry_->add_thread_counters();
+  stats::ThreadCounters& counters = registry_->add_thread_counters();
   log_->set_append_latency_callback(
-      [&sheet](std::int64_t us) { sheet.observe(stats::kControlAppendTime, us); });
-  purge_times_ = std::make_unique<PurgeLatencyTracker>(*loop_, *log_, *reports_, sheet);
+      [&counters](std::int64_t us) { counters.observe(stats::kControlAppendTime, us); });
+  purge_times_ = std::make_unique<PurgeLatencyTracker>(*loop_, *log_, *reports_, counters);
   health_ =
       std::make_unique<HealthController>(*loop_, *log_, *leadership_, *reports_, config_.edge_silence_ms);
   load_ = std::make_unique<ClientLoadAggregator>(*loop_, *log_, *leadership_, *reports_);
@@ -222,7 +222,7 @@ void Program::create_components() {
   regions_ = std::make_unique<RegionRoutes>(*loop_, *log_, *health_, *reports_);
   targets_ = std::make_unique<PrometheusTargetRoutes>(*loop_, *log_, *reports_, config_.edge_silence_ms);
   const auto reach = config::origin_address_rules(config_.listen, config_.allow_origins);
-  live_ = std::make_unique<LiveRoutes>(*loop_, *log_, *reports_);
+  live_ = std::make_unique<LiveQueryRoutes>(*loop_, *log_, *reports_);
   edges_ = std::make_unique<EdgeRoutes>(
       *loop_, *log_, *streams_, *reports_, cluster_ca_.get(),
       EdgeRoutes::Options{config_.certificate_life_ms, config_.join_token_life_ms, reach, process_logger(),
@@ -230,7 +230,7 @@ void Program::create_components() {
                           [this](const std::string& edge) { return live_->queries_for_edge(edge); }});
   receipts_ = std::make_unique<PurgeReceiptRoutes>(*loop_, *log_, *reports_);
   console_ = std::make_unique<ConsoleRoutes>(*loop_, *log_, *sessions_, config_.nodes);
-  site_history_ = std::make_unique<SiteHistory>(*loop_, *reports_);
+  site_history_ = std::make_unique<SiteTrafficHistory>(*loop_, *reports_);
   traffic_ = std::make_unique<TrafficRoutes>(*site_history_);
   overview_ = std::make_unique<OverviewRoutes>(*loop_, *log_, *reports_, *site_history_, *health_,
                                                thread_.get(), config_.edge_silence_ms);
@@ -260,7 +260,7 @@ void Program::create_components() {
   parts.traffic = traffic_.get();
   parts.certificates = certificates_.get();
   parts.oldest_node = [this] {
-    return oldest_reported_node(*reports_, log_->state()->members().edges(), loop_->now_ms());
+    return find_most_outdated_node(*reports_, log_->state()->members().edges(), loop_->now_ms());
   };
   handlers_ = std::make_unique<RouteHandlers>(parts);
   api_ =
@@ -274,7 +274,7 @@ void Program::create_acme_components() {
       *resolver_, config::origin_address_rules(config_.listen, config_.allow_origins));
   certificate_controller_ = std::make_unique<FleetCertificateController>(
       FleetCertificateController::Dependencies{*loop_, *allowed_resolver_, *log_, *leadership_, *secrets_,
-                                               certificates_->edges(), process_logger()});
+                                               certificates_->edge_sync_tracker(), process_logger()});
 }
 
 Result<void> Program::start_health_observer() {
@@ -287,7 +287,7 @@ Result<void> Program::start_health_observer() {
                 .logger = process_logger()});
   if (!votes) return Failure(votes.error());
   node_votes_ = *std::move(votes);
-  health_->set_node_report_source([this] { return node_votes_->witnesses(); });
+  health_->set_non_edge_report_source([this] { return node_votes_->observer_reports(); });
   return {};
 }
 
@@ -308,19 +308,19 @@ Result<void> Program::load_cluster_key() {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "tls.own needs a cluster key: set cluster_key");
 }
 
-TlsServerOptions Program::listener_options() const {
+TlsServerOptions Program::listener_tls_options() const {
   TlsServerOptions options;
   options.certificate_file = config_.tls->certificate_file;
   options.key_file = config_.tls->key_file;
   return options;
 }
 
-std::vector<std::string> Program::certificate_names() const {
+std::vector<std::string> Program::certificate_host_names() const {
   std::vector<std::string> names = config_.tls->names;
   names.push_back(machine_name());
   names.push_back("localhost");
   names.push_back("127.0.0.1");
-  if (!config_.listen.is_any()) names.push_back(config_.listen.ip());
+  if (!config_.listen.is_unspecified()) names.push_back(config_.listen.ip());
   std::sort(names.begin(), names.end());
   names.erase(std::unique(names.begin(), names.end()), names.end());
   return names;
@@ -334,9 +334,11 @@ std::vector<ObservedEdge> Program::observed_edges() const {
     edge.region = record.region;
     edge.labels.assign(record.labels.begin(), record.labels.end());
     if (const EdgeReports::EdgeStatus* const known = reports_->find(name)) {
-      const wire::EdgeStatusReport& said = known->report;
-      edge.report = ObservedReport{said.started_ms, said.after_crash, said.draining, said.config_version,
-                                   said.refused,    said.requests,    said.errors};
+      const wire::EdgeStatusReport& status_report = known->report;
+      edge.report =
+          ObservedReport{status_report.started_ms,     status_report.after_crash, status_report.draining,
+                         status_report.config_version, status_report.refused,     status_report.requests,
+                         status_report.errors};
       edge.last_report_ms = known->received_ms;
     }
   }
@@ -345,7 +347,7 @@ std::vector<ObservedEdge> Program::observed_edges() const {
 
 // Logs to standard error, on every change, why the log is not current. /readyz does not give the reason.
 void Program::log_store_problems() {
-  const std::string full = store_->full_reason();
+  const std::string full = store_->out_of_space_reason();
   const std::string trouble = !log_->is_current() ? "the log is not current: " + log_->not_current_reason()
                               : !full.empty()     ? "the log takes no commands: " + full + ". " +
                                                     std::string(store_->store_full_message().remedy)
@@ -355,24 +357,24 @@ void Program::log_store_problems() {
                          trouble.empty() ? "the log is current again" : trouble);
     last_problem_ = trouble;
   }
-  watch_->arm(kTroubleMs);
+  watch_->arm(kStoreCheckIntervalMs);
 }
 
 Result<void> Program::open_listener() {
   if (config_.tls) {
-    auto made = TlsServerContext::create(listener_options());
+    auto made = TlsServerContext::create(listener_tls_options());
     if (!made) return Failure(made.error());
     tls_ = *std::move(made);
     std::optional<NodeTlsIdentity::ClusterCertOptions> own;
-    if (config_.tls->own) own.emplace(*cluster_ca_, certificate_names(), config_.certificate_life_ms);
-    identity_ = std::make_unique<NodeTlsIdentity>(*loop_, *log_, tls_, listener_options(),
+    if (config_.tls->own) own.emplace(*cluster_ca_, certificate_host_names(), config_.certificate_life_ms);
+    identity_ = std::make_unique<NodeTlsIdentity>(*loop_, *log_, tls_, listener_tls_options(),
                                                   config_.data_folder + "/ca.pem", std::move(own));
   }
   Result<ListenSocket> socket = ListenSocket::open(config_.listen);
   if (!socket) return Failure(socket.error());
   server_ = std::make_unique<ApiServer>(*loop_, *api_, server_limits(config_));
   server_->listen(*std::move(socket), tls_);
-  source_ = registry_->add_source([this](stats::MetricSink& scrape) { report(scrape); });
+  source_ = registry_->add_source([this](stats::MetricSink& scrape) { report_metrics(scrape); });
   return {};
 }
 
@@ -381,7 +383,7 @@ void Program::run() {
   loop_->run();
 }
 
-void Program::reload() {
+void Program::reload_certificates() {
   const auto complain = [](const Result<void>& reloaded) {
     if (!reloaded)
       process_logger().error("cannot reload the certificate, so the old one stays in use: " +

@@ -52,14 +52,14 @@ class Program {
   // most `drain_timeout`. Call on the event loop.
   void begin_shutdown();
   // Reloads the certificates. On failure, keeps the old certificates and logs the reason to standard error.
-  void reload();
+  void reload_certificates();
 
  private:
   explicit Program(const config::ControlConfig& config) : config_(config) {}
-  [[nodiscard]] Result<void> open_store();
+  [[nodiscard]] Result<void> open_log_store();
   [[nodiscard]] Result<void> open_etcd(const config::ControlEtcdConfig& etcd);
   // Starts a new era in a log that was restored from a backup.
-  void begin_era(SqliteLogFile& file) const;
+  void begin_era_after_restore(SqliteLogFile& file) const;
   [[nodiscard]] Result<void> open_listener();
   [[nodiscard]] Result<void> load_cluster_key();
   void create_components();
@@ -67,9 +67,9 @@ class Program {
   [[nodiscard]] Result<void> start_health_observer();
   void log_store_problems();
   std::vector<ObservedEdge> observed_edges() const;
-  TlsServerOptions listener_options() const;
-  std::vector<std::string> certificate_names() const;
-  void report(stats::MetricSink& scrape) const;
+  TlsServerOptions listener_tls_options() const;
+  std::vector<std::string> certificate_host_names() const;
+  void report_metrics(stats::MetricSink& scrape) const;
 
   // Members are in dependency order: each may use those declared before it.
   const config::ControlConfig config_;
@@ -78,14 +78,14 @@ class Program {
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
   std::unique_ptr<LogStore> store_;
-  LogCopier* copier_ = nullptr;                   // the store, if it supports backups; else nullptr
+  LogBackupSource* copier_ = nullptr;             // the store, if it supports backups; else nullptr
   std::unique_ptr<BlockingThread> thread_;        // runs long computations
   std::unique_ptr<BlockingThread> purge_thread_;  // dedicated to large purges
   std::unique_ptr<BlockingThread> map_thread_;    // dedicated to computing the steering map
   std::unique_ptr<ClusterLog> log_;
   std::unique_ptr<LeaderElection> leadership_;
   std::unique_ptr<AdminTokenBootstrap> bootstrap_;
-  std::unique_ptr<EdgeStreams> streams_;
+  std::unique_ptr<EdgeEventStreams> streams_;
   std::unique_ptr<ApiRateLimiter> rates_;
   std::unique_ptr<ClusterCa> cluster_ca_;  // the cluster CA; nullptr if edges cannot join
   std::unique_ptr<CaRotationController> ca_controller_;
@@ -104,7 +104,7 @@ class Program {
   std::unique_ptr<ObserverRoutes> observers_;
   std::unique_ptr<FleetSettingsReader> settings_;
   std::unique_ptr<DrainExpiryController> drains_;
-  std::unique_ptr<LiveRoutes> live_;
+  std::unique_ptr<LiveQueryRoutes> live_;
   std::unique_ptr<EdgeRoutes> edges_;
   std::unique_ptr<PurgeReceiptRoutes> receipts_;
   std::unique_ptr<RegionRoutes> regions_;
@@ -112,7 +112,7 @@ class Program {
   std::unique_ptr<PrometheusTargetRoutes> targets_;
   std::unique_ptr<ConsoleSessions> sessions_;
   std::unique_ptr<ConsoleRoutes> console_;
-  std::unique_ptr<SiteHistory> site_history_;
+  std::unique_ptr<SiteTrafficHistory> site_history_;
   std::unique_ptr<TrafficRoutes> traffic_;
   std::unique_ptr<OverviewRoutes> overview_;
   std::unique_ptr<RouteHandlers> handlers_;

@@ -51,8 +51,8 @@ void report_versions(const Membership::Edges& edges, const EdgeReports& reports,
     const wire::EdgeStatusReport& report = reports.find(name)->report;
     if (report.refused && report.refused->version != report.config_version) refusing += 1;
     const std::string& version = report.version;
-    const bool has_room = versions.contains(version) || versions.size() < kMaxVersions;
-    ++versions[has_room ? version : "other"];
+    const bool fits = versions.contains(version) || versions.size() < kMaxVersions;
+    ++versions[fits ? version : "other"];
   }
   for (const auto& [version, count] : versions)
     scrape.set(stats::SourcedMetric::kControlEdgesByVersion, static_cast<double>(count), {version});
@@ -91,27 +91,29 @@ void report_certificates(const Membership& members, std::int64_t listener_ms, st
 
 void report_health(const HealthController& health, const ClusterState& state, stats::MetricSink& scrape) {
   using stats::SourcedMetric;
-  constexpr std::array kStates = {wire::RegionState::kUp, wire::RegionState::kIll, wire::RegionState::kDead};
-  for (const wire::RegionState each : kStates) {
+  constexpr std::array kStates = {wire::RegionHealthState::kUp, wire::RegionHealthState::kIll,
+                                  wire::RegionHealthState::kDead};
+  for (const wire::RegionHealthState each : kStates) {
     scrape.set(SourcedMetric::kControlVerdicts,
                static_cast<double>(health.verdicts_written()[static_cast<std::size_t>(each)]),
                {name_of(each)});
   }
   if (!health.is_enabled()) return;
-  const std::vector<RegionHealth> regions = health.regions();
+  const std::vector<RegionHealth> regions = health.health_by_region();
   for (std::size_t i = 0; i < std::min(regions.size(), kMaxRegionSums); ++i) {
     const RegionHealth& region = regions[i];
     if (!region.has_joined) continue;
     const VerdictRecord* const kept = state.verdicts().find(region.name);
     const wire::Verdict verdict = kept == nullptr ? wire::Verdict() : kept->verdict;
-    for (const wire::RegionState each : kStates) {
-      const auto votes = std::count_if(region.count.votes.begin(), region.count.votes.end(),
-                                       [each](const wire::Vote& vote) { return vote.state == each; });
+    for (const wire::RegionHealthState each : kStates) {
+      const auto votes =
+          std::count_if(region.count.votes.begin(), region.count.votes.end(),
+                        [each](const wire::RegionHealthVote& vote) { return vote.state == each; });
       scrape.set(SourcedMetric::kControlRegions, verdict.state == each ? 1 : 0, {region.name, name_of(each)});
       scrape.set(SourcedMetric::kControlRegionVotes, static_cast<double>(votes),
                  {region.name, name_of(each)});
     }
-    for (const auto& [kind, count] : wire::count_by_kind(verdict.faults))
+    for (const auto& [kind, count] : wire::count_faults_by_kind(verdict.faults))
       scrape.set(SourcedMetric::kControlAddressFaults, static_cast<double>(count), {region.name, kind});
     scrape.set(SourcedMetric::kControlRegionLost, static_cast<double>(verdict.unreachable_from.size()),
                {region.name});
@@ -122,19 +124,19 @@ void report_health(const HealthController& health, const ClusterState& state, st
 
 }  // namespace
 
-void Program::report(stats::MetricSink& scrape) const {
+void Program::report_metrics(stats::MetricSink& scrape) const {
   using stats::SourcedMetric;
   const auto set = [&scrape](SourcedMetric metric, std::uint64_t value) {
     scrape.set(metric, static_cast<double>(value));
   };
   const ClusterState& state = *log_->state();
   set(SourcedMetric::kControlSeq, state.seq());
-  set(SourcedMetric::kControlEdgeSeq, state.edge_seq());
+  set(SourcedMetric::kControlEdgeSeq, state.last_seq_sent_to_edges());
   set(SourcedMetric::kControlEpoch, state.epoch());
   set(SourcedMetric::kControlFirst, log_->head().first);
-  set(SourcedMetric::kControlCurrent, log_->is_current() && store_->full_reason().empty() ? 1 : 0);
+  set(SourcedMetric::kControlCurrent, log_->is_current() && store_->out_of_space_reason().empty() ? 1 : 0);
   set(SourcedMetric::kControlPurgesKept, state.purges().size());
-  set(SourcedMetric::kControlPurgeFloor, state.purge_floor());
+  set(SourcedMetric::kControlPurgeFloor, state.last_discarded_purge_seq());
   set(SourcedMetric::kControlTokens, state.tokens().size());
   set(SourcedMetric::kControlKeys, state.idempotency_keys().size());
   const ClusterLog::Counts& log = log_->counts();
@@ -147,10 +149,10 @@ void Program::report(stats::MetricSink& scrape) const {
   set(SourcedMetric::kControlResets, log.resets);
   set(SourcedMetric::kControlWaiting, log_->queue_length());
   set(SourcedMetric::kControlLeads, leadership_->is_leader() ? 1 : 0);
-  set(SourcedMetric::kControlTerms, leadership_->term_count());
+  set(SourcedMetric::kControlTerms, leadership_->times_elected());
   set(SourcedMetric::kControlCompactions, leadership_->compactions());
   set(SourcedMetric::kControlFailedCompactions, leadership_->failed_compactions());
-  const EdgeStreams::Counts& streams = streams_->counts();
+  const EdgeEventStreams::Counts& streams = streams_->counts();
   set(SourcedMetric::kControlStreams, streams_->follower_count());
   set(SourcedMetric::kControlEvents, streams.events);
   set(SourcedMetric::kControlEventsSent, streams.sent);
@@ -164,17 +166,18 @@ void Program::report(stats::MetricSink& scrape) const {
     scrape.set(SourcedMetric::kControlLimits, static_cast<double>(value), {name});
   };
   limit("connections", server_->refused_connections());
-  limit("connections_per_address", server_->refused_by_address_limit());
-  limit("bodies", server_->refused_bodies());
-  limit("past_states", handlers_->log_routes().refused_past_states());
+  limit("connections_per_address", server_->address_limit_rejections());
+  limit("bodies", server_->rejected_body_count());
+  limit("past_states", handlers_->log_routes().rejected_past_state_reads());
   limit("log_reads", handlers_->log_routes().refused_log_reads());
-  limit("config_checks", handlers_->config_routes().refused_checks());
-  limit("live_viewers", live_->refused_viewers());
-  limit("rates.requests", rates_->requests().rejected_count());
-  limit("rates.address", rates_->addresses().rejected_count());
-  limit("rates.targets", rates_->targets().rejected_count());
-  limit("rates.callers", rates_->requests().shared_bucket_uses() + rates_->addresses().shared_bucket_uses() +
-                             rates_->targets().shared_bucket_uses());
+  limit("config_checks", handlers_->config_routes().rejected_validation_count());
+  limit("live_viewers", live_->rejected_viewer_count());
+  limit("rates.requests", rates_->request_buckets().rejected_count());
+  limit("rates.address", rates_->address_buckets().rejected_count());
+  limit("rates.targets", rates_->purge_target_buckets().rejected_count());
+  limit("rates.callers", rates_->request_buckets().shared_bucket_uses() +
+                             rates_->address_buckets().shared_bucket_uses() +
+                             rates_->purge_target_buckets().shared_bucket_uses());
   constexpr std::string_view kClasses[] = {"aborted", "1xx", "2xx", "3xx", "4xx", "5xx"};
   for (std::size_t i = 0; i < api_->response_counts().size(); ++i)
     scrape.set(SourcedMetric::kControlAnswers, static_cast<double>(api_->response_counts()[i]),
@@ -192,13 +195,13 @@ void Program::report(stats::MetricSink& scrape) const {
                 {{"issued", orders.issued.load()}, {"failed", orders.failed.load()}}, scrape);
   }
   report_health(*health_, state, scrape);
-  if (node_votes_ != nullptr) node_votes_->report(scrape);
+  if (node_votes_ != nullptr) node_votes_->report_metrics(scrape);
   report_rollout(state.config().fleet(), scrape);
   report_certificates(state.members(), tls_ == nullptr ? 0 : tls_->certificate_validity().not_after_ms,
                       etcd_tls_ == nullptr ? 0 : etcd_tls_->certificate_validity().not_after_ms,
                       loop_->wall_ms(), scrape);
   report_versions(state.members().edges(), *reports_, loop_->now_ms(), scrape);
-  report_regions(sum_by_region(state.members().edges(), *reports_, loop_->now_ms()),
+  report_regions(edge_totals_by_region(state.members().edges(), *reports_, loop_->now_ms()),
                  state.steering().drains(), scrape);
 }
 

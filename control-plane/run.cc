@@ -14,14 +14,14 @@ namespace meridian::control {
 namespace {
 
 int serve(const config::ControlConfig& config) {
-  SignalWatch::block({SIGTERM, SIGINT, SIGHUP});
+  SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP});
   auto program = Program::create(config);
   if (!program) {
     process_logger().error(program.error().context);
     return 1;
   }
   SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
-    if (signal == SIGHUP) return (*program)->reload();
+    if (signal == SIGHUP) return (*program)->reload_certificates();
     notify_systemd("STOPPING=1");
     (*program)->begin_shutdown();
   });
@@ -47,12 +47,12 @@ int restore_and_report(const config::ControlConfig& config, const std::string& b
 
 int run(int argc, char** argv) {
   // A reload signal that arrives while the configuration is read must not end the process.
-  SignalWatch::block({SIGHUP});
+  SignalWatch::block_signals({SIGHUP});
   const auto line = parse_command_line(argc, argv);
   configure_process_logger("meridian-control", line.log);
   if (line.config && !line.restore.empty()) return restore_and_report(*line.config, line.restore);
   if (line.config) return serve(*line.config);
-  std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
+  std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);
   return line.exit_status;
 }
 

@@ -19,7 +19,7 @@ constexpr std::string_view kFooter =
     "The program prints its addresses as 'listening on ADDRESS:PORT' and 'admin on ADDRESS:PORT'. See "
     "docs/start/app.md.";
 
-void add_options(CLI::App& app, Flags& flags) {
+void add_options(CLI::App& app, CommandLineFlags& flags) {
   app.footer(std::string(kFooter));
   auto* file = app.add_option("--config", flags.config,
                               "Configuration file (YAML); docs/reference/configuration.md lists all keys");
@@ -38,18 +38,18 @@ void add_options(CLI::App& app, Flags& flags) {
 
 }  // namespace
 
-config::CommandLine<Flags> parse_command_line(int argc, const char* const* argv) {
-  Flags flags;
+config::CommandLineResult<CommandLineFlags> parse_command_line(int argc, const char* const* argv) {
+  CommandLineFlags flags;
   CLI::App app{std::string(kDescription), "meridian-edge"};
   add_options(app, flags);
-  if (const auto end = config::read_command_line(app, argc, argv)) return *end;
+  if (const auto end = config::parse_cli_arguments(app, argc, argv)) return *end;
   if (flags.config.empty() && flags.origin.empty())
     return config::usage_error("meridian-edge", "set --config FILE or --origin URL; see --help");
   return {flags, "", 0};
 }
 
-config::CommandDescription command_text() {
-  Flags flags;
+config::CommandDescription describe_command_line() {
+  CommandLineFlags flags;
   CLI::App app{std::string(kDescription), "meridian-edge"};
   add_options(app, flags);
   return config::describe(app);

@@ -9,7 +9,7 @@ namespace meridian::edge {
 
 // The command line of meridian-edge. The configuration that it names is read when the program
 // starts and at each reload.
-struct Flags {
+struct CommandLineFlags {
   std::string config;
   std::string listen = "127.0.0.1:8080";
   std::string origin;
@@ -18,8 +18,8 @@ struct Flags {
   LogOptions log;
 };
 
-config::CommandLine<Flags> parse_command_line(int argc, const char* const* argv);
+config::CommandLineResult<CommandLineFlags> parse_command_line(int argc, const char* const* argv);
 
-config::CommandDescription command_text();
+config::CommandDescription describe_command_line();
 
 }  // namespace meridian::edge

@@ -28,7 +28,7 @@ namespace {
 constexpr std::initializer_list<int> kSignals = {SIGHUP, SIGTERM, SIGINT, SIGUSR2};
 
 // `logged` holds the warnings of the previous load. They are logged again only if they have changed.
-Result<config::EdgeConfig> load(const Flags& flags, config::Warnings& logged) {
+Result<config::EdgeConfig> load(const CommandLineFlags& flags, config::Warnings& logged) {
   if (!flags.config.empty()) {
     config::Warnings warnings = logged;
     auto loaded = config::load_edge_config(flags.config, warnings);
@@ -55,7 +55,7 @@ void log_upgrade_error(const std::string& line) {
 // upgrades.
 class SignalHandler {
  public:
-  SignalHandler(EventLoop& loop, Server& server, AdminApi* admin, Upgrade& upgrade)
+  SignalHandler(EventLoop& loop, Server& server, AdminApi* admin, BinaryUpgrade& upgrade)
       : loop_(loop), server_(server), admin_(admin), upgrade_(upgrade) {}
 
   void on_signal(int signal) {
@@ -79,7 +79,7 @@ class SignalHandler {
   }
 
   void upgrade() {
-    if (server_.draining()) return log_upgrade_error("upgrade refused: this process is draining");
+    if (server_.is_draining()) return log_upgrade_error("upgrade refused: this process is draining");
     // The new process claims the sockets in this order, beginning with the admin listener.
     std::vector<const ListenSocket*> sockets;
     if (admin_ != nullptr) sockets.push_back(&admin_->socket());
@@ -99,7 +99,7 @@ class SignalHandler {
       server_.stop_listening([this] { hand_over(); });
     });
     if (started) return;
-    server_.set_successor_may_serve(upgrade_.running());
+    server_.set_successor_may_serve(upgrade_.is_in_progress());
     log_upgrade_error("upgrade refused: " + started.error().context);
   }
 
@@ -111,16 +111,16 @@ class SignalHandler {
   }
 
   void drain() {
-    if (server_.draining()) return loop_.stop();
+    if (server_.is_draining()) return loop_.stop();
     notify_systemd("STOPPING=1");
-    if (upgrade_.running())
+    if (upgrade_.is_in_progress())
       process_logger().warning("upgrade cancelled: this process was asked to shut down");
     upgrade_.abandon();
     finish();
   }
 
   void finish() {
-    if (server_.draining()) return;
+    if (server_.is_draining()) return;
     process_logger().info("draining: finishing the running requests before the exit");
     server_.drain([this] { loop_.stop(); });
   }
@@ -128,10 +128,10 @@ class SignalHandler {
   EventLoop& loop_;
   Server& server_;
   AdminApi* admin_;
-  Upgrade& upgrade_;
+  BinaryUpgrade& upgrade_;
 };
 
-int check(const Flags& flags) {
+int check(const CommandLineFlags& flags) {
   config::Warnings logged;
   auto config = load(flags, logged);
   if (!config) {
@@ -145,7 +145,7 @@ int check(const Flags& flags) {
     std::fprintf(stderr, "%s\n", table.error().context.c_str());
     return 1;
   }
-  const auto warnings = check_certificates(*table, system_clock().wall_ms());
+  const auto warnings = load_and_check_certificates(*table, system_clock().wall_ms());
   if (!warnings) {
     std::fprintf(stderr, "%s\n", warnings.error().context.c_str());
     return 1;
@@ -160,8 +160,9 @@ int check(const Flags& flags) {
   return 0;
 }
 
-int serve(const Flags& flags, const std::string& program, const std::vector<std::string>& arguments) {
-  SignalWatch::block(kSignals);
+int serve(const CommandLineFlags& flags, const std::string& program,
+          const std::vector<std::string>& arguments) {
+  SignalWatch::block_signals(kSignals);
   const auto give_up = [](const Error& error) {
     process_logger().error("cannot start:\n" + error.context);
     return 1;
@@ -169,7 +170,7 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
   auto loop = EventLoop::create();
   if (!loop) return give_up(loop.error());
   PredecessorProcess predecessor;
-  InheritedSockets inherited = predecessor.sockets();
+  InheritedSockets inherited = predecessor.inherited_sockets();
   config::Warnings logged;
   auto first = load(flags, logged);
   if (!first) return give_up(first.error());
@@ -190,7 +191,7 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
     admin = *std::move(opened);
   }
   if (SsdTierController* ssd = (*server)->cache().ssd()) ssd->set_logger(process_logger());
-  Upgrade upgrade(**loop, program, arguments, (*server)->cache().ssd_handover());
+  BinaryUpgrade upgrade(**loop, program, arguments, (*server)->cache().ssd_handover());
   SignalHandler handler(**loop, **server, admin.get(), upgrade);
   SignalWatch signals(**loop, kSignals, [&handler](int signal) { handler.on_signal(signal); });
   for (const SocketAddress& address : (*server)->listeners().addresses())
@@ -200,7 +201,7 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
   if (auto announced = (*server)->announce_addresses(); !announced) return give_up(announced.error());
   (*server)->take_over_from_predecessor();
   predecessor.announce_ready();
-  (*server)->follow_predecessor(predecessor);
+  (*server)->watch_predecessor_removals(predecessor);
   notify_systemd("READY=1");
   const SystemdWatchdog heartbeat(**loop, (*server)->workers().loops(), watchdog_interval_ms());
   (*loop)->run();
@@ -213,7 +214,7 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
 int run(int argc, char** argv) {
   const auto line = parse_command_line(argc, argv);
   if (!line.config) {
-    std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
+    std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);
     return line.exit_status;
   }
   // The findings of --check are its result, so the log options do not filter or encode them.

@@ -60,7 +60,7 @@ class JoinedEdge {
 
  private:
   void ask_to_join() {
-    const std::string request = must(make_certificate_request(key_, token_.edge), "a certificate request");
+    const std::string request = must(make_csr(key_, token_.edge), "a certificate request");
     send("/v1/join", serialize(wire::JoinRequest{token_text_, request}),
          [this](const http::ClientResponse& answer) {
            // All of them have the same address.

@@ -34,7 +34,7 @@ double percentile(std::vector<std::int64_t>& sorted_ns, double share) {
 void write_times(std::string_view name, std::vector<std::int64_t> ns, wire::JsonWriter& to) {
   std::sort(ns.begin(), ns.end());
   const auto number = [&](std::string_view what, double ms) {
-    to.key(std::string(name) + "_" + std::string(what) + "_ms").raw(std::to_string(ms));
+    to.key(std::string(name) + "_" + std::string(what) + "_ms").raw_json(std::to_string(ms));
   };
   number("p50", percentile(ns, 0.5));
   number("p99", percentile(ns, 0.99));
@@ -96,8 +96,8 @@ void purge(EventLoop& loop, Edges& edges, const Target& target, const Purger::Pl
   write_times("whole", std::move(whole), to);
   to.key("requests").number(plan.requests).key("events").number(edges.ledger().events());
   to.key("stream_bytes").number(edges.ledger().bytes());
-  to.key("seconds").raw(std::to_string(static_cast<double>(purger.took_ns()) / 1e9));
-  to.key("answered_us").raw(answered.text());
+  to.key("seconds").raw_json(std::to_string(static_cast<double>(purger.took_ns()) / 1e9));
+  to.key("answered_us").raw_json(answered.text());
 }
 
 int run(int argc, char** argv) {
@@ -130,13 +130,13 @@ int run(int argc, char** argv) {
     edges.until_events(watched);
     Moments applied;
     edges.ledger().for_each_applied([&](std::uint64_t seq, std::int64_t at_ns) { applied.add(seq, at_ns); });
-    writer.key("applied_us").raw(applied.text());
+    writer.key("applied_us").raw_json(applied.text());
   } else {
     std::string go;
     std::getline(std::cin, go);
     if (plan.requests > 0) purge(*loop, edges, target, plan, writer);
   }
-  writer.key("connect_ms").raw(std::to_string(static_cast<double>(connect_ns) / 1e6));
+  writer.key("connect_ms").raw_json(std::to_string(static_cast<double>(connect_ns) / 1e6));
   writer.key("snapshot_bytes").number(edges.snapshot_bytes()).end_object();
   std::printf("%s\n", line.c_str());
   return 0;

@@ -113,11 +113,11 @@ void TwoLevel::give_up_oldest() {
     const double share = static_cast<double>(kept) / static_cast<double>(options_.segment_bytes);
     const unsigned uses = stored.uses;
     stored = {};
-    if (!options_.keep(uses, bytes, share, admission_.budget_pressure(now_ms_))) continue;
+    if (!options_.keep(uses, bytes, share, admission_.used_budget_fraction(now_ms_))) continue;
     kept += bytes;
     append(id);
   }
-  admission_.charge(kept, now_ms_);
+  admission_.charge_budget(kept, now_ms_);
   counts_.reinserted_bytes += static_cast<double>(kept);
 }
 

@@ -18,7 +18,7 @@ void ApiCall::read_body(std::size_t max_bytes, std::function<void()> ready) {
   if (exchange_ == nullptr) return;
   if (max_bytes == 0 || !exchange_->has_request_body()) return ready();
   max_body_bytes_ = max_bytes;
-  if (exchange_->request_length().value_or(0) > max_bytes) return refuse_too_large();
+  if (exchange_->request_content_length().value_or(0) > max_bytes) return reject_oversized_body();
   ready_ = std::move(ready);
   exchange_->read_body();
 }
@@ -26,12 +26,12 @@ void ApiCall::read_body(std::size_t max_bytes, std::function<void()> ready) {
 void ApiCall::on_request_body(std::string_view bytes, bool last, const http::FieldList&) {
   if (status_ != 0) return;
   const std::size_t size = body_->size() + bytes.size();
-  if (size > max_body_bytes_) return refuse_too_large();
+  if (size > max_body_bytes_) return reject_oversized_body();
   const std::size_t max_bytes =
       size > RequestBodyBudget::kLarge ? bodies_->max_bytes / 2 : bodies_->max_bytes;
   if (bodies_->used + bytes.size() > max_bytes) {
     ++bodies_->refused;
-    return refuse_body(
+    return reject_request_body(
         problem_response(503, "overloaded",
                          "This node is receiving too many bytes of request bodies at once. Try again soon."));
   }
@@ -42,13 +42,13 @@ void ApiCall::on_request_body(std::string_view bytes, bool last, const http::Fie
   ready();
 }
 
-void ApiCall::refuse_too_large() {
-  refuse_body(problem_response(
+void ApiCall::reject_oversized_body() {
+  reject_request_body(problem_response(
       413, "too-large",
       "This route accepts a body of at most " + std::to_string(max_body_bytes_) + " bytes."));
 }
 
-void ApiCall::refuse_body(const ApiResponse& why) {
+void ApiCall::reject_request_body(const ApiResponse& why) {
   exchange_->close_after_response();
   respond(why);
 }
@@ -60,7 +60,7 @@ void ApiCall::send_head(int status, std::string_view content_type, std::string_v
   if (!content_type.empty()) http::append_field(block, "Content-Type", content_type);
   http::append_field(block, "Cache-Control", cache_control);
   const std::string_view blocks[] = {block};
-  http::ResponseStart start;
+  http::OutgoingResponseHead start;
   start.status = status;
   start.blocks = blocks;
   start.has_length = length.has_value();
@@ -92,7 +92,7 @@ void ApiCall::begin_ndjson_stream() {
   if (exchange_->request().method == http::Method::kHead) end_ndjson_stream();
 }
 
-void ApiCall::send_line(const SharedBytes& line) {
+void ApiCall::send_ndjson_line(const SharedBytes& line) {
   if (exchange_ != nullptr && is_lines_) exchange_->send_body(line);
 }
 

@@ -44,15 +44,15 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   void read_body(std::size_t max_bytes, std::function<void()> ready);
 
   // Returns true while the client is connected. request() is valid only then.
-  bool is_open() const { return exchange_ != nullptr; }
+  bool is_client_connected() const { return exchange_ != nullptr; }
   const http::RequestHead& request() const { return exchange_->request(); }
   const std::string& body() const { return *body_; }
   // Returns shared ownership of the body, for work on other threads that may outlive the call.
   std::shared_ptr<const std::string> shared_body() const { return body_; }
   // Returns the connection's TLS details, or nullptr for a plaintext connection.
   const TlsInfo* tls() const { return exchange_->tls(); }
-  const SocketAddress& peer() const { return exchange_->peer(); }
-  std::string peer_ip() const { return exchange_->peer().ip(); }
+  const SocketAddress& peer() const { return exchange_->peer_address(); }
+  std::string peer_ip() const { return exchange_->peer_address().ip(); }
 
   // Adds header fields to whichever response is sent.
   void add_response_headers(std::string_view block) { fields_.append(block); }
@@ -61,7 +61,7 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
 
   // These stream a response of newline-delimited JSON until either side ends it.
   void begin_ndjson_stream();
-  void send_line(const SharedBytes& line);
+  void send_ndjson_line(const SharedBytes& line);
   void end_ndjson_stream();
   // These stream a response body of `length` bytes in pieces.
   void begin_sized_body(std::uint64_t length, std::string_view content_type);
@@ -73,7 +73,7 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   }
   // Ends a newline-delimited JSON stream, on shutdown or when the caller's session ends. Other responses
   // continue.
-  void drain() {
+  void end_stream_if_open() {
     if (is_lines_) end_ndjson_stream();
   }
   // The browser session that made the call; nullopt if the call has a bearer token.
@@ -95,8 +95,8 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   void send_head(int status, std::string_view content_type, std::string_view fields,
                  std::optional<std::uint64_t> length, std::string_view cache_control = "no-store");
   // Sends an error response without reading the rest of the request body.
-  void refuse_body(const ApiResponse& why);
-  void refuse_too_large();
+  void reject_request_body(const ApiResponse& why);
+  void reject_oversized_body();
 
   http::Exchange* exchange_;
   const std::shared_ptr<RequestBodyBudget> bodies_;

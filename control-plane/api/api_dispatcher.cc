@@ -34,32 +34,31 @@ void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed)
   }
   // Without cluster state no caller can be authenticated. Return 503 rather than rate-limiting everyone as
   // anonymous.
-  if (!match.route->access.is_public() && !log_.has_state())
+  if (!match.route->access.is_public() && !log_.has_loaded_state())
     return call->respond(problem_response(
         503, "store-unavailable",
         "This node cannot check tokens and certificates yet: " + std::string(unavailability_reason(log_)) +
             ". Try again soon."));
   ApiRequest request{call, {}, {}, std::string(query_of(head.path)), std::move(match.id)};
-  const AuthResult verdict =
-      match.route->access.is_public() ? AuthResult() : authorise(*match.route, request);
+  const AuthResult result = match.route->access.is_public() ? AuthResult() : authorise(*match.route, request);
   // Exempt health probes from rate limits: they may share an address with other clients, and a rejection
   // would make the node look unhealthy.
   const bool is_probe = match.route->id == RouteId::kHealth || match.route->id == RouteId::kReady;
   if (!refreshed && !is_probe && !check_rate_limits(request)) return;
-  if (verdict.is_unknown && !refreshed) {
+  if (result.is_unknown && !refreshed) {
     // Another node may have just created the token, so refresh the log. Concurrent requests share one
     // refresh.
     return log_.refresh([this, call] {
-      if (call->is_open()) handle(call, true);
+      if (call->is_client_connected()) handle(call, true);
     });
   }
   // The refresh failed, so the token may exist without this node knowing it.
-  if (verdict.is_unknown && !log_.is_current())
+  if (result.is_unknown && !log_.is_current())
     return call->respond(
         problem_response(503, "store-unavailable",
                          "This node cannot check the token or certificate, because the store does not "
                          "answer. Try again soon."));
-  if (verdict.refusal) return call->respond(*verdict.refusal);
+  if (result.refusal) return call->respond(*result.refusal);
   call->read_body(match.route->max_body_bytes, [this, route = match.route, request = std::move(request)] {
     dispatch_to_handler(*route, request);
   });
@@ -71,12 +70,12 @@ bool ApiDispatcher::has_session_ended(const ApiCall& call) const {
 
 bool ApiDispatcher::check_rate_limits(const ApiRequest& request) {
   const std::int64_t now_ms = loop_.now_ms();
-  ApiRateLimiter::Decision verdict = request.token.id.empty()
-                                         ? rates_.charge_anonymous_request(request.call->peer(), now_ms)
-                                         : rates_.charge_request(request.token.id, now_ms);
-  request.call->add_response_headers(verdict.fields);
-  if (verdict.refusal) request.respond(*verdict.refusal);
-  return !verdict.refusal;
+  ApiRateLimiter::Decision result = request.token.id.empty()
+                                        ? rates_.charge_anonymous_request(request.call->peer(), now_ms)
+                                        : rates_.charge_request(request.token.id, now_ms);
+  request.call->add_response_headers(result.fields);
+  if (result.refusal) request.respond(*result.refusal);
+  return !result.refusal;
 }
 
 void ApiDispatcher::dispatch_to_handler(const Route& route, const ApiRequest& request) {
@@ -94,7 +93,7 @@ void ApiDispatcher::dispatch_to_handler(const Route& route, const ApiRequest& re
 }
 
 // Authenticates an edge by its TLS client certificate.
-ApiDispatcher::AuthResult ApiDispatcher::authorise_edge(ApiRequest& request) const {
+ApiDispatcher::AuthResult ApiDispatcher::authorise_edge_certificate(ApiRequest& request) const {
   const TlsInfo& tls = *request.call->tls();
   EdgePrincipal edge{std::string(tls.client_name), std::string(tls.client_serial), tls.client_until_ms};
   const Membership& members = log_.state()->members();
@@ -102,7 +101,7 @@ ApiDispatcher::AuthResult ApiDispatcher::authorise_edge(ApiRequest& request) con
     return {true, problem_response(403, "edge-unknown", edge_rejection_message(edge, members))};
   request.token.id = "edge " + edge.name;
   request.token.name = request.token.id;
-  request.token.role = Role::kPurger;
+  request.token.role = TokenRole::kPurger;
   request.edge = std::move(edge);
   return {};
 }
@@ -115,12 +114,12 @@ ApiDispatcher::AuthResult ApiDispatcher::authenticate(ApiRequest& request) const
   const std::string_view text = http::bearer_token(fields.value(http::FieldId::kAuthorization));
   const auto session =
       sessions_ == nullptr || !text.empty() ? std::nullopt : sessions_->find(fields, loop_.wall_ms());
-  const std::string_view id = session ? std::string_view(session->token) : token_id(text);
+  const std::string_view id = session ? std::string_view(session->token) : extract_token_id(text);
   const ApiToken* const token = log_.state()->token(id);
   if (token == nullptr && !id.empty()) return {true, problem_response(401, "token", kUnknown)};
   if (token == nullptr || !(session || verify_token_text(*token, text)))
     return {false, problem_response(401, "token", text.empty() ? kNoToken : kUnknown)};
-  request.token = session ? with_session_rights(*token) : *token;
+  request.token = session ? cap_role_for_session(*token) : *token;
   request.session_until_ms = session ? session->until_ms : 0;
   if (session) request.call->set_session(*session);
   return {};
@@ -135,7 +134,7 @@ ApiDispatcher::AuthResult ApiDispatcher::authorise(const Route& route, ApiReques
     return refuse(400, "authorization", "The request has more than one Authorization field.");
   const TlsInfo* const tls = request.call->tls();
   const bool is_edge = tls != nullptr && tls->client_verified && !fields.has(http::FieldId::kAuthorization);
-  if (is_edge && route.access.edges) return authorise_edge(request);
+  if (is_edge && route.access.edges) return authorise_edge_certificate(request);
   if (is_edge) return refuse(403, "role", "An edge may not use this route.");
   if (!route.access.role)
     return refuse(401, "certificate", "This route needs the certificate of an edge, on a TLS connection.");

@@ -42,7 +42,7 @@ class ApiDispatcher {
     std::optional<ApiResponse> refusal;
   };
   AuthResult authorise(const Route& route, ApiRequest& request) const;
-  AuthResult authorise_edge(ApiRequest& request) const;
+  AuthResult authorise_edge_certificate(ApiRequest& request) const;
   // Authenticates the request by its bearer token or session cookie.
   AuthResult authenticate(ApiRequest& request) const;
   // Returns true if the caller is within the rate limits. Otherwise sends the error response and returns

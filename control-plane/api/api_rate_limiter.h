@@ -33,17 +33,17 @@ class ApiRateLimiter {
   Decision charge_anonymous_request(const SocketAddress& address, std::int64_t now_ms);
   Decision charge_purge_targets(std::string_view principal, std::size_t targets, std::int64_t now_ms);
 
-  const TokenBuckets& requests() const { return requests_; }
-  const TokenBuckets& addresses() const { return addresses_; }
-  const TokenBuckets& targets() const { return targets_; }
+  const TokenBuckets& request_buckets() const { return request_buckets_; }
+  const TokenBuckets& address_buckets() const { return address_buckets_; }
+  const TokenBuckets& purge_target_buckets() const { return purge_target_buckets_; }
 
  private:
-  TokenBuckets requests_;
-  TokenBuckets addresses_;
-  TokenBuckets targets_;
+  TokenBuckets request_buckets_;
+  TokenBuckets address_buckets_;
+  TokenBuckets purge_target_buckets_;
 };
 
 // Returns the rate limit key of an address: the IP address, or for IPv6 its /64 prefix.
-std::string address_limit_key(const SocketAddress& address);
+std::string rate_limit_key_for_address(const SocketAddress& address);
 
 }  // namespace meridian::control

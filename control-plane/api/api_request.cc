@@ -22,12 +22,12 @@ std::string edge_rejection_message(const EdgePrincipal& edge, const Membership& 
          "` and put the new token into the edge's file control.join_token.";
 }
 
-ApiToken with_session_rights(ApiToken token) {
-  token.role = std::min(token.role, Role::kOperator);
+ApiToken cap_role_for_session(ApiToken token) {
+  token.role = std::min(token.role, TokenRole::kOperator);
   return token;
 }
 
-LogCommand make_caller_command(const ApiRequest& request, std::string kind, std::string payload) {
+LogCommand make_log_command_for_caller(const ApiRequest& request, std::string kind, std::string payload) {
   LogCommand command;
   command.kind = std::move(kind);
   command.payload = std::move(payload);

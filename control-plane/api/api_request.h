@@ -40,11 +40,11 @@ struct ApiRequest {
 
 // Returns the token with its role capped at operator, for use in a browser session. A stolen session thus
 // cannot create a token that outlives it.
-ApiToken with_session_rights(ApiToken token);
+ApiToken cap_role_for_session(ApiToken token);
 
 // Builds a log command on behalf of the caller. The log rejects it if the caller's token or certificate has
 // been revoked.
-LogCommand make_caller_command(const ApiRequest& request, std::string kind, std::string payload);
+LogCommand make_log_command_for_caller(const ApiRequest& request, std::string kind, std::string payload);
 
 // respond_to_failed_command() responds to a failed command. If the log rejected the command, an earlier entry
 // that this node may not have read yet made it invalid. The log is then refreshed, and `refusal` derives the

@@ -12,7 +12,7 @@ ApiServer::ApiServer(EventLoop& loop, ApiDispatcher& api, const Limits& limits)
       api_(api),
       limits_(limits),
       bodies_(std::make_shared<RequestBodyBudget>(RequestBodyBudget{limits.bodies})),
-      session_check_timer_(loop, [this] { end_streams_without_session(); }) {
+      session_check_timer_(loop, [this] { end_expired_session_streams(); }) {
   session_check_timer_.arm(kSessionCheckMs);
 }
 
@@ -35,10 +35,10 @@ void ApiServer::accept(std::unique_ptr<Stream> stream) {
     ++refused_;
     return;
   }
-  std::string caller = address_limit_key(stream->peer());
+  std::string caller = rate_limit_key_for_address(stream->peer());
   std::size_t& held = by_address_[caller];
   if (held >= limits_.connections_per_address) {
-    ++refused_of_address_;
+    ++address_limit_rejections_;
     return;
   }
   ++held;
@@ -66,12 +66,12 @@ void ApiServer::on_request(http::Exchange& exchange) {
   api_.handle(call);
 }
 
-void ApiServer::end_streams_without_session() {
+void ApiServer::end_expired_session_streams() {
   std::vector<std::shared_ptr<ApiCall>> over;
   for (const auto& [key, call] : calls_) {
     if (api_.has_session_ended(*call)) over.push_back(call);
   }
-  for (const auto& call : over) call->drain();
+  for (const auto& call : over) call->end_stream_if_open();
   session_check_timer_.arm(kSessionCheckMs);
 }
 
@@ -97,7 +97,7 @@ void ApiServer::drain(std::function<void()> empty) {
   // End streaming responses explicitly, since they never finish by themselves.
   std::vector<std::shared_ptr<ApiCall>> calls;
   for (const auto& [key, call] : calls_) calls.push_back(call);
-  for (const auto& call : calls) call->drain();
+  for (const auto& call : calls) call->end_stream_if_open();
   std::vector<http::ServerConnection*> all;
   for (const auto& [key, connection] : connections_) all.push_back(key);
   for (http::ServerConnection* connection : all) {

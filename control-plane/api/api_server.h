@@ -35,8 +35,8 @@ class ApiServer final : private http::ConnectionHost {
   const SocketAddress& address() const { return socket_->address(); }
   std::size_t connections() const { return connections_.size(); }
   std::uint64_t refused_connections() const { return refused_; }
-  std::uint64_t refused_by_address_limit() const { return refused_of_address_; }
-  std::uint64_t refused_bodies() const { return bodies_->refused; }
+  std::uint64_t address_limit_rejections() const { return address_limit_rejections_; }
+  std::uint64_t rejected_body_count() const { return bodies_->refused; }
   std::uint64_t bad_requests() const { return bad_requests_; }
   // Returns the number of connections closed because of a timeout.
   std::uint64_t timed_out_connections() const { return timed_out_connections_; }
@@ -49,10 +49,10 @@ class ApiServer final : private http::ConnectionHost {
   // Interval between checks for streams whose browser session has ended.
   static constexpr std::int64_t kSessionCheckMs = 1000;
 
-  void end_streams_without_session();
+  void end_expired_session_streams();
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override;
-  void on_silent_timeout(SilentTimeout) override { ++timed_out_connections_; }
+  void on_timeout_without_response(TimeoutKind) override { ++timed_out_connections_; }
   void on_connection_closed(http::ServerConnection& connection) override;
 
   struct Connection {
@@ -71,7 +71,7 @@ class ApiServer final : private http::ConnectionHost {
   std::unique_ptr<Listener> listener_;
   std::function<void()> empty_;
   std::uint64_t refused_ = 0;
-  std::uint64_t refused_of_address_ = 0;
+  std::uint64_t address_limit_rejections_ = 0;
   std::uint64_t timed_out_connections_ = 0;
   std::uint64_t bad_requests_ = 0;
   Timer session_check_timer_;

@@ -10,7 +10,8 @@ constexpr std::size_t kBackupPieceBytes = std::size_t{128} * 1024;
 // Streams a backup to one client, with backpressure. Owned by the call's callbacks.
 class BackupSender final : public std::enable_shared_from_this<BackupSender> {
  public:
-  BackupSender(std::shared_ptr<ApiCall> call, std::shared_ptr<const LogCopy> copy, BlockingThread* thread)
+  BackupSender(std::shared_ptr<ApiCall> call, std::shared_ptr<const LogBackupFile> copy,
+               BlockingThread* thread)
       : call_(std::move(call)), copy_(std::move(copy)), thread_(thread) {}
 
   static void begin(const std::shared_ptr<BackupSender>& self) {
@@ -21,7 +22,8 @@ class BackupSender final : public std::enable_shared_from_this<BackupSender> {
 
  private:
   void pump() {
-    if (reading_ || is_over_ || !call_->is_open() || call_->queued_bytes() >= http::Exchange::kHighWater)
+    if (reading_ || is_over_ || !call_->is_client_connected() ||
+        call_->queued_bytes() >= http::Exchange::kHighWater)
       return;
     if (sent_ == copy_->bytes()) {
       is_over_ = true;
@@ -43,7 +45,7 @@ class BackupSender final : public std::enable_shared_from_this<BackupSender> {
   }
 
   const std::shared_ptr<ApiCall> call_;
-  const std::shared_ptr<const LogCopy> copy_;
+  const std::shared_ptr<const LogBackupFile> copy_;
   BlockingThread* const thread_;
   std::uint64_t sent_ = 0;
   bool reading_ = false;
@@ -59,9 +61,9 @@ void BackupRoutes::handle(RouteId, const ApiRequest& request) {
                                             "--endpoints=http://ETCD-SERVER:2379 snapshot save FILE"));
   }
   if (request.call->request().method == http::Method::kHead) return request.respond({});
-  copier_->copy([this, request](Result<std::shared_ptr<const LogCopy>> copy) {
+  copier_->create_backup([this, request](Result<std::shared_ptr<const LogBackupFile>> copy) {
     if (copy) {
-      if (!request.call->is_open()) return;
+      if (!request.call->is_client_connected()) return;
       return BackupSender::begin(std::make_shared<BackupSender>(request.call, *std::move(copy), thread_));
     }
     if (copy.error().code == ErrorCode::kRefused)

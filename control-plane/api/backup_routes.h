@@ -15,13 +15,13 @@ class BackupRoutes final : public RouteHandler {
  public:
   // `copier` is nullptr if the store has its own backup tools. `thread` reads the copies; if it is nullptr,
   // the event loop does.
-  BackupRoutes(LogCopier* copier, BlockingThread* thread, Logger logger)
+  BackupRoutes(LogBackupSource* copier, BlockingThread* thread, Logger logger)
       : copier_(copier), thread_(thread), logger_(std::move(logger)) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  LogCopier* const copier_;
+  LogBackupSource* const copier_;
   BlockingThread* const thread_;
   const Logger logger_;
 };

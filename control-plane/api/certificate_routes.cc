@@ -11,7 +11,7 @@ namespace meridian::control {
 namespace {
 
 // Builds a response that lists those of `hosts` that are recorded in the log.
-ApiResponse taken_hosts(const std::vector<std::string>& hosts, const CertificateState& kept) {
+ApiResponse accepted_hosts_response(const std::vector<std::string>& hosts, const CertificateState& kept) {
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("taken").begin_array();
@@ -25,10 +25,10 @@ ApiResponse taken_hosts(const std::vector<std::string>& hosts, const Certificate
 
 // Returns placeholder records, with `obstacle` as their error, for a fleet that cannot order certificates
 // yet.
-CertificateState::ByName hindered_hosts(const acme::Settings& settings, const std::string& obstacle) {
+CertificateState::ByName blocked_host_records(const acme::Settings& settings, const std::string& obstacle) {
   CertificateState::ByName hosts;
   for (const std::string& name : settings.names) {
-    CertificateState::VersionedRecord kept{0, acme::new_record(name, false, false, 0)};
+    CertificateState::VersionedRecord kept{0, acme::new_certificate_record(name, false, false, 0)};
     kept.record.error = acme::sanitize_text(obstacle);
     hosts.put(name, std::make_shared<const CertificateState::VersionedRecord>(std::move(kept)));
   }
@@ -43,7 +43,7 @@ CertificateRoutes::CertificateRoutes(EventLoop& loop, ClusterLog& log, const Cer
       log_(log),
       secrets_(secrets),
       heartbeat_ms_(heartbeat_ms),
-      edges_(loop.now_ms()),
+      edge_sync_tracker_(loop.now_ms()),
       pump_soon_(loop, [this] { update_all_subscribers(); }),
       heartbeat_(loop, [this] { send_heartbeats(); }) {
   log_.add_observer(*this);
@@ -60,16 +60,17 @@ void CertificateRoutes::handle(RouteId route, const ApiRequest& request) {
     return request.respond(
         problem_response(503, "unavailable", "This node has no cluster key; set cluster_key."));
   if (route == RouteId::kWantCertificates) return handle_certificate_request(request);
-  start_stream(request);
+  start_certificate_stream(request);
 }
 
 void CertificateRoutes::list_certificates(const ApiRequest& request) {
-  const Paging paging = parse_paging(request.query);
+  const PaginationParams paging = parse_paging(request.query);
   if (paging.is_malformed) return request.respond(invalid_paging_response());
   const CertificateState::ByName& logged = log_.state()->certificates().records_by_name();
   const std::string obstacle =
-      settings_ != nullptr && logged.empty() ? edges_.blocking_reason(loop_.now_ms()) : "";
-  const auto hindered = obstacle.empty() ? CertificateState::ByName() : hindered_hosts(*settings_, obstacle);
+      settings_ != nullptr && logged.empty() ? edge_sync_tracker_.edge_blocking_reason(loop_.now_ms()) : "";
+  const auto hindered =
+      obstacle.empty() ? CertificateState::ByName() : blocked_host_records(*settings_, obstacle);
   const CertificateState::ByName& all = obstacle.empty() ? logged : hindered;
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
@@ -84,12 +85,13 @@ void CertificateRoutes::list_certificates(const ApiRequest& request) {
     last = each->first;
     const acme::Record& record = each->second->record;
     if (settings_ == nullptr || !acme::needs_certificate(record, *settings_)) continue;
-    wire::write_certificate_status(record, acme::next_attempt(record, *settings_, loop_.wall_ms()).at_ms,
+    wire::write_certificate_status(record,
+                                   acme::plan_next_order_attempt(record, *settings_, loop_.wall_ms()).at_ms,
                                    loop_.wall_ms(), writer);
     ++count;
   }
   writer.end_array();
-  end_page(each != nullptr, last, writer);
+  finish_page_json(each != nullptr, last, writer);
   answer.body += "\n";
   if (each != nullptr) add_next_page_link("/v1/certificates", request.query, last, answer);
   request.respond(answer);
@@ -99,41 +101,43 @@ void CertificateRoutes::handle_certificate_request(const ApiRequest& request) {
   const Result<wire::Json> json = wire::Json::parse(request.call->body());
   if (const wire::Json* const has = json && request.edge ? json->find("has") : nullptr) {
     const Result<void> taken =
-        edges_.record_progress(request.edge->name, *has, *log_.state(), loop_.now_ms());
-    return request.respond(taken ? taken_hosts({}, log_.state()->certificates())
+        edge_sync_tracker_.record_progress(request.edge->name, *has, *log_.state(), loop_.now_ms());
+    return request.respond(taken ? accepted_hosts_response({}, log_.state()->certificates())
                                  : problem_response(400, "body", taken.error().context));
   }
-  const auto wish = json ? CertificateState::parse_request(*json) : Failure(json.error());
-  if (!wish) return request.respond(problem_response(400, "body", wish.error().context));
+  const auto parsed_request = json ? CertificateState::parse_request(*json) : Failure(json.error());
+  if (!parsed_request) return request.respond(problem_response(400, "body", parsed_request.error().context));
   const CertificateState& kept = log_.state()->certificates();
   acme::OnDemandQuota count(loop_.wall_ms());
-  if (wish->is_on_demand) {
+  if (parsed_request->is_on_demand) {
     kept.records_by_name().for_each(
         [&count](const std::string&, const auto& each) { count.add(each->record); });
   }
-  CertificateState::CertificateRequest fresh{{}, wish->is_on_demand, wish->prefers_tls};
-  for (const std::string& host : wish->hosts) {
+  CertificateState::CertificateRequest fresh{{}, parsed_request->is_on_demand, parsed_request->prefers_tls};
+  for (const std::string& host : parsed_request->hosts) {
     if (settings_ == nullptr || kept.records_by_name().contains(host)) continue;
-    const acme::Record record = acme::new_record(host, wish->is_on_demand, false, loop_.wall_ms());
+    const acme::Record record =
+        acme::new_certificate_record(host, parsed_request->is_on_demand, false, loop_.wall_ms());
     if (!acme::needs_certificate(record, *settings_)) continue;
-    if (wish->is_on_demand && !(settings_->on_demand && count.is_within_limits(*settings_->on_demand)))
+    if (parsed_request->is_on_demand &&
+        !(settings_->on_demand && count.is_within_limits(*settings_->on_demand)))
       continue;
     count.add(record);
     fresh.hosts.push_back(host);
   }
-  if (fresh.hosts.empty()) return request.respond(taken_hosts(wish->hosts, kept));
+  if (fresh.hosts.empty()) return request.respond(accepted_hosts_response(parsed_request->hosts, kept));
   // Ignore the result: the log rejects the command if another edge requested the hosts first, which is just
   // as good.
-  log_.append(make_caller_command(request, std::string(CertificateState::kWantedKind),
-                                  CertificateState::request_payload(fresh)),
-              [this, request, hosts = wish->hosts](const Result<AppendReceipt>&) {
-                request.respond(taken_hosts(hosts, log_.state()->certificates()));
+  log_.append(make_log_command_for_caller(request, std::string(CertificateState::kWantedKind),
+                                          CertificateState::make_request_payload(fresh)),
+              [this, request, hosts = parsed_request->hosts](const Result<AppendReceipt>&) {
+                request.respond(accepted_hosts_response(hosts, log_.state()->certificates()));
               });
 }
 
-void CertificateRoutes::start_stream(const ApiRequest& request) {
-  const QueryNumber era = query_number(request.query, "era");
-  const QueryNumber after = query_number(request.query, "after");
+void CertificateRoutes::start_certificate_stream(const ApiRequest& request) {
+  const NumericQueryParam era = parse_numeric_query_param(request.query, "era");
+  const NumericQueryParam after = parse_numeric_query_param(request.query, "after");
   if (era.is_malformed || after.is_malformed || !request.edge)
     return request.respond(
         problem_response(400, "query", "The query may have era=N and after=N, each at most once."));
@@ -147,15 +151,15 @@ void CertificateRoutes::start_stream(const ApiRequest& request) {
   if (!heartbeat_.armed()) heartbeat_.arm(heartbeat_ms_);
 }
 
-void CertificateRoutes::on_entries(const std::shared_ptr<const ClusterState>&,
-                                   std::span<const LogEntry> entries) {
+void CertificateRoutes::on_entries_applied(const std::shared_ptr<const ClusterState>&,
+                                           std::span<const LogEntry> entries) {
   if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) pump_soon_.schedule();
   if (std::any_of(entries.begin(), entries.end(),
                   [](const LogEntry& each) { return each.kind.starts_with("edge"); }))
     members_.clear();
 }
 
-void CertificateRoutes::on_reset(const std::shared_ptr<const ClusterState>&) {
+void CertificateRoutes::on_state_reloaded(const std::shared_ptr<const ClusterState>&) {
   members_.clear();
   update_all_subscribers();
 }
@@ -163,35 +167,37 @@ void CertificateRoutes::on_reset(const std::shared_ptr<const ClusterState>&) {
 bool CertificateRoutes::send_pending_events(Subscriber& subscriber) {
   const ClusterState& state = *log_.state();
   if (!is_edge_authorized(subscriber.edge, state.members(), loop_.wall_ms())) return false;
-  const auto has_room = [&subscriber] {
+  const auto can_send = [&subscriber] {
     return subscriber.call->queued_bytes() < http::Exchange::kHighWater;
   };
-  if (!has_room()) return true;
+  if (!can_send()) return true;
   if (std::exchange(subscriber.era, state.era()) != state.era()) subscriber.revision = 0;
   if (members_.empty()) members_ = CertificateSecrets::membership_digest(state.members());
   std::string line;
   wire::JsonWriter fleet(line);
   fleet.begin_object().key("event").string("fleet").key("era").number(state.era());
   fleet.key("thumbprint").string(state.certificates().thumbprint());
-  fleet.key("ticket_secret").string(secrets_->ticket_secret(loop_.wall_ms(), members_)).end_object();
+  fleet.key("ticket_secret")
+      .string(secrets_->derive_session_ticket_secret(loop_.wall_ms(), members_))
+      .end_object();
   if (std::exchange(subscriber.last_fleet_event, line) != line)
-    subscriber.call->send_line(SharedBytes::copy_of(line + "\n"));
-  while (has_room()) {
+    subscriber.call->send_ndjson_line(SharedBytes::copy_of(line + "\n"));
+  while (can_send()) {
     const CertificateState::VersionedRecord* const next =
-        state.certificates().next_after_revision(subscriber.revision);
+        state.certificates().first_record_after_revision(subscriber.revision);
     if (next == nullptr) break;
     subscriber.revision = next->revision;
     wire::ManagedCertificate sealed = next->record;
     sealed.order.key.clear();
-    const Result<wire::ManagedCertificate> record = secrets_->decrypt_keys(std::move(sealed));
+    const Result<wire::ManagedCertificate> record = secrets_->decrypt_private_keys(std::move(sealed));
     // Decryption failed. End the stream, so that the edge tries another node, which may have the right
     // cluster key.
     if (!record) return false;
     line.clear();
     wire::JsonWriter writer(line);
     writer.begin_object().key("event").string("certificate").key("revision").number(next->revision);
-    writer.key("certificate").raw(wire::to_json_object(*record)).end_object();
-    subscriber.call->send_line(SharedBytes::copy_of(line + "\n"));
+    writer.key("certificate").raw_json(wire::to_json_object(*record)).end_object();
+    subscriber.call->send_ndjson_line(SharedBytes::copy_of(line + "\n"));
   }
   return true;
 }
@@ -201,7 +207,7 @@ void CertificateRoutes::update_all_subscribers() {
   for (auto& [call, subscriber] : subscribers_) {
     if (!send_pending_events(subscriber)) ended.push_back(call);
   }
-  for (ApiCall* const call : ended) end_stream(call);
+  for (ApiCall* const call : ended) end_certificate_stream(call);
 }
 
 // Sends heartbeats. If this node cannot reach its store, ends the streams so that edges switch to another
@@ -213,14 +219,14 @@ void CertificateRoutes::send_heartbeats() {
   if (!subscribers_.empty()) heartbeat_.arm(heartbeat_ms_);
 }
 
-void CertificateRoutes::end_stream(ApiCall* call) {
+void CertificateRoutes::end_certificate_stream(ApiCall* call) {
   const auto held = subscribers_.extract(call);
   call->set_stream_callbacks(nullptr, nullptr);
   call->end_ndjson_stream();
 }
 
 void CertificateRoutes::begin_drain() {
-  while (!subscribers_.empty()) end_stream(subscribers_.begin()->first);
+  while (!subscribers_.empty()) end_certificate_stream(subscribers_.begin()->first);
 }
 
 }  // namespace meridian::control

@@ -35,7 +35,7 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
   void set_acme_settings(std::shared_ptr<const acme::Settings> settings) { settings_ = std::move(settings); }
   void handle(RouteId route, const ApiRequest& request) override;
   void begin_drain() override;
-  const CertificateSyncTracker& edges() const { return edges_; }
+  const CertificateSyncTracker& edge_sync_tracker() const { return edge_sync_tracker_; }
 
  private:
   struct Subscriber {
@@ -45,16 +45,17 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
     std::uint64_t revision = 0;
     std::string last_fleet_event = {};  // the last "fleet" event line sent
   };
-  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry> entries) override;
-  void on_reset(const std::shared_ptr<const ClusterState>&) override;
+  void on_entries_applied(const std::shared_ptr<const ClusterState>&,
+                          std::span<const LogEntry> entries) override;
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override;
   void list_certificates(const ApiRequest& request);
   void handle_certificate_request(const ApiRequest& request);
-  void start_stream(const ApiRequest& request);
+  void start_certificate_stream(const ApiRequest& request);
   // Sends pending events to a subscriber. Returns false if its stream must end.
   [[nodiscard]] bool send_pending_events(Subscriber& subscriber);
   void update_all_subscribers();
   void send_heartbeats();
-  void end_stream(ApiCall* call);
+  void end_certificate_stream(ApiCall* call);
 
   EventLoop& loop_;
   ClusterLog& log_;
@@ -62,7 +63,7 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
   const std::int64_t heartbeat_ms_;
   std::shared_ptr<const acme::Settings> settings_;
   std::unordered_map<ApiCall*, Subscriber> subscribers_;
-  CertificateSyncTracker edges_;
+  CertificateSyncTracker edge_sync_tracker_;
   std::string members_;  // cached CertificateSecrets::membership_digest(); empty if it must be recomputed
   DeferredCall pump_soon_;
   Timer heartbeat_;

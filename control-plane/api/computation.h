@@ -12,9 +12,9 @@ namespace meridian::control {
 template <class Work, class Done>
 void run_in_background(WorkQueue& queue, BlockingThread* thread, const ApiRequest& request, Work work,
                        Done done) {
-  const auto is_wanted = [call = request.call] { return call->is_open(); };
+  const auto is_wanted = [call = request.call] { return call->is_client_connected(); };
   const auto go_on = [call = request.call, done = std::move(done)](auto result) {
-    if (call->is_open()) done(std::move(result));
+    if (call->is_client_connected()) done(std::move(result));
   };
   if (!queue.submit_to_thread(thread, is_wanted, std::move(work), go_on))
     request.respond(problem_response(503, "overloaded",

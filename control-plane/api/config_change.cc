@@ -15,7 +15,7 @@ constexpr std::size_t kMaxPlanBytes = std::size_t{16} * 1024;
 
 wire::JsonLimits body_limits() {
   wire::JsonLimits limits;
-  limits.bytes = 8 * wire::kMaxDocumentBytes;
+  limits.bytes = 8 * wire::kMaxFleetConfigBytes;
   return limits;
 }
 
@@ -39,12 +39,12 @@ Result<void> check_plan(const wire::RolloutPlan& plan) {
 constexpr std::size_t kMaxListedKeyBytes = std::size_t{8} * 1024 * 1024;
 
 // Writes one change as JSON. `budget` is the number of bytes left for listing keys.
-void write_change(const config::FleetChange& change, std::size_t& budget, wire::JsonWriter& to) {
+void write_change(const config::FleetConfigChange& change, std::size_t& budget, wire::JsonWriter& to) {
   constexpr std::size_t kSyntaxBytes = 34;
   to.begin_object().key("part").string(change.part).key("name").string(change.name);
   to.key("change").string(name_of(change.kind)).key("keys").begin_array();
   std::size_t omitted = 0;
-  for (const config::KeyChange& key : change.keys) {
+  for (const config::ConfigKeyChange& key : change.keys) {
     budget -= std::min(budget, kSyntaxBytes + key.key.size() + key.before.size() + key.after.size());
     if (budget == 0) {
       ++omitted;
@@ -60,7 +60,7 @@ void write_change(const config::FleetChange& change, std::size_t& budget, wire::
 
 }  // namespace
 
-config::FleetConfig parse_version_config(const ConfigVersion* version) {
+config::FleetConfig parse_config_of_version(const ConfigVersion* version) {
   if (version == nullptr || version->text == nullptr) return {};
   Result<config::FleetConfig> read =
       config::parse_fleet_config(*version->text, "version " + std::to_string(version->number));
@@ -84,14 +84,15 @@ Result<ConfigRequest> parse_config_request(std::string_view body) {
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   ConfigRequest request;
-  request.document = fields.text("document", 1, wire::kMaxDocumentBytes);
-  request.message = fields.text_or("message", "", wire::kMaxMessageBytes);
-  if (fields.has("error_budget_ppm")) request.error_budget_ppm = fields.number("error_budget_ppm", 1'000'000);
+  request.document = fields.read_string("document", 1, wire::kMaxFleetConfigBytes);
+  request.message = fields.read_string_or("message", "", wire::kMaxMessageBytes);
+  if (fields.has("error_budget_ppm"))
+    request.error_budget_ppm = fields.read_number("error_budget_ppm", 1'000'000);
   const wire::Json* const stages =
-      fields.has("stages") ? fields.array("stages", wire::kMaxStages - 1) : nullptr;
+      fields.has("stages") ? fields.read_array("stages", wire::kMaxStages - 1) : nullptr;
   for (std::size_t i = 0; stages != nullptr && i < stages->items().size(); ++i) {
     Result<wire::RolloutStage> stage =
-        wire::parse_stage(stages->items()[i], "stages[" + std::to_string(i) + "]");
+        wire::parse_rollout_stage(stages->items()[i], "stages[" + std::to_string(i) + "]");
     if (!stage) return Failure(stage.error());
     request.stages.push_back(*std::move(stage));
   }
@@ -105,8 +106,8 @@ Result<RollbackRequest> parse_rollback_request(std::string_view body) {
   const Result<wire::Json> json = wire::Json::parse(body);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
-  request.to = fields.number_or("to", 0);
-  request.message = fields.text_or("message", "", wire::kMaxMessageBytes);
+  request.to = fields.read_number_or("to", 0);
+  request.message = fields.read_string_or("message", "", wire::kMaxMessageBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return request;
 }
@@ -144,8 +145,8 @@ std::string label_text(const std::string& label, const std::string& value) {
   return std::string(label).append("=").append(value);
 }
 
-Result<void> check_stages(const wire::RolloutPlan& plan, const config::FleetConfig& document,
-                          const Membership::Edges& edges) {
+Result<void> validate_rollout_stages(const wire::RolloutPlan& plan, const config::FleetConfig& document,
+                                     const Membership::Edges& edges) {
   std::set<std::string> regions;
   std::set<std::string> labels;
   for (const config::FleetRegionConfig& region : document.regions) regions.insert(region.name);
@@ -173,8 +174,9 @@ Result<void> check_stages(const wire::RolloutPlan& plan, const config::FleetConf
   return {};
 }
 
-Expected<CheckedConfig, ApiResponse> check_config(std::string_view body, const OutboundAddressRules* origins,
-                                                  const Membership::Edges& edges) {
+Expected<ValidatedConfig, ApiResponse> validate_config_request(std::string_view body,
+                                                               const OutboundAddressRules* origins,
+                                                               const Membership::Edges& edges) {
   const auto refuse = [](int status, std::string_view code, const Error& error) {
     return Unexpected<ApiResponse>(problem_response(status, code, error.context));
   };
@@ -190,20 +192,20 @@ Expected<CheckedConfig, ApiResponse> check_config(std::string_view body, const O
   }
   Result<wire::RolloutPlan> plan = build_rollout_plan(*request, *document);
   if (!plan) return refuse(422, "invalid-stages", plan.error());
-  if (const auto checked = check_stages(*plan, *document, edges); !checked)
+  if (const auto checked = validate_rollout_stages(*plan, *document, edges); !checked)
     return refuse(422, "invalid-stages", checked.error());
-  return CheckedConfig{*std::move(request), *std::move(document), *std::move(plan)};
+  return ValidatedConfig{*std::move(request), *std::move(document), *std::move(plan)};
 }
 
 std::string rollout_plan_json(const ConfigHistory& history, const config::FleetConfig& document,
                               const wire::RolloutPlan& plan, std::span<const ObservedEdge> edges) {
-  const auto changes = config::diff_fleet_configs(parse_version_config(history.newest()), document);
+  const auto changes = config::diff_fleet_configs(parse_config_of_version(history.newest()), document);
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("version").number(history.fleet().version() + 1);
   writer.key("changes").begin_array();
   std::size_t budget = kMaxListedKeyBytes;
-  for (const config::FleetChange& change : changes) write_change(change, budget, writer);
+  for (const config::FleetConfigChange& change : changes) write_change(change, budget, writer);
   writer.end_array().key("stages").begin_array();
   std::vector<bool> is_taken(edges.size());
   std::size_t touched = 0;
@@ -223,7 +225,7 @@ std::string rollout_plan_json(const ConfigHistory& history, const config::FleetC
   return text;
 }
 
-void write_version(const ConfigVersion& version, wire::JsonWriter& to) {
+void write_config_version_json(const ConfigVersion& version, wire::JsonWriter& to) {
   to.key("version")
       .number(version.number)
       .key("digest")

@@ -41,27 +41,27 @@ struct RollbackRequest {
 // Rejects a stage that names a region or label that no edge has: it would end at once, and the version would
 // go to all other edges. `edges` are the cluster's edges; if there are none, only the configured regions are
 // known.
-[[nodiscard]] Result<void> check_stages(const wire::RolloutPlan& plan, const config::FleetConfig& document,
-                                        const Membership::Edges& edges);
+[[nodiscard]] Result<void> validate_rollout_stages(const wire::RolloutPlan& plan,
+                                                   const config::FleetConfig& document,
+                                                   const Membership::Edges& edges);
 
 // Parses a version's fleet configuration. Returns an empty configuration if `version` is nullptr or its text
 // is unavailable or invalid.
-config::FleetConfig parse_version_config(const ConfigVersion* version);
+config::FleetConfig parse_config_of_version(const ConfigVersion* version);
 
 // Returns an error made of `sentence` followed by the list of valid names.
 Failure unknown_name_error(const std::string& sentence, const std::set<std::string>& known);
 
 // A fully parsed and validated configuration request.
-struct CheckedConfig {
+struct ValidatedConfig {
   ConfigRequest request;
   config::FleetConfig document;
   wire::RolloutPlan plan;
 };
 // Parses and validates a request, which can take a second for a large configuration. `origins` restricts
 // origin addresses; nullptr allows any. On failure, returns the error response for the client.
-[[nodiscard]] Expected<CheckedConfig, ApiResponse> check_config(std::string_view body,
-                                                                const OutboundAddressRules* origins,
-                                                                const Membership::Edges& edges);
+[[nodiscard]] Expected<ValidatedConfig, ApiResponse> validate_config_request(
+    std::string_view body, const OutboundAddressRules* origins, const Membership::Edges& edges);
 
 // Returns, as JSON, the changes that a configuration would make and the edges of each rollout stage:
 // {"version", "changes": [...], "stages": [{"stage", "wait_ms", "edges": [...]}], "touched": N}.
@@ -69,6 +69,6 @@ std::string rollout_plan_json(const ConfigHistory& history, const config::FleetC
                               const wire::RolloutPlan& plan, std::span<const ObservedEdge> edges);
 
 // Writes a version's metadata, without the configuration text, into an open JSON object.
-void write_version(const ConfigVersion& version, wire::JsonWriter& to);
+void write_config_version_json(const ConfigVersion& version, wire::JsonWriter& to);
 
 }  // namespace meridian::control

@@ -28,7 +28,7 @@ ApiResponse with_etag(ApiResponse answer, std::uint64_t version) {
 
 // Checks If-Match (RFC 9110 section 13.1.1) against the newest version. Returns an error response if it is
 // missing or differs.
-std::optional<ApiResponse> refuse_if_changed(const http::FieldList& fields, std::uint64_t version) {
+std::optional<ApiResponse> check_if_match_header(const http::FieldList& fields, std::uint64_t version) {
   std::string scratch;
   const std::string_view said = http::trim(fields.combined_value("If-Match", scratch));
   if (said.empty())
@@ -58,8 +58,9 @@ ApiResponse conflict_response() {
 }
 
 // Returns the response for a reused idempotency key, or nullopt if the key is new.
-std::optional<ApiResponse> answer_to_key(const ClusterState& state, const std::string& key,
-                                         const std::function<bool(const ConfigVersion&)>& is_wanted) {
+std::optional<ApiResponse> response_for_repeated_key(
+    const ClusterState& state, const std::string& key,
+    const std::function<bool(const ConfigVersion&)>& is_wanted) {
   const auto use = key.empty() ? std::nullopt : state.idempotency_keys().find(key);
   if (!use) return std::nullopt;
   for (const auto& version : state.config().versions()) {
@@ -71,19 +72,19 @@ std::optional<ApiResponse> answer_to_key(const ClusterState& state, const std::s
 
 void write_documents(const ConfigHistory& config, wire::JsonWriter& to) {
   const wire::FleetConfig& fleet = config.fleet();
-  to.key("stable").number(fleet.stable() == nullptr ? 0 : fleet.stable()->version);
-  if (fleet.rollout() != nullptr) to.key("rolling_out").number(fleet.rollout()->document.version);
+  to.key("stable").number(fleet.stable_version() == nullptr ? 0 : fleet.stable_version()->version);
+  if (fleet.rollout() != nullptr) to.key("rolling_out").number(fleet.rollout()->config_version.version);
   if (const ConfigVersion* const before = default_rollback_version(config))
     to.key("before").number(before->number);
 }
 
 // Returns a function that validates the request's configuration against a snapshot of the current state. It
 // may run on another thread.
-auto document_check(const ConfigRoutes::Dependencies& parts, const ApiRequest& request) {
+auto make_config_validator(const ConfigRoutes::Dependencies& parts, const ApiRequest& request) {
   return [body = request.call->shared_body(), origins = parts.origins, state = parts.log.state(),
           oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
-    Expected<CheckedConfig, ApiResponse> wanted =
-        check_config(*body, origins.get(), state->members().edges());
+    Expected<ValidatedConfig, ApiResponse> wanted =
+        validate_config_request(*body, origins.get(), state->members().edges());
     if (!wanted || !oldest) return wanted;
     if (const auto refusal = check_node_compatibility(wanted->document, state->config(), *oldest))
       wanted = Unexpected<ApiResponse>(*refusal);
@@ -100,13 +101,13 @@ void ConfigRoutes::handle(RouteId route, const ApiRequest& request) {
     case RouteId::kApplyConfig:
       return apply_config(request);
     case RouteId::kConfigVersions:
-      return list_versions(request);
+      return list_config_versions(request);
     case RouteId::kConfigVersion:
-      return get_version(request);
+      return get_config_version(request);
     case RouteId::kPlanConfig:
-      return plan_config(request);
+      return preview_config_rollout(request);
     case RouteId::kRollbackConfig:
-      return roll_back(request);
+      return roll_back_config(request);
     case RouteId::kRollout:
       return request.respond(json_answer(parts_.rollout.status_json()));
     default:
@@ -123,20 +124,20 @@ void ConfigRoutes::get_current_config(const ApiRequest& request) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
-  write_version(*config.newest(), writer);
+  write_config_version_json(*config.newest(), writer);
   write_documents(config, writer);
   writer.key("document").string(*config.newest()->text).end_object();
   request.respond(with_etag(json_answer(std::move(text)), config.newest()->number));
 }
 
-void ConfigRoutes::list_versions(const ApiRequest& request) {
+void ConfigRoutes::list_config_versions(const ApiRequest& request) {
   const ConfigHistory& config = parts_.log.state()->config();
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("versions").begin_array();
   for (const auto& version : config.versions()) {
     writer.begin_object();
-    write_version(*version, writer);
+    write_config_version_json(*version, writer);
     writer.key("has_document").boolean(version->text != nullptr).end_object();
   }
   writer.end_array();
@@ -145,7 +146,7 @@ void ConfigRoutes::list_versions(const ApiRequest& request) {
   request.respond(json_answer(std::move(text)));
 }
 
-void ConfigRoutes::get_version(const ApiRequest& request) {
+void ConfigRoutes::get_config_version(const ApiRequest& request) {
   const auto number = wire::parse_number(request.id);
   const ConfigVersion* const version = number ? parts_.log.state()->config().version(*number) : nullptr;
   if (version == nullptr)
@@ -157,13 +158,13 @@ void ConfigRoutes::get_version(const ApiRequest& request) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
-  write_version(*version, writer);
+  write_config_version_json(*version, writer);
   writer.key("document").string(*version->text).end_object();
   request.respond(with_etag(json_answer(std::move(text)), version->number));
 }
 
-void ConfigRoutes::plan_config(const ApiRequest& request) {
-  const auto plan = [check = document_check(parts_, request), state = parts_.log.state(),
+void ConfigRoutes::preview_config_rollout(const ApiRequest& request) {
+  const auto plan = [check = make_config_validator(parts_, request), state = parts_.log.state(),
                      edges = parts_.rollout.edges()] {
     const auto wanted = check();
     if (!wanted) return wanted.error();
@@ -176,46 +177,47 @@ void ConfigRoutes::plan_config(const ApiRequest& request) {
 }
 
 void ConfigRoutes::apply_config(const ApiRequest& request) {
-  run_in_background(checks_, parts_.thread, request, document_check(parts_, request),
-                    [this, request](Expected<CheckedConfig, ApiResponse> wanted) {
+  run_in_background(checks_, parts_.thread, request, make_config_validator(parts_, request),
+                    [this, request](Expected<ValidatedConfig, ApiResponse> wanted) {
                       if (!wanted) return request.respond(wanted.error());
-                      apply_checked(request, *std::move(wanted));
+                      apply_validated_config(request, *std::move(wanted));
                     });
 }
 
-void ConfigRoutes::apply_checked(const ApiRequest& request, CheckedConfig wanted) {
+void ConfigRoutes::apply_validated_config(const ApiRequest& request, ValidatedConfig wanted) {
   const http::FieldList& fields = request.call->request().fields;
   std::string scratch;
   const auto key = http::parse_idempotency_key(fields.combined_value("Idempotency-Key", scratch));
   if (!key) return request.respond(problem_response(400, "idempotency-key", key.error().context));
   const ClusterState& state = *parts_.log.state();
   const ConfigHistory& config = state.config();
-  wire::ConfigEntry entry =
+  wire::ConfigLogEntry entry =
       make_config_entry(config, std::move(wanted.request.document), wanted.request.message);
   entry.plan = std::move(wanted.plan);
-  LogCommand like = make_caller_command(request, "config", "");
-  like.key = part_idempotency_key(request.token, *key, 0, true);
+  LogCommand like = make_log_command_for_caller(request, "config", "");
+  like.key = idempotency_key_for_part(request.token, *key, 0, true);
   const auto is_wanted = [digest = entry.digest, message = entry.message,
                           plan = rollout_plan_digest(entry.plan)](const ConfigVersion& version) {
     return version.restores == 0 && version.digest == digest && version.message == message &&
            version.plan == plan;
   };
-  if (const auto answer = answer_to_key(state, like.key, is_wanted)) return request.respond(*answer);
-  if (const auto refusal = refuse_if_changed(fields, config.fleet().version()))
+  if (const auto answer = response_for_repeated_key(state, like.key, is_wanted))
+    return request.respond(*answer);
+  if (const auto refusal = check_if_match_header(fields, config.fleet().version()))
     return request.respond(*refusal);
   const wire::Rollout* const rollout = config.fleet().rollout();
-  if (rollout != nullptr && !(rollout->is_halted && config.fleet().stable() == nullptr)) {
+  if (rollout != nullptr && !(rollout->is_halted && config.fleet().stable_version() == nullptr)) {
     return request.respond(
         problem_response(409, "rolling-out",
-                         "Version " + std::to_string(rollout->document.version) +
+                         "Version " + std::to_string(rollout->config_version.version) +
                              " is still being rolled out: wait until it finishes, or roll it back first."));
   }
-  entry.baseline_ppm = parts_.rollout.baseline_ppm(entry.plan.min_requests);
-  append_version(request, like, std::move(entry), is_wanted);
+  entry.baseline_ppm = parts_.rollout.baseline_error_rate_ppm(entry.plan.min_requests);
+  append_config_version(request, like, std::move(entry), is_wanted);
 }
 
-void ConfigRoutes::append_version(const ApiRequest& request, const LogCommand& like, wire::ConfigEntry entry,
-                                  const MatchesRequest& is_wanted) {
+void ConfigRoutes::append_config_version(const ApiRequest& request, const LogCommand& like,
+                                         wire::ConfigLogEntry entry, const MatchesRequest& is_wanted) {
   const std::uint64_t version = entry.version;
   append_config(parts_.log, like, std::move(entry),
                 [this, request, version, key = like.key, is_wanted](const Result<AppendReceipt>& receipt) {
@@ -223,34 +225,34 @@ void ConfigRoutes::append_version(const ApiRequest& request, const LogCommand& l
                     return request.respond(receipt_answer(version, receipt->seq, receipt->repeated));
                   // The conflicting change may be an earlier attempt of this same request, whose response was
                   // lost or is in flight.
-                  respond_to_failed_command(parts_.log, request, receipt.error(),
-                                            [key, is_wanted](const ClusterState& state) {
-                                              const auto answer = answer_to_key(state, key, is_wanted);
-                                              return answer ? answer : conflict_response();
-                                            });
+                  respond_to_failed_command(
+                      parts_.log, request, receipt.error(), [key, is_wanted](const ClusterState& state) {
+                        const auto answer = response_for_repeated_key(state, key, is_wanted);
+                        return answer ? answer : conflict_response();
+                      });
                 });
 }
 
-void ConfigRoutes::roll_back(const ApiRequest& request) {
+void ConfigRoutes::roll_back_config(const ApiRequest& request) {
   const Result<RollbackRequest> wanted = parse_rollback_request(request.call->body());
   if (!wanted) return request.respond(problem_response(400, "invalid-request", wanted.error().context));
   const http::FieldList& fields = request.call->request().fields;
   std::string scratch;
   const auto key = http::parse_idempotency_key(fields.combined_value("Idempotency-Key", scratch));
   if (!key) return request.respond(problem_response(400, "idempotency-key", key.error().context));
-  LogCommand like = make_caller_command(request, "config", "");
-  like.key = part_idempotency_key(request.token, *key, 0, true);
+  LogCommand like = make_log_command_for_caller(request, "config", "");
+  like.key = idempotency_key_for_part(request.token, *key, 0, true);
   const auto is_wanted = [wanted = *wanted](const ConfigVersion& version) {
     const bool is_there = wanted.to == 0 ? version.restores != 0 : version.restores == wanted.to;
     return is_there && version.message == wanted.message;
   };
-  if (const auto answer = answer_to_key(*parts_.log.state(), like.key, is_wanted))
+  if (const auto answer = response_for_repeated_key(*parts_.log.state(), like.key, is_wanted))
     return request.respond(*answer);
   const ConfigHistory& config = parts_.log.state()->config();
   // Without an explicit version, require If-Match: a concurrent rollback changes what "the previous version"
   // means.
   if (wanted->to == 0 || fields.find("If-Match") != nullptr) {
-    if (const auto refusal = refuse_if_changed(fields, config.fleet().version()))
+    if (const auto refusal = check_if_match_header(fields, config.fleet().version()))
       return request.respond(*refusal);
   }
   const ConfigVersion* const to =
@@ -261,7 +263,7 @@ void ConfigRoutes::roll_back(const ApiRequest& request) {
             ? problem_response(409, "no-version-before", "There is no earlier version to restore.")
             : problem_response(404, "no-such-version", "This version does not exist, or is no longer kept."));
   }
-  append_version(request, like, make_rollback_entry(config, *to, wanted->message), is_wanted);
+  append_config_version(request, like, make_rollback_entry(config, *to, wanted->message), is_wanted);
 }
 
 void ConfigRoutes::halt_or_resume_rollout(const ApiRequest& request, wire::RolloutStep step) {
@@ -272,11 +274,11 @@ void ConfigRoutes::halt_or_resume_rollout(const ApiRequest& request, wire::Rollo
   if (rollout->is_halted == is_halt)
     return request.respond(problem_response(
         409, "no-change", is_halt ? "The roll-out is already halted." : "The roll-out is not halted."));
-  wire::RolloutEntry entry;
-  entry.version = rollout->document.version;
+  wire::RolloutLogEntry entry;
+  entry.version = rollout->config_version.version;
   entry.step = step;
-  if (is_halt) entry.why = "by " + request.token.name;
-  parts_.log.append(make_caller_command(request, "rollout", serialize(entry)),
+  if (is_halt) entry.halt_reason = "by " + request.token.name;
+  parts_.log.append(make_log_command_for_caller(request, "rollout", serialize(entry)),
                     [this, request, version = entry.version](const Result<AppendReceipt>& receipt) {
                       if (receipt)
                         return request.respond(receipt_answer(version, receipt->seq, receipt->repeated));

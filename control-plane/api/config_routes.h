@@ -32,21 +32,23 @@ class ConfigRoutes final : public RouteHandler {
       : parts_(parts), checks_(max_checks), plans_(max_checks) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
-  std::uint64_t refused_checks() const { return checks_.rejected_count() + plans_.rejected_count(); }
+  std::uint64_t rejected_validation_count() const {
+    return checks_.rejected_count() + plans_.rejected_count();
+  }
 
  private:
   // Returns true if an existing version matches the request, when the caller repeats an idempotency key.
   using MatchesRequest = std::function<bool(const ConfigVersion&)>;
 
   void get_current_config(const ApiRequest& request);
-  void list_versions(const ApiRequest& request);
-  void get_version(const ApiRequest& request);
-  void plan_config(const ApiRequest& request);
+  void list_config_versions(const ApiRequest& request);
+  void get_config_version(const ApiRequest& request);
+  void preview_config_rollout(const ApiRequest& request);
   void apply_config(const ApiRequest& request);
-  void apply_checked(const ApiRequest& request, CheckedConfig wanted);
-  void roll_back(const ApiRequest& request);
-  void append_version(const ApiRequest& request, const LogCommand& like, wire::ConfigEntry entry,
-                      const MatchesRequest& is_wanted);
+  void apply_validated_config(const ApiRequest& request, ValidatedConfig wanted);
+  void roll_back_config(const ApiRequest& request);
+  void append_config_version(const ApiRequest& request, const LogCommand& like, wire::ConfigLogEntry entry,
+                             const MatchesRequest& is_wanted);
   void halt_or_resume_rollout(const ApiRequest& request, wire::RolloutStep step);
 
   const Dependencies parts_;

@@ -29,7 +29,7 @@ ConsoleRoutes::ConsoleRoutes(const EventLoop& loop, const ClusterLog& log, Conso
 void ConsoleRoutes::handle(RouteId route, const ApiRequest& request) {
   switch (route) {
     case RouteId::kConsole:
-      return serve_page(request);
+      return serve_console_page(request);
     case RouteId::kRunbook:
       return serve_runbook(request);
     case RouteId::kBeginSession:
@@ -41,11 +41,11 @@ void ConsoleRoutes::handle(RouteId route, const ApiRequest& request) {
     case RouteId::kUseLink:
       return redeem_sign_in_link(request);
     default:
-      return show_session(request);
+      return get_session(request);
   }
 }
 
-void ConsoleRoutes::serve_page(const ApiRequest& request) const {
+void ConsoleRoutes::serve_console_page(const ApiRequest& request) const {
   ApiResponse answer;
   answer.content_type = "text/html; charset=utf-8";
   answer.cache_control = "no-cache";
@@ -87,7 +87,7 @@ void ConsoleRoutes::serve_runbook(const ApiRequest& request) const {
 void ConsoleRoutes::write_session_json(const ApiToken& token, std::int64_t until_ms, ApiResponse& to) const {
   wire::JsonWriter writer(to.body);
   writer.begin_object();
-  write_members(token, writer);
+  write_edge_json_fields(token, writer);
   if (until_ms > 0) writer.key("until_ms").integer(until_ms);
   writer.key("node").string(log_.node()).key("nodes").begin_array();
   for (const std::string& node : nodes_) writer.string(node);
@@ -101,7 +101,7 @@ ApiResponse ConsoleRoutes::sign_in_response(const ApiRequest& request, const Api
   answer.status = 201;
   const http::Field* const scheme = request.call->request().fields.find("X-Forwarded-Proto");
   answer.fields = sessions_.session_cookie_header(session, scheme != nullptr && scheme->value == "https");
-  write_session_json(with_session_rights(token), session.until_ms, answer);
+  write_session_json(cap_role_for_session(token), session.until_ms, answer);
   return answer;
 }
 
@@ -109,7 +109,7 @@ void ConsoleRoutes::begin_session(const ApiRequest& request) const {
   request.respond(request.session_until_ms > 0 ? needs_token() : sign_in_response(request, request.token));
 }
 
-void ConsoleRoutes::show_session(const ApiRequest& request) const {
+void ConsoleRoutes::get_session(const ApiRequest& request) const {
   ApiResponse answer;
   write_session_json(request.token, request.session_until_ms, answer);
   request.respond(answer);
@@ -136,13 +136,13 @@ void ConsoleRoutes::create_sign_in_link(const ApiRequest& request) {
 }
 
 void ConsoleRoutes::redeem_sign_in_link(const ApiRequest& request) {
-  if (!is_from_console(request.call->request().fields))
+  if (!is_request_from_console(request.call->request().fields))
     return request.respond(
         problem_response(403, "other-site", "Only the console's own page may use a link."));
   const Result<wire::Json> json = wire::Json::parse(request.call->body());
   if (!json) return request.respond(problem_response(400, "invalid-request", json.error().context));
   wire::JsonObjectReader fields(*json, "");
-  const std::string code = fields.text("code", 1, 128);
+  const std::string code = fields.read_string("code", 1, 128);
   if (const auto finished = fields.finish(); !finished)
     return request.respond(problem_response(400, "invalid-request", finished.error().context));
   const std::optional<std::string> id = sessions_.redeem_sign_in_code(code, loop_.now_ms());

@@ -19,10 +19,10 @@ class ConsoleRoutes final : public RouteHandler {
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  void serve_page(const ApiRequest& request) const;
+  void serve_console_page(const ApiRequest& request) const;
   void serve_runbook(const ApiRequest& request) const;
   void begin_session(const ApiRequest& request) const;
-  void show_session(const ApiRequest& request) const;
+  void get_session(const ApiRequest& request) const;
   void end_session(const ApiRequest& request);
   void create_sign_in_link(const ApiRequest& request);
   void redeem_sign_in_link(const ApiRequest& request);

@@ -24,7 +24,7 @@ std::string cookie_name(const Aes256Gcm::Key& key, bool is_encrypted) {
 
 }  // namespace
 
-bool is_from_console(const http::FieldList& request) {
+bool is_request_from_console(const http::FieldList& request) {
   const http::Field* const site = request.find("Sec-Fetch-Site");
   return request.find(kOwnField) != nullptr && (site == nullptr || site->value == "same-origin");
 }
@@ -36,8 +36,8 @@ ConsoleSessions::ConsoleSessions(const Aes256Gcm::Key& key, bool is_encrypted)
 
 // The cookie value has the format "TOKEN.EXPIRY.MAC".
 std::string ConsoleSessions::encode_cookie_value(const Session& session) const {
-  const std::string said = session.token + "." + std::to_string(session.until_ms);
-  return said + "." + hex_of(derive_key(key_, "session " + said));
+  const std::string payload = session.token + "." + std::to_string(session.until_ms);
+  return payload + "." + hex_of(derive_key(key_, "session " + payload));
 }
 
 std::optional<ConsoleSessions::Session> ConsoleSessions::parse_cookie_value(std::string_view text,
@@ -72,7 +72,7 @@ std::string ConsoleSessions::clear_cookie_header() const {
 
 std::optional<ConsoleSessions::Session> ConsoleSessions::find(const http::FieldList& request,
                                                               std::int64_t wall_ms) const {
-  if (!is_from_console(request)) return std::nullopt;
+  if (!is_request_from_console(request)) return std::nullopt;
   std::string_view cookies = request.value(http::FieldId::kCookie);
   while (!cookies.empty()) {
     const std::string_view cookie = cookies.substr(0, cookies.find(';'));
@@ -88,7 +88,7 @@ std::optional<ConsoleSessions::Session> ConsoleSessions::find(const http::FieldL
 
 void ConsoleSessions::sign_out(const Session& session, std::int64_t wall_ms) {
   ended_.emplace(session.until_ms, session.token);
-  while (ended_.size() > kMaxEnded || ended_.begin()->first <= wall_ms) {
+  while (ended_.size() > kMaxSignedOutSessions || ended_.begin()->first <= wall_ms) {
     ended_.erase(ended_.begin());
     if (ended_.empty()) return;
   }

@@ -32,7 +32,7 @@ class ConsoleSessions {
     std::int64_t until_ms = 0;
   };
   // Maximum number of signed-out sessions stored. Beyond it, those closest to expiry are discarded.
-  static constexpr std::size_t kMaxEnded = 10'000;
+  static constexpr std::size_t kMaxSignedOutSessions = 10'000;
   // Return the Set-Cookie header that begins or ends a session. `by_https` means that the browser uses TLS to
   // a proxy, so the cookie must be Secure too.
   std::string session_cookie_header(const Session& session, bool by_https = false) const;
@@ -67,6 +67,6 @@ class ConsoleSessions {
 
 // Returns true if the request came from the console's own page (CSRF check). Another site cannot make a
 // browser send the Meridian-Console header, which CORS forbids, or a false Sec-Fetch-Site.
-bool is_from_console(const http::FieldList& request);
+bool is_request_from_console(const http::FieldList& request);
 
 }  // namespace meridian::control

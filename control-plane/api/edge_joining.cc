@@ -36,9 +36,10 @@ wire::JoinResponse join_answer(const EdgeRecord& edge, const ClusterCa::IssuedCe
 
 void EdgeRoutes::handle_join(const ApiRequest& request) {
   if (auto why = check_joining_enabled()) return request.respond(*why);
-  const auto asked = wire::parse_join_request(request.call->body(), true);
-  if (!asked) return request.respond(problem_response(400, "invalid-join", asked.error().context));
-  const auto token = wire::parse_join_token(asked->token);
+  const auto join_request = wire::parse_join_request(request.call->body(), true);
+  if (!join_request)
+    return request.respond(problem_response(400, "invalid-join", join_request.error().context));
+  const auto token = wire::parse_join_token(join_request->token);
   // Check the token first, so that unauthenticated callers cannot force signature verification.
   const EdgeRecord* const known = token ? log_.state()->members().edge(token->edge) : nullptr;
   const bool may_be_it = token && known != nullptr && known->token &&
@@ -47,41 +48,42 @@ void EdgeRoutes::handle_join(const ApiRequest& request) {
     ++counts_.joins_refused;
     return request.respond(invalid_token_response());
   }
-  const auto read = read_certificate_request(asked->request);
+  const auto read = parse_and_verify_csr(join_request->request);
   if (!read) return request.respond(problem_response(400, "invalid-join", read.error().context));
   const auto answer = std::make_shared<wire::JoinResponse>();
-  const auto make = [this, answer, token = *token, asked = *asked,
+  const auto make = [this, answer, token = *token, join_request = *join_request,
                      key = read->public_key](const ClusterState& state) -> Change {
     const EdgeRecord* const edge = state.members().edge(token.edge);
     if (!is_valid_join_token(edge, token.secret, key, loop_.wall_ms())) {
       ++counts_.joins_refused;
       return {{}, {}, invalid_token_response()};
     }
-    const auto issued = authority_->issue_for_edge(state.members(), edge->name, asked.request,
-                                                   loop_.wall_ms(), limits_.certificate_ms);
+    const auto issued = ca_->issue_edge_certificate(state.members(), edge->name, join_request.request,
+                                                    loop_.wall_ms(), limits_.certificate_ms);
     if (!issued) return {{}, {}, response_for_error(issued.error())};
     EdgeRecord changed = *edge;
     changed.serials = {issued->serial};
     changed.key = issued->key;
     changed.until_ms = issued->until_ms;
     *answer = join_answer(*edge, *issued, state.members());
-    return {"edge", edge_payload(changed, EdgeChangeKind::kJoin)};
+    return {"edge", make_edge_change_payload(changed, EdgeChangeKind::kJoin)};
   };
-  commit_change(request, make, [this, request, answer](const AppendReceipt&) {
+  commit_log_change(request, make, [this, request, answer](const AppendReceipt&) {
     ++counts_.joins;
-    ApiResponse told;
-    told.status = 201;
-    told.body = serialize(*answer) + "\n";
-    request.respond(told);
+    ApiResponse response;
+    response.status = 201;
+    response.body = serialize(*answer) + "\n";
+    request.respond(response);
   });
 }
 
 void EdgeRoutes::renew_certificate(const ApiRequest& request) {
   if (auto why = check_joining_enabled()) return request.respond(*why);
-  const auto asked = wire::parse_join_request(request.call->body(), false);
-  if (!asked) return request.respond(problem_response(400, "invalid-join", asked.error().context));
+  const auto join_request = wire::parse_join_request(request.call->body(), false);
+  if (!join_request)
+    return request.respond(problem_response(400, "invalid-join", join_request.error().context));
   const auto answer = std::make_shared<wire::JoinResponse>();
-  const auto make = [this, answer, asked = *asked,
+  const auto make = [this, answer, join_request = *join_request,
                      principal = *request.edge](const ClusterState& state) -> Change {
     const EdgeRecord* const edge = state.members().edge(principal.name);
     if (edge == nullptr || !edge->has_certificate_serial(principal.serial))
@@ -91,8 +93,8 @@ void EdgeRoutes::renew_certificate(const ApiRequest& request) {
                   403, "edge-unknown",
                   "The cluster no longer accepts this certificate. To join again, the edge needs a new "
                   "join token: `meridian edge token` makes one.")};
-    const auto issued = authority_->issue_for_edge(state.members(), edge->name, asked.request,
-                                                   loop_.wall_ms(), limits_.certificate_ms);
+    const auto issued = ca_->issue_edge_certificate(state.members(), edge->name, join_request.request,
+                                                    loop_.wall_ms(), limits_.certificate_ms);
     if (!issued && issued.error().code == ErrorCode::kInvalid)
       return {{}, {}, problem_response(400, "invalid-join", issued.error().context)};
     if (!issued) return {{}, {}, response_for_error(issued.error())};
@@ -102,44 +104,45 @@ void EdgeRoutes::renew_certificate(const ApiRequest& request) {
     changed.key = issued->key;
     changed.until_ms = issued->until_ms;
     *answer = join_answer(*edge, *issued, state.members());
-    return {"edge", edge_payload(changed)};
+    return {"edge", make_edge_change_payload(changed)};
   };
-  commit_change(request, make, [this, request, answer](const AppendReceipt&) {
+  commit_log_change(request, make, [this, request, answer](const AppendReceipt&) {
     ++counts_.renewals;
-    ApiResponse told;
-    told.body = serialize(*answer) + "\n";
-    request.respond(told);
+    ApiResponse response;
+    response.body = serialize(*answer) + "\n";
+    request.respond(response);
   });
 }
 
-void EdgeRoutes::handle_report(const ApiRequest& request) {
-  auto read = wire::parse_report(request.call->body());
+void EdgeRoutes::handle_status_report(const ApiRequest& request) {
+  auto read = wire::parse_edge_status_report(request.call->body());
   if (!read) return request.respond(problem_response(400, "invalid-report", read.error().context));
   if (read->edge != request.edge->name)
     return request.respond(
         problem_response(403, "edge", "The report and the certificate name different edges."));
-  record_report(request, *std::move(read), false);
+  record_status_report(request, *std::move(read), false);
 }
 
 // Records an edge's report; its applied position counts only if it belongs to this log. After a restore from
 // a backup, an edge that is ahead of the log reports that here before it resumes its event stream.
-void EdgeRoutes::record_report(const ApiRequest& request, wire::EdgeStatusReport report, bool refreshed) {
-  const EdgeStreams::Position at{report.applied_seq, report.chain, report.epoch,
-                                 report.era == 0 ? std::nullopt : std::optional(report.era), false};
-  if (report.applied_seq != 0 && streams_.has_lost_entries(at)) {
+void EdgeRoutes::record_status_report(const ApiRequest& request, wire::EdgeStatusReport report,
+                                      bool refreshed) {
+  const EdgeEventStreams::Position at{report.applied_seq, report.chain, report.epoch,
+                                      report.era == 0 ? std::nullopt : std::optional(report.era), false};
+  if (report.applied_seq != 0 && streams_.has_log_lost_entries(at)) {
     const auto again = [this, request, report] {
-      if (request.call->is_open()) record_report(request, report, true);
+      if (request.call->is_client_connected()) record_status_report(request, report, true);
     };
     // The edge may have received entries from another node that this node has not read yet.
     if (!refreshed) return log_.refresh(again);
     if (!log_.is_current())
       return request.respond(
           problem_response(503, "behind", "This node has not read the log that far yet. Try again soon."));
-    return begin_era(log_, make_caller_command(request, "", ""), at, limits_.logger,
-                     [request, again](const Result<void>& begun) {
-                       if (!begun) return request.respond(response_for_error(begun.error()));
-                       again();
-                     });
+    return begin_new_log_era(log_, make_log_command_for_caller(request, "", ""), at, limits_.logger,
+                             [request, again](const Result<void>& begun) {
+                               if (!begun) return request.respond(response_for_error(begun.error()));
+                               again();
+                             });
   }
   // An edge that is still in the previous era reports entries that this log has lost: ignore them.
   if (report.era != 0 && report.era != log_.state()->era()) {
@@ -148,12 +151,12 @@ void EdgeRoutes::record_report(const ApiRequest& request, wire::EdgeStatusReport
     report.widened.clear();
   }
   reports_.add(report, request.call->peer_ip(), loop_.now_ms(), loop_.wall_ms());
-  append_dead_letters(request, report.widened);
+  append_purge_dead_letters(request, report.widened);
 }
 
 // Appends a dead letter to the log for each widened purge, and responds once all are committed.
-void EdgeRoutes::append_dead_letters(const ApiRequest& request,
-                                     const std::vector<wire::WidenedPurge>& widened) {
+void EdgeRoutes::append_purge_dead_letters(const ApiRequest& request,
+                                           const std::vector<wire::WidenedPurge>& widened) {
   struct Letters {
     std::size_t left = 0;
     std::optional<Error> error;
@@ -162,7 +165,7 @@ void EdgeRoutes::append_dead_letters(const ApiRequest& request,
   const auto finish = [this, request, letters] {
     if (letters->error) return request.respond(response_for_error(*letters->error));
     ApiResponse answer;
-    if (limits_.questions) answer.body = limits_.questions(request.edge->name);
+    if (limits_.live_queries_for_edge) answer.body = limits_.live_queries_for_edge(request.edge->name);
     if (answer.body.empty()) answer.status = 204;
     http::append_field(answer.fields, wire::kLogFormatField, std::to_string(wire::kLogFormat));
     request.respond(answer);
@@ -172,8 +175,9 @@ void EdgeRoutes::append_dead_letters(const ApiRequest& request,
   for (const wire::WidenedPurge& each : widened) {
     const std::string key = "dead-letter " + edge + " " + std::to_string(each.seq);
     if (log_.state()->idempotency_keys().find(key)) continue;
-    commands.push_back(make_caller_command(request, "dead-letter",
-                                           dead_letter_payload({0, 0, each.seq, edge, each.to, each.why})));
+    commands.push_back(make_log_command_for_caller(
+        request, "dead-letter",
+        make_dead_letter_payload({0, 0, each.seq, edge, each.applied_scope, each.why})));
     commands.back().key = key;
   }
   letters->left = commands.size();
@@ -187,14 +191,18 @@ void EdgeRoutes::append_dead_letters(const ApiRequest& request,
   }
 }
 
-void EdgeRoutes::list_cas(const ApiRequest& request) {
+void EdgeRoutes::list_cluster_cas(const ApiRequest& request) {
   const Membership& members = log_.state()->members();
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("signs").number(members.signing_ca_number()).key("authorities").begin_array();
-  for (const CaRecord& each : members.cas()) {
+  for (const CaRecord& each : members.ca_records()) {
     const auto info = read_certificate(each.certificate);
-    writer.begin_object().key("number").number(each.number).key("fingerprint").string(fingerprint_text(each));
+    writer.begin_object()
+        .key("number")
+        .number(each.number)
+        .key("fingerprint")
+        .string(format_ca_fingerprint(each));
     writer.key("name").string(info ? info->common_name : "");
     writer.key("until_ms").integer(info ? info->not_after_ms : 0);
     writer.key("announced").boolean(each.number <= members.signing_ca_number());
@@ -215,24 +223,24 @@ void EdgeRoutes::rotate_ca(const ApiRequest& request) {
           {},
           problem_response(409, "rotating",
                            "A new authority has already been made and is being announced. Try again soon.")};
-    if (state.members().cas().size() >= Membership::kMaxAuthorities) {
+    if (state.members().ca_records().size() >= Membership::kMaxCas) {
       return {{},
               {},
               problem_response(409, "too-many-authorities",
                                "There are too many authorities. Wait until an older one has expired.")};
     }
-    Result<CaRecord> next = authority_->create_next_ca(state.members(), loop_.wall_ms());
+    Result<CaRecord> next = ca_->create_next_ca(state.members(), loop_.wall_ms());
     if (!next) return {{}, {}, response_for_error(next.error())};
     *made = *std::move(next);
-    return {"authority-key", ca_key_payload(*made)};
+    return {"authority-key", make_ca_key_payload(*made)};
   };
-  commit_change(request, make, [request, made](const AppendReceipt& receipt) {
+  commit_log_change(request, make, [request, made](const AppendReceipt& receipt) {
     // The new CA starts signing certificates once the leader has announced it.
     ApiResponse answer;
     answer.status = 202;
     wire::JsonWriter writer(answer.body);
     writer.begin_object().key("number").number(made->number).key("seq").number(receipt.seq);
-    writer.key("fingerprint").string(fingerprint_text(*made)).end_object();
+    writer.key("fingerprint").string(format_ca_fingerprint(*made)).end_object();
     answer.body += '\n';
     request.respond(answer);
   });

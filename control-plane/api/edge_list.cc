@@ -35,24 +35,24 @@ void write_report(const EdgeReports::EdgeStatus& known, wire::JsonWriter& to) {
     to.key("refused").begin_object().key("version").number(report.refused->version);
     to.key("why").string(report.refused->why).end_object();
   }
-  to.end_object().key("load").raw(fraction_text(static_cast<double>(report.load_permille) / 1000));
-  to.key("requests_per_s").raw(fraction_text(known.requests_per_s()));
-  to.key("errors_per_s").raw(fraction_text(known.errors_per_s()));
-  if (const auto ratio = known.hit_ratio()) to.key("hit_ratio").raw(fraction_text(*ratio));
+  to.end_object().key("load").raw_json(fraction_text(static_cast<double>(report.load_permille) / 1000));
+  to.key("requests_per_s").raw_json(fraction_text(known.requests_per_s()));
+  to.key("errors_per_s").raw_json(fraction_text(known.errors_per_s()));
+  if (const auto ratio = known.hit_ratio()) to.key("hit_ratio").raw_json(fraction_text(*ratio));
   to.end_object();
 }
 
 }  // namespace
 
-void EdgeRoutes::write_edge(const EdgeRecord& edge, wire::JsonWriter& to, bool with_report) const {
+void EdgeRoutes::write_edge_json(const EdgeRecord& edge, wire::JsonWriter& to, bool with_report) const {
   const std::int64_t now_ms = loop_.now_ms();
   to.begin_object();
-  write_members(edge, to);
+  write_edge_json_fields(edge, to);
   to.key("version").number(edge.seq).key("state").string(name_of(reports_.edge_liveness(edge, now_ms)));
   const bool waits = edge.token && edge.token->used_key.empty() && edge.token->expires_ms > loop_.wall_ms();
   if (waits) to.key("token_until_ms").integer(edge.token->expires_ms);
   if (const EdgeReports::EdgeStatus* const known = reports_.find(edge.name)) {
-    const std::uint64_t log_seq = log_.state()->edge_seq();
+    const std::uint64_t log_seq = log_.state()->last_seq_sent_to_edges();
     to.key("applied_seq").number(known->report.applied_seq);
     to.key("lag").number(log_seq - std::min(log_seq, known->report.applied_seq));
     // Site-scoped tokens must not see reports, which hold all sites' traffic and quote the configuration.
@@ -61,11 +61,11 @@ void EdgeRoutes::write_edge(const EdgeRecord& edge, wire::JsonWriter& to, bool w
   to.end_object();
 }
 
-void EdgeRoutes::show_edge(const ApiRequest& request) { respond_with_edge(request); }
+void EdgeRoutes::get_edge(const ApiRequest& request) { respond_with_edge(request); }
 
 void EdgeRoutes::list_edges(const ApiRequest& request) {
-  const Paging paging = parse_paging(request.query);
-  const QueryParam region = query_value(request.query, "region");
+  const PaginationParams paging = parse_paging(request.query);
+  const QueryParam region = parse_query_param(request.query, "region");
   if (paging.is_malformed || region.is_malformed) return request.respond(invalid_paging_response());
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
@@ -76,21 +76,21 @@ void EdgeRoutes::list_edges(const ApiRequest& request) {
   for (std::size_t listed = 0; each != all.end() && listed < paging.limit; ++each) {
     last = each->first;
     if (region.value && each->second.region != *region.value) continue;
-    write_edge(each->second, writer, !request.token.is_site_scoped());
+    write_edge_json(each->second, writer, !request.token.is_site_scoped());
     ++listed;
   }
   writer.end_array();
-  end_page(each != all.end(), last, writer);
+  finish_page_json(each != all.end(), last, writer);
   if (each != all.end()) add_next_page_link("/v1/edges", request.query, last, answer);
   answer.body += '\n';
   request.respond(answer);
 }
 
-void EdgeRoutes::list_dead_letters(const ApiRequest& request) {
+void EdgeRoutes::list_purge_dead_letters(const ApiRequest& request) {
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("dead_letters").begin_array();
-  const auto& letters = log_.state()->members().dead_letters();
+  const auto& letters = log_.state()->members().dead_letter_purges();
   for (std::size_t i = 0; i < letters.size(); ++i) {
     const DeadLetterPurge& letter = *letters[i];
     writer.begin_object().key("seq").number(letter.entry).key("time_ms").integer(letter.time_ms);

@@ -13,9 +13,9 @@ Result<wire::Json> parse_body(std::string_view body) {
   return wire::Json::parse(body, limits);
 }
 
-void read_addresses(wire::JsonObjectReader& fields, EdgeChanges& to) {
+void read_addresses(wire::JsonObjectReader& fields, EdgePatch& to) {
   if (!fields.has("addresses")) return;
-  const wire::Json* const list = fields.array("addresses", kMaxEdgeAddresses);
+  const wire::Json* const list = fields.read_array("addresses", kMaxEdgeAddresses);
   to.addresses.emplace();
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     if (!list->items()[i].is(wire::Json::Kind::kString))
@@ -24,33 +24,33 @@ void read_addresses(wire::JsonObjectReader& fields, EdgeChanges& to) {
   }
 }
 
-void read_labels(wire::JsonObjectReader& fields, EdgeChanges& to) {
+void read_labels(wire::JsonObjectReader& fields, EdgePatch& to) {
   if (!fields.has("labels")) return;
-  const wire::Json* const labels = fields.object("labels");
-  for (std::size_t i = 0; labels != nullptr && i < labels->names().size(); ++i) {
+  const wire::Json* const labels = fields.read_object("labels");
+  for (std::size_t i = 0; labels != nullptr && i < labels->member_names().size(); ++i) {
     const wire::Json& value = labels->items()[i];
     if (value.is(wire::Json::Kind::kNull)) {
-      to.labels[labels->names()[i]] = std::nullopt;
+      to.labels[labels->member_names()[i]] = std::nullopt;
     } else if (value.is(wire::Json::Kind::kString)) {
-      to.labels[labels->names()[i]] = value.text();
+      to.labels[labels->member_names()[i]] = value.text();
     } else {
       fields.report_invalid("labels", "must be strings, or null to remove a label");
     }
   }
 }
 
-void read_changes(wire::JsonObjectReader& fields, EdgeChanges& to) {
-  if (fields.has("region")) to.region = fields.text("region", 1, wire::kMaxRegionBytes);
-  if (fields.has("peer")) to.peer = fields.text("peer", 0, kMaxAddressBytes);
-  if (fields.has("weight")) to.weight = fields.number("weight", kMaxEdgeWeight);
-  if (fields.has("draining")) to.draining = fields.boolean("draining");
+void read_changes(wire::JsonObjectReader& fields, EdgePatch& to) {
+  if (fields.has("region")) to.region = fields.read_string("region", 1, wire::kMaxRegionBytes);
+  if (fields.has("peer")) to.peer = fields.read_string("peer", 0, kMaxAddressBytes);
+  if (fields.has("weight")) to.weight = fields.read_number("weight", kMaxEdgeWeight);
+  if (fields.has("draining")) to.draining = fields.read_bool("draining");
   read_addresses(fields, to);
   read_labels(fields, to);
 }
 
 }  // namespace
 
-void EdgeChanges::apply_to(EdgeRecord& edge) const {
+void EdgePatch::apply_to(EdgeRecord& edge) const {
   if (region) edge.region = *region;
   if (addresses) edge.addresses = *addresses;
   if (peer) edge.peer = *peer;
@@ -65,13 +65,13 @@ void EdgeChanges::apply_to(EdgeRecord& edge) const {
   }
 }
 
-Result<EdgeRecord> parse_edge_request(std::string_view body) {
+Result<EdgeRecord> parse_add_edge_request(std::string_view body) {
   const Result<wire::Json> json = parse_body(body);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   EdgeRecord edge;
-  edge.name = fields.text("name", 1, wire::kMaxEdgeNameBytes);
-  EdgeChanges changes;
+  edge.name = fields.read_string("name", 1, wire::kMaxEdgeNameBytes);
+  EdgePatch changes;
   read_changes(fields, changes);
   if (fields.ok() && !changes.region) fields.report_invalid("region", "is missing");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
@@ -81,11 +81,11 @@ Result<EdgeRecord> parse_edge_request(std::string_view body) {
   return edge;
 }
 
-Result<EdgeChanges> parse_edge_changes(std::string_view body) {
+Result<EdgePatch> parse_edge_patch(std::string_view body) {
   const Result<wire::Json> json = parse_body(body);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
-  EdgeChanges changes;
+  EdgePatch changes;
   read_changes(fields, changes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return changes;

@@ -13,11 +13,11 @@
 namespace meridian::control {
 
 // Reads the body of POST /v1/edges: {"name", "region", "addresses"?, "peer"?, "labels"?, "weight"?}.
-[[nodiscard]] Result<EdgeRecord> parse_edge_request(std::string_view body);
+[[nodiscard]] Result<EdgeRecord> parse_add_edge_request(std::string_view body);
 
 // The body of PATCH /v1/edges/{id}, a simple JSON merge patch (RFC 7396): absent members are unchanged, and
 // null labels are removed.
-struct EdgeChanges {
+struct EdgePatch {
   std::optional<std::string> region;
   std::optional<std::vector<std::string>> addresses;
   std::optional<std::string> peer;
@@ -27,6 +27,6 @@ struct EdgeChanges {
 
   void apply_to(EdgeRecord& edge) const;
 };
-[[nodiscard]] Result<EdgeChanges> parse_edge_changes(std::string_view body);
+[[nodiscard]] Result<EdgePatch> parse_edge_patch(std::string_view body);
 
 }  // namespace meridian::control

@@ -19,13 +19,13 @@ ApiResponse no_such_edge() { return problem_response(404, "no-such-edge", "No ed
 
 std::string edge_etag(const EdgeRecord& edge) { return "\"" + std::to_string(edge.seq) + "\""; }
 
-EdgeRoutes::EdgeRoutes(EventLoop& loop, ClusterLog& log, const EdgeStreams& streams, EdgeReports& reports,
-                       ClusterCa* authority, const Options& limits)
+EdgeRoutes::EdgeRoutes(EventLoop& loop, ClusterLog& log, const EdgeEventStreams& streams,
+                       EdgeReports& reports, ClusterCa* ca, const Options& limits)
     : loop_(loop),
       log_(log),
       streams_(streams),
       reports_(reports),
-      authority_(authority),
+      ca_(ca),
       limits_(limits),
       regions_(log, limits.thread) {
   log_.add_observer(*this);
@@ -33,16 +33,16 @@ EdgeRoutes::EdgeRoutes(EventLoop& loop, ClusterLog& log, const EdgeStreams& stre
 
 EdgeRoutes::~EdgeRoutes() { log_.remove_observer(*this); }
 
-void EdgeRoutes::on_entries(const std::shared_ptr<const ClusterState>& state,
-                            std::span<const LogEntry> entries) {
+void EdgeRoutes::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                                    std::span<const LogEntry> entries) {
   // Scan all edges only if an entry may revoke one: purges are frequent, and there may be thousands of edges.
-  if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) return on_reset(state);
-  reports_.on_log_advanced(state->edge_seq(), loop_.now_ms());
+  if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) return on_state_reloaded(state);
+  reports_.record_log_position(state->last_seq_sent_to_edges(), loop_.now_ms());
 }
 
-void EdgeRoutes::on_reset(const std::shared_ptr<const ClusterState>& state) {
+void EdgeRoutes::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
   if (std::exchange(era_, state->era()) != state->era()) reports_.reset_applied_seqs();
-  reports_.on_log_advanced(state->edge_seq(), loop_.now_ms());
+  reports_.record_log_position(state->last_seq_sent_to_edges(), loop_.now_ms());
   reports_.erase_unknown_edges(state->members().edges());
 }
 
@@ -57,7 +57,7 @@ void EdgeRoutes::handle(RouteId route, const ApiRequest& request) {
     case RouteId::kEdges:
       return list_edges(request);
     case RouteId::kEdge:
-      return show_edge(request);
+      return get_edge(request);
     case RouteId::kAddEdge:
       return add_edge(request);
     case RouteId::kChangeEdge:
@@ -73,11 +73,11 @@ void EdgeRoutes::handle(RouteId route, const ApiRequest& request) {
     case RouteId::kRenew:
       return renew_certificate(request);
     case RouteId::kReport:
-      return handle_report(request);
+      return handle_status_report(request);
     case RouteId::kDeadLetters:
-      return list_dead_letters(request);
+      return list_purge_dead_letters(request);
     case RouteId::kAuthorities:
-      return list_cas(request);
+      return list_cluster_cas(request);
     case RouteId::kRotateAuthority:
       return rotate_ca(request);
     default:
@@ -87,20 +87,21 @@ void EdgeRoutes::handle(RouteId route, const ApiRequest& request) {
 
 // --- appending changes to the log
 
-void EdgeRoutes::commit_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done,
-                               int tries) {
+void EdgeRoutes::commit_log_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done,
+                                   int tries) {
   Change wanted = make(*log_.state());
   if (wanted.refusal) return request.respond(*wanted.refusal);
-  LogCommand command = make_caller_command(request, std::move(wanted.kind), std::move(wanted.payload));
+  LogCommand command =
+      make_log_command_for_caller(request, std::move(wanted.kind), std::move(wanted.payload));
   // A joining edge has no identity yet.
   if (command.author.empty()) command.author = "join";
   log_.append(std::move(command), [this, request, make = std::move(make), done = std::move(done),
                                    tries](const Result<AppendReceipt>& receipt) mutable {
     if (receipt) return done(*receipt);
     // A concurrent change made this entry stale. Read that change from the log, then retry.
-    if (receipt.error().code == ErrorCode::kInvalid && tries > 0 && request.call->is_open()) {
+    if (receipt.error().code == ErrorCode::kInvalid && tries > 0 && request.call->is_client_connected()) {
       return log_.refresh([this, request, make = std::move(make), done = std::move(done), tries] {
-        if (request.call->is_open()) commit_change(request, make, done, tries - 1);
+        if (request.call->is_client_connected()) commit_log_change(request, make, done, tries - 1);
       });
     }
     if (receipt.error().code == ErrorCode::kInvalid)
@@ -114,7 +115,7 @@ void EdgeRoutes::commit_edge_change(const ApiRequest& request, std::function<Cha
                                     CommitCallback done) {
   std::string scratch;
   const std::string wanted(request.call->request().fields.combined_value("If-Match", scratch));
-  commit_change(
+  commit_log_change(
       request,
       [name = request.id, wanted, make = std::move(make)](const ClusterState& state) -> Change {
         const EdgeRecord* const edge = state.members().edge(name);
@@ -136,14 +137,14 @@ void EdgeRoutes::respond_with_edge(const ApiRequest& request, int status) {
   ApiResponse answer;
   answer.status = status;
   wire::JsonWriter writer(answer.body);
-  write_edge(*edge, writer);
+  write_edge_json(*edge, writer);
   answer.body += '\n';
   http::append_field(answer.fields, "ETag", edge_etag(*edge));
   request.respond(answer);
 }
 
 std::optional<ApiResponse> EdgeRoutes::check_joining_enabled() const {
-  if (authority_ == nullptr) {
+  if (ca_ == nullptr) {
     return problem_response(
         409, "no-authority",
         "Edges join over TLS: set `tls` and a cluster key on this node (docs/operate/control-plane.md).");
@@ -185,7 +186,7 @@ std::string EdgeRoutes::format_join_token(const std::string& edge, const std::st
 
 void EdgeRoutes::add_edge(const ApiRequest& request) {
   if (auto why = check_joining_enabled()) return request.respond(*why);
-  Result<EdgeRecord> wanted = parse_edge_request(request.call->body());
+  Result<EdgeRecord> wanted = parse_add_edge_request(request.call->body());
   if (!wanted) return request.respond(problem_response(400, "invalid-edge", wanted.error().context));
   if (auto why = check_peer_address(wanted->name, wanted->peer)) return request.respond(*why);
   regions_.check(request, wanted->region,
@@ -203,9 +204,9 @@ void EdgeRoutes::commit_new_edge(const ApiRequest& request, EdgeRecord edge) {
               {},
               problem_response(422, "too-many-edges",
                                "The cluster has reached its limit of edges; remove one first.")};
-    return {"edge-added", edge_added_payload(edge)};
+    return {"edge-added", make_edge_added_payload(edge)};
   };
-  commit_change(request, make, [this, request, secret, edge](const AppendReceipt& receipt) {
+  commit_log_change(request, make, [this, request, secret, edge](const AppendReceipt& receipt) {
     ApiResponse answer;
     answer.status = 201;
     wire::JsonWriter writer(answer.body);
@@ -225,7 +226,7 @@ void EdgeRoutes::make_join_token(const ApiRequest& request) {
   commit_edge_change(
       request,
       [token](const EdgeRecord& edge) -> Change {
-        return {"edge-token", edge_token_payload(edge, token)};
+        return {"edge-token", make_join_token_payload(edge, token)};
       },
       [this, request, secret, token](const AppendReceipt& receipt) {
         ApiResponse answer;
@@ -240,7 +241,7 @@ void EdgeRoutes::make_join_token(const ApiRequest& request) {
 }
 
 void EdgeRoutes::modify_edge(const ApiRequest& request) {
-  const Result<EdgeChanges> wanted = parse_edge_changes(request.call->body());
+  const Result<EdgePatch> wanted = parse_edge_patch(request.call->body());
   if (!wanted) return request.respond(problem_response(400, "invalid-edge", wanted.error().context));
   if (auto why = check_peer_address(request.id, wanted->peer.value_or(""))) return request.respond(*why);
   const auto go_on = [this, request, wanted = *wanted] {
@@ -251,7 +252,7 @@ void EdgeRoutes::modify_edge(const ApiRequest& request) {
           wanted.apply_to(changed);
           if (const std::string wrong = validate_edge_record(changed); !wrong.empty())
             return {{}, {}, problem_response(400, "invalid-edge", wrong + ".")};
-          return {"edge", edge_payload(changed)};
+          return {"edge", make_edge_change_payload(changed)};
         },
         [this, request](const AppendReceipt&) { respond_with_edge(request); });
   };
@@ -263,7 +264,7 @@ void EdgeRoutes::remove_edge(const ApiRequest& request) {
   commit_edge_change(
       request,
       [](const EdgeRecord& edge) -> Change {
-        return {"edge", edge_removed_payload(edge)};
+        return {"edge", make_edge_removed_payload(edge)};
       },
       [request](const AppendReceipt& receipt) {
         ApiResponse answer;
@@ -281,7 +282,7 @@ void EdgeRoutes::revoke_certificates(const ApiRequest& request) {
         changed.serials.clear();
         changed.key.clear();
         changed.until_ms = 0;
-        return {"edge", edge_payload(changed, EdgeChangeKind::kRevoke)};
+        return {"edge", make_edge_change_payload(changed, EdgeChangeKind::kRevoke)};
       },
       [this, request](const AppendReceipt&) { respond_with_edge(request); });
 }

@@ -33,7 +33,7 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
     BlockingThread* thread = nullptr;  // worker thread for region checks; see RegionValidator
     // Returns the live-request queries to send in the response to an edge's report, or "" if there are none.
     // See lib/live/live_query.h.
-    std::function<std::string(const std::string& edge)> questions = nullptr;
+    std::function<std::string(const std::string& edge)> live_queries_for_edge = nullptr;
   };
   struct Counts {
     std::uint64_t joins = 0;
@@ -41,8 +41,8 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
     std::uint64_t renewals = 0;
   };
   // `authority` is nullptr if this node has no TLS or no cluster key; edges then cannot join.
-  EdgeRoutes(EventLoop& loop, ClusterLog& log, const EdgeStreams& streams, EdgeReports& reports,
-             ClusterCa* authority, const Options& limits);
+  EdgeRoutes(EventLoop& loop, ClusterLog& log, const EdgeEventStreams& streams, EdgeReports& reports,
+             ClusterCa* ca, const Options& limits);
   ~EdgeRoutes();
   EdgeRoutes(const EdgeRoutes&) = delete;
   EdgeRoutes& operator=(const EdgeRoutes&) = delete;
@@ -51,8 +51,9 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   const Counts& counts() const { return counts_; }
 
  private:
-  void on_entries(const std::shared_ptr<const ClusterState>& state, std::span<const LogEntry>) override;
-  void on_reset(const std::shared_ptr<const ClusterState>& state) override;
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry>) override;
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override;
 
   // Either a log entry to append, or an error response to send instead.
   struct Change {
@@ -63,14 +64,14 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   using CommitCallback = std::function<void(const AppendReceipt&)>;
   // Appends the entry that `make` builds from the current state. If a concurrent change wins, rebuilds the
   // entry and retries at most `tries` times.
-  void commit_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done, int tries = 8);
+  void commit_log_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done, int tries = 8);
   // Like commit_change(), but for an existing edge, whose version must match the request's If-Match header.
   void commit_edge_change(const ApiRequest& request, std::function<Change(const EdgeRecord&)> make,
                           CommitCallback done);
   void respond_with_edge(const ApiRequest& request, int status = 200);
 
   void list_edges(const ApiRequest& request);
-  void show_edge(const ApiRequest& request);
+  void get_edge(const ApiRequest& request);
   void add_edge(const ApiRequest& request);
   void commit_new_edge(const ApiRequest& request, EdgeRecord edge);
   void modify_edge(const ApiRequest& request);
@@ -79,24 +80,24 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   void make_join_token(const ApiRequest& request);
   void handle_join(const ApiRequest& request);
   void renew_certificate(const ApiRequest& request);
-  void handle_report(const ApiRequest& request);
-  void record_report(const ApiRequest& request, wire::EdgeStatusReport report, bool refreshed);
-  void append_dead_letters(const ApiRequest& request, const std::vector<wire::WidenedPurge>& widened);
-  void list_dead_letters(const ApiRequest& request);
-  void list_cas(const ApiRequest& request);
+  void handle_status_report(const ApiRequest& request);
+  void record_status_report(const ApiRequest& request, wire::EdgeStatusReport report, bool refreshed);
+  void append_purge_dead_letters(const ApiRequest& request, const std::vector<wire::WidenedPurge>& widened);
+  void list_purge_dead_letters(const ApiRequest& request);
+  void list_cluster_cas(const ApiRequest& request);
   void rotate_ca(const ApiRequest& request);
   // Returns an error response if edges cannot join through this node, otherwise nullopt.
   std::optional<ApiResponse> check_joining_enabled() const;
   // Returns an error response if the peer address is forbidden or belongs to another edge, otherwise nullopt.
   std::optional<ApiResponse> check_peer_address(const std::string& edge, const std::string& peer) const;
-  void write_edge(const EdgeRecord& edge, wire::JsonWriter& to, bool with_report = true) const;
+  void write_edge_json(const EdgeRecord& edge, wire::JsonWriter& to, bool with_report = true) const;
   std::string format_join_token(const std::string& edge, const std::string& secret) const;
 
   EventLoop& loop_;
   ClusterLog& log_;
-  const EdgeStreams& streams_;
+  const EdgeEventStreams& streams_;
   EdgeReports& reports_;
-  ClusterCa* const authority_;
+  ClusterCa* const ca_;
   const Options limits_;
   RegionValidator regions_;
   std::uint64_t era_ = 0;  // log era to which the reports' sequence numbers refer

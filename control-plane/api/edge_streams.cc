@@ -30,7 +30,7 @@ class SnapshotTransfer final : public RefCounted {
 
 }  // namespace
 
-EdgeStreams::EdgeStreams(EventLoop& loop, ClusterLog& log, const Limits& limits)
+EdgeEventStreams::EdgeEventStreams(EventLoop& loop, ClusterLog& log, const Limits& limits)
     : loop_(loop),
       log_(log),
       limits_(limits),
@@ -40,32 +40,32 @@ EdgeStreams::EdgeStreams(EventLoop& loop, ClusterLog& log, const Limits& limits)
         send_pending_to_all();
       }) {
   log_.add_observer(*this);
-  on_reset(log_.state());
+  on_state_reloaded(log_.state());
   heartbeat_.arm(limits_.heartbeat_ms);
 }
 
-EdgeStreams::~EdgeStreams() {
+EdgeEventStreams::~EdgeEventStreams() {
   log_.remove_observer(*this);
   for (auto& [call, follower] : followers_) call->set_stream_callbacks(nullptr, nullptr);
 }
 
 // --- retained events and snapshots
 
-void EdgeStreams::on_entries(const std::shared_ptr<const ClusterState>& state,
-                             std::span<const LogEntry> entries) {
+void EdgeEventStreams::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                                          std::span<const LogEntry> entries) {
   // A new era requires a snapshot: only a snapshot tells edges that everything they cached earlier is older.
   if (std::any_of(entries.begin(), entries.end(), [](const LogEntry& entry) { return entry.kind == "era"; }))
-    return on_reset(state);
+    return on_state_reloaded(state);
   for (const LogEntry& entry : entries) {
     if (ClusterState::is_sent_to_edges(entry.kind)) append_event(entry);
   }
-  if (last_seq_ != state->edge_seq() || last_chain_ != state->chain_checksum()) BUG_COUNT();
+  if (last_seq_ != state->last_seq_sent_to_edges() || last_chain_ != state->chain_checksum()) BUG_COUNT();
   evict_old_events();
   if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) end_revoked_streams(*state);
   send_pending_to_all();
 }
 
-void EdgeStreams::append_event(const LogEntry& entry) {
+void EdgeEventStreams::append_event(const LogEntry& entry) {
   wire::Event event;
   event.type = wire::Event::Type::kDelta;
   event.epoch = entry.epoch;
@@ -78,13 +78,13 @@ void EdgeStreams::append_event(const LogEntry& entry) {
   lines_.push_back({event.seq, event.chain, encode_event(event), event.epoch});
   kept_bytes_ += lines_.back().bytes.size;
   positions_.push_back({event.seq, event.chain});
-  if (positions_.size() > kMaxPlaces) positions_.pop_front();
+  if (positions_.size() > kMaxPositions) positions_.pop_front();
   last_seq_ = event.seq;
   last_chain_ = event.chain;
   ++counts_.events;
 }
 
-void EdgeStreams::evict_old_events() {
+void EdgeEventStreams::evict_old_events() {
   while (lines_.size() > limits_.kept_events || (kept_bytes_ > limits_.kept_bytes && lines_.size() > 1)) {
     floor_seq_ = lines_.front().seq;
     floor_chain_ = lines_.front().chain;
@@ -94,21 +94,21 @@ void EdgeStreams::evict_old_events() {
   }
 }
 
-void EdgeStreams::on_reset(const std::shared_ptr<const ClusterState>& state) {
+void EdgeEventStreams::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
   // Skip one index: even an up-to-date follower has missed the entries that the new base snapshot replaces.
   first_number_ += lines_.size() + 1;
   lines_.clear();
   kept_bytes_ = 0;
-  last_seq_ = floor_seq_ = state->edge_seq();
+  last_seq_ = floor_seq_ = state->last_seq_sent_to_edges();
   last_chain_ = floor_chain_ = state->chain_checksum();
   positions_.assign(1, {last_seq_, last_chain_});
-  replace_snapshot(std::nullopt);
+  replace_cached_snapshot(std::nullopt);
   end_revoked_streams(*state);
   send_pending_to_all();
 }
 
 // Returns nullptr if no snapshot can be encoded now; `encoding_` then fires when it is time to retry.
-const EdgeStreams::EncodedEvent* EdgeStreams::get_or_encode_snapshot(std::uint64_t min_seq) {
+const EdgeEventStreams::EncodedEvent* EdgeEventStreams::get_or_encode_snapshot(std::uint64_t min_seq) {
   const ClusterState& state = *log_.state();
   // Reuse the cached snapshot while the events after it are retained, to avoid encoding one per slow edge.
   if (snapshot_ && snapshot_epoch_ == state.epoch() && snapshot_->seq >= min_seq &&
@@ -118,7 +118,8 @@ const EdgeStreams::EncodedEvent* EdgeStreams::get_or_encode_snapshot(std::uint64
   }
   const std::int64_t began_ms = loop_.clock().mono_ms();
   release_unused_snapshots();
-  const std::int64_t pause_ms = replaced_.size() < kMaxReplaced ? next_encoding_ms_ - began_ms : kFullPauseMs;
+  const std::int64_t pause_ms =
+      replaced_.size() < kMaxOldSnapshots ? next_encoding_ms_ - began_ms : kFullPauseMs;
   if (pause_ms > 0) {
     if (!encoding_.armed()) encoding_.arm(pause_ms);
     return nullptr;
@@ -126,11 +127,11 @@ const EdgeStreams::EncodedEvent* EdgeStreams::get_or_encode_snapshot(std::uint64
   wire::Event event;
   event.type = wire::Event::Type::kSnapshot;
   event.epoch = state.epoch();
-  event.seq = state.edge_seq();
+  event.seq = state.last_seq_sent_to_edges();
   event.chain = state.chain_checksum();
   event.time_ms = loop_.wall_ms();
   event.body = state.snapshot_for_edges();
-  replace_snapshot(EncodedEvent{event.seq, event.chain, encode_event(event), event.epoch});
+  replace_cached_snapshot(EncodedEvent{event.seq, event.chain, encode_event(event), event.epoch});
   snapshot_number_ = first_number_ + lines_.size();
   snapshot_epoch_ = event.epoch;
   ++counts_.encoded_snapshots;
@@ -140,26 +141,26 @@ const EdgeStreams::EncodedEvent* EdgeStreams::get_or_encode_snapshot(std::uint64
   return &*snapshot_;
 }
 
-void EdgeStreams::replace_snapshot(std::optional<EncodedEvent> by) {
+void EdgeEventStreams::replace_cached_snapshot(std::optional<EncodedEvent> by) {
   if (snapshot_) replaced_.push_back(std::move(snapshot_->bytes));
   snapshot_ = std::move(by);
   release_unused_snapshots();
 }
 
-void EdgeStreams::release_unused_snapshots() {
+void EdgeEventStreams::release_unused_snapshots() {
   std::erase_if(replaced_, [](const SharedBytes& snapshot) { return snapshot.owner->unique(); });
 }
 
 // Disconnects followers that are too slow to read an old snapshot, because others wait for its slot. The
 // connection's own timeout is not enough: a trickle of bytes resets it.
-void EdgeStreams::disconnect_slow_followers() {
+void EdgeEventStreams::disconnect_slow_followers() {
   release_unused_snapshots();
-  if (replaced_.size() < kMaxReplaced) return;
+  if (replaced_.size() < kMaxOldSnapshots) return;
   const std::int64_t now_ms = loop_.clock().mono_ms();
   for (const auto& [call, follower] : followers_) {
-    const std::shared_ptr<const SharedBytes> taking = follower.snapshot_in_flight.lock();
-    if (taking == nullptr || now_ms - follower.snapshot_sent_ms < limits_.snapshot_ms) continue;
-    if (snapshot_ && taking->data == snapshot_->bytes.data) continue;
+    const std::shared_ptr<const SharedBytes> in_flight = follower.snapshot_in_flight.lock();
+    if (in_flight == nullptr || now_ms - follower.snapshot_sent_ms < limits_.snapshot_ms) continue;
+    if (snapshot_ && in_flight->data == snapshot_->bytes.data) continue;
     ++counts_.cut_off;
     call->abort_connection();
   }
@@ -169,8 +170,8 @@ void EdgeStreams::disconnect_slow_followers() {
 
 // Returns the index of the event after this log position, or nullopt if that event was evicted or the
 // position is not in this log.
-std::optional<std::uint64_t> EdgeStreams::event_index_after(std::uint64_t seq,
-                                                            std::optional<std::uint64_t> chain) const {
+std::optional<std::uint64_t> EdgeEventStreams::event_index_after(std::uint64_t seq,
+                                                                 std::optional<std::uint64_t> chain) const {
   const auto fits = [&](std::uint64_t kept) { return !chain || *chain == kept; };
   if (seq == floor_seq_) return fits(floor_chain_) ? std::optional(first_number_) : std::nullopt;
   const auto found =
@@ -181,7 +182,7 @@ std::optional<std::uint64_t> EdgeStreams::event_index_after(std::uint64_t seq,
 }
 
 // Returns the index of the first event to send to a follower at `from`, or nullopt if it needs a snapshot.
-std::optional<std::uint64_t> EdgeStreams::resume_index(const Position& from) const {
+std::optional<std::uint64_t> EdgeEventStreams::resume_event_index(const Position& from) const {
   const ClusterState& state = *log_.state();
   if (from.wants_snapshot || from.epoch > state.epoch() || from.era.value_or(state.era()) != state.era())
     return std::nullopt;
@@ -192,7 +193,7 @@ std::optional<std::uint64_t> EdgeStreams::resume_index(const Position& from) con
   return number;
 }
 
-bool EdgeStreams::has_lost_entries(const Position& position) const {
+bool EdgeEventStreams::has_log_lost_entries(const Position& position) const {
   const ClusterState& state = *log_.state();
   if (!position.chain || !position.era || *position.era < state.era()) return false;
   if (*position.era > state.era())
@@ -205,33 +206,33 @@ bool EdgeStreams::has_lost_entries(const Position& position) const {
   return place->seq != position.seq || place->chain != *position.chain;
 }
 
-void EdgeStreams::add_follower(const std::shared_ptr<ApiCall>& call, const std::optional<Position>& from,
-                               StreamAuthCheck may_follow) {
+void EdgeEventStreams::add_follower(const std::shared_ptr<ApiCall>& call, const std::optional<Position>& from,
+                                    StreamAuthCheck may_follow) {
   Follower& follower = followers_[call.get()];
   follower.call = call;
   follower.may_follow = std::move(may_follow);
-  const auto number = from ? resume_index(*from) : std::nullopt;
+  const auto number = from ? resume_event_index(*from) : std::nullopt;
   follower.number = number.value_or(0);
   follower.wants_snapshot = !number;
   follower.min_seq = from ? std::min(from->seq, last_seq_) : 0;
   call->set_stream_callbacks(
       [this, key = call.get()] {
         const auto found = followers_.find(key);
-        if (found != followers_.end()) send_pending(found->second);
+        if (found != followers_.end()) send_pending_events(found->second);
       },
       [this, key = call.get()] { followers_.erase(key); });
   call->begin_ndjson_stream();
-  send_pending(follower);
+  send_pending_events(follower);
   // Send an up-to-date follower a heartbeat at once, to confirm that this is the log it has been following.
-  if (!follower.was_sent_to && !follower.wants_snapshot) call->send_line(encode_heartbeat());
+  if (!follower.was_sent_to && !follower.wants_snapshot) call->send_ndjson_line(encode_heartbeat());
 }
 
-void EdgeStreams::send(Follower& follower, const SharedBytes& bytes) {
-  follower.call->send_line(bytes);
+void EdgeEventStreams::send(Follower& follower, const SharedBytes& bytes) {
+  follower.call->send_ndjson_line(bytes);
   follower.was_sent_to = true;
 }
 
-void EdgeStreams::send_snapshot(Follower& follower, const EncodedEvent& snapshot) {
+void EdgeEventStreams::send_snapshot(Follower& follower, const EncodedEvent& snapshot) {
   const auto taken = std::make_shared<const SharedBytes>(snapshot.bytes);
   follower.snapshot_in_flight = taken;
   follower.snapshot_sent_ms = loop_.clock().mono_ms();
@@ -241,7 +242,7 @@ void EdgeStreams::send_snapshot(Follower& follower, const EncodedEvent& snapshot
   ++counts_.snapshots;
 }
 
-void EdgeStreams::send_pending(Follower& follower) {
+void EdgeEventStreams::send_pending_events(Follower& follower) {
   while (follower.call->queued_bytes() < limits_.queue_bytes) {
     if (!follower.wants_snapshot && follower.number < first_number_) {
       follower.wants_snapshot = true;
@@ -260,22 +261,22 @@ void EdgeStreams::send_pending(Follower& follower) {
   }
 }
 
-void EdgeStreams::send_pending_to_all() {
-  for (auto& [call, follower] : followers_) send_pending(follower);
+void EdgeEventStreams::send_pending_to_all() {
+  for (auto& [call, follower] : followers_) send_pending_events(follower);
 }
 
-void EdgeStreams::end_revoked_streams(const ClusterState& state) {
+void EdgeEventStreams::end_revoked_streams(const ClusterState& state) {
   for (auto each = followers_.begin(); each != followers_.end();) {
     const std::shared_ptr<ApiCall> call = each->second.call;
     if (each->second.may_follow(state)) {
       ++each;
       continue;
     }
-    const bool is_taking = !each->second.snapshot_in_flight.expired();
+    const bool is_receiving_snapshot = !each->second.snapshot_in_flight.expired();
     each = followers_.erase(each);
     call->set_stream_callbacks(nullptr, nullptr);
     // Abort a snapshot transfer in progress: its deadline is no longer enforced once the follower is erased.
-    if (is_taking) {
+    if (is_receiving_snapshot) {
       call->abort_connection();
     } else {
       call->end_ndjson_stream();
@@ -283,7 +284,7 @@ void EdgeStreams::end_revoked_streams(const ClusterState& state) {
   }
 }
 
-SharedBytes EdgeStreams::encode_heartbeat() const {
+SharedBytes EdgeEventStreams::encode_heartbeat() const {
   wire::Event event;
   event.type = wire::Event::Type::kHeartbeat;
   event.epoch = log_.state()->epoch();
@@ -294,7 +295,7 @@ SharedBytes EdgeStreams::encode_heartbeat() const {
   return encode_event(event);
 }
 
-void EdgeStreams::send_heartbeats() {
+void EdgeEventStreams::send_heartbeats() {
   // This node can no longer read the log; disconnect the edges so that they try another node.
   if (log_.has_fatal_error()) end_all_streams();
   // A certificate may have expired, and expiry produces no log entry.
@@ -304,14 +305,14 @@ void EdgeStreams::send_heartbeats() {
     // Only idle followers get a heartbeat, because it implies that all events have been sent.
     const bool is_idle = !follower.was_sent_to && call->queued_bytes() == 0 && !follower.wants_snapshot &&
                          follower.number == first_number_ + lines_.size();
-    if (is_idle) call->send_line(bytes);
+    if (is_idle) call->send_ndjson_line(bytes);
     follower.was_sent_to = false;
   }
   release_unused_snapshots();
   heartbeat_.arm(limits_.heartbeat_ms);
 }
 
-void EdgeStreams::end_all_streams() {
+void EdgeEventStreams::end_all_streams() {
   for (auto& [call, follower] : followers_) {
     call->set_stream_callbacks(nullptr, nullptr);
     call->end_ndjson_stream();

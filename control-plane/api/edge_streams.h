@@ -19,7 +19,7 @@ namespace meridian::control {
 // snapshot that it is reading, and followers share the few snapshots that exist at a time.
 //
 // Runs on the cluster log's event loop. Does not own the log.
-class EdgeStreams final : private LogObserver {
+class EdgeEventStreams final : private LogObserver {
  public:
   struct Limits {
     std::size_t kept_events = 10'000;
@@ -38,10 +38,10 @@ class EdgeStreams final : private LogObserver {
     std::uint64_t lagged = 0;   // followers that fell so far behind that they needed a snapshot
     std::uint64_t cut_off = 0;  // followers that did not read their snapshot in time
   };
-  EdgeStreams(EventLoop& loop, ClusterLog& log, const Limits& limits);
-  ~EdgeStreams();
-  EdgeStreams(const EdgeStreams&) = delete;
-  EdgeStreams& operator=(const EdgeStreams&) = delete;
+  EdgeEventStreams(EventLoop& loop, ClusterLog& log, const Limits& limits);
+  ~EdgeEventStreams();
+  EdgeEventStreams(const EdgeEventStreams&) = delete;
+  EdgeEventStreams& operator=(const EdgeEventStreams&) = delete;
 
   // The log position that a follower (an edge reading the event stream) reports.
   struct Position {
@@ -55,7 +55,7 @@ class EdgeStreams final : private LogObserver {
   // Returns true if `position` shows that this log has lost entries, as after a restore from a backup: the
   // follower is ahead of the log, has read different entries, or has read a later era. Edges may then hold
   // responses that count as newer than any purge that this log can append.
-  bool has_lost_entries(const Position& position) const;
+  bool has_log_lost_entries(const Position& position) const;
   // Responds to `call` with the event stream. The stream starts with a snapshot if there is no position, the
   // follower requests one, the next events are no longer retained, or the position is not in this log's
   // history. Only in the last case may the snapshot be older than the position. The stream ends when
@@ -70,9 +70,9 @@ class EdgeStreams final : private LogObserver {
 
  private:
   // Maximum number of event positions to remember; they outlive the encoded events.
-  static constexpr std::size_t kMaxPlaces = 100'000;
+  static constexpr std::size_t kMaxPositions = 100'000;
   // Maximum number of superseded snapshots that followers may still be reading.
-  static constexpr std::size_t kMaxReplaced = 4;
+  static constexpr std::size_t kMaxOldSnapshots = 4;
   // Maximum time by which an era's start may be ahead of this node's clock.
   static constexpr std::int64_t kMaxClockErrorMs = 24 * 60 * 60 * 1000;
   struct EventPosition {
@@ -97,22 +97,22 @@ class EdgeStreams final : private LogObserver {
     std::int64_t snapshot_sent_ms = 0;
   };
 
-  void on_entries(const std::shared_ptr<const ClusterState>& state,
-                  std::span<const LogEntry> entries) override;
-  void on_reset(const std::shared_ptr<const ClusterState>& state) override;
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry> entries) override;
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override;
   void append_event(const LogEntry& entry);
   void evict_old_events();
   void end_revoked_streams(const ClusterState& state);
-  void send_pending(Follower& follower);
+  void send_pending_events(Follower& follower);
   void send_pending_to_all();
   void send(Follower& follower, const SharedBytes& bytes);
   const EncodedEvent* get_or_encode_snapshot(std::uint64_t min_seq);
   void send_snapshot(Follower& follower, const EncodedEvent& snapshot);
-  void replace_snapshot(std::optional<EncodedEvent> by);
+  void replace_cached_snapshot(std::optional<EncodedEvent> by);
   void release_unused_snapshots();
   void disconnect_slow_followers();
   std::optional<std::uint64_t> event_index_after(std::uint64_t seq, std::optional<std::uint64_t> chain) const;
-  std::optional<std::uint64_t> resume_index(const Position& from) const;
+  std::optional<std::uint64_t> resume_event_index(const Position& from) const;
   SharedBytes encode_heartbeat() const;
   void send_heartbeats();
 

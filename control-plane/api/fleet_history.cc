@@ -6,17 +6,18 @@
 
 namespace meridian::control {
 
-FleetHistory::FleetHistory(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports)
+FleetTrafficHistory::FleetTrafficHistory(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports)
     : loop_(loop), log_(log), reports_(reports), timer_(loop, [this] { on_sample_timer(); }) {
   timer_.arm(kStepMs);
 }
 
-void FleetHistory::on_sample_timer() {
-  add_sample(sum_by_region(log_.state()->members().edges(), reports_, loop_.now_ms()), loop_.wall_ms());
+void FleetTrafficHistory::on_sample_timer() {
+  add_sample(edge_totals_by_region(log_.state()->members().edges(), reports_, loop_.now_ms()),
+             loop_.wall_ms());
   timer_.arm(kStepMs);
 }
 
-void FleetHistory::add_sample(const std::map<std::string, RegionTotals>& sums, std::int64_t wall_ms) {
+void FleetTrafficHistory::add_sample(const std::map<std::string, RegionTotals>& sums, std::int64_t wall_ms) {
   Sample step{wall_ms, {}};
   for (const auto& [name, sum] : sums) {
     step.regions[name] = {static_cast<float>(sum.requests_per_s), static_cast<float>(sum.errors_per_s),
@@ -26,7 +27,7 @@ void FleetHistory::add_sample(const std::map<std::string, RegionTotals>& sums, s
   if (steps_.size() > kMaxSteps) steps_.pop_front();
 }
 
-FleetHistory::Rates FleetHistory::sum_rates(const Sample& step, std::string_view region) {
+FleetTrafficHistory::Rates FleetTrafficHistory::sum_rates(const Sample& step, std::string_view region) {
   Rates all;
   for (const auto& [name, rates] : step.regions) {
     if (!region.empty() && name != region) continue;
@@ -37,7 +38,7 @@ FleetHistory::Rates FleetHistory::sum_rates(const Sample& step, std::string_view
   return all;
 }
 
-void FleetHistory::write_json(std::string_view region, wire::JsonWriter& to) const {
+void FleetTrafficHistory::write_json(std::string_view region, wire::JsonWriter& to) const {
   to.begin_object().key("step_ms").integer(kStepMs);
   to.key("until_ms").integer(steps_.empty() ? loop_.wall_ms() : steps_.back().wall_ms);
   const std::array<std::pair<std::string_view, float Rates::*>, 3> members = {
@@ -47,7 +48,7 @@ void FleetHistory::write_json(std::string_view region, wire::JsonWriter& to) con
     for (const Sample& step : steps_) {
       std::array<char, 32> text{};
       std::snprintf(text.data(), text.size(), "%.2f", static_cast<double>(sum_rates(step, region).*member));
-      to.raw(text.data());
+      to.raw_json(text.data());
     }
     to.end_array();
   }

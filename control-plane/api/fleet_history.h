@@ -16,12 +16,12 @@ namespace meridian::control {
 // Per-region traffic rates of the last hour, from the edges' reports, so that the console works without
 // Prometheus. Held in memory only, so it starts empty when the node starts. Runs on the cluster log's event
 // loop.
-class FleetHistory {
+class FleetTrafficHistory {
  public:
   static constexpr std::int64_t kStepMs = 10'000;
   static constexpr std::size_t kMaxSteps = 360;
 
-  FleetHistory(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports);
+  FleetTrafficHistory(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports);
 
   // Writes a JSON object with the time of the last sample and a region's rates per sample. An empty `region`
   // sums all regions.

@@ -21,8 +21,8 @@ struct ProblemLabels {
   std::string_view name;
   std::string_view runbook;  // section name in docs/runbooks
 };
-ProblemLabels problem_labels(const FleetProblem& finding) {
-  switch (finding.kind) {
+ProblemLabels problem_labels(const FleetProblem& problem) {
+  switch (problem.kind) {
     case Kind::kRegionDead:
       return {"region-dead", "MeridianRegionDead"};
     case Kind::kRegionIll:
@@ -34,7 +34,8 @@ ProblemLabels problem_labels(const FleetProblem& finding) {
     case Kind::kRegionErrors:
       return {"region-errors", "MeridianEdgeFaults"};
     case Kind::kSiteErrors:
-      return {"site-errors", finding.is_of_origin ? "MeridianSiteWithoutOrigin" : "MeridianEdgeFaults"};
+      return {"site-errors",
+              problem.is_caused_by_origin ? "MeridianSiteWithoutOrigin" : "MeridianEdgeFaults"};
     case Kind::kEdgesLate:
       return {"edges-late", "MeridianPurgesLate"};
     case Kind::kEdgeBusy:
@@ -50,7 +51,7 @@ struct Silence {
   std::int64_t since_ms = INT64_MAX;
   bool has_unheard = false;  // at least one of these edges has never reported to this node
 };
-std::map<std::string, Silence> silences(const FleetView& view) {
+std::map<std::string, Silence> silences(const ProblemDetectionInput& view) {
   std::map<std::string, Silence> found;
   for (const auto& [name, edge] : view.state.members().edges()) {
     if (view.reports.edge_liveness(edge, view.now_ms) != Presence::kUnreachable) continue;
@@ -70,13 +71,13 @@ std::uint64_t joined_edges(const RegionTotals& sum) {
   return std::accumulate(sum.edges.begin() + 1, sum.edges.end(), std::uint64_t{0});
 }
 
-void check_region(const std::string& name, const RegionTotals& sum, const FleetView& view,
+void check_region(const std::string& name, const RegionTotals& sum, const ProblemDetectionInput& view,
                   std::vector<FleetProblem>& to) {
   const auto edges = [&sum](Presence presence) { return sum.edges[static_cast<std::size_t>(presence)]; };
   const std::uint64_t joined = joined_edges(sum);
-  const VerdictRecord* const kept = current_verdict(name, sum, view.state, view.has_health);
-  if (kept != nullptr && kept->verdict.state != wire::RegionState::kUp) {
-    const bool is_dead = kept->verdict.state == wire::RegionState::kDead;
+  const VerdictRecord* const kept = current_region_verdict(name, sum, view.state, view.has_health);
+  if (kept != nullptr && kept->verdict.state != wire::RegionHealthState::kUp) {
+    const bool is_dead = kept->verdict.state == wire::RegionHealthState::kDead;
     to.push_back({.kind = is_dead ? Kind::kRegionDead : Kind::kRegionIll,
                   .subject = name,
                   .began_ms = kept->since_ms});
@@ -85,9 +86,10 @@ void check_region(const std::string& name, const RegionTotals& sum, const FleetV
     to.push_back({.kind = Kind::kEdgesUnreachable,
                   .subject = name,
                   .edges = edges(Presence::kUnreachable),
-                  .of = joined});
+                  .total_edges = joined});
   if (edges(Presence::kLate) > 0)
-    to.push_back({.kind = Kind::kEdgesLate, .subject = name, .edges = edges(Presence::kLate), .of = joined});
+    to.push_back(
+        {.kind = Kind::kEdgesLate, .subject = name, .edges = edges(Presence::kLate), .total_edges = joined});
   const double errors = sum.requests_per_s >= kMinRequests ? sum.errors_per_s / sum.requests_per_s : 0;
   if (errors >= kMaxRegionErrors)
     to.push_back({.kind = Kind::kRegionErrors, .subject = name, .share = errors});
@@ -102,37 +104,37 @@ double error_rate(const wire::SiteCounts& counts) {
                                     static_cast<double>(counts.requests);
 }
 
-void check_sites(const SiteHistory& sites, std::vector<FleetProblem>& to) {
-  const double least = kMinRequests * static_cast<double>(sites.recent_window_ms()) / 1000;
-  sites.for_each_recent([&](const std::string& site, const wire::SiteCounts& counts) {
+void check_sites(const SiteTrafficHistory& sites, std::vector<FleetProblem>& to) {
+  const double min_requests = kMinRequests * static_cast<double>(sites.recent_window_ms()) / 1000;
+  sites.for_each_recently_active_site([&](const std::string& site, const wire::SiteCounts& counts) {
     const double share = error_rate(counts);
-    if (static_cast<double>(counts.requests) < least || share < kMaxSiteErrors) return;
-    FleetProblem& finding =
+    if (static_cast<double>(counts.requests) < min_requests || share < kMaxSiteErrors) return;
+    FleetProblem& problem =
         to.emplace_back(FleetProblem{.kind = Kind::kSiteErrors, .subject = site, .share = share});
-    finding.is_of_origin = counts.origin_errors >= counts.edge_errors;
-    finding.began_ms = sites.condition_start_ms(
+    problem.is_caused_by_origin = counts.origin_errors >= counts.edge_errors;
+    problem.began_ms = sites.condition_true_since_ms(
         site, [](const wire::SiteCounts& step) { return error_rate(step) >= kMaxSiteErrors; });
-    finding.was_before = !finding.began_ms;
+    problem.predates_observation = !problem.began_ms;
   });
 }
 
 }  // namespace
 
-double problem_severity(const FleetProblem& finding) {
-  switch (finding.kind) {
+double problem_severity(const FleetProblem& problem) {
+  switch (problem.kind) {
     case Kind::kRegionDead:
       return 100;
     case Kind::kRegionIll:
       return 70;
     case Kind::kEdgesUnreachable:
-      return 50 + 40 * static_cast<double>(finding.edges) /
-                      static_cast<double>(std::max<std::uint64_t>(finding.of, 1));
+      return 50 + 40 * static_cast<double>(problem.edges) /
+                      static_cast<double>(std::max<std::uint64_t>(problem.total_edges, 1));
     case Kind::kNoCommands:
       return 65;
     case Kind::kRegionErrors:
-      return 60 + 30 * finding.share;
+      return 60 + 30 * problem.share;
     case Kind::kSiteErrors:
-      return 55 + 30 * finding.share;
+      return 55 + 30 * problem.share;
     case Kind::kEdgesLate:
       return 45;
     case Kind::kEdgeBusy:
@@ -143,28 +145,28 @@ double problem_severity(const FleetProblem& finding) {
   return 0;
 }
 
-void write(const FleetProblem& finding, wire::JsonWriter& to) {
-  const ProblemLabels words = problem_labels(finding);
+void write_problem_json(const FleetProblem& problem, wire::JsonWriter& to) {
+  const ProblemLabels words = problem_labels(problem);
   std::array<char, 32> share{};
-  std::snprintf(share.data(), share.size(), "%.4f", finding.share);
-  to.begin_object().key("kind").string(words.name).key("subject").string(finding.subject);
-  if (finding.of > 0) to.key("edges").number(finding.edges).key("of").number(finding.of);
-  if (finding.share > 0) to.key("share").raw(share.data());
-  if (finding.kind == Kind::kSiteErrors) to.key("by").string(finding.is_of_origin ? "origin" : "edge");
-  to.key("since_ms").integer(finding.since_ms).key("before").boolean(finding.was_before);
+  std::snprintf(share.data(), share.size(), "%.4f", problem.share);
+  to.begin_object().key("kind").string(words.name).key("subject").string(problem.subject);
+  if (problem.total_edges > 0) to.key("edges").number(problem.edges).key("of").number(problem.total_edges);
+  if (problem.share > 0) to.key("share").raw_json(share.data());
+  if (problem.kind == Kind::kSiteErrors) to.key("by").string(problem.is_caused_by_origin ? "origin" : "edge");
+  to.key("since_ms").integer(problem.since_ms).key("before").boolean(problem.predates_observation);
   to.key("urgent")
-      .boolean(problem_severity(finding) >= kUrgent)
+      .boolean(problem_severity(problem) >= kUrgent)
       .key("runbook")
       .string(words.runbook)
       .end_object();
 }
 
-const VerdictRecord* current_verdict(const std::string& region, const RegionTotals& sum,
-                                     const ClusterState& state, bool has_health) {
+const VerdictRecord* current_region_verdict(const std::string& region, const RegionTotals& sum,
+                                            const ClusterState& state, bool has_health) {
   return has_health && joined_edges(sum) > 0 ? state.verdicts().find(region) : nullptr;
 }
 
-std::vector<FleetProblem> detect_problems(const FleetView& view) {
+std::vector<FleetProblem> detect_fleet_problems(const ProblemDetectionInput& view) {
   std::vector<FleetProblem> found;
   for (const auto& [name, sum] : view.regions) check_region(name, sum, view, found);
   check_sites(view.sites, found);
@@ -175,10 +177,10 @@ std::vector<FleetProblem> detect_problems(const FleetView& view) {
     return each.kind == Kind::kEdgesUnreachable;
   });
   const auto silent = has_gone ? silences(view) : std::map<std::string, Silence>();
-  for (FleetProblem& finding : found) {
-    const auto silence = silent.find(finding.subject);
-    if (finding.kind == Kind::kEdgesUnreachable && silence != silent.end() && !silence->second.has_unheard)
-      finding.began_ms = silence->second.since_ms;
+  for (FleetProblem& problem : found) {
+    const auto silence = silent.find(problem.subject);
+    if (problem.kind == Kind::kEdgesUnreachable && silence != silent.end() && !silence->second.has_unheard)
+      problem.began_ms = silence->second.since_ms;
   }
   std::stable_sort(found.begin(), found.end(), [](const FleetProblem& a, const FleetProblem& b) {
     return problem_severity(a) > problem_severity(b);
@@ -186,16 +188,16 @@ std::vector<FleetProblem> detect_problems(const FleetView& view) {
   return found;
 }
 
-void ProblemStartTimes::assign_start_times(std::vector<FleetProblem>& findings, std::int64_t wall_ms) {
-  for (FleetProblem& finding : findings) {
-    const auto [at, is_new] = begins_.try_emplace({finding.kind, finding.subject});
+void ProblemStartTimes::assign_start_times(std::vector<FleetProblem>& problems, std::int64_t wall_ms) {
+  for (FleetProblem& problem : problems) {
+    const auto [at, is_new] = begins_.try_emplace({problem.kind, problem.subject});
     StartTime& begin = at->second;
-    if (is_new) begin = {wall_ms, !has_checked_ || finding.was_before, wall_ms};
+    if (is_new) begin = {wall_ms, !has_checked_ || problem.predates_observation, wall_ms};
     // A start time from the log or a report overrides this node's own observation.
-    if (finding.began_ms) begin = {*finding.began_ms, false, wall_ms};
+    if (problem.began_ms) begin = {*problem.began_ms, false, wall_ms};
     begin.seen_ms = wall_ms;
-    finding.since_ms = begin.since_ms;
-    finding.was_before = begin.was_before;
+    problem.since_ms = begin.since_ms;
+    problem.predates_observation = begin.was_before;
   }
   std::erase_if(begins_, [wall_ms](const auto& each) { return each.second.seen_ms < wall_ms - kGapMs; });
   has_checked_ = true;

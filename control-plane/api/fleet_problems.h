@@ -32,36 +32,36 @@ struct FleetProblem {
   Kind kind = Kind::kNoCommands;
   std::string subject = {};  // name of the affected region or site
   std::uint64_t edges = 0;   // number of affected edges, out of `of` joined edges in the region
-  std::uint64_t of = 0;
+  std::uint64_t total_edges = 0;
   double share = 0;                           // error rate, or load as a fraction of an edge's capacity
-  bool is_of_origin = false;                  // most of the site's errors come from its origins
+  bool is_caused_by_origin = false;           // most of the site's errors come from its origins
   std::optional<std::int64_t> began_ms = {};  // start time, if the log or the reports provide it
-  bool was_before = false;                    // the problem began before this node started observing
+  bool predates_observation = false;          // the problem began before this node started observing
   std::int64_t since_ms = 0;                  // start time to display; set by ProblemStartTimes
   bool operator==(const FleetProblem&) const = default;
 };
 
 // Returns the severity, from 0 to 100. At kUrgent or above, users are affected or soon will be.
-double problem_severity(const FleetProblem& finding);
+double problem_severity(const FleetProblem& problem);
 inline constexpr double kUrgent = 60;
-void write(const FleetProblem& finding, wire::JsonWriter& to);
+void write_problem_json(const FleetProblem& problem, wire::JsonWriter& to);
 
 // The inputs from which findings are computed.
-struct FleetView {
+struct ProblemDetectionInput {
   const ClusterState& state;
   bool is_current = false;  // true if this node accepts commands
   bool has_health = false;  // true if the fleet configuration has a `health` section
   const std::map<std::string, RegionTotals>& regions;
   const EdgeReports& reports;
-  const SiteHistory& sites;
+  const SiteTrafficHistory& sites;
   std::int64_t now_ms = 0;
 };
 // Returns the current health verdict on a region. Returns nullptr if the region has never been down, or is
 // not probed, so that its verdict may be stale.
-const VerdictRecord* current_verdict(const std::string& region, const RegionTotals& sum,
-                                     const ClusterState& state, bool has_health);
+const VerdictRecord* current_region_verdict(const std::string& region, const RegionTotals& sum,
+                                            const ClusterState& state, bool has_health);
 // Returns the fleet's current problems, most severe first. Leaves `since_ms` unset.
-std::vector<FleetProblem> detect_problems(const FleetView& view);
+std::vector<FleetProblem> detect_fleet_problems(const ProblemDetectionInput& view);
 
 // Records when each fleet problem began. A problem that recurs within a minute keeps its start time, so that
 // a value flapping around its threshold is not reported as new each time. A problem present at the first
@@ -69,7 +69,7 @@ std::vector<FleetProblem> detect_problems(const FleetView& view);
 class ProblemStartTimes {
  public:
   static constexpr std::int64_t kGapMs = 60'000;
-  void assign_start_times(std::vector<FleetProblem>& findings, std::int64_t wall_ms);
+  void assign_start_times(std::vector<FleetProblem>& problems, std::int64_t wall_ms);
 
  private:
   struct StartTime {

@@ -39,16 +39,16 @@ class Parameters {
     return node ? node.mapped() : std::string();
   }
   [[nodiscard]] Result<std::uint64_t> number(const std::string& name, std::uint64_t otherwise,
-                                             std::uint64_t most) {
+                                             std::uint64_t max_value) {
     const std::string value = text(name);
     if (value.empty()) return otherwise;
-    const auto number = wire::parse_number(value, most);
+    const auto number = wire::parse_number(value, max_value);
     if (number && *number > 0) return *number;
-    return wrong("`" + name + "` must be a number from 1 to " + std::to_string(most) + ".");
+    return wrong("`" + name + "` must be a number from 1 to " + std::to_string(max_value) + ".");
   }
   // Returns the remaining parameters as filters.
-  [[nodiscard]] Result<std::vector<live::FilterText>> filters() const {
-    std::vector<live::FilterText> texts;
+  [[nodiscard]] Result<std::vector<live::RawFilter>> filters() const {
+    std::vector<live::RawFilter> texts;
     for (const auto& [name, value] : values_) {
       if (!live::is_filter_name(name))
         return wrong("The query may not have `" + name + "`. Allowed: " + live::filter_names() + names_ +
@@ -66,26 +66,27 @@ class Parameters {
 
 }  // namespace
 
-LiveRoutes::LiveRoutes(EventLoop& loop, ClusterLog& log, const EdgeReports& reports)
+LiveQueryRoutes::LiveQueryRoutes(EventLoop& loop, ClusterLog& log, const EdgeReports& reports)
     : loop_(loop), log_(log), reports_(reports), update_timer_(loop, [this] { update_viewers(); }) {
   log_.add_observer(*this);
 }
 
-LiveRoutes::~LiveRoutes() {
+LiveQueryRoutes::~LiveQueryRoutes() {
   log_.remove_observer(*this);
   for (auto& [id, viewer] : viewers_) viewer.call().set_stream_callbacks(nullptr, nullptr);
 }
 
-void LiveRoutes::handle(RouteId route, const ApiRequest& request) {
+void LiveQueryRoutes::handle(RouteId route, const ApiRequest& request) {
   if (route == RouteId::kAnswer) return handle_edge_result(request);
   add_viewer(request, route == RouteId::kTop);
 }
 
-Result<LiveViewer::Options> LiveRoutes::parse_viewer_options(const ApiRequest& request, bool is_top) const {
-  auto values = query_values(request.query);
+Result<LiveRequestViewer::Options> LiveQueryRoutes::parse_viewer_options(const ApiRequest& request,
+                                                                         bool is_top) const {
+  auto values = parse_query_params(request.query);
   if (!values) return wrong("The query has a name twice, or a malformed escape.");
   Parameters parameters(*std::move(values));
-  LiveViewer::Options options;
+  LiveRequestViewer::Options options;
   options.scope = {parameters.text("edge"), parameters.text("region")};
   const std::string follow = parameters.text("follow");
   if (!follow.empty() && follow != "true" && follow != "false")
@@ -95,30 +96,29 @@ Result<LiveViewer::Options> LiveRoutes::parse_viewer_options(const ApiRequest& r
   if (follow != "true") options.until_ms = loop_.now_ms() + static_cast<std::int64_t>(*for_ms);
   if (is_top) {
     const std::string by = parameters.text("by");
-    options.question.top = live::parse_top_by(by.empty() ? "url" : by);
-    if (!options.question.top) return wrong("`by` must be one of " + live::top_by_names() + ".");
+    options.query.top = live::parse_top_by(by.empty() ? "url" : by);
+    if (!options.query.top) return wrong("`by` must be one of " + live::top_by_names() + ".");
     const auto shown = parameters.number("limit", kDefaultShownKeys, live::kMaxKeys);
     if (!shown) return Failure(shown.error());
     options.max_shown = static_cast<std::size_t>(*shown);
   }
   auto filters = parameters.filters();
   if (!filters) return Failure(filters.error());
-  options.question.filter = *std::move(filters);
-  if (auto known = validate_scope(options.scope); !known) return Failure(known.error());
+  options.query.filter = *std::move(filters);
+  if (auto known = validate_query_scope(options.scope); !known) return Failure(known.error());
   const Membership::Edges& edges = log_.state()->members().edges();
   const auto asked =
       static_cast<std::uint64_t>(std::count_if(edges.begin(), edges.end(), [&](const auto& each) {
         return options.scope.includes_edge(each.second);
       }));
   const std::uint64_t shared_by = std::max<std::uint64_t>(asked, 1);
-  options.question.limit = is_top
-                               ? std::clamp(kMaxKeysOfFleet / shared_by, kMinKeys, live::kMaxKeys)
+  options.query.limit = is_top ? std::clamp(kMaxKeysOfFleet / shared_by, kMinKeys, live::kMaxKeys)
                                : std::clamp<std::uint64_t>(kMaxLinesOfFleet / shared_by, 1, live::kMaxLines);
-  options.question.id = new_id();
+  options.query.id = new_id();
   return options;
 }
 
-Result<void> LiveRoutes::validate_scope(const LiveQueryScope& scope) const {
+Result<void> LiveQueryRoutes::validate_query_scope(const LiveQueryScope& scope) const {
   std::set<std::string> names;
   std::set<std::string> regions;
   for (const auto& [name, edge] : log_.state()->members().edges()) {
@@ -132,18 +132,18 @@ Result<void> LiveRoutes::validate_scope(const LiveQueryScope& scope) const {
   return {};
 }
 
-void LiveRoutes::add_viewer(const ApiRequest& request, bool is_top) {
+void LiveQueryRoutes::add_viewer(const ApiRequest& request, bool is_top) {
   auto options = parse_viewer_options(request, is_top);
   if (!options) return request.respond(problem_response(400, "query", options.error().context));
   if (request.call->request().method == http::Method::kHead) return request.respond({});
   if (viewers_.size() >= kMaxViewers) {
-    ++refused_viewers_;
+    ++rejected_viewer_count_;
     return request.respond(problem_response(
         503, "overloaded",
         "Only " + std::to_string(kMaxViewers) +
             " clients may look at live requests on this node at the same time. Ask another node."));
   }
-  const std::string id = options->question.id;
+  const std::string id = options->query.id;
   viewers_.try_emplace(
       id, request.call, *std::move(options),
       [token = request.token.id](const ClusterState& state) { return state.token(token) != nullptr; },
@@ -153,18 +153,19 @@ void LiveRoutes::add_viewer(const ApiRequest& request, bool is_top) {
   if (!update_timer_.armed()) update_timer_.arm(kUpdateIntervalMs);
 }
 
-std::string LiveRoutes::queries_for_edge(std::string_view edge) const {
+std::string LiveQueryRoutes::queries_for_edge(std::string_view edge) const {
   const EdgeRecord* const record = viewers_.empty() ? nullptr : log_.state()->members().edge(edge);
   if (record == nullptr) return {};
-  std::vector<live::LiveQuery> questions;
+  std::vector<live::LiveQuery> queries;
   for (const auto& [id, viewer] : viewers_) {
-    if (viewer.scope().includes_edge(*record)) questions.push_back(viewer.question());
+    if (viewer.scope().includes_edge(*record)) queries.push_back(viewer.live_query());
   }
-  return questions.empty() ? std::string() : serialize(questions);
+  return queries.empty() ? std::string() : serialize(queries);
 }
 
-bool LiveRoutes::deliver_result(std::string_view edge, std::string_view question, live::QueryResult answer) {
-  const auto found = viewers_.find(question);
+bool LiveQueryRoutes::deliver_query_result(std::string_view edge, std::string_view query_id,
+                                           live::QueryResult answer) {
+  const auto found = viewers_.find(query_id);
   const EdgeRecord* const record = log_.state()->members().edge(edge);
   if (found == viewers_.end() || record == nullptr || !found->second.scope().includes_edge(*record))
     return false;
@@ -172,10 +173,10 @@ bool LiveRoutes::deliver_result(std::string_view edge, std::string_view question
   return true;
 }
 
-void LiveRoutes::handle_edge_result(const ApiRequest& request) {
+void LiveQueryRoutes::handle_edge_result(const ApiRequest& request) {
   Result<live::QueryResult> answer = live::parse_query_result(request.call->body());
   if (!answer) return request.respond(problem_response(400, "invalid-answer", answer.error().context));
-  if (!deliver_result(request.edge->name, request.id, *std::move(answer)))
+  if (!deliver_query_result(request.edge->name, request.id, *std::move(answer)))
     return request.respond(
         problem_response(404, "no-such-question", "This node has no such open query for this edge."));
   ApiResponse taken;
@@ -183,33 +184,33 @@ void LiveRoutes::handle_edge_result(const ApiRequest& request) {
   request.respond(taken);
 }
 
-void LiveRoutes::update_viewers() {
+void LiveQueryRoutes::update_viewers() {
   const std::int64_t now_ms = loop_.now_ms();
   const std::int64_t began_ms = loop_.clock().mono_ms();
   for (auto& [id, viewer] : viewers_) viewer.send_update(log_.state()->members().edges(), reports_, now_ms);
-  end_viewers_if([now_ms](const LiveViewer& viewer) { return viewer.is_expired(now_ms); });
+  end_viewers_if([now_ms](const LiveRequestViewer& viewer) { return viewer.is_expired(now_ms); });
   // Update less often in a large fleet, to use at most a tenth of the event loop's time.
   const std::int64_t took_ms = loop_.clock().mono_ms() - began_ms;
   if (!viewers_.empty()) update_timer_.arm(std::max(kUpdateIntervalMs, 9 * took_ms));
 }
 
-void LiveRoutes::end_viewers_if(const std::function<bool(const LiveViewer&)>& is_over) {
+void LiveQueryRoutes::end_viewers_if(const std::function<bool(const LiveRequestViewer&)>& should_end) {
   std::erase_if(viewers_, [&](const auto& each) {
-    const LiveViewer& viewer = each.second;
-    if (!is_over(viewer)) return false;
+    const LiveRequestViewer& viewer = each.second;
+    if (!should_end(viewer)) return false;
     viewer.call().set_stream_callbacks(nullptr, nullptr);
     viewer.call().end_ndjson_stream();
     return true;
   });
 }
 
-void LiveRoutes::on_entries(const std::shared_ptr<const ClusterState>& state,
-                            std::span<const LogEntry> entries) {
-  if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) on_reset(state);
+void LiveQueryRoutes::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                                         std::span<const LogEntry> entries) {
+  if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) on_state_reloaded(state);
 }
 
-void LiveRoutes::on_reset(const std::shared_ptr<const ClusterState>& state) {
-  end_viewers_if([&state](const LiveViewer& viewer) { return !viewer.is_authorized(*state); });
+void LiveQueryRoutes::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
+  end_viewers_if([&state](const LiveRequestViewer& viewer) { return !viewer.is_authorized(*state); });
 }
 
 }  // namespace meridian::control

@@ -13,14 +13,14 @@ constexpr std::size_t kMaxNamed = 20;
 
 }  // namespace
 
-LiveViewer::LiveViewer(std::shared_ptr<ApiCall> call, Options options, StreamAuthCheck may_follow,
-                       std::int64_t now_ms)
+LiveRequestViewer::LiveRequestViewer(std::shared_ptr<ApiCall> call, Options options,
+                                     StreamAuthCheck may_follow, std::int64_t now_ms)
     : call_(std::move(call)),
       options_(std::move(options)),
       may_follow_(std::move(may_follow)),
       began_ms_(now_ms) {}
 
-void LiveViewer::on_edge_result(const std::string& edge, live::QueryResult answer) {
+void LiveRequestViewer::on_edge_result(const std::string& edge, live::QueryResult answer) {
   if (!answer.problem.empty()) {
     responding_.erase(edge);
     problems_[edge] = std::move(answer.problem);
@@ -29,26 +29,26 @@ void LiveViewer::on_edge_result(const std::string& edge, live::QueryResult answe
   // Clear any earlier error: the edge may have been restarted with a newer release.
   problems_.erase(edge);
   responding_.insert(edge);
-  if (options_.question.top) {
+  if (options_.query.top) {
     tops_[edge] = std::move(answer);
   } else {
-    for (const live::WeightedLogLine& line : answer.lines) send_request_line(line);
+    for (const live::WeightedLogLine& line : answer.lines) send_request_log_line(line);
   }
 }
 
 // Drops lines for a slow client, and adds their weight to the next line that is sent.
-void LiveViewer::send_request_line(const live::WeightedLogLine& line) {
+void LiveRequestViewer::send_request_log_line(const live::WeightedLogLine& line) {
   unsent_ += line.weight;
   if (call_->queued_bytes() >= http::Exchange::kHighWater) return;
   std::string text = line.json;
   text.back() = text.size() > 2 ? ',' : ' ';
   text.append("\"weight\":").append(std::to_string(std::exchange(unsent_, 0))).append("}\n");
-  call_->send_line(SharedBytes::copy_of(text));
+  call_->send_ndjson_line(SharedBytes::copy_of(text));
 }
 
-LiveViewer::EdgeStatus LiveViewer::collect_edge_status(const Membership::Edges& edges,
-                                                       const EdgeReports& reports,
-                                                       std::int64_t now_ms) const {
+LiveRequestViewer::EdgeStatus LiveRequestViewer::collect_edge_status(const Membership::Edges& edges,
+                                                                     const EdgeReports& reports,
+                                                                     std::int64_t now_ms) const {
   std::size_t asked = 0;
   std::size_t answering = 0;
   std::vector<std::string_view> silent;
@@ -75,17 +75,17 @@ LiveViewer::EdgeStatus LiveViewer::collect_edge_status(const Membership::Edges& 
   return {std::move(text), !silent.empty()};
 }
 
-void LiveViewer::send_update(const Membership::Edges& edges, const EdgeReports& reports,
-                             std::int64_t now_ms) {
+void LiveRequestViewer::send_update(const Membership::Edges& edges, const EdgeReports& reports,
+                                    std::int64_t now_ms) {
   const EdgeStatus now = collect_edge_status(edges, reports, now_ms);
-  if (options_.question.top) return send_top_keys(now.text);
+  if (options_.query.top) return send_top_keys(now.text);
   // During the grace period, do not report edges that have not responded yet.
   const bool is_early = now.has_silent && now_ms - began_ms_ < kGracePeriodMs;
   if ((is_early && !is_expired(now_ms)) || std::exchange(last_status_, now.text) == now.text) return;
-  call_->send_line(SharedBytes::copy_of("{\"edges\":" + now.text + "}\n"));
+  call_->send_ndjson_line(SharedBytes::copy_of("{\"edges\":" + now.text + "}\n"));
 }
 
-void LiveViewer::send_top_keys(const std::string& edges) {
+void LiveRequestViewer::send_top_keys(const std::string& edges) {
   // Skip this update for a slow client: the next top list supersedes it.
   if (call_->queued_bytes() >= http::Exchange::kHighWater) return;
   std::vector<const std::vector<live::KeyCount>*> lists;
@@ -97,12 +97,12 @@ void LiveViewer::send_top_keys(const std::string& edges) {
   }
   std::string text;
   wire::JsonWriter writer(text);
-  writer.begin_object().key("by").string(name_of(*options_.question.top)).key("requests").number(requests);
-  writer.key("edges").raw(edges).key("top").begin_array();
+  writer.begin_object().key("by").string(top_by_name(*options_.query.top)).key("requests").number(requests);
+  writer.key("edges").raw_json(edges).key("top").begin_array();
   for (const live::KeyCount& each : live::merge_key_counts(lists, options_.max_shown))
     writer.begin_object().key("key").string(each.key).key("count").number(each.count).end_object();
   writer.end_array().end_object();
-  call_->send_line(SharedBytes::copy_of(text + "\n"));
+  call_->send_ndjson_line(SharedBytes::copy_of(text + "\n"));
 }
 
 }  // namespace meridian::control

@@ -28,18 +28,19 @@ struct LiveQueryScope {
 
 // An API client that watches live requests. Streams the edges' query results to it as JSON lines. Runs on the
 // cluster log's event loop.
-class LiveViewer {
+class LiveRequestViewer {
  public:
   struct Options {
-    live::LiveQuery question;
+    live::LiveQuery query;
     LiveQueryScope scope;
     std::size_t max_shown = 0;  // maximum number of keys in a top-N list
     // Deadline on the loop's clock; nullopt means until the client disconnects.
     std::optional<std::int64_t> until_ms;
   };
-  LiveViewer(std::shared_ptr<ApiCall> call, Options options, StreamAuthCheck may_follow, std::int64_t now_ms);
+  LiveRequestViewer(std::shared_ptr<ApiCall> call, Options options, StreamAuthCheck may_follow,
+                    std::int64_t now_ms);
 
-  const live::LiveQuery& question() const { return options_.question; }
+  const live::LiveQuery& live_query() const { return options_.query; }
   const LiveQueryScope& scope() const { return options_.scope; }
   ApiCall& call() const { return *call_; }
   bool is_authorized(const ClusterState& state) const { return may_follow_(state); }
@@ -50,7 +51,7 @@ class LiveViewer {
   void send_update(const Membership::Edges& edges, const EdgeReports& reports, std::int64_t now_ms);
 
  private:
-  void send_request_line(const live::WeightedLogLine& line);
+  void send_request_log_line(const live::WeightedLogLine& line);
   void send_top_keys(const std::string& edges);
   struct EdgeStatus {
     std::string text;  // status of the queried edges, as JSON

@@ -20,7 +20,7 @@ class LogReadQueue {
   // at once with kRefused if the queue is full.
   void read(std::uint64_t after, ReadConsistency freshness, std::function<bool()> is_wanted, Done done);
   LogStore& store() { return store_; }
-  std::uint64_t refused() const { return queue_.rejected_count(); }
+  std::uint64_t rejected_read_count() const { return queue_.rejected_count(); }
 
  private:
   LogStore& store_;

@@ -29,7 +29,7 @@ constexpr std::size_t kMaxReadsOfPage = 64;
 void finish(const Page& page, bool has_more) {
   std::string text;
   wire::JsonWriter writer(text);
-  writer.begin_object().key("entries").raw("[" + page.entries + "]");
+  writer.begin_object().key("entries").raw_json("[" + page.entries + "]");
   writer.key("next").number(page.after).key("more").boolean(has_more).end_object();
   page.done(LogPage{text + "\n", page.after, has_more});
 }
@@ -56,12 +56,12 @@ void continue_page_read(const std::shared_ptr<Page>& page) {
 // need them.
 void write_without_secrets(const wire::Json& json, wire::JsonWriter& to) {
   if (!json.is(wire::Json::Kind::kObject)) {
-    to.raw(json.to_text());
+    to.raw_json(json.to_text());
     return;
   }
   to.begin_object();
-  for (std::size_t i = 0; i < json.names().size(); ++i) {
-    const std::string& name = json.names()[i];
+  for (std::size_t i = 0; i < json.member_names().size(); ++i) {
+    const std::string& name = json.member_names()[i];
     if (name == "digest" || name == "sealed" || name == "keys") continue;
     to.key(name);
     write_without_secrets(json.items()[i], to);
@@ -107,7 +107,7 @@ void read_log_page(LogReadQueue& reads, std::optional<std::uint64_t> after, std:
   auto page = std::make_shared<Page>(Page{reads, after.value_or(0), std::min(limit, kMaxPage),
                                           std::move(filter), std::move(is_wanted), std::move(done)});
   if (after) return continue_page_read(page);
-  reads.store().head(ReadConsistency::kLatest, [page](const Result<LogHead>& head) {
+  reads.store().read_log_head(ReadConsistency::kLatest, [page](const Result<LogHead>& head) {
     if (!head) return page->done(Failure(head.error()));
     page->after = head->first - 1;
     continue_page_read(page);
@@ -140,13 +140,13 @@ void LogFollower::start(EventLoop& loop, LogReadQueue& reads, ClusterLog& log, s
   follower->read_next_batch();
 }
 
-void LogFollower::on_entries(const std::shared_ptr<const ClusterState>& state,
-                             std::span<const LogEntry> entries) {
-  if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) return on_reset(state);
+void LogFollower::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                                     std::span<const LogEntry> entries) {
+  if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) return on_state_reloaded(state);
   read_next_batch();
 }
 
-void LogFollower::on_reset(const std::shared_ptr<const ClusterState>& state) {
+void LogFollower::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
   if (!is_finished_ && !may_follow_(*state)) {
     is_finished_ = true;
     call_->end_ndjson_stream();
@@ -156,12 +156,12 @@ void LogFollower::on_reset(const std::shared_ptr<const ClusterState>& state) {
 
 void LogFollower::read_next_batch() {
   const bool may_send =
-      call_->is_open() && !is_finished_ && call_->queued_bytes() < http::Exchange::kHighWater;
+      call_->is_client_connected() && !is_finished_ && call_->queued_bytes() < http::Exchange::kHighWater;
   if (reading_ || !may_send || after_ >= log_.state()->seq()) return;
   reading_ = true;
   const auto is_wanted = [weak = weak_from_this()] {
     const auto self = weak.lock();
-    return self != nullptr && self->call_->is_open();
+    return self != nullptr && self->call_->is_client_connected();
   };
   reads_.read(after_, ReadConsistency::kLocal, is_wanted,
               [weak = weak_from_this()](const Result<std::vector<LogEntry>>& entries) {
@@ -181,7 +181,8 @@ void LogFollower::on_read(const Result<std::vector<LogEntry>>& entries) {
   if (!entries || entries->empty()) return retry_.arm(kRetryMs);
   for (const LogEntry& entry : *entries) {
     after_ = entry.seq;
-    if (filter_.matches(entry)) call_->send_line(SharedBytes::copy_of(serialize_redacted(entry) + "\n"));
+    if (filter_.matches(entry))
+      call_->send_ndjson_line(SharedBytes::copy_of(serialize_redacted(entry) + "\n"));
   }
   read_next_batch();
 }

@@ -48,9 +48,9 @@ class LogFollower final : private LogObserver, public std::enable_shared_from_th
   ~LogFollower();
 
  private:
-  void on_entries(const std::shared_ptr<const ClusterState>& state,
-                  std::span<const LogEntry> entries) override;
-  void on_reset(const std::shared_ptr<const ClusterState>& state) override;
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry> entries) override;
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override;
   void read_next_batch();
   void on_read(const Result<std::vector<LogEntry>>& entries);
 

@@ -15,9 +15,9 @@ LogRoutes::LogRoutes(const Dependencies& parts, const Limits& limits)
       reads_(parts.store, limits.log_reads) {}
 
 void LogRoutes::handle(RouteId route, const ApiRequest& request) {
-  if (route == RouteId::kState) return handle_state(request);
-  if (route == RouteId::kLog) return handle_entries(request);
-  handle_stream(request);
+  if (route == RouteId::kState) return handle_get_state(request);
+  if (route == RouteId::kLog) return handle_get_log_entries(request);
+  handle_event_stream_request(request);
 }
 
 ApiResponse LogRoutes::read_error_response(const Error& error) {
@@ -28,8 +28,8 @@ ApiResponse LogRoutes::read_error_response(const Error& error) {
   return response_for_error(error);
 }
 
-void LogRoutes::handle_state(const ApiRequest& request) {
-  const QueryNumber at = query_number(request.query, "at");
+void LogRoutes::handle_get_state(const ApiRequest& request) {
+  const NumericQueryParam at = parse_numeric_query_param(request.query, "at");
   if (at.is_malformed)
     return request.respond(problem_response(400, "query", "`at` must be the number of one entry."));
   if (!at.value) {
@@ -37,7 +37,7 @@ void LogRoutes::handle_state(const ApiRequest& request) {
     answer.body = parts_.log.state()->summary_json(request.token) + "\n";
     return request.respond(answer);
   }
-  const auto is_wanted = [call = request.call] { return call->is_open(); };
+  const auto is_wanted = [call = request.call] { return call->is_client_connected(); };
   past_states_.read(*at.value, is_wanted, [this, request](const Result<ClusterState>& state) {
     if (!state) return request.respond(read_error_response(state.error()));
     ApiResponse answer;
@@ -46,12 +46,12 @@ void LogRoutes::handle_state(const ApiRequest& request) {
   });
 }
 
-void LogRoutes::handle_entries(const ApiRequest& request) {
-  const QueryNumber after = query_number(request.query, "after");
-  const QueryNumber limit = query_number(request.query, "limit");
-  const QueryParam kind = query_value(request.query, "kind");
-  const QueryParam author = query_value(request.query, "author");
-  const QueryParam follow = query_value(request.query, "follow");
+void LogRoutes::handle_get_log_entries(const ApiRequest& request) {
+  const NumericQueryParam after = parse_numeric_query_param(request.query, "after");
+  const NumericQueryParam limit = parse_numeric_query_param(request.query, "limit");
+  const QueryParam kind = parse_query_param(request.query, "kind");
+  const QueryParam author = parse_query_param(request.query, "author");
+  const QueryParam follow = parse_query_param(request.query, "follow");
   const bool follows = follow.value.value_or("false") == "true";
   const bool is_broken = after.is_malformed || limit.is_malformed || kind.is_malformed ||
                          author.is_malformed || follow.is_malformed || limit.value.value_or(1) == 0 ||
@@ -71,7 +71,7 @@ void LogRoutes::handle_entries(const ApiRequest& request) {
   }
   read_log_page(
       reads_, after.value, limit.value.value_or(kMaxPage), std::move(filter),
-      [call = request.call] { return call->is_open(); },
+      [call = request.call] { return call->is_client_connected(); },
       [this, request](const Result<LogPage>& page) {
         if (!page) return request.respond(read_error_response(page.error()));
         ApiResponse answer;
@@ -81,12 +81,12 @@ void LogRoutes::handle_entries(const ApiRequest& request) {
       });
 }
 
-void LogRoutes::handle_stream(const ApiRequest& request) {
-  const QueryNumber after = query_number(request.query, "after");
-  const QueryParam chain_text = query_value(request.query, "chain");
-  const QueryNumber epoch = query_number(request.query, "epoch");
-  const QueryNumber era = query_number(request.query, "era");
-  const QueryParam snapshot = query_value(request.query, "snapshot");
+void LogRoutes::handle_event_stream_request(const ApiRequest& request) {
+  const NumericQueryParam after = parse_numeric_query_param(request.query, "after");
+  const QueryParam chain_text = parse_query_param(request.query, "chain");
+  const NumericQueryParam epoch = parse_numeric_query_param(request.query, "epoch");
+  const NumericQueryParam era = parse_numeric_query_param(request.query, "era");
+  const QueryParam snapshot = parse_query_param(request.query, "snapshot");
   const auto chain = wire::parse_chain_checksum(chain_text.value.value_or("0000000000000000"));
   const bool says_more = chain_text.value || epoch.value || era.value || snapshot.value;
   const bool is_broken = after.is_malformed || chain_text.is_malformed || !chain || epoch.is_malformed ||
@@ -101,24 +101,25 @@ void LogRoutes::handle_stream(const ApiRequest& request) {
   if (draining_)
     return request.respond(
         problem_response(503, "draining", "This node is shutting down. Ask another node."));
-  if (!after.value) return follow_stream(request, std::nullopt, true);
-  EdgeStreams::Position position{*after.value, std::nullopt, epoch.value.value_or(0), era.value,
-                                 snapshot.value.has_value()};
+  if (!after.value) return subscribe_to_event_stream(request, std::nullopt, true);
+  EdgeEventStreams::Position position{*after.value, std::nullopt, epoch.value.value_or(0), era.value,
+                                      snapshot.value.has_value()};
   if (chain_text.value) position.chain = *chain;
-  follow_stream(request, position, false);
+  subscribe_to_event_stream(request, position, false);
 }
 
-void LogRoutes::follow_stream(const ApiRequest& request, const std::optional<EdgeStreams::Position>& from,
-                              bool refreshed) {
+void LogRoutes::subscribe_to_event_stream(const ApiRequest& request,
+                                          const std::optional<EdgeEventStreams::Position>& from,
+                                          bool refreshed) {
   // A lagging node must not roll an edge back. The edge may have received newer entries from another node, so
   // re-read the log before concluding that the histories have diverged.
   const ClusterState& state = *parts_.log.state();
-  const bool is_ahead = from && (from->seq > state.edge_seq() || from->epoch > state.epoch() ||
+  const bool is_ahead = from && (from->seq > state.last_seq_sent_to_edges() || from->epoch > state.epoch() ||
                                  from->era.value_or(0) > state.era());
   if (is_ahead) {
     if (!refreshed) {
       return parts_.log.refresh([this, request, from] {
-        if (request.call->is_open()) follow_stream(request, from, true);
+        if (request.call->is_client_connected()) subscribe_to_event_stream(request, from, true);
       });
     }
     if (!parts_.log.is_current())
@@ -133,13 +134,14 @@ void LogRoutes::follow_stream(const ApiRequest& request, const std::optional<Edg
         problem_response(503, "behind", "This node can no longer follow the log. Ask another node."));
   if (request.call->request().method == http::Method::kHead) return request.respond({});
   // Starting a new era invalidates every cache, so it needs permission to purge everything.
-  const bool may_purge_all = request.token.role >= Role::kPurger && request.token.sites.empty();
-  if (from && may_purge_all && parts_.streams.has_lost_entries(*from)) {
-    return begin_era(parts_.log, make_caller_command(request, "", ""), *from, parts_.logger,
-                     [this, request, from](const Result<void>& begun) {
-                       if (!begun) return request.respond(response_for_error(begun.error()));
-                       if (request.call->is_open()) follow_stream(request, from, true);
-                     });
+  const bool may_purge_all = request.token.role >= TokenRole::kPurger && request.token.sites.empty();
+  if (from && may_purge_all && parts_.streams.has_log_lost_entries(*from)) {
+    return begin_new_log_era(parts_.log, make_log_command_for_caller(request, "", ""), *from, parts_.logger,
+                             [this, request, from](const Result<void>& begun) {
+                               if (!begun) return request.respond(response_for_error(begun.error()));
+                               if (request.call->is_client_connected())
+                                 subscribe_to_event_stream(request, from, true);
+                             });
   }
   parts_.streams.add_follower(request.call, from, make_access_check(request));
 }

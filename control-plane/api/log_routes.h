@@ -20,7 +20,7 @@ class LogRoutes final : public RouteHandler {
     EventLoop& loop;
     LogStore& store;
     ClusterLog& log;
-    EdgeStreams& streams;
+    EdgeEventStreams& streams;
     BlockingThread* thread = nullptr;  // runs long computations; if nullptr, the event loop does
     // Callback that logs a message for the operator.
     Logger logger = {};
@@ -34,18 +34,18 @@ class LogRoutes final : public RouteHandler {
   void handle(RouteId route, const ApiRequest& request) override;
   // Rejects new followers of the event stream from now on.
   void begin_drain() override { draining_ = true; }
-  std::uint64_t refused_past_states() const { return past_states_.refused(); }
-  std::uint64_t refused_log_reads() const { return reads_.refused(); }
+  std::uint64_t rejected_past_state_reads() const { return past_states_.rejected_read_count(); }
+  std::uint64_t refused_log_reads() const { return reads_.rejected_read_count(); }
 
  private:
   // Returns the error response for a failed log read. Logs each distinct I/O error once.
   ApiResponse read_error_response(const Error& error);
-  void handle_state(const ApiRequest& request);
-  void handle_entries(const ApiRequest& request);
-  void handle_stream(const ApiRequest& request);
+  void handle_get_state(const ApiRequest& request);
+  void handle_get_log_entries(const ApiRequest& request);
+  void handle_event_stream_request(const ApiRequest& request);
   // `refreshed` is true if the log has already been re-read for this request.
-  void follow_stream(const ApiRequest& request, const std::optional<EdgeStreams::Position>& from,
-                     bool refreshed);
+  void subscribe_to_event_stream(const ApiRequest& request,
+                                 const std::optional<EdgeEventStreams::Position>& from, bool refreshed);
   StreamAuthCheck make_access_check(const ApiRequest& request) const;
 
   const Dependencies parts_;

@@ -4,8 +4,8 @@
 
 namespace meridian::control {
 
-void begin_era(ClusterLog& log, LogCommand author, const EdgeStreams::Position& from, const Logger& logger,
-               std::function<void(Result<void>)> done) {
+void begin_new_log_era(ClusterLog& log, LogCommand author, const EdgeEventStreams::Position& from,
+                       const Logger& logger, std::function<void(Result<void>)> done) {
   const std::string name = author.author;
   author.kind = "era";
   author.payload = ClusterState::new_era_payload(log.state()->era(), from.era.value_or(0), from.seq);

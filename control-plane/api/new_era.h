@@ -13,7 +13,7 @@ namespace meridian::control {
 // Everything that edges have cached so far then counts as older than the next purge. `author` identifies the
 // follower that has read the lost entries up to `from`; the command is appended in its name. Calls `done`
 // with an error, or once this or another follower's command has started the era.
-void begin_era(ClusterLog& log, LogCommand author, const EdgeStreams::Position& from, const Logger& logger,
-               std::function<void(Result<void>)> done);
+void begin_new_log_era(ClusterLog& log, LogCommand author, const EdgeEventStreams::Position& from,
+                       const Logger& logger, std::function<void(Result<void>)> done);
 
 }  // namespace meridian::control

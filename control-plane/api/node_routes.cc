@@ -17,7 +17,7 @@ ApiResponse text_answer(int status, std::string body) {
 
 std::string_view unavailability_reason(const ClusterLog& log) {
   if (log.has_fatal_error()) return "this node can no longer follow the log";
-  return log.has_state() ? "the store does not answer" : "the log is still being read";
+  return log.has_loaded_state() ? "the store does not answer" : "the log is still being read";
 }
 
 void NodeRoutes::handle(RouteId route, const ApiRequest& request) {
@@ -29,10 +29,10 @@ void NodeRoutes::handle(RouteId route, const ApiRequest& request) {
   // Only readiness depends on the log being current: a failed liveness probe would restart the node.
   if (route == RouteId::kReady && !log_.is_current())
     return request.respond(text_answer(503, std::string(unavailability_reason(log_)) + "\n"));
-  if (route == RouteId::kReady && !store_.full_reason().empty()) {
-    const StoreFullMessage told = store_.store_full_message();
+  if (route == RouteId::kReady && !store_.out_of_space_reason().empty()) {
+    const StoreFullMessage message = store_.store_full_message();
     return request.respond(
-        text_answer(503, std::string(told.what) + ". " + std::string(told.remedy) + ".\n"));
+        text_answer(503, std::string(message.what) + ". " + std::string(message.remedy) + ".\n"));
   }
   request.respond(text_answer(200, "ok\n"));
 }

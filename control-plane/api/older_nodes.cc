@@ -24,8 +24,9 @@ FormatRequirement required_log_format(const config::FleetConfig& document) {
 
 }  // namespace
 
-std::optional<ReportedOlderNode> oldest_reported_node(const EdgeReports& reports,
-                                                      const Membership::Edges& edges, std::int64_t now_ms) {
+std::optional<ReportedOlderNode> find_most_outdated_node(const EdgeReports& reports,
+                                                         const Membership::Edges& edges,
+                                                         std::int64_t now_ms) {
   std::optional<ReportedOlderNode> oldest;
   for (const auto& [name, edge] : edges) {
     const EdgeReports::EdgeStatus* const known = reports.find(name);
@@ -42,7 +43,7 @@ std::optional<ApiResponse> check_node_compatibility(const config::FleetConfig& d
                                                     const ReportedOlderNode& oldest) {
   const FormatRequirement need = required_log_format(document);
   if (need.log_format <= oldest.node.log_format ||
-      need.log_format <= required_log_format(parse_version_config(history.newest())).log_format)
+      need.log_format <= required_log_format(parse_config_of_version(history.newest())).log_format)
     return std::nullopt;
   std::string detail = "`" + std::string(need.block) + "` adds log entries at which older nodes stop. ";
   detail += "The control node " + oldest.node.url;

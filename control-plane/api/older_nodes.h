@@ -22,8 +22,8 @@ struct ReportedOlderNode {
 
 // Returns the reported control node with the oldest log format, or nullopt if there is none. Ignores edges
 // that have stopped reporting.
-std::optional<ReportedOlderNode> oldest_reported_node(const EdgeReports& reports,
-                                                      const Membership::Edges& edges, std::int64_t now_ms);
+std::optional<ReportedOlderNode> find_most_outdated_node(const EdgeReports& reports,
+                                                         const Membership::Edges& edges, std::int64_t now_ms);
 
 // Returns an error response if `document` enables a section whose log entries `oldest` cannot read, otherwise
 // nullopt. May parse the newest configuration in `history`, which takes up to a second.

@@ -32,10 +32,10 @@ std::string rounded(double value) {
 void write_config(const ClusterState& state, bool with_reason, wire::JsonWriter& to) {
   const wire::FleetConfig& fleet = state.config().fleet();
   to.key("config").begin_object().key("version").number(fleet.version());
-  to.key("stable").number(fleet.stable() == nullptr ? 0 : fleet.stable()->version);
+  to.key("stable").number(fleet.stable_version() == nullptr ? 0 : fleet.stable_version()->version);
   if (const wire::Rollout* const rollout = fleet.rollout()) {
-    to.key("rolling_out").number(rollout->document.version).key("halted").boolean(rollout->is_halted);
-    if (rollout->is_halted && with_reason) to.key("why").string(rollout->why);
+    to.key("rolling_out").number(rollout->config_version.version).key("halted").boolean(rollout->is_halted);
+    if (rollout->is_halted && with_reason) to.key("why").string(rollout->halt_reason);
   }
   to.end_object();
 }
@@ -59,8 +59,8 @@ SiteListing site_listing(const ConfigVersion& version) {
     const config::FleetRegionConfig& region = fleet->regions[i];
     writer.begin_object().key("name").string(region.name);
     if (region.location) {
-      writer.key("location").begin_array().raw(rounded(region.location->latitude));
-      writer.raw(rounded(region.location->longitude)).end_array();
+      writer.key("location").begin_array().raw_json(rounded(region.location->latitude));
+      writer.raw_json(rounded(region.location->longitude)).end_array();
     }
     writer.end_object();
   }
@@ -73,16 +73,16 @@ std::string sites_text(const SiteListing& listing, const ApiToken& caller) {
   wire::JsonWriter writer(text);
   writer.begin_object().key("version").number(listing.version).key("sites").begin_array();
   for (const auto& [name, json] : listing.sites) {
-    if (caller.allows_site(name)) writer.raw(json);
+    if (caller.allows_site(name)) writer.raw_json(json);
   }
-  writer.end_array().key("regions").raw(listing.regions).end_object();
+  writer.end_array().key("regions").raw_json(listing.regions).end_object();
   return text + "\n";
 }
 
 }  // namespace
 
 OverviewRoutes::OverviewRoutes(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports,
-                               const SiteHistory& sites, const HealthController& health,
+                               const SiteTrafficHistory& sites, const HealthController& health,
                                BlockingThread* thread, std::int64_t silence_ms)
     : loop_(loop),
       log_(log),
@@ -93,35 +93,36 @@ OverviewRoutes::OverviewRoutes(EventLoop& loop, const ClusterLog& log, const Edg
       settled_ms_(loop.now_ms() + silence_ms),
       history_(loop, log, reports),
       check_timer_(loop, [this] {
-        check_for_problems(sum_by_region(log_.state()->members().edges(), reports_, loop_.now_ms()));
+        check_for_problems(edge_totals_by_region(log_.state()->members().edges(), reports_, loop_.now_ms()));
         check_timer_.arm(kCheckIntervalMs);
       }) {
   check_timer_.arm(kCheckIntervalMs);
 }
 
 std::vector<FleetProblem> OverviewRoutes::check_for_problems(const Regions& regions) {
-  if (loop_.now_ms() < settled_ms_ || !log_.has_state()) return {};
-  std::vector<FleetProblem> found = detect_problems({*log_.state(), log_.is_current(), health_.is_enabled(),
-                                                     regions, reports_, site_history_, loop_.now_ms()});
+  if (loop_.now_ms() < settled_ms_ || !log_.has_loaded_state()) return {};
+  std::vector<FleetProblem> found =
+      detect_fleet_problems({*log_.state(), log_.is_current(), health_.is_enabled(), regions, reports_,
+                             site_history_, loop_.now_ms()});
   finding_times_.assign_start_times(found, loop_.wall_ms());
   return found;
 }
 
-void OverviewRoutes::write_problems(const std::vector<FleetProblem>& found, wire::JsonWriter& to) const {
+void OverviewRoutes::write_problems_json(const std::vector<FleetProblem>& found, wire::JsonWriter& to) const {
   to.key("settled").boolean(loop_.now_ms() >= settled_ms_);
   to.key("found").number(found.size()).key("findings").begin_array();
-  for (std::size_t i = 0; i < std::min(found.size(), kMaxFindings); ++i) write(found[i], to);
+  for (std::size_t i = 0; i < std::min(found.size(), kMaxFindings); ++i) write_problem_json(found[i], to);
   to.end_array();
 }
 
 void OverviewRoutes::handle(RouteId route, const ApiRequest& request) {
-  if (route == RouteId::kOverview) return show_overview(request);
-  if (route == RouteId::kSites) return show_sites(request);
-  show_history(request);
+  if (route == RouteId::kOverview) return get_overview(request);
+  if (route == RouteId::kSites) return list_sites(request);
+  get_traffic_history(request);
 }
 
-void OverviewRoutes::show_history(const ApiRequest& request) const {
-  const QueryParam region = query_value(request.query, "region");
+void OverviewRoutes::get_traffic_history(const ApiRequest& request) const {
+  const QueryParam region = parse_query_param(request.query, "region");
   if (region.is_malformed)
     return request.respond(problem_response(400, "query", "The query may have region=NAME, at most once."));
   ApiResponse answer;
@@ -131,7 +132,7 @@ void OverviewRoutes::show_history(const ApiRequest& request) const {
   request.respond(answer);
 }
 
-void OverviewRoutes::show_sites(const ApiRequest& request) {
+void OverviewRoutes::list_sites(const ApiRequest& request) {
   const ConfigVersion* const newest = log_.state()->config().newest();
   const std::uint64_t version = newest == nullptr || newest->text == nullptr ? 0 : newest->number;
   const auto answer = [request](const std::shared_ptr<const SiteListing>& listing) {
@@ -153,11 +154,11 @@ void OverviewRoutes::show_sites(const ApiRequest& request) {
                     });
 }
 
-void OverviewRoutes::write_region(const std::string& name, const RegionTotals& sum,
-                                  wire::JsonWriter& to) const {
+void OverviewRoutes::write_region_json(const std::string& name, const RegionTotals& sum,
+                                       wire::JsonWriter& to) const {
   const ClusterState& state = *log_.state();
   to.begin_object().key("region").string(name);
-  if (const VerdictRecord* const kept = current_verdict(name, sum, state, health_.is_enabled())) {
+  if (const VerdictRecord* const kept = current_region_verdict(name, sum, state, health_.is_enabled())) {
     to.key("health").string(wire::name_of(kept->verdict.state)).key("since_ms").integer(kept->since_ms);
   }
   if (const auto drain = state.steering().drains().find(name); drain != state.steering().drains().end())
@@ -165,16 +166,17 @@ void OverviewRoutes::write_region(const std::string& name, const RegionTotals& s
   to.key("edges").begin_object();
   for (std::size_t i = 0; i < sum.edges.size(); ++i)
     to.key(name_of(static_cast<Presence>(i))).number(sum.edges[i]);
-  to.end_object().key("requests_per_s").raw(rounded(sum.requests_per_s));
-  to.key("errors_per_s").raw(rounded(sum.errors_per_s));
-  if (sum.requests_per_s > 0) to.key("hit_ratio").raw(rounded(sum.hits_per_s / sum.requests_per_s));
-  to.key("load").raw(rounded(static_cast<double>(sum.highest_load_permille) / 1000));
+  to.end_object().key("requests_per_s").raw_json(rounded(sum.requests_per_s));
+  to.key("errors_per_s").raw_json(rounded(sum.errors_per_s));
+  if (sum.requests_per_s > 0) to.key("hit_ratio").raw_json(rounded(sum.hits_per_s / sum.requests_per_s));
+  to.key("load").raw_json(rounded(static_cast<double>(sum.highest_load_permille) / 1000));
   if (sum.min_applied_seq)
-    to.key("lag").number(state.edge_seq() - std::min(state.edge_seq(), *sum.min_applied_seq));
+    to.key("lag").number(state.last_seq_sent_to_edges() -
+                         std::min(state.last_seq_sent_to_edges(), *sum.min_applied_seq));
   to.end_object();
 }
 
-void OverviewRoutes::write_unhealthy_edges(wire::JsonWriter& to) const {
+void OverviewRoutes::write_unhealthy_edges_json(wire::JsonWriter& to) const {
   std::size_t left = kMaxTroubled;
   to.key("troubled").begin_array();
   for (const auto& [name, edge] : log_.state()->members().edges()) {
@@ -190,7 +192,7 @@ void OverviewRoutes::write_unhealthy_edges(wire::JsonWriter& to) const {
   to.end_array();
 }
 
-void OverviewRoutes::show_overview(const ApiRequest& request) {
+void OverviewRoutes::get_overview(const ApiRequest& request) {
   if (request.token.is_site_scoped()) return request.respond(build_overview(false));
   const std::uint64_t seq = log_.state()->seq();
   if (cached_.body.empty() || cached_seq_ != seq || loop_.now_ms() - cached_ms_ >= kOverviewMs) {
@@ -210,12 +212,12 @@ ApiResponse OverviewRoutes::build_overview(bool is_fleet_wide) {
   writer.key("current").boolean(log_.is_current());
   write_config(state, is_fleet_wide, writer);
   const Regions regions =
-      is_fleet_wide ? sum_by_region(state.members().edges(), reports_, loop_.now_ms()) : Regions();
-  write_problems(is_fleet_wide ? check_for_problems(regions) : std::vector<FleetProblem>(), writer);
+      is_fleet_wide ? edge_totals_by_region(state.members().edges(), reports_, loop_.now_ms()) : Regions();
+  write_problems_json(is_fleet_wide ? check_for_problems(regions) : std::vector<FleetProblem>(), writer);
   writer.key("regions").begin_array();
-  for (const auto& [name, sum] : regions) write_region(name, sum, writer);
+  for (const auto& [name, sum] : regions) write_region_json(name, sum, writer);
   writer.end_array();
-  write_unhealthy_edges(writer);
+  write_unhealthy_edges_json(writer);
   writer.end_object();
   answer.body += '\n';
   return answer;

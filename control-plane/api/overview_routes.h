@@ -29,8 +29,9 @@ class OverviewRoutes final : public RouteHandler {
 
   // `thread` parses the fleet configuration; if nullptr, the event loop does. Every running edge is expected
   // to report within `silence_ms` of startup.
-  OverviewRoutes(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports, const SiteHistory& sites,
-                 const HealthController& health, BlockingThread* thread, std::int64_t silence_ms);
+  OverviewRoutes(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports,
+                 const SiteTrafficHistory& sites, const HealthController& health, BlockingThread* thread,
+                 std::int64_t silence_ms);
 
   void handle(RouteId route, const ApiRequest& request) override;
 
@@ -38,26 +39,26 @@ class OverviewRoutes final : public RouteHandler {
   // Interval of background problem detection, which records when each problem began.
   static constexpr std::int64_t kCheckIntervalMs = 2000;
 
-  void show_overview(const ApiRequest& request);
+  void get_overview(const ApiRequest& request);
   // Builds the overview. Includes problems, rollout errors and region totals only if `is_fleet_wide`, because
   // they cover all sites.
   ApiResponse build_overview(bool is_fleet_wide);
   using Regions = std::map<std::string, RegionTotals>;
   std::vector<FleetProblem> check_for_problems(const Regions& regions);
-  void write_problems(const std::vector<FleetProblem>& found, wire::JsonWriter& to) const;
-  void show_history(const ApiRequest& request) const;
-  void show_sites(const ApiRequest& request);
-  void write_region(const std::string& name, const RegionTotals& sum, wire::JsonWriter& to) const;
-  void write_unhealthy_edges(wire::JsonWriter& to) const;
+  void write_problems_json(const std::vector<FleetProblem>& found, wire::JsonWriter& to) const;
+  void get_traffic_history(const ApiRequest& request) const;
+  void list_sites(const ApiRequest& request);
+  void write_region_json(const std::string& name, const RegionTotals& sum, wire::JsonWriter& to) const;
+  void write_unhealthy_edges_json(wire::JsonWriter& to) const;
 
   EventLoop& loop_;
   const ClusterLog& log_;
   const EdgeReports& reports_;
-  const SiteHistory& site_history_;
+  const SiteTrafficHistory& site_history_;
   const HealthController& health_;
   BlockingThread* const thread_;
   const std::int64_t settled_ms_;  // time by which every running edge has reported to this node
-  FleetHistory history_;
+  FleetTrafficHistory history_;
   ProblemStartTimes finding_times_;
   Timer check_timer_;
   // Cached overview, shared by all consoles. Valid for one second, or until the log advances.

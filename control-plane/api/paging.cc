@@ -27,9 +27,9 @@ std::string encoded(std::string_view text) {
 
 }  // namespace
 
-Paging parse_paging(std::string_view query) {
-  const QueryParam after = query_value(query, "after");
-  const QueryParam limit = query_value(query, "limit");
+PaginationParams parse_paging(std::string_view query) {
+  const QueryParam after = parse_query_param(query, "after");
+  const QueryParam limit = parse_query_param(query, "limit");
   const auto wanted = wire::parse_number(limit.value.value_or(std::to_string(kMaxListed)));
   if (after.is_malformed || limit.is_malformed || !wanted || *wanted == 0) return {{}, 0, true};
   return {after.value.value_or(""), static_cast<std::size_t>(std::min<std::uint64_t>(*wanted, kMaxListed)),
@@ -42,7 +42,7 @@ ApiResponse invalid_paging_response() {
       "The query may have after=ID and limit=1..." + std::to_string(kMaxListed) + ", each at most once.");
 }
 
-void end_page(bool has_more, std::string_view last, wire::JsonWriter& to) {
+void finish_page_json(bool has_more, std::string_view last, wire::JsonWriter& to) {
   if (has_more) to.key("next").string(last);
   to.key("more").boolean(has_more).end_object();
 }

@@ -33,16 +33,16 @@ class PastStateReader::Replay : public std::enable_shared_from_this<Replay> {
  private:
   void on_base(Result<std::optional<LogSnapshot>> base) {
     if (!base) return finish(Failure(base.error()));
-    if (!*base) return read_on();
+    if (!*base) return read_next_entries();
     if ((*base)->seq > at_)
       return finish(
           Failure(not_found("entries before " + std::to_string((*base)->seq) + " have been compacted")));
     const auto parse = [text = std::move((*base)->state)] { return ClusterState::parse(text); };
-    const auto take = [weak = weak_from_this()](Result<ClusterState> state) {
+    const auto on_parsed = [weak = weak_from_this()](Result<ClusterState> state) {
       if (const auto self = weak.lock()) self->on_state(std::move(state));
     };
-    if (owner_.thread_ == nullptr) return take(parse());
-    owner_.thread_->submit_job(parse, take);
+    if (owner_.thread_ == nullptr) return on_parsed(parse());
+    owner_.thread_->submit_job(parse, on_parsed);
   }
   void on_state(Result<ClusterState> state) {
     if (!state) {
@@ -50,9 +50,9 @@ class PastStateReader::Replay : public std::enable_shared_from_this<Replay> {
                          "cannot read the log's base: " + state.error().context));
     }
     state_ = *std::move(state);
-    read_on();
+    read_next_entries();
   }
-  void read_on() {
+  void read_next_entries() {
     if (!is_wanted_()) return finish(std::nullopt);
     if (state_.seq() == at_) return finish(std::move(state_));
     owner_.store_.read(state_.seq(), LogStore::kMaxRead, ReadConsistency::kLatest,
@@ -72,7 +72,7 @@ class PastStateReader::Replay : public std::enable_shared_from_this<Replay> {
                          "cannot apply entry " + std::to_string(entry.seq) + " of kind " + entry.kind +
                              " to the state before it: " + std::string(name_of(*reason))));
     }
-    read_on();
+    read_next_entries();
   }
   void finish(std::optional<Result<ClusterState>> state) {
     // Detach from the owner first, because the callback may start the next replay.

@@ -25,7 +25,7 @@ class PastStateReader {
   // kNotFound if the entry was compacted or does not exist yet, kInvalid if this release cannot apply an
   // entry, and kRefused if the queue is full.
   void read(std::uint64_t at, std::function<bool()> is_wanted, Done done);
-  std::uint64_t refused() const { return queue_.rejected_count(); }
+  std::uint64_t rejected_read_count() const { return queue_.rejected_count(); }
 
  private:
   class Replay;

@@ -66,7 +66,7 @@ std::optional<MetricsTarget> metrics_target(const std::string& metrics, const st
   const Result<SocketAddress> listens = SocketAddress::parse(target.address);
   if (!listens) return target;
   const Result<SocketAddress> from = SocketAddress::from_ip(reports_from, listens->port());
-  if (listens->is_any()) {
+  if (listens->is_unspecified()) {
     if (!from) return std::nullopt;
     target.address = from->to_string();
   } else if (is_loopback(*listens) && (!from || !is_loopback(*from))) {
@@ -76,7 +76,7 @@ std::optional<MetricsTarget> metrics_target(const std::string& metrics, const st
 }
 
 void PrometheusTargetRoutes::handle(RouteId, const ApiRequest& request) {
-  const QueryParam region = query_value(request.query, "region");
+  const QueryParam region = parse_query_param(request.query, "region");
   if (region.is_malformed)
     return request.respond(
         problem_response(400, "query", "The query may have one region: /v1/targets?region=NAME."));

@@ -14,8 +14,8 @@ PurgeLatencyTracker::~PurgeLatencyTracker() {
   log_.remove_observer(*this);
 }
 
-void PurgeLatencyTracker::on_entries(const std::shared_ptr<const ClusterState>&,
-                                     std::span<const LogEntry> entries) {
+void PurgeLatencyTracker::on_entries_applied(const std::shared_ptr<const ClusterState>&,
+                                             std::span<const LogEntry> entries) {
   for (const LogEntry& entry : entries) {
     if (entry.kind != "purge" || entry.node != log_.node() || waiting_.size() >= kMaxWaiting) continue;
     if (slowest_edge_.empty() || reports_.has_stopped_reporting(slowest_edge_, loop_.now_ms()))
@@ -25,7 +25,7 @@ void PurgeLatencyTracker::on_entries(const std::shared_ptr<const ClusterState>&,
   }
 }
 
-void PurgeLatencyTracker::on_reset(const std::shared_ptr<const ClusterState>&) { waiting_.clear(); }
+void PurgeLatencyTracker::on_state_reloaded(const std::shared_ptr<const ClusterState>&) { waiting_.clear(); }
 
 void PurgeLatencyTracker::on_report(const std::string& edge) {
   if (waiting_.empty()) return;
@@ -40,15 +40,15 @@ void PurgeLatencyTracker::on_report(const std::string& edge) {
 void PurgeLatencyTracker::record_completed_purges() {
   const std::int64_t now_ms = loop_.now_ms();
   slowest_edge_.clear();
-  std::uint64_t least = 0;
+  std::uint64_t min_applied_seq = 0;
   for (const auto& [name, edge] : log_.state()->members().edges()) {
     if (!edge.has_joined() || reports_.has_stopped_reporting(name, now_ms)) continue;
     const std::uint64_t applied = reports_.find(name)->report.applied_seq;
-    if (!slowest_edge_.empty() && applied >= least) continue;
+    if (!slowest_edge_.empty() && applied >= min_applied_seq) continue;
     slowest_edge_ = name;
-    least = applied;
+    min_applied_seq = applied;
   }
-  while (!waiting_.empty() && waiting_.front().seq <= least) {
+  while (!waiting_.empty() && waiting_.front().seq <= min_applied_seq) {
     counters_.observe(stats::kControlPurgeTime, (loop_.wall_ms() - waiting_.front().accepted_ms) * 1000);
     waiting_.pop_front();
   }

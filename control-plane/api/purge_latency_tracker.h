@@ -13,7 +13,7 @@ namespace meridian::control {
 // Measures how long the purges accepted by this node take to reach the slowest reporting edge. Most reports
 // cost one comparison, because only the edge furthest behind can complete a measurement. Runs on the cluster
 // log's event loop.
-class PurgeLatencyTracker final : private LogObserver, private ReportObserver {
+class PurgeLatencyTracker final : private LogObserver, private EdgeReportObserver {
  public:
   // Maximum number of purges measured at a time; further purges are not measured.
   static constexpr std::size_t kMaxWaiting = 10'000;
@@ -29,9 +29,9 @@ class PurgeLatencyTracker final : private LogObserver, private ReportObserver {
     std::uint64_t seq = 0;
     std::int64_t accepted_ms = 0;  // Unix time
   };
-  void on_entries(const std::shared_ptr<const ClusterState>& state,
-                  std::span<const LogEntry> entries) override;
-  void on_reset(const std::shared_ptr<const ClusterState>& state) override;
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry> entries) override;
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override;
   void on_report(const std::string& edge) override;
   void record_completed_purges();
 

@@ -27,12 +27,12 @@ PurgeReceiptRoutes::~PurgeReceiptRoutes() {
   for (auto& [call, follower] : followers_) call->set_stream_callbacks(nullptr, nullptr);
 }
 
-std::string_view PurgeReceiptRoutes::name_of(Stage stage) {
+std::string_view PurgeReceiptRoutes::stage_name(Stage stage) {
   constexpr std::array<std::string_view, 4> kNames = {"applied", "waiting", "late", "unreachable"};
   return kNames[static_cast<std::size_t>(stage)];
 }
 
-void PurgeReceiptRoutes::Totals::add(const EdgeProgress& line) {
+void PurgeReceiptRoutes::ReceiptTotals::add(const EdgeProgress& line) {
   ++edges;
   objects += line.objects;
   switch (line.stage) {
@@ -50,23 +50,23 @@ void PurgeReceiptRoutes::Totals::add(const EdgeProgress& line) {
   }
 }
 
-void PurgeReceiptRoutes::Totals::write(wire::JsonWriter& to) const {
+void PurgeReceiptRoutes::ReceiptTotals::write(wire::JsonWriter& to) const {
   to.key("total").number(edges).key("applied").number(applied).key("waiting").number(waiting);
   to.key("late").number(late).key("unreachable").number(unreachable).key("objects").number(objects);
   to.key("complete").boolean(is_complete());
 }
 
-PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::edge_progress(const EdgeRecord& edge,
-                                                                   std::uint64_t seq) const {
+PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::edge_purge_progress(const EdgeRecord& edge,
+                                                                         std::uint64_t seq) const {
   const std::int64_t now_ms = loop_.now_ms();
   const EdgeReports::EdgeStatus* const known = reports_.find(edge.name);
   EdgeProgress line;
   if (known != nullptr) {
-    const auto hits = known->hits.find(seq);
-    if (hits != known->hits.end()) line.objects = hits->second;
+    const auto hits = known->purged_objects.find(seq);
+    if (hits != known->purged_objects.end()) line.objects = hits->second;
   }
   // An entry that the edge has acknowledged stays applied, even if the edge stops reporting.
-  if (known != nullptr && known->has_applied(seq)) {
+  if (known != nullptr && known->has_applied_entry(seq)) {
     line.stage = Stage::kApplied;
   } else if (reports_.has_stopped_reporting(edge.name, now_ms)) {
     line.stage = Stage::kUnreachable;
@@ -76,13 +76,13 @@ PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::edge_progress(const EdgeRec
   return line;
 }
 
-void PurgeReceiptRoutes::write_progress(const EdgeRecord& edge, std::uint64_t seq, const EdgeProgress& line,
-                                        wire::JsonWriter& to) const {
+void PurgeReceiptRoutes::write_edge_progress_json(const EdgeRecord& edge, std::uint64_t seq,
+                                                  const EdgeProgress& line, wire::JsonWriter& to) const {
   to.begin_object().key("edge").string(edge.name).key("region").string(edge.region);
-  to.key("state").string(name_of(line.stage)).key("objects").number(line.objects);
+  to.key("state").string(stage_name(line.stage)).key("objects").number(line.objects);
   if (const EdgeReports::EdgeStatus* const known = reports_.find(edge.name)) {
     to.key("applied_seq").number(known->report.applied_seq);
-    if (const auto applied_ms = known->applied_at_ms(seq); applied_ms && line.stage == Stage::kApplied)
+    if (const auto applied_ms = known->entry_applied_at_ms(seq); applied_ms && line.stage == Stage::kApplied)
       to.key("applied_ms").integer(*applied_ms);
     to.key("heard_ms").integer(known->received_wall_ms);
   }
@@ -91,7 +91,7 @@ void PurgeReceiptRoutes::write_progress(const EdgeRecord& edge, std::uint64_t se
 
 void PurgeReceiptRoutes::handle(RouteId, const ApiRequest& request) {
   const auto seq = wire::parse_number(request.id);
-  const QueryParam follow = query_value(request.query, "follow");
+  const QueryParam follow = parse_query_param(request.query, "follow");
   const bool follows = follow.value.value_or("false") == "true";
   if (!seq || *seq == 0 || follow.is_malformed || (follow.value && !follows && *follow.value != "false"))
     return request.respond(problem_response(
@@ -112,12 +112,12 @@ void PurgeReceiptRoutes::handle(RouteId, const ApiRequest& request) {
   wire::JsonWriter writer(text);
   writer.begin_object().key("seq").number(*seq).key("edges").begin_array();
   Follower follower{request.call, *seq};
-  Totals sum;
+  ReceiptTotals sum;
   for (const auto& [name, edge] : log_.state()->members().edges()) {
     if (!edge.has_joined()) continue;
-    const EdgeProgress line = edge_progress(edge, *seq);
+    const EdgeProgress line = edge_purge_progress(edge, *seq);
     sum.add(line);
-    write_progress(edge, *seq, line, writer);
+    write_edge_progress_json(edge, *seq, line, writer);
     follower.last_sent[name] = line;
   }
   writer.end_array();
@@ -132,38 +132,38 @@ void PurgeReceiptRoutes::handle(RouteId, const ApiRequest& request) {
   ApiCall* const key = request.call.get();
   request.call->set_stream_callbacks(nullptr, [this, key] { followers_.erase(key); });
   request.call->begin_ndjson_stream();
-  request.call->send_line(SharedBytes::copy_of(text));
+  request.call->send_ndjson_line(SharedBytes::copy_of(text));
   Follower& kept = followers_.insert_or_assign(key, std::move(follower)).first->second;
   if (!timer_.armed()) timer_.arm(kUpdateIntervalMs);
-  finish_if_complete(kept, sum);
+  end_stream_if_complete(kept, sum);
 }
 
-PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::send_if_changed(Follower& follower,
-                                                                     const EdgeRecord& edge) {
-  const EdgeProgress line = edge_progress(edge, follower.seq);
-  const auto told = follower.last_sent.find(edge.name);
-  if (told != follower.last_sent.end() && told->second == line) return line;
+PurgeReceiptRoutes::EdgeProgress PurgeReceiptRoutes::send_progress_if_changed(Follower& follower,
+                                                                              const EdgeRecord& edge) {
+  const EdgeProgress line = edge_purge_progress(edge, follower.seq);
+  const auto previous = follower.last_sent.find(edge.name);
+  if (previous != follower.last_sent.end() && previous->second == line) return line;
   // Skip a slow client; it gets the latest state once its send queue has drained.
   if (follower.call->queued_bytes() >= http::Exchange::kHighWater)
-    return told == follower.last_sent.end() ? EdgeProgress() : told->second;
+    return previous == follower.last_sent.end() ? EdgeProgress() : previous->second;
   follower.last_sent[edge.name] = line;
   std::string text;
   wire::JsonWriter writer(text);
-  write_progress(edge, follower.seq, line, writer);
-  follower.call->send_line(SharedBytes::copy_of(text + "\n"));
+  write_edge_progress_json(edge, follower.seq, line, writer);
+  follower.call->send_ndjson_line(SharedBytes::copy_of(text + "\n"));
   return line;
 }
 
 void PurgeReceiptRoutes::update_follower(Follower& follower) {
   if (follower.has_ended) return;
-  Totals sum;
+  ReceiptTotals sum;
   for (const auto& [name, edge] : log_.state()->members().edges()) {
-    if (edge.has_joined()) sum.add(send_if_changed(follower, edge));
+    if (edge.has_joined()) sum.add(send_progress_if_changed(follower, edge));
   }
-  finish_if_complete(follower, sum);
+  end_stream_if_complete(follower, sum);
 }
 
-void PurgeReceiptRoutes::finish_if_complete(Follower& follower, const Totals& sum) {
+void PurgeReceiptRoutes::end_stream_if_complete(Follower& follower, const ReceiptTotals& sum) {
   if (!sum.is_complete()) return;
   follower.has_ended = true;
   std::string text;
@@ -171,7 +171,7 @@ void PurgeReceiptRoutes::finish_if_complete(Follower& follower, const Totals& su
   writer.begin_object().key("seq").number(follower.seq);
   sum.write(writer);
   writer.end_object();
-  follower.call->send_line(SharedBytes::copy_of(text + "\n"));
+  follower.call->send_ndjson_line(SharedBytes::copy_of(text + "\n"));
   follower.call->end_ndjson_stream();
 }
 

@@ -15,7 +15,7 @@ namespace meridian::control {
 // current receipt, or a stream of updates until all edges have applied the entry. Updates use only a small
 // share of the loop's time, regardless of the number of clients and edges. Runs on the cluster log's event
 // loop.
-class PurgeReceiptRoutes final : public RouteHandler, private ReportObserver {
+class PurgeReceiptRoutes final : public RouteHandler, private EdgeReportObserver {
  public:
   // Maximum number of clients that stream receipts at a time; further clients get 503.
   static constexpr std::size_t kMaxFollowers = 512;
@@ -32,7 +32,7 @@ class PurgeReceiptRoutes final : public RouteHandler, private ReportObserver {
 
  private:
   enum class Stage : std::uint8_t { kApplied, kWaiting, kLate, kUnreachable };
-  static std::string_view name_of(Stage stage);
+  static std::string_view stage_name(Stage stage);
   // One edge's progress in applying the entry.
   struct EdgeProgress {
     Stage stage = Stage::kWaiting;
@@ -45,7 +45,7 @@ class PurgeReceiptRoutes final : public RouteHandler, private ReportObserver {
     std::map<std::string, EdgeProgress, std::less<>> last_sent = {};
     bool has_ended = false;
   };
-  struct Totals {
+  struct ReceiptTotals {
     std::size_t edges = 0, applied = 0, waiting = 0, late = 0, unreachable = 0;
     std::uint64_t objects = 0;
     void add(const EdgeProgress& line);
@@ -53,14 +53,14 @@ class PurgeReceiptRoutes final : public RouteHandler, private ReportObserver {
     void write(wire::JsonWriter& to) const;
   };
 
-  EdgeProgress edge_progress(const EdgeRecord& edge, std::uint64_t seq) const;
-  void write_progress(const EdgeRecord& edge, std::uint64_t seq, const EdgeProgress& line,
-                      wire::JsonWriter& to) const;
+  EdgeProgress edge_purge_progress(const EdgeRecord& edge, std::uint64_t seq) const;
+  void write_edge_progress_json(const EdgeRecord& edge, std::uint64_t seq, const EdgeProgress& line,
+                                wire::JsonWriter& to) const;
   // Sends an edge's progress to a follower if it has changed. Returns the progress as the follower knows it.
-  EdgeProgress send_if_changed(Follower& follower, const EdgeRecord& edge);
+  EdgeProgress send_progress_if_changed(Follower& follower, const EdgeRecord& edge);
   void update_follower(Follower& follower);
   // Sends the totals and ends the stream if all edges have applied the entry.
-  void finish_if_complete(Follower& follower, const Totals& sum);
+  void end_stream_if_complete(Follower& follower, const ReceiptTotals& sum);
   void on_report(const std::string& edge) override;
   void update_followers();
 

@@ -31,8 +31,8 @@ Result<PurgeTarget> parse_target(const Json& json, const std::string& path) {
   JsonObjectReader fields(json, path);
   PurgeTarget target;
   target.scope = is_prefix ? PurgeScope::kPrefix : PurgeScope::kUrl;
-  const std::string url = fields.text(name, 1, wire::kMaxPurgeUrlBytes);
-  if (fields.has("site")) target.site = fields.text("site", 1, wire::kMaxSiteBytes);
+  const std::string url = fields.read_string(name, 1, wire::kMaxPurgeUrlBytes);
+  if (fields.has("site")) target.site = fields.read_string("site", 1, wire::kMaxSiteBytes);
   Result<std::string> normal = fields.ok() ? normalize_purge_url(url) : std::string();
   if (!normal) fields.report_invalid(name, normal.error().context);
   if (normal && normal->size() > wire::kMaxPurgeUrlBytes)
@@ -59,10 +59,10 @@ Result<std::string> normalize_purge_url(std::string_view url) {
   if (parts.authority.empty()) return invalid("has no host");
   std::string path(parts.rest);
   if (path.empty() || path[0] == '?') path.insert(0, "/");
-  http::TargetKey key;
+  http::UrlCacheKey key;
   const http::UriError error = http::make_cache_key(scheme, parts.authority, path, {}, key);
   if (error != http::UriError::kNone)
-    return invalid("is not an http(s) URL: " + std::string(token_of(error)));
+    return invalid("is not an http(s) URL: " + std::string(bad_message_name(error)));
   return key.text;
 }
 
@@ -75,7 +75,7 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
   JsonObjectReader fields(*json, "");
   fields.allow_unknown();
   wire::Purge purge;
-  const std::string mode = fields.text_or("mode", "hard", 16);
+  const std::string mode = fields.read_string_or("mode", "hard", 16);
   if (mode == "soft") purge.mode = wire::PurgeMode::kSoft;
   if (mode != "hard" && mode != "soft") fields.report_invalid("mode", "must be hard or soft");
   if (!fields.has("targets")) {
@@ -84,8 +84,9 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
     std::string alone;
     wire::JsonWriter writer(alone);
     writer.begin_object();
-    for (std::size_t i = 0; i < json->names().size(); ++i) {
-      if (json->names()[i] != "mode") writer.key(json->names()[i]).raw(json->items()[i].to_text());
+    for (std::size_t i = 0; i < json->member_names().size(); ++i) {
+      if (json->member_names()[i] != "mode")
+        writer.key(json->member_names()[i]).raw_json(json->items()[i].to_text());
     }
     writer.end_object();
     // The re-serialized text may be longer than the body: an escaped control character takes six bytes.
@@ -97,12 +98,12 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
     purge.targets.push_back(*std::move(target));
     return purge;
   }
-  const Json* const targets = fields.array("targets", wire::kMaxPurgeTargets);
+  const Json* const targets = fields.read_array("targets", wire::kMaxPurgeTargets);
   if (fields.ok() && targets->items().empty())
     fields.report_invalid("targets", "must have at least one member");
   purge.challenge = wire::read_purge_challenge(fields);
   const std::size_t beside = (fields.has("mode") ? 1U : 0U) + (fields.has("challenge") ? 1U : 0U);
-  if (fields.ok() && json->names().size() > 1 + beside)
+  if (fields.ok() && json->member_names().size() > 1 + beside)
     fields.report_invalid("targets", "may be combined only with mode and challenge");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   for (const Json& item : targets->items()) {
@@ -114,7 +115,7 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
 }
 
 std::string purge_denial_reason(const ApiToken& token, const wire::Purge& purge) {
-  if (token.role != Role::kPurger || token.sites.empty()) return {};
+  if (token.role != TokenRole::kPurger || token.sites.empty()) return {};
   for (const PurgeTarget& target : purge.targets) {
     const std::string& site = target.scope == PurgeScope::kSite ? target.value : target.site;
     if (std::find(token.sites.begin(), token.sites.end(), site) != token.sites.end()) continue;
@@ -125,8 +126,8 @@ std::string purge_denial_reason(const ApiToken& token, const wire::Purge& purge)
   return {};
 }
 
-std::string part_idempotency_key(const ApiToken& token, std::string_view key, std::size_t part,
-                                 bool is_last) {
+std::string idempotency_key_for_part(const ApiToken& token, std::string_view key, std::size_t part,
+                                     bool is_last) {
   if (key.empty()) return {};
   return token.id + ":" + std::string(key) + "/" + std::to_string(part) + (is_last ? "." : "");
 }

@@ -69,7 +69,7 @@ bool is_key_reused(const std::vector<LogCommand>& parts, const ApiToken& token, 
     const bool is_last = i + 1 == parts.size();
     const auto use = state.idempotency_keys().find(parts[i].key);
     if (use && use->digest != ClusterState::command_digest(parts[i].kind, parts[i].payload)) return true;
-    if (state.idempotency_keys().find(part_idempotency_key(token, key, i, !is_last))) return true;
+    if (state.idempotency_keys().find(idempotency_key_for_part(token, key, i, !is_last))) return true;
   }
   return false;
 }
@@ -110,8 +110,8 @@ void PurgeRoutes::append_purge(const ApiRequest& request, PurgePayloads purge) {
   batch->left = purge.entries.size();
   std::vector<LogCommand> commands;
   for (std::size_t i = 0; i < purge.entries.size(); ++i) {
-    commands.push_back(make_caller_command(request, "purge", std::move(purge.entries[i])));
-    commands.back().key = part_idempotency_key(request.token, *key, i, i + 1 == purge.entries.size());
+    commands.push_back(make_log_command_for_caller(request, "purge", std::move(purge.entries[i])));
+    commands.back().key = idempotency_key_for_part(request.token, *key, i, i + 1 == purge.entries.size());
     commands.back().from = purge_source(*request.call);
   }
   if (is_key_reused(commands, request.token, *key, *log_.state()))

@@ -9,9 +9,10 @@
 namespace meridian::control {
 namespace {
 
-void write_votes(std::string_view name, const std::vector<wire::Vote>& votes, wire::JsonWriter& to) {
+void write_votes(std::string_view name, const std::vector<wire::RegionHealthVote>& votes,
+                 wire::JsonWriter& to) {
   to.key(name).begin_array();
-  for (const wire::Vote& vote : votes) wire::write(vote, to);
+  for (const wire::RegionHealthVote& vote : votes) wire::write(vote, to);
   to.end_array();
 }
 
@@ -34,7 +35,7 @@ void RegionRoutes::write_region_health(const RegionHealth& region, double reques
   to.key("state").string(is_known ? name_of(in_force.state) : "unknown");
   if (kept != nullptr && kept->since_ms != 0) to.key("since_ms").integer(kept->since_ms);
   if (kept != nullptr) to.key("seq").number(kept->seq);
-  wire::write_faults(in_force.faults, to);
+  wire::write_address_faults_json(in_force.faults, to);
   to.key("unreachable_from").begin_array();
   for (const std::string& from : in_force.unreachable_from) to.string(from);
   to.end_array().key("relapses").number(in_force.relapses);
@@ -51,7 +52,7 @@ void RegionRoutes::write_region_health(const RegionHealth& region, double reques
 }
 
 void RegionRoutes::handle(RouteId route, const ApiRequest& request) {
-  const std::vector<RegionHealth> regions = health_.regions();
+  const std::vector<RegionHealth> regions = health_.health_by_region();
   std::map<std::string, double> requests_per_s;
   const std::int64_t now_ms = loop_.now_ms();
   for (const auto& [name, edge] : log_.state()->members().edges()) {

@@ -9,15 +9,15 @@ namespace meridian::control {
 
 void RegionValidator::check(const ApiRequest& request, const std::string& region,
                             std::function<void()> on_valid) {
-  const QueryParam insists = query_value(request.query, "new_region");
+  const QueryParam insists = parse_query_param(request.query, "new_region");
   if (insists.is_malformed || (insists.value && *insists.value != "true"))
     return request.respond(problem_response(400, "query", "The query may have new_region=true, once."));
   const auto& versions = log_.state()->config().versions();
   if (insists.value || versions.empty()) return on_valid();
-  if (versions.back()->digest == digest_) return accept_or_reject(request, region, on_valid);
+  if (versions.back()->digest == digest_) return accept_or_reject_region(request, region, on_valid);
   const auto read = [newest = versions.back()] {
     std::set<std::string> names;
-    for (const config::FleetRegionConfig& each : parse_version_config(newest.get()).regions)
+    for (const config::FleetRegionConfig& each : parse_config_of_version(newest.get()).regions)
       names.insert(each.name);
     return names;
   };
@@ -26,13 +26,13 @@ void RegionValidator::check(const ApiRequest& request, const std::string& region
                      on_valid = std::move(on_valid)](std::set<std::string> names) {
                       digest_ = digest;
                       names_ = std::move(names);
-                      accept_or_reject(request, region, on_valid);
+                      accept_or_reject_region(request, region, on_valid);
                     });
 }
 
 // Also accepts a region that is not configured yet but already has an edge.
-void RegionValidator::accept_or_reject(const ApiRequest& request, const std::string& region,
-                                       const std::function<void()>& on_valid) const {
+void RegionValidator::accept_or_reject_region(const ApiRequest& request, const std::string& region,
+                                              const std::function<void()>& on_valid) const {
   std::set<std::string> known = names_;
   for (const auto& [name, edge] : log_.state()->members().edges()) known.insert(edge.region);
   if (names_.empty() || known.contains(region)) return on_valid();

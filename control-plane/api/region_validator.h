@@ -24,8 +24,8 @@ class RegionValidator {
  private:
   static constexpr std::size_t kMaxWaiting = 100;
 
-  void accept_or_reject(const ApiRequest& request, const std::string& region,
-                        const std::function<void()>& on_valid) const;
+  void accept_or_reject_region(const ApiRequest& request, const std::string& region,
+                               const std::function<void()>& on_valid) const;
 
   const ClusterLog& log_;
   BlockingThread* const thread_;

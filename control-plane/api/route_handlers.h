@@ -21,7 +21,7 @@ class RouteHandlers {
     EventLoop& loop;
     LogStore& store;
     ClusterLog& log;
-    EdgeStreams& streams;
+    EdgeEventStreams& streams;
     stats::Registry& registry;
     ApiRateLimiter& rates;
     RolloutController& rollout;
@@ -37,7 +37,7 @@ class RouteHandlers {
     // Handlers owned by the caller; nullptr if this node does not serve their routes.
     RouteHandler* edges = nullptr;
     RouteHandler* receipts = nullptr;
-    LogCopier* copier = nullptr;  // nullptr if the store has its own backup tools
+    LogBackupSource* copier = nullptr;  // nullptr if the store has its own backup tools
     RouteHandler* regions = nullptr;
     RouteHandler* steering = nullptr;
     RouteHandler* targets = nullptr;

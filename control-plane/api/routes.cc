@@ -13,13 +13,13 @@ namespace meridian::control {
 namespace {
 
 constexpr RouteAccess kOpen = {};
-constexpr RouteAccess kViewer = {Role::kViewer};
-constexpr RouteAccess kSiteViewer = {Role::kViewer, false, true};
-constexpr RouteAccess kOperator = {Role::kOperator};
-constexpr RouteAccess kAdmin = {Role::kAdmin};
+constexpr RouteAccess kViewer = {TokenRole::kViewer};
+constexpr RouteAccess kSiteViewer = {TokenRole::kViewer, false, true};
+constexpr RouteAccess kOperator = {TokenRole::kOperator};
+constexpr RouteAccess kAdmin = {TokenRole::kAdmin};
 constexpr RouteAccess kEdge = {std::nullopt, true};
-constexpr RouteAccess kViewerOrEdge = {Role::kViewer, true};
-constexpr RouteAccess kSitePurgerOrEdge = {Role::kPurger, true, true};
+constexpr RouteAccess kViewerOrEdge = {TokenRole::kViewer, true};
+constexpr RouteAccess kSitePurgerOrEdge = {TokenRole::kPurger, true, true};
 
 constexpr std::size_t kNoBody = 0;
 // Body limit for unauthenticated join requests: enough for a join token and a CSR.
@@ -27,7 +27,7 @@ constexpr std::size_t kJoinBody = std::size_t{16} * 1024;
 constexpr std::size_t kLinkBody = 1024;
 constexpr std::size_t kSmallBody = std::size_t{128} * 1024;
 constexpr std::size_t kReportBody = wire::kMaxReportBytes;
-constexpr std::size_t kAnswerBody = live::kMaxAnswerBytes;
+constexpr std::size_t kAnswerBody = live::kMaxQueryResultBytes;
 // No per-route limit: only the `body` configuration parameter applies.
 constexpr std::size_t kLargeBody = std::numeric_limits<std::size_t>::max();
 
@@ -101,7 +101,7 @@ RouteMatch find_route(http::Method method, std::string_view path) {
   return match;
 }
 
-QueryParam query_value(std::string_view query, std::string_view name) {
+QueryParam parse_query_param(std::string_view query, std::string_view name) {
   QueryParam found;
   while (!query.empty()) {
     const std::string_view pair = query.substr(0, query.find('&'));
@@ -115,7 +115,7 @@ QueryParam query_value(std::string_view query, std::string_view name) {
   return found;
 }
 
-std::optional<std::map<std::string, std::string>> query_values(std::string_view query) {
+std::optional<std::map<std::string, std::string>> parse_query_params(std::string_view query) {
   std::map<std::string, std::string> values;
   while (!query.empty()) {
     std::string_view pair = wire::consume_until("&", query);
@@ -127,8 +127,8 @@ std::optional<std::map<std::string, std::string>> query_values(std::string_view 
   return values;
 }
 
-QueryNumber query_number(std::string_view query, std::string_view name) {
-  const QueryParam found = query_value(query, name);
+NumericQueryParam parse_numeric_query_param(std::string_view query, std::string_view name) {
+  const QueryParam found = parse_query_param(query, name);
   if (found.is_malformed) return {{}, true};
   if (!found.value) return {};
   const auto number = wire::parse_number(*found.value);

@@ -43,8 +43,8 @@ inline constexpr std::size_t kRouteGroups = 17;
 
 // The callers that may use a route.
 struct RouteAccess {
-  std::optional<Role> role;  // minimum token role; nullopt if tokens are not accepted
-  bool edges = false;        // true if edges may use the route with their client certificates
+  std::optional<TokenRole> role;  // minimum token role; nullopt if tokens are not accepted
+  bool edges = false;             // true if edges may use the route with their client certificates
   // True if site-scoped tokens may use the route. The handler must then omit all data about other sites.
   bool site_tokens = false;
   bool is_public() const { return !role && !edges; }
@@ -78,17 +78,17 @@ struct QueryParam {
   std::optional<std::string> value;
   bool is_malformed = false;
 };
-QueryParam query_value(std::string_view query, std::string_view name);
+QueryParam parse_query_param(std::string_view query, std::string_view name);
 
 // Parses all query parameters. Returns nullopt if a name is repeated or an escape is malformed.
-std::optional<std::map<std::string, std::string>> query_values(std::string_view query);
+std::optional<std::map<std::string, std::string>> parse_query_params(std::string_view query);
 
 // A numeric query parameter. `value` is nullopt if the name is absent; `is_malformed` is set if it is not a
 // number.
-struct QueryNumber {
+struct NumericQueryParam {
   std::optional<std::uint64_t> value;
   bool is_malformed = false;
 };
-QueryNumber query_number(std::string_view query, std::string_view name);
+NumericQueryParam parse_numeric_query_param(std::string_view query, std::string_view name);
 
 }  // namespace meridian::control

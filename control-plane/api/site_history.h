@@ -16,7 +16,7 @@ namespace meridian::control {
 
 // Per-site traffic of the last hour, from the edges' reports. Held in memory only (about 16 KiB per active
 // site), so it starts empty when the node starts. Runs on the cluster log's event loop.
-class SiteHistory final : private ReportObserver {
+class SiteTrafficHistory final : private EdgeReportObserver {
  public:
   static constexpr std::int64_t kStepMs = 30'000;
   static constexpr std::int64_t kMaxSteps = 120;
@@ -26,10 +26,10 @@ class SiteHistory final : private ReportObserver {
   static constexpr std::size_t kMaxSites = 1000;
   static constexpr std::string_view kOther = "other";
 
-  SiteHistory(EventLoop& loop, EdgeReports& reports);
-  ~SiteHistory();
-  SiteHistory(const SiteHistory&) = delete;
-  SiteHistory& operator=(const SiteHistory&) = delete;
+  SiteTrafficHistory(EventLoop& loop, EdgeReports& reports);
+  ~SiteTrafficHistory();
+  SiteTrafficHistory(const SiteTrafficHistory&) = delete;
+  SiteTrafficHistory& operator=(const SiteTrafficHistory&) = delete;
 
   void add(const wire::SiteTraffic& traffic);
 
@@ -40,12 +40,13 @@ class SiteHistory final : private ReportObserver {
   std::vector<wire::SiteCounts> counts_per_interval(std::string_view site) const;
   // Number of intervals (one minute) that for_each_recent() sums for each site with requests.
   static constexpr std::int64_t kRecentSteps = 2;
-  void for_each_recent(const std::function<void(const std::string&, const wire::SiteCounts&)>& take) const;
+  void for_each_recently_active_site(
+      const std::function<void(const std::string&, const wire::SiteCounts&)>& visit) const;
   // Returns the period that for_each_recent() covers: one minute, or less just after startup.
   std::int64_t recent_window_ms() const;
   // Returns the wall-clock time since which `condition` has held for every interval, or nullopt if it holds
   // for the whole history.
-  std::optional<std::int64_t> condition_start_ms(
+  std::optional<std::int64_t> condition_true_since_ms(
       std::string_view site, const std::function<bool(const wire::SiteCounts&)>& condition) const;
 
  private:
@@ -61,9 +62,9 @@ class SiteHistory final : private ReportObserver {
   // Evicts sites without traffic in the last hour. Runs at most once per interval.
   void evict_idle_sites();
   // Return the numbers of the last complete interval and of the first available interval.
-  std::int64_t last_interval() const;
-  std::int64_t first_interval() const;
-  static wire::SiteCounts counts_at(const IntervalRing& steps, std::int64_t number);
+  std::int64_t last_complete_interval() const;
+  std::int64_t oldest_interval() const;
+  static wire::SiteCounts counts_in_interval(const IntervalRing& steps, std::int64_t number);
 
   EventLoop& loop_;
   EdgeReports& reports_;

@@ -27,9 +27,9 @@ Result<DrainRequest> parse_drain_request(std::string_view body) {
   const Result<wire::Json> json = wire::Json::parse(body);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
-  if (fields.has("for_ms")) request.for_ms = fields.number("for_ms", kLongestMs);
+  if (fields.has("for_ms")) request.for_ms = fields.read_number("for_ms", kLongestMs);
   if (request.for_ms == 0U) fields.report_invalid("for_ms", "must be at least 1");
-  request.force = fields.boolean_or("force", false);
+  request.force = fields.read_bool_or("force", false);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return request;
 }
@@ -38,7 +38,7 @@ ApiResponse no_steering(const ClusterState& state) {
   const wire::Rollout* const rollout = state.config().fleet().rollout();
   const std::string what_helps =
       rollout == nullptr ? "Add both to the configuration."
-                         : "Version " + std::to_string(rollout->document.version) +
+                         : "Version " + std::to_string(rollout->config_version.version) +
                                " is still being rolled out, and applies once the roll-out has finished.";
   return problem_response(
       409, "no-steering",
@@ -64,13 +64,13 @@ void write_region(const steering::Region& region, wire::JsonWriter& to) {
 
 void SteeringRoutes::handle(RouteId route, const ApiRequest& request) {
   // Allow restoring even without steering: a drain outlives the configuration under which it began.
-  if (route == RouteId::kRestoreRegion) return restore_region(request);
+  if (route == RouteId::kRestoreRegion) return undrain_region(request);
   if (!maps_.is_enabled()) return request.respond(no_steering(*log_.state()));
   if (route == RouteId::kDrainRegion) return drain_region(request);
-  show_map(request);
+  get_steering_map(request);
 }
 
-void SteeringRoutes::show_map(const ApiRequest& request) const {
+void SteeringRoutes::get_steering_map(const ApiRequest& request) const {
   const ClusterState& state = *log_.state();
   const SteeringState& logged = state.steering();
   if (logged.map().text() == nullptr)
@@ -79,11 +79,11 @@ void SteeringRoutes::show_map(const ApiRequest& request) const {
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("seq").number(logged.map_seq()).key("since_ms").integer(logged.map_since_ms());
-  writer.key("version").number(maps_.version()).key("regions").begin_array();
-  for (const steering::Region& region : maps_.snapshot().regions) write_region(region, writer);
+  writer.key("version").number(maps_.config_version()).key("regions").begin_array();
+  for (const steering::Region& region : maps_.current_steering_inputs().regions) write_region(region, writer);
   writer.end_array();
-  if (!maps_.load().empty()) writer.key("load").raw(maps_.load().to_text());
-  writer.key("map").raw(*logged.map().text()).end_object();
+  if (!maps_.load().empty()) writer.key("load").raw_json(maps_.load().to_text());
+  writer.key("map").raw_json(*logged.map().text()).end_object();
   answer.body += '\n';
   request.respond(answer);
 }
@@ -91,7 +91,7 @@ void SteeringRoutes::show_map(const ApiRequest& request) const {
 void SteeringRoutes::drain_region(const ApiRequest& request) {
   const Result<DrainRequest> wanted = parse_drain_request(request.call->body());
   if (!wanted) return request.respond(problem_response(400, "invalid-request", wanted.error().context));
-  const SteeringSnapshot now = maps_.snapshot();
+  const SteeringSnapshot now = maps_.current_steering_inputs();
   const bool is_known =
       std::any_of(now.regions.begin(), now.regions.end(),
                   [&](const steering::Region& region) { return region.name == request.id; });
@@ -112,13 +112,13 @@ void SteeringRoutes::drain_region(const ApiRequest& request) {
   });
 }
 
-void SteeringRoutes::restore_region(const ApiRequest& request) {
+void SteeringRoutes::undrain_region(const ApiRequest& request) {
   if (const auto refusal = refusal_to_restore(request.id, *log_.state())) return request.respond(*refusal);
   append_drain_entry(request, {request.id, false, std::nullopt});
 }
 
 void SteeringRoutes::append_drain_entry(const ApiRequest& request, const wire::RegionDrain& drain) {
-  log_.append(make_caller_command(request, std::string(wire::kRegionDrainKind), serialize(drain)),
+  log_.append(make_log_command_for_caller(request, std::string(wire::kRegionDrainKind), serialize(drain)),
               [this, request, drain](const Result<AppendReceipt>& receipt) {
                 if (!receipt) {
                   return respond_to_failed_command(

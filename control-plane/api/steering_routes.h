@@ -21,9 +21,9 @@ class SteeringRoutes final : public RouteHandler {
  private:
   static constexpr std::size_t kMaxWaiting = 20;
 
-  void show_map(const ApiRequest& request) const;
+  void get_steering_map(const ApiRequest& request) const;
   void drain_region(const ApiRequest& request);
-  void restore_region(const ApiRequest& request);
+  void undrain_region(const ApiRequest& request);
   void append_drain_entry(const ApiRequest& request, const wire::RegionDrain& drain);
 
   ClusterLog& log_;

@@ -10,7 +10,7 @@ namespace {
 
 struct TokenRequest {
   std::string name;
-  Role role = Role::kViewer;
+  TokenRole role = TokenRole::kViewer;
   std::vector<std::string> sites;
 };
 Result<TokenRequest> parse_token_request(std::string_view body) {
@@ -18,17 +18,17 @@ Result<TokenRequest> parse_token_request(std::string_view body) {
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   TokenRequest request;
-  request.name = fields.text("name", 1, kMaxNameBytes);
+  request.name = fields.read_string("name", 1, kMaxNameBytes);
   if (fields.ok() && !is_valid_token_name(request.name)) fields.report_invalid("name", "must be printable");
-  const Result<Role> role = parse_role(fields.text("role", 1, 16));
+  const Result<TokenRole> role = parse_role(fields.read_string("role", 1, 16));
   if (role) {
     request.role = *role;
   } else {
     fields.report_invalid("role", "must be viewer, purger, operator or admin");
   }
   if (fields.has("sites")) {
-    request.sites = parse_sites(fields);
-    if (request.role != Role::kPurger) fields.report_invalid("sites", "apply to the role purger only");
+    request.sites = parse_token_sites(fields);
+    if (request.role != TokenRole::kPurger) fields.report_invalid("sites", "apply to the role purger only");
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return request;
@@ -47,7 +47,7 @@ std::optional<ApiResponse> refusal_to_make(const ApiToken& token, const ClusterS
 
 std::optional<ApiResponse> refusal_to_revoke(const std::string& id, const ClusterState& state) {
   if (state.token(id) == nullptr) return problem_response(404, "no-such-token", "No token has this id.");
-  if (!state.is_last_admin(id)) return std::nullopt;
+  if (!state.is_last_admin_token(id)) return std::nullopt;
   return problem_response(409, "last-admin",
                           "This is the last admin token. Make another one before you revoke it.");
 }
@@ -61,7 +61,7 @@ void TokenRoutes::handle(RouteId route, const ApiRequest& request) {
 }
 
 void TokenRoutes::list_tokens(const ApiRequest& request) {
-  const Paging paging = parse_paging(request.query);
+  const PaginationParams paging = parse_paging(request.query);
   if (paging.is_malformed) return request.respond(invalid_paging_response());
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
@@ -72,11 +72,11 @@ void TokenRoutes::list_tokens(const ApiRequest& request) {
   for (std::size_t listed = 0; each != all.end() && listed < paging.limit; ++each, ++listed) {
     last = each->first;
     writer.begin_object();
-    write_members(each->second, writer);
+    write_edge_json_fields(each->second, writer);
     writer.key("seq").number(each->second.seq).end_object();
   }
   writer.end_array();
-  end_page(each != all.end(), last, writer);
+  finish_page_json(each != all.end(), last, writer);
   if (each != all.end()) add_next_page_link("/v1/tokens", request.query, last, answer);
   answer.body += '\n';
   request.respond(answer);
@@ -85,9 +85,9 @@ void TokenRoutes::list_tokens(const ApiRequest& request) {
 void TokenRoutes::create_token(const ApiRequest& request) {
   Result<TokenRequest> wanted = parse_token_request(request.call->body());
   if (!wanted) return request.respond(problem_response(400, "invalid-token", wanted.error().context));
-  const NewToken made = make_token(std::move(wanted->name), wanted->role, std::move(wanted->sites));
+  const NewToken made = make_api_token(std::move(wanted->name), wanted->role, std::move(wanted->sites));
   if (const auto refusal = refusal_to_make(made.token, *log_.state())) return request.respond(*refusal);
-  log_.append(make_caller_command(request, "token", serialize(made.token)),
+  log_.append(make_log_command_for_caller(request, "token", serialize(made.token)),
               [this, request, made](const Result<AppendReceipt>& receipt) {
                 if (!receipt) {
                   return respond_to_failed_command(log_, request, receipt.error(),
@@ -99,7 +99,7 @@ void TokenRoutes::create_token(const ApiRequest& request) {
                 answer.status = 201;
                 wire::JsonWriter writer(answer.body);
                 writer.begin_object();
-                write_members(made.token, writer);
+                write_edge_json_fields(made.token, writer);
                 writer.key("seq").number(receipt->seq).key("token").string(made.text).end_object();
                 answer.body += '\n';
                 request.respond(answer);
@@ -110,7 +110,7 @@ void TokenRoutes::revoke_token(const ApiRequest& request) {
   if (const auto refusal = refusal_to_revoke(request.id, *log_.state())) return request.respond(*refusal);
   std::string payload;
   wire::JsonWriter(payload).begin_object().key("id").string(request.id).end_object();
-  log_.append(make_caller_command(request, "token-revoked", std::move(payload)),
+  log_.append(make_log_command_for_caller(request, "token-revoked", std::move(payload)),
               [this, request](const Result<AppendReceipt>& receipt) {
                 if (!receipt) {
                   return respond_to_failed_command(

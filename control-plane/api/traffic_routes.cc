@@ -25,7 +25,7 @@ constexpr std::pair<std::string_view, double> kShares[] = {{"p50_ms", 0.5}, {"p9
 void write_number(double value, wire::JsonWriter& to) {
   std::array<char, 32> text{};
   std::snprintf(text.data(), text.size(), "%.2f", value);
-  to.raw(text.data());
+  to.raw_json(text.data());
 }
 
 void write_rate(std::uint64_t count, std::int64_t span_ms, wire::JsonWriter& to) {
@@ -52,13 +52,13 @@ std::optional<double> ttfb_quantile_ms(const FirstByteHistogram& counts, double 
 }
 
 void TrafficRoutes::handle(RouteId route, const ApiRequest& request) {
-  if (route == RouteId::kTraffic) return list_sites(request);
+  if (route == RouteId::kTraffic) return list_site_traffic(request);
   if (!request.token.allows_site(request.id))
     return request.respond(problem_response(403, "site", "The token is limited to other sites."));
-  show_site(request);
+  get_site_traffic(request);
 }
 
-void TrafficRoutes::list_sites(const ApiRequest& request) const {
+void TrafficRoutes::list_site_traffic(const ApiRequest& request) const {
   const std::int64_t span_ms = history_.recent_window_ms();
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
@@ -68,7 +68,7 @@ void TrafficRoutes::list_sites(const ApiRequest& request) const {
       .key("span_ms")
       .integer(span_ms);
   writer.key("sites").begin_array();
-  history_.for_each_recent([&](const std::string& site, const SiteCounts& counts) {
+  history_.for_each_recently_active_site([&](const std::string& site, const SiteCounts& counts) {
     if (!request.token.allows_site(site)) return;
     writer.begin_object().key("site").string(site);
     for (const auto& [name, number] : kRates) write_rate(counts.*number, span_ms, writer.key(name));
@@ -79,15 +79,15 @@ void TrafficRoutes::list_sites(const ApiRequest& request) const {
   request.respond(answer);
 }
 
-void TrafficRoutes::show_site(const ApiRequest& request) const {
+void TrafficRoutes::get_site_traffic(const ApiRequest& request) const {
   const std::vector<SiteCounts> steps = history_.counts_per_interval(request.id);
   ApiResponse answer;
   wire::JsonWriter writer(answer.body);
-  writer.begin_object().key("site").string(request.id).key("step_ms").integer(SiteHistory::kStepMs);
+  writer.begin_object().key("site").string(request.id).key("step_ms").integer(SiteTrafficHistory::kStepMs);
   writer.key("until_ms").integer(history_.last_interval_end_ms());
   for (const auto& [name, number] : kRates) {
     writer.key(name).begin_array();
-    for (const SiteCounts& step : steps) write_rate(step.*number, SiteHistory::kStepMs, writer);
+    for (const SiteCounts& step : steps) write_rate(step.*number, SiteTrafficHistory::kStepMs, writer);
     writer.end_array();
   }
   for (const auto& [name, counts] : kFirstBytes) {

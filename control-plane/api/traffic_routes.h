@@ -9,15 +9,15 @@ namespace meridian::control {
 // the cluster log's event loop.
 class TrafficRoutes final : public RouteHandler {
  public:
-  explicit TrafficRoutes(const SiteHistory& history) : history_(history) {}
+  explicit TrafficRoutes(const SiteTrafficHistory& history) : history_(history) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  void list_sites(const ApiRequest& request) const;
-  void show_site(const ApiRequest& request) const;
+  void list_site_traffic(const ApiRequest& request) const;
+  void get_site_traffic(const ApiRequest& request) const;
 
-  const SiteHistory& history_;
+  const SiteTrafficHistory& history_;
 };
 
 // Returns the `share` quantile of the time to first byte in milliseconds, interpolated linearly within its

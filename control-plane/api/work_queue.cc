@@ -9,11 +9,11 @@ bool WorkQueue::push(Job job) {
     return false;
   }
   waiting_.push_back(std::move(job));
-  start_next();
+  start_next_job();
   return true;
 }
 
-void WorkQueue::start_next() {
+void WorkQueue::start_next_job() {
   while (!waiting_.empty() && !is_busy_) {
     Job next = std::move(waiting_.front());
     waiting_.pop_front();
@@ -25,7 +25,7 @@ void WorkQueue::start_next() {
 
 void WorkQueue::finish_job() {
   is_busy_ = false;
-  start_next();
+  start_next_job();
 }
 
 }  // namespace meridian::control

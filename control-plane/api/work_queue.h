@@ -65,7 +65,7 @@ class WorkQueue {
     std::function<void()> begin;
   };
   bool push(Job job);
-  void start_next();
+  void start_next_job();
   void finish_job();
 
   const std::size_t max_waiting_;

@@ -20,18 +20,18 @@ Result<AccessLogClients> AccessLogClients::read(const std::string& file) {
     const std::string_view line(buffer.data(),
                                 static_cast<std::size_t>(input.gcount()) - (input.eof() ? 0 : 1));
     constexpr std::string_view kGzip = "\x1F\x8B";
-    if (log.requests_.empty() && line.starts_with(kGzip))
+    if (log.requests_by_client_.empty() && line.starts_with(kGzip))
       return user_error(std::string(file)
                             .append(" is compressed; unpack it: zcat ")
                             .append(file)
                             .append(" | meridian map diff ... --log -"));
     log.add_line(line);
-    if (log.requests_.size() > kMaxClients)
+    if (log.requests_by_client_.size() > kMaxClients)
       return user_error(file + " has more than " + std::to_string(kMaxClients) +
                         " clients; give a part of it");
   }
   if (!input.eof() && !input.bad()) return user_error(file + ": a line is larger than the limit of 1 MiB");
-  if (log.requests_.empty())
+  if (log.requests_by_client_.empty())
     return user_error(file + " names no client; allowed: the access log of an edge, in either format");
   return log;
 }
@@ -45,7 +45,7 @@ void AccessLogClients::add_line(std::string_view line) {
     site = json ? json_member_text(*json, "site") : "";
   }
   if (SocketAddress::from_ip(client, 0)) {
-    ++requests_[{std::move(client), std::move(site)}];
+    ++requests_by_client_[{std::move(client), std::move(site)}];
   } else {
     ++skipped_;
   }

@@ -19,14 +19,16 @@ class AccessLogClients {
   [[nodiscard]] static Result<AccessLogClients> read(const std::string& file);
 
   // Returns the request counts by client address and site. The site is empty for the combined format.
-  const std::map<std::pair<std::string, std::string>, std::uint64_t>& requests() const { return requests_; }
+  const std::map<std::pair<std::string, std::string>, std::uint64_t>& requests_by_client() const {
+    return requests_by_client_;
+  }
   // Returns the number of lines without a valid client address.
   std::uint64_t skipped_lines() const { return skipped_; }
 
  private:
   void add_line(std::string_view line);
 
-  std::map<std::pair<std::string, std::string>, std::uint64_t> requests_;
+  std::map<std::pair<std::string, std::string>, std::uint64_t> requests_by_client_;
   std::uint64_t skipped_ = 0;
 };
 

@@ -15,9 +15,9 @@ constexpr std::int64_t kTimeoutMs = 30'000;
 // Minimum timeout per request, even after the session's deadline.
 constexpr std::int64_t kMinTimeoutMs = 2000;
 // Timeout of the readiness probe; slower nodes are skipped.
-constexpr std::int64_t kReadyMs = 2000;
+constexpr std::int64_t kReadinessTimeoutMs = 2000;
 // The server may take long to prepare a large response, but then sends it without pauses.
-constexpr std::int64_t kMakingMs = 600'000;
+constexpr std::int64_t kPrepareTimeoutMs = 600'000;
 constexpr std::int64_t kMaxSilenceMs = 60'000;
 constexpr std::size_t kMaxLineBytes = 64 * 1024 * 1024;
 
@@ -103,18 +103,18 @@ http::ClientRequest ApiSession::build_request(const std::string& method, const s
 Result<wire::Json> ApiSession::request_json(const std::string& method, const std::string& target,
                                             std::string body, const std::string& idempotency_key,
                                             const std::string& fields) {
-  http::ClientRequest asked = build_request(method, target);
-  asked.fields.append(fields);
-  if (!body.empty()) http::append_field(asked.fields, "Content-Type", "application/json");
-  if (!idempotency_key.empty()) http::append_field(asked.fields, "Idempotency-Key", idempotency_key);
-  asked.body = std::move(body);
-  choose_node();
-  Result<http::ClientResponse> answer = send(asked);
+  http::ClientRequest http_request = build_request(method, target);
+  http_request.fields.append(fields);
+  if (!body.empty()) http::append_field(http_request.fields, "Content-Type", "application/json");
+  if (!idempotency_key.empty()) http::append_field(http_request.fields, "Idempotency-Key", idempotency_key);
+  http_request.body = std::move(body);
+  select_ready_node();
+  Result<http::ClientResponse> answer = send(http_request);
   // Fail over to another node only if the request was never delivered or is a GET.
   for (std::size_t i = 1; i < nodes_.size() && !answer && (answer.error().retryable || method == "GET");
        ++i) {
-    try_next_node();
-    answer = send(asked);
+    switch_to_next_node();
+    answer = send(http_request);
   }
   if (!answer) return Failure(unknown(answer.error()));
   if (answer->status < 200 || answer->status > 299) return refused(answer->status, answer->body);
@@ -135,16 +135,16 @@ Result<http::ClientResponse> ApiSession::send(const http::ClientRequest& request
 
 // Selects the first ready node, so that a hung or disconnected node cannot use up the command's timeout. If
 // none is ready, uses the first, which then reports the reason.
-void ApiSession::choose_node() {
+void ApiSession::select_ready_node() {
   if (nodes_.size() == 1 || std::exchange(has_chosen_, true)) return;
-  http::ClientRequest question;
-  question.method = "GET";
-  question.target = "/readyz";
-  question.timeout_ms = kReadyMs;
+  http::ClientRequest probe;
+  probe.method = "GET";
+  probe.target = "/readyz";
+  probe.timeout_ms = kReadinessTimeoutMs;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    const Result<http::ClientResponse> answer = send(question);
+    const Result<http::ClientResponse> answer = send(probe);
     if (answer && answer->status == 200) return;
-    try_next_node();
+    switch_to_next_node();
   }
 }
 
@@ -153,7 +153,7 @@ Result<wire::Json> ApiSession::post_idempotent(const std::string& target, const 
                                                const std::string& fields) {
   Result<wire::Json> answer = request_json("POST", target, body, idempotency_key, fields);
   if (!answer && answer.error().code != ErrorCode::kInvalid && !is_past_deadline()) {
-    try_next_node();
+    switch_to_next_node();
     answer = request_json("POST", target, body, idempotency_key, fields);
   }
   if (answer || answer.error().code == ErrorCode::kInvalid) return answer;
@@ -220,7 +220,7 @@ Result<void> ApiSession::stream_lines(const std::string& target,
     end.emplace(std::move(result));
     loop_->stop();
   };
-  choose_node();
+  select_ready_node();
   const auto operation = current_node().send_streaming(build_request("GET", target), std::move(handlers));
   while (!end) loop_->run();
   if (status != 0 && status != 200) return refused(status, unread);
@@ -246,11 +246,11 @@ Result<void> ApiSession::stream_body(const std::string& target,
     }
   };
   handlers.on_end = finish;
-  http::ClientRequest asked = build_request("GET", target);
-  asked.timeout_ms = kMakingMs;
-  asked.idle_timeout_ms = kMaxSilenceMs;
-  choose_node();
-  const auto operation = current_node().send_streaming(std::move(asked), std::move(handlers));
+  http::ClientRequest http_request = build_request("GET", target);
+  http_request.timeout_ms = kPrepareTimeoutMs;
+  http_request.idle_timeout_ms = kMaxSilenceMs;
+  select_ready_node();
+  const auto operation = current_node().send_streaming(std::move(http_request), std::move(handlers));
   while (!end) loop_->run();
   if (status != 0 && status != 200) return refused(status, problem);
   return *std::move(end);

@@ -17,7 +17,7 @@ namespace meridian::cli {
 // Returns a random idempotency key.
 std::string random_idempotency_key();
 
-inline std::string url_encode(std::string_view text) { return wire::percent_encoded(text); }
+inline std::string url_encode(std::string_view text) { return wire::percent_encode(text); }
 
 // The CLI's blocking client for the control plane API. Sends requests one at a time to the first ready node,
 // and fails over to another node.
@@ -63,8 +63,8 @@ class ApiSession {
   http::ClientRequest build_request(const std::string& method, const std::string& target) const;
   Result<http::ClientResponse> send(const http::ClientRequest& request);
   http::Client& current_node() { return *nodes_[node_]; }
-  void choose_node();
-  void try_next_node() { node_ = (node_ + 1) % nodes_.size(); }
+  void select_ready_node();
+  void switch_to_next_node() { node_ = (node_ + 1) % nodes_.size(); }
 
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;

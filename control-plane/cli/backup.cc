@@ -65,7 +65,7 @@ Result<void> save_backup(ApiSession& session, const Options& options) {
   });
   if (!written) return written;
   if (!got) return got;
-  const Result<std::uint64_t> seq = control::check_backup(file.path());
+  const Result<std::uint64_t> seq = control::verify_log_backup(file.path());
   if (!seq) return user_error("the received backup is damaged, and was not saved: " + seq.error().context);
   if (!file.move_to(options.file)) return cannot_write();
   print("saved the log up to entry " + std::to_string(*seq) + " in " + options.file + "\n");

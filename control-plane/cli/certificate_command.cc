@@ -13,7 +13,7 @@ namespace {
 using Certificates = std::vector<wire::Json>;
 
 Result<Certificates> certificates_of_fleet(const Options& options) {
-  const auto session = open_session(options);
+  const auto session = open_api_session(options);
   if (!session) return Failure(session.error());
   return (*session)->fetch_all_pages("/v1/certificates", "certificates");
 }
@@ -43,7 +43,7 @@ std::string certificate_time(const wire::Json& certificate, std::string_view nam
 }
 
 // Returns the host name of the issuing CA's ACME directory URL.
-std::string issuer_of(const wire::Json& certificate) {
+std::string issuer_host(const wire::Json& certificate) {
   const std::string url = json_member_text(certificate, "authority");
   const http::UrlParts parts = http::split_url(url);
   return std::string(parts.has_scheme ? parts.authority : "-");
@@ -59,7 +59,7 @@ Result<void> show_certificates(const Options& options) {
     std::string text;
     wire::JsonWriter writer(text);
     writer.begin_object().key("certificates").begin_array();
-    for (const wire::Json& each : *all) writer.raw(each.to_text());
+    for (const wire::Json& each : *all) writer.raw_json(each.to_text());
     writer.end_array().end_object();
     print(text + "\n");
     return {};
@@ -68,7 +68,7 @@ Result<void> show_certificates(const Options& options) {
       {"HOST", "STATE", "AUTHORITY", "UNTIL (UTC)", "NEXT RENEWAL (UTC)", "LAST ERROR"}};
   for (const wire::Json& each : *all) {
     rows.push_back(
-        {json_member_text(each, "host"), json_member_text(each, "state"), issuer_of(each),
+        {json_member_text(each, "host"), json_member_text(each, "state"), issuer_host(each),
          certificate_time(each, "until_ms"),
          json_member_text(each, "ordering") == "true" ? "running" : certificate_time(each, "renew_ms"),
          json_member_text(each, "error")});

@@ -38,14 +38,14 @@ Result<void> print_list(std::string_view name, const std::vector<wire::Json>& it
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key(name).begin_array();
-  for (const wire::Json& item : items) writer.raw(item.to_text());
+  for (const wire::Json& item : items) writer.raw_json(item.to_text());
   writer.end_array().end_object();
   print(text + "\n");
   return {};
 }
 
 // Login timeout per node, used if there are other nodes to try.
-constexpr std::int64_t kLoginMs = 5000;
+constexpr std::int64_t kLoginTimeoutMs = 5000;
 
 // Verifies the token against one control node.
 Result<void> try_login(SavedLogin login, const std::string& server) {
@@ -53,7 +53,7 @@ Result<void> try_login(SavedLogin login, const std::string& server) {
   login.servers = {server};
   const auto session = ApiSession::open(login);
   if (!session) return Failure(session.error());
-  if (has_others) (*session)->set_timeout(kLoginMs);
+  if (has_others) (*session)->set_timeout(kLoginTimeoutMs);
   const auto state = (*session)->request_json("GET", "/v1/state");
   if (state) return {};
   Error error = state.error();
@@ -139,7 +139,7 @@ Result<void> make_token(ApiSession& session, const Options& options) {
 }
 
 // Resolves a token's ID or name to its ID.
-Result<std::string> token_id_of(ApiSession& session, const std::string& text) {
+Result<std::string> resolve_token_id(ApiSession& session, const std::string& text) {
   const auto tokens = session.fetch_all_pages("/v1/tokens", "tokens");
   if (!tokens) return Failure(tokens.error());
   for (const std::string_view member : {"id", "name"}) {
@@ -151,7 +151,7 @@ Result<std::string> token_id_of(ApiSession& session, const std::string& text) {
 }
 
 Result<void> revoke_token(ApiSession& session, const Options& options) {
-  const auto id = token_id_of(session, options.id);
+  const auto id = resolve_token_id(session, options.id);
   if (!id) return Failure(id.error());
   const auto revoked = session.request_json("DELETE", "/v1/tokens/" + url_encode(*id));
   if (!revoked) return Failure(revoked.error());
@@ -165,15 +165,15 @@ Result<void> revoke_token(ApiSession& session, const Options& options) {
 
 }  // namespace
 
-int exit_status_of(const Error& error) {
+int exit_status_for_error(const Error& error) {
   if (is_drill_over_budget(error)) return 6;
   if (is_unconfirmed_drill(error)) return 7;
   switch (error.code) {
     case ErrorCode::kInvalid:
       return 1;
-    case kNotEverywhere:
+    case kNotAppliedEverywhere:
       return 4;
-    case kNotProven:
+    case kNotVerified:
       return 5;
     default:
       return 3;
@@ -181,7 +181,7 @@ int exit_status_of(const Error& error) {
 }
 
 Result<void> run(const Options& options) {
-  const std::string path = options.login_file.empty() ? login_file() : options.login_file;
+  const std::string path = options.login_file.empty() ? default_login_path() : options.login_file;
   if (options.command == Options::Command::kCompletion) {
     print(completion_script(options.shell, describe_commands()));
     return {};
@@ -189,10 +189,10 @@ Result<void> run(const Options& options) {
   if (options.command == Options::Command::kLogin) return login(options, path);
   if (options.command == Options::Command::kConsole) return open_console(options);
   if (options.command == Options::Command::kStoreMigrate) return migrate_store(options);
-  if (options.command == Options::Command::kConfigCheck) return check_config(options);
+  if (options.command == Options::Command::kConfigCheck) return run_config_check(options);
   if (is_geo_command(options.command)) return run_geo_command(options);
-  if (options.command == Options::Command::kMapShow) return show_map(options);
-  if (options.command == Options::Command::kMapDiff) return compare_maps(options);
+  if (options.command == Options::Command::kMapShow) return show_steering_map(options);
+  if (options.command == Options::Command::kMapDiff) return diff_steering_maps(options);
   if (options.command == Options::Command::kExplain) return explain_steering(options);
   if (options.command == Options::Command::kDrillRegion) return run_drill(options);
   if (options.command == Options::Command::kBird) return print_bird_config(options);
@@ -200,7 +200,7 @@ Result<void> run(const Options& options) {
   if (options.command == Options::Command::kDnsExport) return export_dns(options);
   if (options.command == Options::Command::kSign) return run_sign(options);
   if (options.command == Options::Command::kCertificates) return show_certificates(options);
-  const auto session = open_session(options);
+  const auto session = open_api_session(options);
   if (!session) return Failure(session.error());
   switch (options.command) {
     case Options::Command::kState:
@@ -208,9 +208,9 @@ Result<void> run(const Options& options) {
     case Options::Command::kLog:
       return show_log(**session, options);
     case Options::Command::kRequests:
-      return show_requests(**session, options);
+      return show_live_requests(**session, options);
     case Options::Command::kTop:
-      return show_top(**session, options);
+      return show_top_list(**session, options);
     case Options::Command::kPurge:
       return run_purge(**session, options);
     case Options::Command::kTokenList:
@@ -222,7 +222,7 @@ Result<void> run(const Options& options) {
     case Options::Command::kBackup:
       return save_backup(**session, options);
     case Options::Command::kDeadLetters:
-      return show_dead_letters(**session, options);
+      return show_purge_dead_letters(**session, options);
     case Options::Command::kPurgeStatus:
       return show_purge_status(**session, options);
     case Options::Command::kRegionList:
@@ -234,7 +234,7 @@ Result<void> run(const Options& options) {
     case Options::Command::kWhy:
       return explain_region_health(**session, options);
     case Options::Command::kNames:
-      return print_names(**session, options);
+      return print_resource_names(**session, options);
     default:
       if (is_edge_command(options.command)) return run_edge_command(**session, options);
       return run_config_command(**session, options);

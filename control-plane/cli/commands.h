@@ -160,11 +160,11 @@ struct Options {
 [[nodiscard]] Result<void> run(const Options& options);
 
 // Returns the exit status for an error, as listed in `meridian --help`.
-int exit_status_of(const Error& error);
+int exit_status_for_error(const Error& error);
 // Error codes for a purge or configuration version that was committed to the log but not confirmed.
 // Not every edge applied the change in time.
-inline constexpr ErrorCode kNotEverywhere = ErrorCode::kCancelled;
-inline constexpr ErrorCode kNotProven =
+inline constexpr ErrorCode kNotAppliedEverywhere = ErrorCode::kCancelled;
+inline constexpr ErrorCode kNotVerified =
     ErrorCode::kNotFound;  // not every edge has proven that the change is in effect
 // Returns true if a failover drill failed because its impact on users exceeded the budget.
 inline bool is_drill_over_budget(const Error& error) {

@@ -51,7 +51,8 @@ std::string kind_of_argument(const CommandDescription& command) {
 
 // Returns the completions after a command: its subcommands, its argument's choices, its options and the
 // global options.
-std::vector<std::string> words_of(const CommandDescription& program, const CommandDescription& command) {
+std::vector<std::string> completion_words(const CommandDescription& program,
+                                          const CommandDescription& command) {
   std::vector<std::string> words;
   for (const CommandDescription& below : command.commands) words.push_back(below.name);
   for (const OptionDescription& option : command.options) {
@@ -75,8 +76,8 @@ bool takes_a_file(const CommandDescription& command) {
 
 // Returns a shell case pattern that matches an option after its command, such as ' log --kind', because
 // commands may use the same option name differently. A command's options also match after its subcommands.
-std::string pattern_of(const CommandDescription& command, const std::string& path,
-                       const OptionDescription& option) {
+std::string option_case_pattern(const CommandDescription& command, const std::string& path,
+                                const OptionDescription& option) {
   const std::string name = " " + option.long_name();
   if (command.commands.empty()) return shell_quote(path + name);
   return (path.empty() ? "*" : shell_quote(path) + "*") + shell_quote(name);
@@ -101,7 +102,7 @@ CasePatterns case_patterns(const CommandDescription& program) {
     if (!path.empty()) parts.paths.push_back(shell_quote(path));
     for (const OptionDescription& option : command.options) {
       if (option.is_argument || option.value.empty()) continue;
-      const std::string pattern = pattern_of(command, path, option);
+      const std::string pattern = option_case_pattern(command, path, option);
       parts.with_value.push_back(pattern);
       if (!option.choices.empty()) {
         parts.choices.push_back({pattern, &option});
@@ -153,7 +154,7 @@ std::string bash(const CommandDescription& program) {
   text.append("    ").append(joined(parts.with_value, "|")).append(") return ;;\n  esac\n  case $at in\n");
   each_command(program, "", [&](const CommandDescription& command, const std::string& path) {
     text.append("    ").append(shell_quote(path)).append(") words=");
-    text.append(shell_quote(joined(words_of(program, command), " ")));
+    text.append(shell_quote(joined(completion_words(program, command), " ")));
     if (takes_a_file(command))
       text.append("; [[ $cur == -* ]] || { _" + program.name + "_files \"$cur\"; return; }");
     if (const std::string kind = kind_of_argument(command); !kind.empty())
@@ -199,13 +200,13 @@ std::string zsh(const CommandDescription& program) {
   each_command(program, "", [&](const CommandDescription& command, const std::string& path) {
     text.append("    ").append(shell_quote(path)).append(") items=(");
     for (const CommandDescription& below : command.commands)
-      text.append(described(below.name, below.about)).append(" ");
+      text.append(described(below.name, below.summary)).append(" ");
     for (const OptionDescription& option : command.options) {
       if (option.is_argument) {
         for (const std::string& choice : option.choices)
-          text.append(described(choice, option.about)).append(" ");
+          text.append(described(choice, option.help_text)).append(" ");
       } else {
-        text.append(described(option.long_name(), option.about)).append(" ");
+        text.append(described(option.long_name(), option.help_text)).append(" ");
       }
     }
     text.append(")");
@@ -250,7 +251,7 @@ std::string fish(const CommandDescription& program) {
           .append(" -n ")
           .append(shell_quote(alone))
           .append(" -a ");
-      text.append(each.name).append(" -d ").append(shell_quote(each.about)).append("\n");
+      text.append(each.name).append(" -d ").append(shell_quote(each.summary)).append("\n");
     }
     for (const OptionDescription& option : command.options) {
       text.append("complete -c ").append(program.name);
@@ -271,7 +272,7 @@ std::string fish(const CommandDescription& program) {
       } else if (!option.value.empty() && !option.is_argument) {
         text.append(" -x");
       }
-      text.append(" -d ").append(shell_quote(option.about)).append("\n");
+      text.append(" -d ").append(shell_quote(option.help_text)).append("\n");
     }
   });
   return text;

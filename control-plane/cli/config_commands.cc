@@ -40,7 +40,7 @@ Result<std::string> request_body(const Options& options, const std::string& docu
   if (!options.stages.empty()) {
     writer.key("stages").begin_array();
     for (const std::string& text : options.stages) {
-      const Result<wire::RolloutStage> stage = wire::parse_stage_text(text);
+      const Result<wire::RolloutStage> stage = wire::parse_rollout_stage_option(text);
       if (!stage) return user_error("--stage " + text + ": " + stage.error().context);
       write(*stage, writer);
     }
@@ -73,7 +73,7 @@ Result<void> diff(ApiSession& session, const Options& options) {
 }
 
 // Prompts the user for confirmation. Fails without a terminal.
-Result<void> confirmed(const std::string& question) {
+Result<void> prompt_for_confirmation(const std::string& question) {
   if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDOUT_FILENO) == 0)
     return user_error(
         "confirmation needs a terminal: give --yes, or see the changes with `meridian config diff`");
@@ -83,7 +83,7 @@ Result<void> confirmed(const std::string& question) {
   return answer == "y" || answer == "yes" ? Result<void>() : user_error("not confirmed; nothing was changed");
 }
 
-bool is_under_way(const wire::Json& status, std::uint64_t version) {
+bool is_rollout_in_progress(const wire::Json& status, std::uint64_t version) {
   if (json_member_text(status, "state") == "rolling-out") return true;
   const wire::Json* const number = status.find("version");
   const wire::Json* const edges = status.find("edges");
@@ -114,7 +114,7 @@ std::string refusing_edge(const wire::Json& status) {
 }
 
 // Polls until every edge runs `version` or the rollout fails, and prints each status change.
-Result<void> wait_for(ApiSession& session, const Options& options, std::uint64_t version) {
+Result<void> wait_for_rollout(ApiSession& session, const Options& options, std::uint64_t version) {
   std::string said;
   for (;;) {
     const Result<wire::Json> status = session.request_json("GET", "/v1/rollout");
@@ -122,7 +122,7 @@ Result<void> wait_for(ApiSession& session, const Options& options, std::uint64_t
     const bool is_late = session.is_past_deadline();
     if (status) {
       const std::string text = format_rollout_status(*status);
-      const bool is_over = !is_under_way(*status, version);
+      const bool is_over = !is_rollout_in_progress(*status, version);
       const std::string lines = text.substr(0, text.find("\n\n"));
       if (!options.json && !is_over && lines != said) print(lines + "\n");
       said = lines;
@@ -157,15 +157,15 @@ Result<void> finish(ApiSession& session, const Options& options, const wire::Jso
   if (version == nullptr)
     return user_error("the server's answer is not a receipt: the server may have another version");
   if (!options.json) print("version " + version->text() + " is in the log\n");
-  if (options.wait) return wait_for(session, options, version->number().value_or(0));
+  if (options.wait) return wait_for_rollout(session, options, version->number().value_or(0));
   if (options.json) print(receipt.to_text() + "\n");
   return {};
 }
 
 // Sends an idempotent request, conditional on `newest` still being the latest version, so that exactly the
 // displayed change is applied.
-Result<wire::Json> change(ApiSession& session, const Options& options, const std::string& path,
-                          const std::string& body, const std::string& newest) {
+Result<wire::Json> post_config_change(ApiSession& session, const Options& options, const std::string& path,
+                                      const std::string& body, const std::string& newest) {
   // Restart the timeout, to exclude the time spent at the confirmation prompt.
   session.set_timeout(options.rollout_timeout_ms);
   std::string fields;
@@ -181,9 +181,10 @@ Result<void> apply(ApiSession& session, const Options& options) {
   const std::uint64_t version = next == nullptr ? 1 : next->number().value_or(1);
   if (!options.json) print(format_config_plan(planned->plan) + "\n");
   if (!options.yes) {
-    if (auto said = confirmed("Apply these changes?"); !said) return said;
+    if (auto said = prompt_for_confirmation("Apply these changes?"); !said) return said;
   }
-  const auto receipt = change(session, options, "/v1/config", planned->body, std::to_string(version - 1));
+  const auto receipt =
+      post_config_change(session, options, "/v1/config", planned->body, std::to_string(version - 1));
   if (!receipt) return Failure(receipt.error());
   return finish(session, options, *receipt);
 }
@@ -223,7 +224,7 @@ std::string rollback_body(const Options& options, const std::string& to) {
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object();
-  if (!to.empty()) writer.key("to").raw(to);
+  if (!to.empty()) writer.key("to").raw_json(to);
   writer.key("message").string(options.message).end_object();
   return body;
 }
@@ -234,7 +235,7 @@ Result<void> rollback(ApiSession& session, const Options& options) {
   if (!options.key.empty()) {
     // The rollback may have succeeded already with its response lost. Replay the key with If-Match "0", which
     // returns the earlier result but cannot make a new change.
-    const auto earlier = change(session, options, path, rollback_body(options, named), "0");
+    const auto earlier = post_config_change(session, options, path, rollback_body(options, named), "0");
     if (earlier) return finish(session, options, *earlier);
     if (earlier.error().code != ErrorCode::kInvalid) return Failure(earlier.error());
   }
@@ -254,9 +255,9 @@ Result<void> rollback(ApiSession& session, const Options& options) {
   if (to.empty()) return user_error("there is no earlier version to restore");
   if (!options.yes) {
     const std::string question = "Replace version " + number + " by version " + to + " on all edges at once?";
-    if (auto said = confirmed(question); !said) return said;
+    if (auto said = prompt_for_confirmation(question); !said) return said;
   }
-  const auto receipt = change(session, options, path, rollback_body(options, to), number);
+  const auto receipt = post_config_change(session, options, path, rollback_body(options, to), number);
   if (!receipt) return Failure(receipt.error());
   return finish(session, options, *receipt);
 }
@@ -265,7 +266,8 @@ Result<void> status(ApiSession& session, const Options& options) {
   const auto answer = session.request_json("GET", "/v1/rollout");
   if (!answer) return Failure(answer.error());
   const wire::Json* const version = answer->find("version");
-  if (options.wait) return wait_for(session, options, version == nullptr ? 0 : version->number().value_or(0));
+  if (options.wait)
+    return wait_for_rollout(session, options, version == nullptr ? 0 : version->number().value_or(0));
   print(options.json ? answer->to_text() + "\n" : format_rollout_status(*answer));
   return {};
 }
@@ -281,7 +283,7 @@ Result<void> step(ApiSession& session, const Options& options, const std::string
 
 }  // namespace
 
-Result<void> check_config(const Options& options) {
+Result<void> run_config_check(const Options& options) {
   const Result<std::string> document = checked_document(options);
   if (!document) return Failure(document.error());
   const Result<config::FleetConfig> fleet = parse_fleet_config(*document, options.file);

@@ -8,7 +8,7 @@
 namespace meridian::cli {
 
 // The `meridian config` subcommands. `config check` needs no server.
-[[nodiscard]] Result<void> check_config(const Options& options);
+[[nodiscard]] Result<void> run_config_check(const Options& options);
 [[nodiscard]] Result<void> run_config_command(ApiSession& session, const Options& options);
 
 // Formats a configuration plan from the API: the changes and the affected edges.

@@ -6,7 +6,7 @@
 namespace meridian::cli {
 namespace {
 
-const std::vector<wire::Json>& items_of(const wire::Json& json, std::string_view name) {
+const std::vector<wire::Json>& json_array_items(const wire::Json& json, std::string_view name) {
   static const std::vector<wire::Json> kNone;
   const wire::Json* const value = json.find(name);
   return value == nullptr ? kNone : value->items();
@@ -38,13 +38,13 @@ void append_edge_row(const wire::Json& edge, std::vector<std::vector<std::string
 
 std::string format_config_plan(const wire::Json& plan) {
   std::string text;
-  for (const wire::Json& change : items_of(plan, "changes")) {
+  for (const wire::Json& change : json_array_items(plan, "changes")) {
     const std::string kind = json_member_text(change, "change");
     const std::string sign = kind == "added" ? "+" : kind == "removed" ? "-" : "~";
     const std::string name = json_member_text(change, "name");
     text +=
         sign + " " + json_member_text(change, "part") + (name.empty() ? "" : " " + in_one_line(name)) + "\n";
-    for (const wire::Json& key : items_of(change, "keys")) {
+    for (const wire::Json& key : json_array_items(change, "keys")) {
       const std::string before = json_member_text(key, "before");
       text += "    " + in_one_line(json_member_text(key, "key")) + ": ";
       if (kind == "changed") text += (before.empty() ? "none" : in_one_line(before)) + " -> ";
@@ -56,9 +56,9 @@ std::string format_config_plan(const wire::Json& plan) {
   }
   if (text.empty()) return "nothing changes\n";
   std::vector<std::vector<std::string>> rows = {{"STAGE", "WAIT", "EDGES"}};
-  for (const wire::Json& stage : items_of(plan, "stages")) {
+  for (const wire::Json& stage : json_array_items(plan, "stages")) {
     constexpr std::size_t kMaxNamed = 8;
-    const std::vector<wire::Json>& edges = items_of(stage, "edges");
+    const std::vector<wire::Json>& edges = json_array_items(stage, "edges");
     std::string names;
     for (std::size_t i = 0; i < edges.size() && i < kMaxNamed; ++i)
       names.append(i == 0 ? "" : " ").append(edges[i].text());
@@ -81,7 +81,7 @@ std::string format_rollout_status(const wire::Json& status) {
   text += "\n";
   if (!message.empty()) text += "  " + in_one_line(message) + "\n";
   const wire::Json* const current = status.find("stage");
-  const std::vector<wire::Json>& stages = items_of(status, "stages");
+  const std::vector<wire::Json>& stages = json_array_items(status, "stages");
   for (std::size_t i = 0; i < stages.size(); ++i) {
     const std::uint64_t at = current == nullptr ? 0 : current->number().value_or(0);
     text += (i < at    ? "  done     "
@@ -95,7 +95,7 @@ std::string format_rollout_status(const wire::Json& status) {
     text += "\n";
   }
   std::vector<std::vector<std::string>> rows = {{"EDGE", "REGION", "RUNS", "WANTED", "STATE"}};
-  for (const wire::Json& edge : items_of(status, "edges")) append_edge_row(edge, rows);
+  for (const wire::Json& edge : json_array_items(status, "edges")) append_edge_row(edge, rows);
   return rows.size() == 1 ? text : text + "\n" + format_table(rows);
 }
 

@@ -17,14 +17,14 @@ namespace meridian::cli {
 namespace {
 
 // Timeout per control node, so that a hung node does not delay trying the others.
-constexpr std::int64_t kNodeMs = 5000;
+constexpr std::int64_t kNodeTimeoutMs = 5000;
 
 // Requests a sign-in link from `server`. The link points to that node, because no other node knows its code.
-Result<std::string> link_from(SavedLogin login, const std::string& server) {
+Result<std::string> request_sign_in_link(SavedLogin login, const std::string& server) {
   login.servers = {server};
   const auto session = ApiSession::open(login);
   if (!session) return Failure(session.error());
-  (*session)->set_timeout(kNodeMs);
+  (*session)->set_timeout(kNodeTimeoutMs);
   const auto made = (*session)->request_json("POST", "/v1/session/link");
   if (!made) return Failure(made.error());
   const std::string base = server.ends_with('/') ? server.substr(0, server.size() - 1) : server;
@@ -59,12 +59,12 @@ void open_in_browser(const std::string& link, const std::string& file) {
 }  // namespace
 
 Result<void> open_console(const Options& options) {
-  const std::string path = options.login_file.empty() ? login_file() : options.login_file;
+  const std::string path = options.login_file.empty() ? default_login_path() : options.login_file;
   const Result<SavedLogin> login = read_login(path);
   if (!login) return Failure(login.error());
-  Result<std::string> link = link_from(*login, login->servers.front());
+  Result<std::string> link = request_sign_in_link(*login, login->servers.front());
   for (std::size_t i = 1; !link && i < login->servers.size(); ++i)
-    link = link_from(*login, login->servers[i]);
+    link = request_sign_in_link(*login, login->servers[i]);
   if (!link) return Failure(link.error());
   if (options.json) {
     std::string text;

@@ -45,7 +45,7 @@ Result<dns_export::ExportSettings> export_settings(const Options& options) {
   return settings;
 }
 
-Result<ExportFiles> export_route53(const DnsExportOptions& given, dns_export::ExportPlan& plan) {
+Result<ExportFiles> export_route53(const DnsExportOptions& given, dns_export::DnsExportPlan& plan) {
   constexpr std::size_t kMaxListBytes = std::size_t{16} << 20U;
   dns_export::Route53Settings settings{{}, given.reference};
   for (const std::string& alias : given.aliases) {
@@ -63,22 +63,22 @@ Result<ExportFiles> export_route53(const DnsExportOptions& given, dns_export::Ex
       return user_error("--alias " + alias + ": no region has this host name in `addresses`");
     settings.alias_zones[host] = id;
   }
-  const auto records = dns_export::route53_records(plan, settings);
+  const auto records = dns_export::build_route53_records(plan, settings);
   if (!records) return Failure(records.error());
   if (given.current_file.empty()) {
     plan.warnings.emplace_back(
         "without --current nothing is deleted: existing records of these names will conflict or stay in use");
-    return dns_export::route53_files(*records, {});
+    return dns_export::generate_route53_files(*records, {});
   }
   const Result<std::string> text = read_bounded_file(given.current_file, kMaxListBytes);
   if (!text) return user_error(text.error().context);
-  const auto current = dns_export::parse_current_records(*text, plan.settings.zone);
+  const auto current = dns_export::parse_existing_dns_records(*text, plan.settings.zone);
   if (!current) return user_error(given.current_file + ": " + current.error().context);
-  return dns_export::route53_files(*records, *current);
+  return dns_export::generate_route53_files(*records, *current);
 }
 
-Result<ExportFiles> export_octodns(dns_export::ExportPlan& plan) {
-  const Result<std::string> zone = dns_export::octodns_zone(plan);
+Result<ExportFiles> export_octodns(dns_export::DnsExportPlan& plan) {
+  const Result<std::string> zone = dns_export::generate_octodns_zone(plan);
   if (!zone) return Failure(zone.error());
   return ExportFiles{{plan.settings.zone + ".yaml", *zone}};
 }
@@ -113,12 +113,12 @@ Result<void> export_dns(const Options& options) {
   const Result<FleetSteeringMap> fleet = load_steering_map(options, options.file);
   if (!fleet) return Failure(fleet.error());
   if (!options.site.empty()) {
-    if (const auto site = site_named(fleet->fleet, options.site); !site) return Failure(site.error());
+    if (const auto site = find_site_by_name(fleet->fleet, options.site); !site) return Failure(site.error());
   }
   control::steering::SteeringSnapshot healthy = control::steering::make_steering_snapshot(fleet->fleet);
-  healthy.now_ms = fleet->now.now_ms;
+  healthy.now_ms = fleet->snapshot.now_ms;
   fleet->load.apply_to_snapshot(healthy);
-  auto plan = dns_export::plan_export(fleet->fleet, std::move(healthy), *settings);
+  auto plan = dns_export::build_dns_export_plan(fleet->fleet, std::move(healthy), *settings);
   if (!plan) return user_error(file_display_name(fleet->source) + ": " + plan.error().context);
   const bool is_route53 = options.dns_export.format == "route53";
   const Result<ExportFiles> files =

@@ -12,14 +12,14 @@ namespace meridian::cli {
 namespace {
 
 // Total timeout for requests to the control plane, in case a node hangs.
-constexpr std::int64_t kAnswersMs = 15'000;
+constexpr std::int64_t kApiTimeoutMs = 15'000;
 
 Result<void> examine_fleet(const std::string& login_path, doctor::DoctorReport& to) {
   const Result<SavedLogin> login = read_login(login_path);
   if (!login) return Failure(login.error());
   const auto session = ApiSession::open(*login);
   if (!session) return Failure(session.error());
-  (*session)->set_timeout(kAnswersMs);
+  (*session)->set_timeout(kApiTimeoutMs);
   TlsClientOptions trust;
   trust.ca_file = login->ca_file;
   trust.pin = login->pin;
@@ -37,14 +37,14 @@ Result<void> examine(const Options& options, doctor::DoctorReport& to) {
   }
   if (!options.files.empty()) return {};
   if (auto examined = doctor::examine_machine(to); !examined) return examined;
-  const std::string login = options.login_file.empty() ? login_file() : options.login_file;
+  const std::string login = options.login_file.empty() ? default_login_path() : options.login_file;
   std::error_code failed;
   const bool has_login = !options.login_file.empty() || std::filesystem::exists(login, failed);
   Result<void> fleet = has_login ? examine_fleet(login, to) : Result<void>();
   if (has_login && (fleet || to.examined.empty())) return fleet;
   if (!fleet) {
     // Record the failure as a finding, so that the local results are still reported.
-    to.findings.begin_check("login", doctor::kFleet);
+    to.findings.begin_check("login", doctor::kFleetLocation);
     to.findings.add_error(fleet.error().context, "The fleet cannot be checked.",
                           "Correct that, or log in again with `meridian login`.");
   }
@@ -56,7 +56,7 @@ Result<void> examine(const Options& options, doctor::DoctorReport& to) {
 }
 
 // Replaces control characters except newlines, because names and responses from other hosts are untrusted.
-std::string for_terminals(const std::string& text) {
+std::string sanitize_for_terminal(const std::string& text) {
   std::string clean;
   for (std::size_t begin = 0; begin < text.size();) {
     const std::size_t end = std::min(text.find('\n', begin), text.size());
@@ -73,9 +73,9 @@ Result<void> run_doctor(const Options& options) {
   doctor::DoctorReport found;
   if (auto examined = examine(options, found); !examined) return examined;
   const std::string end =
-      for_terminals(doctor::summary_line(found.findings, found.examined, options.verbose));
+      sanitize_for_terminal(doctor::summary_line(found.findings, found.examined, options.verbose));
   print(options.json ? doctor::to_json(found.findings, found.examined)
-                     : for_terminals(doctor::to_text(found.findings, options.verbose)));
+                     : sanitize_for_terminal(doctor::to_text(found.findings, options.verbose)));
   if (found.findings.count(doctor::Severity::kError) > 0) return user_error(end);
   if (!options.json) print(end + "\n");
   return {};

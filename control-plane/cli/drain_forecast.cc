@@ -18,44 +18,46 @@ using control::steering::SteeringModel;
 using control::steering::SteeringSnapshot;
 using steering::SteeringMap;
 
-Result<void> check(const FleetSteeringMap& fleet, const std::vector<drill::RegionView>& views,
+Result<void> check(const FleetSteeringMap& fleet, const std::vector<drill::DrillRegionStatus>& views,
                    const std::string& region) {
   std::string names;
-  for (const auto& each : fleet.now.regions) names.append(names.empty() ? "" : ", ").append(each.name);
+  for (const auto& each : fleet.snapshot.regions) names.append(names.empty() ? "" : ", ").append(each.name);
   const auto has_name = [&](const auto& each) { return each.name == region; };
-  if (std::none_of(fleet.now.regions.begin(), fleet.now.regions.end(), has_name))
+  if (std::none_of(fleet.snapshot.regions.begin(), fleet.snapshot.regions.end(), has_name))
     return user_error("the fleet has no region '" + region + "'; it has " + names);
-  if (const std::string danger = find_drain_hazard(views, region); !danger.empty())
+  if (const std::string danger = why_drain_is_unsafe(views, region); !danger.empty())
     return user_error(danger + "; a drill needs a healthy fleet (see `meridian region list`)");
   const auto drained = std::find_if(views.begin(), views.end(), has_name);
   if (drained != views.end() && drained->drain_seq != 0)
     return user_error(region + " is already being drained by " + drained->drained_by);
-  for (const auto& each : fleet.now.regions) {
+  for (const auto& each : fleet.snapshot.regions) {
     if (each.draining) return user_error("all edges of " + each.name + " drain (see `meridian edge list`)");
   }
-  return check_drain_capacity(fleet.map, fleet.now, region);
+  return check_drain_capacity(fleet.map, fleet.snapshot, region);
 }
 
-std::vector<std::string> doubts_about(const FleetSteeringMap& fleet,
-                                      const std::vector<drill::RegionView>& views,
-                                      const std::string& region) {
+std::vector<std::string> forecast_caveats(const FleetSteeringMap& fleet,
+                                          const std::vector<drill::DrillRegionStatus>& views,
+                                          const std::string& region) {
   std::vector<std::string> doubts;
   if (fleet.load.empty())
     doubts.emplace_back("No edge has counted the clients of each area yet, so their load is an estimate.");
   std::vector<std::string> without_limit, unobserved;
-  for (const auto& each : fleet.now.regions) {
+  for (const auto& each : fleet.snapshot.regions) {
     if (each.name == region) continue;
     if (each.capacity <= 0) without_limit.push_back(each.name);
-    const bool is_observed = std::any_of(views.begin(), views.end(), [&](const drill::RegionView& seen) {
-      return seen.name == each.name && seen.state != "unknown";
-    });
+    const bool is_observed =
+        std::any_of(views.begin(), views.end(), [&](const drill::DrillRegionStatus& seen) {
+          return seen.name == each.name && seen.state != "unknown";
+        });
     if (!is_observed) unobserved.push_back(each.name);
   }
   if (!without_limit.empty())
     doubts.push_back("These regions have no `capacity`, so their spare room is unknown: " +
-                     abbreviated_list(without_limit) + ".");
+                     format_abbreviated_list(without_limit) + ".");
   if (!unobserved.empty())
-    doubts.push_back("The health of these regions is not observed: " + abbreviated_list(unobserved) + ".");
+    doubts.push_back("The health of these regions is not observed: " + format_abbreviated_list(unobserved) +
+                     ".");
   return doubts;
 }
 
@@ -70,7 +72,7 @@ void add_moves(const SteeringMap& before, const SteeringMap& after, const Steeri
       const auto region = std::find_if(to.regions.begin(), to.regions.end(),
                                        [&](const auto& each) { return each.name == move.to; });
       if (region != to.regions.end() && load > 0)
-        region->gained_by_country[geo::areas()[move.area].country.text()] += load;
+        region->gained_by_country[geo::all_areas()[move.area].country.text()] += load;
     }
   }
 }
@@ -78,43 +80,46 @@ void add_moves(const SteeringMap& before, const SteeringMap& after, const Steeri
 }  // namespace
 
 Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
-                                     const std::vector<drill::RegionView>& views, const std::string& region) {
+                                     const std::vector<drill::DrillRegionStatus>& views,
+                                     const std::string& region) {
   if (const Result<void> possible = check(fleet, views, region); !possible) return Failure(possible.error());
-  SteeringSnapshot drained = fleet.now;
+  SteeringSnapshot drained = fleet.snapshot;
   for (auto& each : drained.regions) each.draining = each.name == region;
-  const SteeringMap after = converged_map(fleet.map, drained);
-  const SteeringModel world(fleet.now);
+  const SteeringMap after = compute_converged_map(fleet.map, drained);
+  const SteeringModel world(fleet.snapshot);
   DrainForecast forecast;
   forecast.region = region;
   // Each map update moves one step of the clients per DNS TTL; see steering::next_steering_map().
-  forecast.min_duration_ms = fleet.now.ttl_ms * (SteeringMap::kParts / control::steering::kMaxPartsPerStep);
+  forecast.min_duration_ms =
+      fleet.snapshot.ttl_ms * (SteeringMap::kParts / control::steering::kMaxPartsPerStep);
   const std::vector<RegionClientStats> now = client_stats_by_region(fleet.map, world, std::nullopt),
                                        then = client_stats_by_region(after, world, std::nullopt);
   for (std::size_t i = 0; i < now.size(); ++i) {
     const auto& each = *world.regions()[i];
     forecast.regions.push_back({each.name, now[i].load, then[i].load, each.capacity});
-    forecast.all += now[i].load;
+    forecast.total_load += now[i].load;
   }
   add_moves(fleet.map, after, world, forecast);
-  forecast.caveats = doubts_about(fleet, views, region);
+  forecast.caveats = forecast_caveats(fleet, views, region);
   return forecast;
 }
 
 std::string to_text(const DrainForecast& forecast) {
-  const double all = std::max(forecast.all, 1e-9);
-  std::string text = "Draining " + forecast.region + " would move " + percent_text(forecast.moved / all) +
+  const double all = std::max(forecast.total_load, 1e-9);
+  std::string text = "Draining " + forecast.region + " would move " + format_percent(forecast.moved / all) +
                      " of all clients. That takes at least " +
                      drill::format_duration_us(forecast.min_duration_ms * 1000) + ".\n";
   if (forecast.moved_elsewhere / all > 0.0005)
-    text += percent_text(forecast.moved_elsewhere / all) +
+    text += format_percent(forecast.moved_elsewhere / all) +
             " would move between the other regions, to make room.\n";
   std::vector<std::vector<std::string>> rows = {
       {"REGION", "CLIENTS NOW", "THEN", "LOAD THEN", "FULL", "NEW CLIENTS FROM"}};
   for (const DrainForecast::Region& each : forecast.regions) {
-    rows.push_back({each.name, percent_text(each.now / all), percent_text(each.then / all),
-                    each.capacity > 0 ? load_text(each.then, each.capacity) : "no limit known",
-                    each.capacity > 0 ? percent_text(each.then / each.capacity) : "-",
-                    each.gained_by_country.empty() ? "-" : countries_text(each.gained_by_country)});
+    rows.push_back(
+        {each.name, format_percent(each.load_before / all), format_percent(each.load_after / all),
+         each.capacity > 0 ? format_load_and_capacity(each.load_after, each.capacity) : "no limit known",
+         each.capacity > 0 ? format_percent(each.load_after / each.capacity) : "-",
+         each.gained_by_country.empty() ? "-" : format_top_countries(each.gained_by_country)});
   }
   text += "\n" + format_table(rows);
   if (!forecast.caveats.empty()) text += "\n";
@@ -125,14 +130,18 @@ std::string to_text(const DrainForecast& forecast) {
 std::string to_json(const DrainForecast& forecast) {
   std::string text;
   wire::JsonWriter to(text);
-  to.begin_object().key("region").string(forecast.region).key("load").number(round_to_uint(forecast.all));
+  to.begin_object()
+      .key("region")
+      .string(forecast.region)
+      .key("load")
+      .number(round_to_uint(forecast.total_load));
   to.key("moved").number(round_to_uint(forecast.moved));
   to.key("moved_elsewhere").number(round_to_uint(forecast.moved_elsewhere));
   to.key("least_ms").integer(forecast.min_duration_ms).key("regions").begin_array();
   for (const DrainForecast::Region& each : forecast.regions) {
-    to.begin_object().key("name").string(each.name).key("load_now").number(round_to_uint(each.now));
+    to.begin_object().key("name").string(each.name).key("load_now").number(round_to_uint(each.load_before));
     to.key("load_then")
-        .number(round_to_uint(each.then))
+        .number(round_to_uint(each.load_after))
         .key("capacity")
         .number(round_to_uint(each.capacity))
         .end_object();

@@ -14,13 +14,13 @@ namespace meridian::cli {
 struct DrainForecast {
   struct Region {
     std::string name;
-    double now = 0, then = 0;                              // requests/s before and after the drain
+    double load_before = 0, load_after = 0;                // requests/s before and after the drain
     double capacity = 0;                                   // requests/s; 0 means no known limit
     std::map<std::string, double> gained_by_country = {};  // requests/s gained from the drain, by country
   };
   std::string region;
   std::vector<Region> regions;
-  double all = 0;                    // requests/s of all clients
+  double total_load = 0;             // requests/s of all clients
   double moved = 0;                  // requests/s that leave the drained region
   double moved_elsewhere = 0;        // requests/s that move between other regions to free capacity
   std::int64_t min_duration_ms = 0;  // minimum time for all clients to move
@@ -30,7 +30,7 @@ struct DrainForecast {
 // Predicts the effect of draining `region`. Fails if another region is down, is draining or lacks capacity.
 // `views` is the control plane's view of the regions.
 [[nodiscard]] Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
-                                                   const std::vector<drill::RegionView>& views,
+                                                   const std::vector<drill::DrillRegionStatus>& views,
                                                    const std::string& region);
 
 std::string to_text(const DrainForecast& forecast);

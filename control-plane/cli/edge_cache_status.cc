@@ -12,7 +12,7 @@ namespace {
 constexpr std::int64_t kCopyAnswerMs = 2000;
 constexpr int kNothingStored = 504;
 
-std::string meaning_of(const http::ResponseHead& head) {
+std::string describe_cache_response(const http::ResponseHead& head) {
   if (head.status == kNothingStored)
     return "has stored nothing for this URL; it asks other edges or the origin";
   const std::string_view status = head.fields.value(http::FieldId::kCacheStatus);
@@ -20,8 +20,8 @@ std::string meaning_of(const http::ResponseHead& head) {
          (status.empty() ? "" : " (" + replace_control_chars(status, '?') + ")");
 }
 
-std::string ask(EventLoop& loop, Resolver& resolver, const http::ServerEndpoint& server,
-                const std::string& url) {
+std::string query_edge_cache(EventLoop& loop, Resolver& resolver, const http::ServerEndpoint& server,
+                             const std::string& url) {
   http::Client client(loop, resolver, server);
   http::ClientRequest request;
   request.method = "HEAD";
@@ -35,7 +35,7 @@ std::string ask(EventLoop& loop, Resolver& resolver, const http::ServerEndpoint&
   };
   http::Client::StreamHandlers handlers;
   handlers.on_head = [&](const http::ResponseHead& head) {
-    if (head.status >= 200) end(meaning_of(head));
+    if (head.status >= 200) end(describe_cache_response(head));
   };
   handlers.on_end = [&](const Result<void>& result) {
     end(result ? "gives no answer" : "cannot be asked: " + result.error().context);
@@ -58,10 +58,10 @@ Result<std::vector<EdgeCacheStatus>> probe_edge_caches(const std::vector<wire::J
   for (const wire::Json& edge : edges) {
     const std::string address = edge_address_for_url(edge, url);
     const Result<http::ServerEndpoint> server = edge_server_for_url(address, url, *tls);
-    copies.push_back({json_member_text(edge, "name"), address.empty()
-                                                          ? "was added without an --address for this scheme"
-                                                      : server ? ask(**loop, *resolver, *server, url)
-                                                               : server.error().context});
+    copies.push_back(
+        {json_member_text(edge, "name"), address.empty() ? "was added without an --address for this scheme"
+                                         : server        ? query_edge_cache(**loop, *resolver, *server, url)
+                                                         : server.error().context});
   }
   return copies;
 }

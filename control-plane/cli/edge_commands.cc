@@ -9,7 +9,7 @@ namespace meridian::cli {
 namespace {
 
 // Joins a JSON array's values with spaces, for one table cell.
-std::string words_of(const wire::Json& json, std::string_view name) {
+std::string join_json_array(const wire::Json& json, std::string_view name) {
   const wire::Json* const list = json.find(name);
   std::string words;
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i)
@@ -17,7 +17,7 @@ std::string words_of(const wire::Json& json, std::string_view name) {
   return words;
 }
 
-std::string path_of(const Options& options, std::string_view behind = "") {
+std::string edge_api_path(const Options& options, std::string_view behind = "") {
   return "/v1/edges/" + url_encode(options.name) + std::string(behind);
 }
 
@@ -51,7 +51,7 @@ Result<std::string> edge_body(const Options& options, bool is_new) {
       if (equals == std::string::npos) return user_error("--label " + label + ": must be name=value");
       writer.key(label.substr(0, equals));
       if (!is_new && equals + 1 == label.size()) {
-        writer.raw("null");
+        writer.raw_json("null");
       } else {
         writer.string(label.substr(equals + 1));
       }
@@ -89,12 +89,12 @@ Result<void> set_edge(ApiSession& session, const Options& options) {
   if (!body) return Failure(body.error());
   if (*body == "{}")
     return user_error("name what to change: --region, --address, --peer, --label or --weight");
-  return show(options, session.request_json("PATCH", path_of(options, region_query(options)), *body),
+  return show(options, session.request_json("PATCH", edge_api_path(options, region_query(options)), *body),
               options.name + " was changed\n");
 }
 
 Result<void> show_edge(ApiSession& session, const Options& options) {
-  const auto edge = session.request_json("GET", path_of(options));
+  const auto edge = session.request_json("GET", edge_api_path(options));
   if (!edge || options.json) return show(options, edge, "");
   std::vector<std::vector<std::string>> rows;
   const auto add = [&](std::string name, std::string value) {
@@ -102,10 +102,10 @@ Result<void> show_edge(ApiSession& session, const Options& options) {
   };
   for (const std::string_view name : {"name", "region", "state", "peer", "weight", "draining"})
     add(std::string(name), json_member_text(*edge, name));
-  add("addresses", words_of(*edge, "addresses"));
+  add("addresses", join_json_array(*edge, "addresses"));
   const wire::Json* const labels = edge->find("labels");
-  for (std::size_t i = 0; labels != nullptr && i < labels->names().size(); ++i)
-    add("label", labels->names()[i] + "=" + labels->items()[i].text());
+  for (std::size_t i = 0; labels != nullptr && i < labels->member_names().size(); ++i)
+    add("label", labels->member_names()[i] + "=" + labels->items()[i].text());
   add("applied", json_member_text(*edge, "applied_seq"));
   add("lag", json_member_text(*edge, "lag"));
   if (const wire::Json* const report = edge->find("report")) {
@@ -131,7 +131,7 @@ Result<void> list_edges(ApiSession& session, const Options& options) {
     std::string text;
     wire::JsonWriter writer(text);
     writer.begin_object().key("edges").begin_array();
-    for (const wire::Json& edge : *edges) writer.raw(edge.to_text());
+    for (const wire::Json& edge : *edges) writer.raw_json(edge.to_text());
     writer.end_array().end_object();
     print(text + "\n");
     return {};
@@ -148,13 +148,13 @@ Result<void> list_edges(ApiSession& session, const Options& options) {
                     json_member_text(edge, "lag"),
                     config == nullptr ? "" : json_member_text(*config, "version"),
                     json_member_text(said, "hit_ratio"), json_member_text(said, "requests_per_s"),
-                    json_member_text(said, "version"), words_of(edge, "addresses")});
+                    json_member_text(said, "version"), join_json_array(edge, "addresses")});
   }
   print(format_table(rows));
   return {};
 }
 
-Result<void> show_authorities(ApiSession& session, const Options& options) {
+Result<void> show_cluster_cas(ApiSession& session, const Options& options) {
   const auto answer = session.request_json("GET", "/v1/authority");
   if (!answer || options.json) return show(options, answer, "");
   std::vector<std::vector<std::string>> rows = {{"NUMBER", "STATE", "UNTIL (UTC)", "FINGERPRINT"}};
@@ -181,7 +181,7 @@ bool is_edge_command(Options::Command command) {
   return command >= Options::Command::kEdgeAdd && command <= Options::Command::kAuthorityRotate;
 }
 
-Result<void> show_dead_letters(ApiSession& session, const Options& options) {
+Result<void> show_purge_dead_letters(ApiSession& session, const Options& options) {
   const auto answer = session.request_json("GET", "/v1/dead-letters");
   if (!answer || options.json) return show(options, answer, "");
   std::vector<std::vector<std::string>> rows = {{"TIME (UTC)", "PURGE", "EDGE", "APPLIED AS", "WHY"}};
@@ -207,22 +207,23 @@ Result<void> run_edge_command(ApiSession& session, const Options& options) {
     case Command::kEdgeShow:
       return show_edge(session, options);
     case Command::kEdgeToken:
-      return show_token(options, session.request_json("POST", path_of(options, "/token")));
+      return show_token(options, session.request_json("POST", edge_api_path(options, "/token")));
     case Command::kEdgeList:
       return list_edges(session, options);
     case Command::kEdgeDrain:
-      return show(options, session.request_json("PATCH", path_of(options), R"({"draining":true})"),
+      return show(options, session.request_json("PATCH", edge_api_path(options), R"({"draining":true})"),
                   options.name + " is being drained\n");
     case Command::kEdgeUndrain:
-      return show(options, session.request_json("PATCH", path_of(options), R"({"draining":false})"),
+      return show(options, session.request_json("PATCH", edge_api_path(options), R"({"draining":false})"),
                   options.name + " is no longer drained\n");
     case Command::kEdgeRemove:
-      return show(options, session.request_json("DELETE", path_of(options)), options.name + " was removed\n");
+      return show(options, session.request_json("DELETE", edge_api_path(options)),
+                  options.name + " was removed\n");
     case Command::kEdgeRevoke:
-      return show(options, session.request_json("POST", path_of(options, "/revoke")),
+      return show(options, session.request_json("POST", edge_api_path(options, "/revoke")),
                   "the certificates of " + options.name + " are revoked\n");
     case Command::kAuthorityShow:
-      return show_authorities(session, options);
+      return show_cluster_cas(session, options);
     default: {
       const auto made = session.request_json("POST", "/v1/authority/rotate");
       return show(options, made,

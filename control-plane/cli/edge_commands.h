@@ -10,6 +10,6 @@ namespace meridian::cli {
 bool is_edge_command(Options::Command command);
 
 // Lists the dead letters: purges that an edge had to widen, so that it removed more than they named.
-[[nodiscard]] Result<void> show_dead_letters(ApiSession& session, const Options& options);
+[[nodiscard]] Result<void> show_purge_dead_letters(ApiSession& session, const Options& options);
 
 }  // namespace meridian::cli

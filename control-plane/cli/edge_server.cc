@@ -6,7 +6,7 @@ namespace meridian::cli {
 namespace {
 
 // Returns the host of an authority without port or brackets, as it appears in a certificate.
-std::string name_in(std::string_view authority) {
+std::string host_without_port(std::string_view authority) {
   if (authority.starts_with('[')) return std::string(authority.substr(1, authority.find(']') - 1));
   return std::string(authority.substr(0, authority.find(':')));
 }
@@ -34,8 +34,8 @@ Result<http::ServerEndpoint> edge_server_for_url(const std::string& address, std
   Result<http::ServerEndpoint> server = http::parse_server_url(address, tls);
   if (!server) return server;
   const std::size_t host = url.find("//") + 2;
-  server->site = url.substr(host, path_in(url) - host);
-  server->server_name = name_in(server->site);
+  server->host_header = url.substr(host, path_in(url) - host);
+  server->server_name = host_without_port(server->host_header);
   return server;
 }
 

@@ -36,7 +36,7 @@ Result<std::string> host_in(const std::string& url) {
 using Lines = std::vector<std::pair<std::string, std::string>>;
 
 std::string place_text(const geo::LocatedNetwork& found, const geo::Area& area) {
-  if (found.place.country.is_unknown() && !found.place.at)
+  if (found.place.country.is_unknown() && !found.place.coordinates)
     return "unknown; --geo FILE names a database file that may know it";
   return found.place.country.text() + ", area " + std::string(area.name) + ", as all of " +
          found.network.to_string();
@@ -48,8 +48,8 @@ void explain_region(const SteeringMap& map, const SteeringSnapshot& now, Steerin
   const Region& region = *std::find_if(now.regions.begin(), now.regions.end(),
                                        [&](const Region& each) { return each.name == name; });
   const auto passed = explain_skipped_regions(map, now, of, area, name);
-  const bool is_first =
-      std::find(region.first_for.begin(), region.first_for.end(), area) != region.first_for.end();
+  const bool is_first = std::find(region.preferred_for_areas.begin(), region.preferred_for_areas.end(),
+                                  area) != region.preferred_for_areas.end();
   to.emplace_back("decided by", is_first         ? "`first_for` of the region, which names the area"
                                 : passed.empty() ? "distance: this region is the nearest"
                                                  : "distance: nearer regions do not serve this client");
@@ -58,7 +58,8 @@ void explain_region(const SteeringMap& map, const SteeringSnapshot& now, Steerin
 
 // Appends each live edge of the region with its cached copy of the URL, because any of them may get the
 // request.
-Result<void> name_edges(ApiSession& session, const std::string& region, const std::string& url, Lines& to) {
+Result<void> append_edge_cache_lines(ApiSession& session, const std::string& region, const std::string& url,
+                                     Lines& to) {
   Result<std::vector<wire::Json>> edges =
       session.fetch_all_pages("/v1/edges?region=" + url_encode(region), "edges");
   if (!edges) return Failure(edges.error());
@@ -103,38 +104,41 @@ Result<void> explain_steering(const Options& options) {
   if (!host) return Failure(host.error());
   std::unique_ptr<ApiSession> session;
   if (options.file.empty()) {
-    Result<std::unique_ptr<ApiSession>> opened = open_session(options);
+    Result<std::unique_ptr<ApiSession>> opened = open_api_session(options);
     if (!opened) return Failure(opened.error());
     session = *std::move(opened);
   }
   const Result<FleetSteeringMap> served =
-      session != nullptr ? fetch_current_map(*session) : map_from_config_file(options.file);
+      session != nullptr ? fetch_steering_map(*session) : steering_map_from_file(options.file);
   if (!served) return Failure(served.error());
   const config::FleetConfig& fleet = served->fleet;
   std::vector<std::string> regions;
   for (const config::FleetRegionConfig& each : fleet.regions) regions.push_back(each.name);
-  const config::RegionHosts region_hosts(fleet.sites, regions);
+  const config::RegionalHostNames region_hosts(fleet.sites, regions);
   const auto named = region_hosts.find(*host);
-  const config::SiteConfig* const site = site_of_host(fleet, named ? std::string(named->host) : *host);
+  const config::SiteConfig* const site = find_site_by_host(fleet, named ? std::string(named->host) : *host);
   if (site == nullptr) return user_error("no site in " + served->source + " has the host " + *host);
   const Result<geo::Locator> locator = build_geo_locator(fleet, options.databases);
   if (!locator) return Failure(locator.error());
 
-  const SteeringSnapshot& now = served->now;
+  const SteeringSnapshot& now = served->snapshot;
   const SteeringMap& map = served->map;
   const SteeringMap::ClassId of =
       map.find_site_class(control::steering::site_region_constraint(*site)).value_or(0);
   const geo::LocatedNetwork found = locator->find(*client);
-  const geo::AreaId area = geo::nearest_area(found.place.country, found.place.at);
+  const geo::AreaId area = geo::nearest_area(found.place.country, found.place.coordinates);
   // While a region accepts no clients, its regional host name resolves like the site's own host.
-  const Region* const by_host = named ? find_pinned_region(now, map.classes()[of], named->region) : nullptr;
+  const Region* const by_host =
+      named ? find_pinned_region(now, map.site_classes()[of], named->region) : nullptr;
   const Region* const by_hand =
-      by_host != nullptr ? by_host : find_pinned_region(now, map.classes()[of], found.place.region);
+      by_host != nullptr ? by_host : find_pinned_region(now, map.site_classes()[of], found.place.region);
   const std::string region =
-      by_hand != nullptr ? by_hand->name
-                         : map.regions()[map.region_for(of, area, steering::network_hash(*client))].name;
+      by_hand != nullptr
+          ? by_hand->name
+          : map.regions()[map.region_for_client(of, area, steering::network_hash(*client))].name;
 
-  Lines lines = {{"site", site->name}, {"client", place_text(found, geo::areas()[area])}, {"region", region}};
+  Lines lines = {
+      {"site", site->name}, {"client", place_text(found, geo::all_areas()[area])}, {"region", region}};
   if (by_host != nullptr) {
     lines.emplace_back("decided by", "the host, which is the name of the site in this region");
   } else if (by_hand != nullptr) {
@@ -143,11 +147,11 @@ Result<void> explain_steering(const Options& options) {
     explain_region(map, now, of, area, region, lines);
   }
   const std::string sent_to = named ? "" : region_hosts.regional_name(region, *host);
-  if (!sent_to.empty() && config::redirects_to_regions(*site))
+  if (!sent_to.empty() && config::has_region_redirects(*site))
     lines.emplace_back("redirect", "edges of other regions send the client to " + sent_to +
                                        " where `region_redirect` is enabled");
   if (session != nullptr) {
-    if (auto named = name_edges(*session, region, options.url, lines); !named) return named;
+    if (auto named = append_edge_cache_lines(*session, region, options.url, lines); !named) return named;
   }
   print_lines(lines, options.json);
   return {};

@@ -18,23 +18,23 @@ std::uint64_t round_to_uint(double number) {
   return static_cast<std::uint64_t>(std::llround(std::max(0.0, number)));
 }
 
-std::string percent_text(double share) { return with_one_digit(share * 100) + " %"; }
+std::string format_percent(double share) { return with_one_digit(share * 100) + " %"; }
 
-std::string kilometres_text(double kilometres) { return std::to_string(round_to_uint(kilometres)) + " km"; }
+std::string format_kilometres(double kilometres) { return std::to_string(round_to_uint(kilometres)) + " km"; }
 
-std::string population_text(double thousands) {
+std::string format_population(double thousands) {
   constexpr double kMillion = 1000;
   return thousands < kMillion ? std::to_string(round_to_uint(thousands)) + " k"
                               : with_one_digit(thousands / kMillion) + " M";
 }
 
-std::string load_text(double load, double capacity) {
+std::string format_load_and_capacity(double load, double capacity) {
   return capacity > 0
              ? std::to_string(round_to_uint(load)) + " of " + std::to_string(round_to_uint(capacity)) + "/s"
              : "no limit";
 }
 
-std::string abbreviated_list(const std::vector<std::string>& names) {
+std::string format_abbreviated_list(const std::vector<std::string>& names) {
   constexpr std::size_t kMaxNamed = 8;
   std::string text;
   for (std::size_t i = 0; i < names.size() && i < kMaxNamed; ++i)

@@ -23,7 +23,7 @@ std::string why_only_in_labs(const std::string& kind) {
 }
 
 // Returns an https URL for the first exact (non-wildcard) host of the fleet.
-std::string url_of(const config::FleetConfig& fleet) {
+std::string default_drill_url(const config::FleetConfig& fleet) {
   for (const config::SiteConfig& site : fleet.sites) {
     for (const config::HostPattern& host : site.hosts) {
       if (host.kind == config::HostPattern::Kind::kExact) return "https://" + host.name;
@@ -32,16 +32,18 @@ std::string url_of(const config::FleetConfig& fleet) {
   return {};
 }
 
-Result<drill::DrillTopology> world_of(const FleetSteeringMap& fleet, const DrainForecast& forecast,
-                                      const drill::ApiRequestFn& ask, const Options& options) {
-  const Result<std::vector<wire::Json>> edges = drill::fetch_edges(ask);
+Result<drill::DrillTopology> build_drill_topology(const FleetSteeringMap& fleet,
+                                                  const DrainForecast& forecast,
+                                                  const drill::ApiRequestFn& api_request,
+                                                  const Options& options) {
+  const Result<std::vector<wire::Json>> edges = drill::fetch_edges(api_request);
   if (!edges) return Failure(edges.error());
   std::vector<drill::Region> regions;
   for (const DrainForecast::Region& each : forecast.regions) {
     drill::Region& region = regions.emplace_back();
     region.name = each.name;
     region.capacity = each.capacity;
-    region.expected = each.then;
+    region.expected = each.load_after;
     const auto known = std::find_if(fleet.fleet.regions.begin(), fleet.fleet.regions.end(),
                                     [&](const auto& one) { return one.name == each.name; });
     for (SocketAddress address : known->addresses) {
@@ -51,7 +53,7 @@ Result<drill::DrillTopology> world_of(const FleetSteeringMap& fleet, const Drain
   }
   Result<drill::DrillTopology> world =
       topology_from_fleet(std::move(regions), *edges, options.drill.name_servers);
-  if (world) world->login = options.login_file.empty() ? login_file() : options.login_file;
+  if (world) world->login = options.login_file.empty() ? default_login_path() : options.login_file;
   return world;
 }
 
@@ -64,21 +66,22 @@ Result<drill::DrillResult> run_fleet_drill(const Options& options, const drill::
   if (plan.schedule().rate > drill::kMaxFleetRate)
     return user_error("--rate " + std::to_string(plan.schedule().rate) + ": a real fleet gets at most " +
                       std::to_string(drill::kMaxFleetRate) + " requests per second from each client");
-  const auto session = open_session(options);
+  const auto session = open_api_session(options);
   if (!session) return Failure(session.error());
-  const drill::ApiRequestFn ask = [&](const std::string& method, const std::string& target,
-                                      const std::string& body) {
+  const drill::ApiRequestFn api_request = [&](const std::string& method, const std::string& target,
+                                              const std::string& body) {
     return (*session)->request_json(method, target, body);
   };
-  const Result<FleetSteeringMap> fleet = fetch_current_map(**session);
+  const Result<FleetSteeringMap> fleet = fetch_steering_map(**session);
   if (!fleet) return Failure(fleet.error());
-  const Result<std::vector<drill::RegionView>> sight = drill::fetch_region_views(ask);
-  if (!sight) return Failure(sight.error());
-  Result<DrainForecast> forecast = forecast_drain(*fleet, *sight, plan.region);
+  const Result<std::vector<drill::DrillRegionStatus>> region_states =
+      drill::fetch_region_statuses(api_request);
+  if (!region_states) return Failure(region_states.error());
+  Result<DrainForecast> forecast = forecast_drain(*fleet, *region_states, plan.region);
   if (!forecast) return Failure(forecast.error());
   if (plan.schedule().for_ms < forecast->min_duration_ms)
     forecast->caveats.emplace_back("The drill ends before all clients have moved: use a longer --for.");
-  if (plan.url.empty()) plan.url = url_of(fleet->fleet);
+  if (plan.url.empty()) plan.url = default_drill_url(fleet->fleet);
   if (plan.url.empty()) return user_error("no site of the fleet names a host: name one with --url");
   const std::string drain =
       "drain " + plan.region + " for " + drill::format_duration_us(plan.schedule().for_ms * 1000);
@@ -89,7 +92,7 @@ Result<drill::DrillResult> run_fleet_drill(const Options& options, const drill::
                     " meanwhile, add --i-mean-it");
   }
   std::fputs((to_text(*forecast) + "\n").c_str(), stderr);
-  Result<drill::DrillTopology> world = world_of(*fleet, *forecast, ask, options);
+  Result<drill::DrillTopology> world = build_drill_topology(*fleet, *forecast, api_request, options);
   if (!world) return Failure(world.error());
   return drill::run_drain_drill(plan, *std::move(world), open_fleet, has_colours);
 }

@@ -11,7 +11,7 @@ namespace meridian::cli {
 namespace {
 
 // Returns how specifically `pattern` matches `host`: higher is more specific, and 0 is no match.
-std::size_t fit_of(const config::HostPattern& pattern, const std::string& host) {
+std::size_t host_match_specificity(const config::HostPattern& pattern, const std::string& host) {
   switch (pattern.kind) {
     case config::HostPattern::Kind::kExact:
       return pattern.name == host ? SIZE_MAX : 0;
@@ -46,19 +46,20 @@ Result<config::FleetConfig> read_fleet_config(const std::string& file) {
   return parse_fleet_config(*text, file);
 }
 
-const config::SiteConfig* site_of_host(const config::FleetConfig& fleet, const std::string& host) {
+const config::SiteConfig* find_site_by_host(const config::FleetConfig& fleet, const std::string& host) {
   const config::SiteConfig* best = nullptr;
   std::size_t best_fit = 0;
   for (const config::SiteConfig& site : fleet.sites) {
     for (const config::HostPattern& pattern : site.hosts) {
-      const std::size_t fit = fit_of(pattern, host);
+      const std::size_t fit = host_match_specificity(pattern, host);
       if (fit > best_fit) best = &site, best_fit = fit;
     }
   }
   return best;
 }
 
-Result<const config::SiteConfig*> site_named(const config::FleetConfig& fleet, const std::string& name) {
+Result<const config::SiteConfig*> find_site_by_name(const config::FleetConfig& fleet,
+                                                    const std::string& name) {
   constexpr std::size_t kMaxNamed = 10;
   std::string names;
   for (const config::SiteConfig& site : fleet.sites) {
@@ -74,11 +75,11 @@ Result<geo::Locator> build_geo_locator(const config::FleetConfig& fleet,
                                        const std::vector<std::string>& databases) {
   const geo::DatabaseReloader::Sources sources = config::geo_sources({}, fleet.places);
   std::vector<std::shared_ptr<const geo::LocationTable>> layers = {
-      geo::table_from_networks(sources.configured_networks)};
+      geo::build_location_table(sources.configured_networks)};
   for (const std::string& file : databases) {
     const Result<geo::Database> read = geo::read_database(file, UINT64_MAX);
     if (!read) return Failure(read.error());
-    layers.push_back(read->layer);
+    layers.push_back(read->table);
   }
   return geo::Locator(std::move(layers));
 }

@@ -20,10 +20,10 @@ std::string file_display_name(const std::string& file);
 [[nodiscard]] Result<config::FleetConfig> read_fleet_config(const std::string& file);
 
 // Returns the site that serves `host`, or nullptr if there is none.
-const config::SiteConfig* site_of_host(const config::FleetConfig& fleet, const std::string& host);
+const config::SiteConfig* find_site_by_host(const config::FleetConfig& fleet, const std::string& host);
 // Finds a site by name. The error message lists the existing sites.
-[[nodiscard]] Result<const config::SiteConfig*> site_named(const config::FleetConfig& fleet,
-                                                           const std::string& name);
+[[nodiscard]] Result<const config::SiteConfig*> find_site_by_name(const config::FleetConfig& fleet,
+                                                                  const std::string& name);
 
 // Builds a geolocation lookup from the configuration's `places` and the given database files.
 [[nodiscard]] Result<geo::Locator> build_geo_locator(const config::FleetConfig& fleet,

@@ -26,25 +26,25 @@ Result<void> apply_region_states(const wire::Json& answer, control::steering::St
     apply_health_verdict(*verdict, to);
     if (json_member_text(region, "draining") == "true") draining.push_back(verdict->region);
   }
-  set_draining(draining, to);
+  mark_draining_regions(draining, to);
   return {};
 }
 
 }  // namespace
 
-Result<FleetSteeringMap> map_from_config_file(const std::string& file) {
+Result<FleetSteeringMap> steering_map_from_file(const std::string& file) {
   Result<config::FleetConfig> fleet = read_fleet_config(file);
   if (!fleet) return Failure(fleet.error());
   if (fleet->regions.empty())
     return user_error(file + " has no `regions`, so that any edge serves every client");
   FleetSteeringMap made{file, *std::move(fleet), {}, {}};
-  made.now = control::steering::make_steering_snapshot(made.fleet);
-  made.now.now_ms = system_clock().wall_ms();
-  made.map = control::steering::next_steering_map(steering::SteeringMap(), made.now);
+  made.snapshot = control::steering::make_steering_snapshot(made.fleet);
+  made.snapshot.now_ms = system_clock().wall_ms();
+  made.map = control::steering::compute_next_steering_map(steering::SteeringMap(), made.snapshot);
   return made;
 }
 
-Result<FleetSteeringMap> fetch_current_map(ApiSession& session) {
+Result<FleetSteeringMap> fetch_steering_map(ApiSession& session) {
   const auto answer = session.request_json("GET", "/v1/map");
   if (!answer) return Failure(answer.error());
   const std::string version = json_member_text(*answer, "version");
@@ -54,20 +54,21 @@ Result<FleetSteeringMap> fetch_current_map(ApiSession& session) {
   Result<config::FleetConfig> fleet = parse_fleet_config(json_member_text(*document, "document"), source);
   if (!fleet) return Failure(fleet.error());
   FleetSteeringMap made{source, *std::move(fleet), {}, {}};
-  made.now = control::steering::make_steering_snapshot(made.fleet);
-  made.now.now_ms = system_clock().wall_ms();
-  if (auto taken = apply_region_states(*answer, made.now); !taken) return Failure(taken.error());
+  made.snapshot = control::steering::make_steering_snapshot(made.fleet);
+  made.snapshot.now_ms = system_clock().wall_ms();
+  if (auto taken = apply_region_states(*answer, made.snapshot); !taken) return Failure(taken.error());
   if (const wire::Json* const load = answer->find("load")) {
     Result<control::steering::ClientLoad> read = control::steering::ClientLoad::parse(load->to_text());
     if (!read) return not_a_map(read.error().context);
     made.load = *std::move(read);
-    made.load.apply_to_snapshot(made.now);
+    made.load.apply_to_snapshot(made.snapshot);
   }
   const wire::Json* const map = answer->find("map");
-  const Result<steering::SteeringMap> read = steering::parse_map(map == nullptr ? "" : map->to_text());
+  const Result<steering::SteeringMap> read =
+      steering::parse_steering_map(map == nullptr ? "" : map->to_text());
   if (!read) return not_a_map(read.error().context);
   // Adapt the map to the current regions: the configuration may be newer than the map.
-  made.map = remove_dead_regions(*read, made.now);
+  made.map = remove_dead_regions(*read, made.snapshot);
   const wire::Json* const seq = answer->find("seq");
   const wire::Json* const since = answer->find("since_ms");
   made.seq = seq == nullptr ? 0 : seq->number().value_or(0);
@@ -77,23 +78,23 @@ Result<FleetSteeringMap> fetch_current_map(ApiSession& session) {
 
 FleetSteeringMap with_fleet_config(FleetSteeringMap map, config::FleetConfig document) {
   map.fleet = std::move(document);
-  map.now =
-      control::steering::with_runtime_state_of(map.now, control::steering::make_steering_snapshot(map.fleet));
-  map.load.apply_to_snapshot(map.now);
+  map.snapshot = control::steering::copy_health_and_drains(
+      map.snapshot, control::steering::make_steering_snapshot(map.fleet));
+  map.load.apply_to_snapshot(map.snapshot);
   return map;
 }
 
-Result<std::unique_ptr<ApiSession>> open_session(const Options& options) {
-  const auto kept = read_login(options.login_file.empty() ? login_file() : options.login_file);
+Result<std::unique_ptr<ApiSession>> open_api_session(const Options& options) {
+  const auto kept = read_login(options.login_file.empty() ? default_login_path() : options.login_file);
   if (!kept) return Failure(kept.error());
   return ApiSession::open(*kept);
 }
 
 Result<FleetSteeringMap> load_steering_map(const Options& options, const std::string& file) {
-  if (!file.empty()) return map_from_config_file(file);
-  const auto session = open_session(options);
+  if (!file.empty()) return steering_map_from_file(file);
+  const auto session = open_api_session(options);
   if (!session) return Failure(session.error());
-  return fetch_current_map(**session);
+  return fetch_steering_map(**session);
 }
 
 }  // namespace meridian::cli

@@ -16,7 +16,7 @@ namespace meridian::cli {
 struct FleetSteeringMap {
   std::string source;  // where the configuration came from, for error messages
   config::FleetConfig fleet;
-  control::steering::SteeringSnapshot now;
+  control::steering::SteeringSnapshot snapshot;
   steering::SteeringMap map;
   control::steering::ClientLoad load = {};  // client load measured by the edges; estimated if empty
   // Log entry number and time of the control plane's current map. `seq` is unset if the map was computed
@@ -27,13 +27,13 @@ struct FleetSteeringMap {
 
 // Computes the steering map for a configuration file, assuming that all regions are up. "-" means standard
 // input.
-[[nodiscard]] Result<FleetSteeringMap> map_from_config_file(const std::string& file);
+[[nodiscard]] Result<FleetSteeringMap> steering_map_from_file(const std::string& file);
 // Fetches the steering map, region health and drains from the control plane.
-[[nodiscard]] Result<FleetSteeringMap> fetch_current_map(ApiSession& session);
+[[nodiscard]] Result<FleetSteeringMap> fetch_steering_map(ApiSession& session);
 // Replaces the configuration in `map`, keeping the region health, the load and the steering map.
 FleetSteeringMap with_fleet_config(FleetSteeringMap map, config::FleetConfig document);
 // Opens an API session with the saved credentials.
-[[nodiscard]] Result<std::unique_ptr<ApiSession>> open_session(const Options& options);
+[[nodiscard]] Result<std::unique_ptr<ApiSession>> open_api_session(const Options& options);
 // Loads the steering map from `file`, or from the control plane if `file` is empty.
 [[nodiscard]] Result<FleetSteeringMap> load_steering_map(const Options& options, const std::string& file);
 

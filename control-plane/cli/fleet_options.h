@@ -18,7 +18,7 @@ void add_region_commands(CLI::App& app, Options& options);
 void add_geo_commands(CLI::App& app, Options& options);
 void add_map_commands(CLI::App& app, Options& options);
 void add_bird_command(CLI::App& app, Options& options);
-void add_live_commands(CLI::App& app, Options& options);
+void add_live_request_commands(CLI::App& app, Options& options);
 void add_dns_commands(CLI::App& app, Options& options);
 void add_sign_command(CLI::App& app, Options& options);
 

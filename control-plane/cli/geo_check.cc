@@ -13,17 +13,17 @@ Result<void> check_geo_data(const config::FleetConfig& fleet, const std::vector<
     for (const std::string& warning : warnings) std::cerr << "meridian: " << warning << '\n';
   };
   if (databases.empty()) {
-    for (const std::string& warning : config::same_country_warnings(fleet, nullptr))
+    for (const std::string& warning : config::ambiguous_region_warnings(fleet, nullptr))
       std::cerr << "meridian: " << warning << ", and --geo FILE checks yours\n";
     return {};
   }
   config::GeoConfig geo;
   geo.databases = databases;
   geo.file_limit_bytes = UINT64_MAX;
-  const config::GeoInspection files = config::inspect_geo_files(geo, system_clock().wall_ms());
+  const config::GeoFileInspection files = config::inspect_geo_files(geo, system_clock().wall_ms());
   if (!files.errors.empty()) return user_error(files.errors.front());
   warn(files.all_messages());
-  warn(config::missing_field_warnings(fleet.sites, fleet.places, files.coverage));
+  warn(config::missing_geo_field_warnings(fleet.sites, fleet.places, files.coverage));
   warn(config::steering_geo_warnings(fleet, geo, files.coverage));
   return {};
 }

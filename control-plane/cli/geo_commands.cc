@@ -31,19 +31,20 @@ Result<void> look_up(const Options& options) {
     const Result<geo::Database> read = geo::read_database(file, UINT64_MAX);
     if (!read) return Failure(read.error());
     if (!read->warning.empty()) std::cerr << "meridian: " << read->warning << '\n';
-    if (const auto old = geo::age_warning(*read, file, system_clock().wall_ms()))
+    if (const auto old = geo::outdated_database_warning(*read, file, system_clock().wall_ms()))
       std::cerr << "meridian: " << *old << '\n';
-    layers.push_back(read->layer);
+    layers.push_back(read->table);
   }
   const geo::LocatedNetwork found = geo::Locator(std::move(layers)).find(*address);
   const geo::Place& place = found.place;
   std::vector<std::pair<std::string, std::string>> lines = {
       {"country", place.country.text()},
       {"continent", std::string(place.continent)},
-      {"location",
-       place.at ? degrees_text(place.at->latitude) + " " + degrees_text(place.at->longitude) : ""},
+      {"location", place.coordinates ? degrees_text(place.coordinates->latitude) + " " +
+                                           degrees_text(place.coordinates->longitude)
+                                     : ""},
       {"asn", place.asn == 0 ? "" : std::to_string(place.asn)},
-      {"area", std::string(geo::areas()[geo::nearest_area(place.country, place.at)].name)},
+      {"area", std::string(geo::all_areas()[geo::nearest_area(place.country, place.coordinates)].name)},
       {"network", found.network.to_string()}};
   if (options.json) {
     std::string text;

@@ -21,7 +21,7 @@ constexpr std::string_view kWrap = "\x1b[?7h";
 
 constexpr std::array<std::size_t, 7> kRequestWidths = {12, 12, 15, 6, 12, 7, 10};
 
-std::string query_of(const Options& options, bool is_endless) {
+std::string live_query_string(const Options& options, bool is_endless) {
   std::string query = is_endless ? "?follow=true" : "?follow=false";
   for (const auto& [name, value] : options.live) {
     if (!value.empty()) query.append("&").append(name).append("=").append(url_encode(value));
@@ -34,15 +34,16 @@ std::string query_of(const Options& options, bool is_endless) {
 class EdgeStatusPrinter {
  public:
   void update(const wire::Json& edges) {
-    const std::string missing = describe_missing_edges(edges);
-    std::string news =
+    const std::string missing = describe_unresponsive_edges(edges);
+    std::string edge_status =
         missing.empty() ? json_member_text(edges, "answering") + " edges answer" : "warning: " + missing;
-    if (news != told_) std::fprintf(stderr, "meridian: %s\n", replace_control_chars(news, '?').c_str());
-    told_ = std::move(news);
+    if (edge_status != last_printed_)
+      std::fprintf(stderr, "meridian: %s\n", replace_control_chars(edge_status, '?').c_str());
+    last_printed_ = std::move(edge_status);
   }
 
  private:
-  std::string told_;
+  std::string last_printed_;
 };
 
 Failure ended_by_server() {
@@ -53,7 +54,7 @@ Failure ended_by_server() {
 
 }  // namespace
 
-std::string describe_missing_edges(const wire::Json& edges) {
+std::string describe_unresponsive_edges(const wire::Json& edges) {
   std::vector<std::string> silent;
   if (const wire::Json* const names = edges.find("silent")) {
     for (const wire::Json& name : names->items()) silent.push_back(name.text());
@@ -61,12 +62,12 @@ std::string describe_missing_edges(const wire::Json& edges) {
   std::string text;
   if (!silent.empty()) {
     text = json_member_text(edges, "answering") + " of " + json_member_text(edges, "asked") +
-           " edges answer; these do not: " + abbreviated_list(silent);
+           " edges answer; these do not: " + format_abbreviated_list(silent);
   }
   const wire::Json* const problems = edges.find("problems");
-  for (std::size_t i = 0; problems != nullptr && i < problems->names().size(); ++i) {
+  for (std::size_t i = 0; problems != nullptr && i < problems->member_names().size(); ++i) {
     text.append(text.empty() ? "" : "; ")
-        .append(problems->names()[i])
+        .append(problems->member_names()[i])
         .append(" cannot answer: ")
         .append(problems->items()[i].text());
   }
@@ -92,16 +93,16 @@ std::string format_request_row(const wire::Json& request) {
       kRequestWidths);
 }
 
-Result<void> show_requests(ApiSession& session, const Options& options) {
-  if (const std::string& site = options.live.at("site"); !site.empty()) warn_of_unknown_site(session, site);
-  EdgeStatusPrinter news;
+Result<void> show_live_requests(ApiSession& session, const Options& options) {
+  if (const std::string& site = options.live.at("site"); !site.empty()) warn_if_unknown_site(session, site);
+  EdgeStatusPrinter edge_status;
   bool has_head = options.json;
-  auto end =
-      session.stream_lines("/v1/requests" + query_of(options, options.follow), [&](std::string_view line) {
+  auto end = session.stream_lines(
+      "/v1/requests" + live_query_string(options, options.follow), [&](std::string_view line) {
         const auto json = wire::Json::parse(line);
         if (!json) return true;
         if (const wire::Json* const edges = json->find("edges")) {
-          news.update(*edges);
+          edge_status.update(*edges);
           return true;
         }
         if (!std::exchange(has_head, true)) print(request_table_header());
@@ -123,22 +124,23 @@ std::string format_top_table(const wire::Json& top) {
       rows.push_back({json_member_text(key, "count"), json_member_text(key, "key")});
   }
   const wire::Json* const edges = top.find("edges");
-  const std::string missing = edges == nullptr ? "" : describe_missing_edges(*edges);
+  const std::string missing = edges == nullptr ? "" : describe_unresponsive_edges(*edges);
   return format_table(rows) + json_member_text(top, "requests") + " requests" +
          (missing.empty() ? "" : "; " + replace_control_chars(missing, '?')) + "\n";
 }
 
-Result<void> show_top(ApiSession& session, const Options& options) {
-  if (const std::string& site = options.live.at("site"); !site.empty()) warn_of_unknown_site(session, site);
+Result<void> show_top_list(ApiSession& session, const Options& options) {
+  if (const std::string& site = options.live.at("site"); !site.empty()) warn_if_unknown_site(session, site);
   const bool is_live = !options.json && ::isatty(STDOUT_FILENO) == 1;
   const bool is_endless = is_live && options.live.at("for_ms").empty();
   std::string last;
-  auto end = session.stream_lines("/v1/top" + query_of(options, is_endless), [&](std::string_view line) {
-    last = line;
-    const auto json = wire::Json::parse(line);
-    if (json && is_live) print(std::string(kClear).append(format_top_table(*json)).append(kWrap));
-    return true;
-  });
+  auto end =
+      session.stream_lines("/v1/top" + live_query_string(options, is_endless), [&](std::string_view line) {
+        last = line;
+        const auto json = wire::Json::parse(line);
+        if (json && is_live) print(std::string(kClear).append(format_top_table(*json)).append(kWrap));
+        return true;
+      });
   if (!end) return end;
   if (is_endless) return ended_by_server();
   if (is_live) return {};

@@ -33,7 +33,7 @@ CLI::Option* add_for(CLI::App& command, Options& options, const std::string& abo
 
 }  // namespace
 
-void add_live_commands(CLI::App& app, Options& options) {
+void add_live_request_commands(CLI::App& app, Options& options) {
   CLI::App* const logs = app.add_subcommand(
       "logs", "show requests as the edges answer them, or a fair sample if there are many");
   add_filters(*logs, options);

@@ -9,7 +9,7 @@ namespace meridian::cli {
 namespace {
 
 // Returns the --kind and --author filters as a query string suffix.
-std::string filter_of(const Options& options) {
+std::string log_filter_query(const Options& options) {
   std::string filter;
   if (!options.kind.empty()) filter += "&kind=" + url_encode(options.kind);
   if (!options.author.empty()) filter += "&author=" + url_encode(options.author);
@@ -19,7 +19,7 @@ std::string filter_of(const Options& options) {
 Result<void> follow_log(ApiSession& session, const Options& options) {
   std::string target = "/v1/log?follow=true";
   if (options.after) target += "&after=" + std::to_string(*options.after);
-  target += filter_of(options);
+  target += log_filter_query(options);
   std::string last;
   auto end = session.stream_lines(target, [&](std::string_view line) {
     const auto entry = wire::Json::parse(line);
@@ -77,7 +77,7 @@ Result<void> list_log(ApiSession& session, const Options& options) {
   std::string after = options.after ? "after=" + std::to_string(*options.after) : "";
   std::vector<std::vector<std::string>> rows = {log_table_header()};
   for (bool has_more = true; has_more;) {
-    const auto page = session.request_json("GET", "/v1/log?" + after + filter_of(options));
+    const auto page = session.request_json("GET", "/v1/log?" + after + log_filter_query(options));
     if (!page) return Failure(page.error());
     const wire::Json* const entries = page->find("entries");
     const wire::Json* const next = page->find("next");
@@ -86,7 +86,7 @@ Result<void> list_log(ApiSession& session, const Options& options) {
       return user_error("the server's answer is not a page of the log: the server may have another version");
     for (const wire::Json& entry : entries->items()) {
       if (options.json) print(entry.to_text() + "\n");
-      rows.push_back(log_entry_row(entry));
+      rows.push_back(format_log_entry_row(entry));
     }
     // Print each page at once, so that memory use does not grow with the log.
     if (!options.json) print(format_table(rows));

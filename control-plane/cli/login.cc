@@ -23,7 +23,7 @@ constexpr std::size_t kMaxServers = 32;
 // Reads the additional servers. The first stays in `server`, for compatibility with older releases.
 void read_more_servers(wire::JsonObjectReader& fields, SavedLogin& login) {
   const wire::Json* const more =
-      fields.has("more_servers") ? fields.array("more_servers", kMaxServers) : nullptr;
+      fields.has("more_servers") ? fields.read_array("more_servers", kMaxServers) : nullptr;
   for (std::size_t i = 0; more != nullptr && i < more->items().size(); ++i) {
     if (!more->items()[i].is(wire::Json::Kind::kString))
       fields.report_invalid("more_servers", "must be strings");
@@ -33,7 +33,7 @@ void read_more_servers(wire::JsonObjectReader& fields, SavedLogin& login) {
 
 }  // namespace
 
-std::string login_file() {
+std::string default_login_path() {
   if (const char* named = std::getenv("MERIDIAN_LOGIN"); named != nullptr && *named != '\0') return named;
   const char* const home = std::getenv("HOME");
   return std::string(home == nullptr ? "." : home) + "/.config/meridian/login.json";
@@ -53,11 +53,11 @@ Result<SavedLogin> read_login(const std::string& path) {
   if (!json) return user_error(path + ": " + json.error().context);
   wire::JsonObjectReader fields(*json, path);
   SavedLogin login;
-  login.servers = {fields.text("server", 1, 1024)};
+  login.servers = {fields.read_string("server", 1, 1024)};
   read_more_servers(fields, login);
-  login.token = fields.text("token", 1, 1024);
-  login.ca_file = fields.text_or("ca", "", 4096);
-  login.pin = fields.text_or("pin", "", 64);
+  login.token = fields.read_string("token", 1, 1024);
+  login.ca_file = fields.read_string_or("ca", "", 4096);
+  login.pin = fields.read_string_or("pin", "", 64);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return login;
 }
@@ -83,12 +83,15 @@ Result<void> write_login(const std::string& path, const SavedLogin& login) {
 }
 
 std::string explain_login_failure(const SavedLogin& login, const std::string& server, const Error& error) {
-  const auto says = [&](std::string_view words) { return error.context.find(words) != std::string::npos; };
+  const auto error_contains = [&](std::string_view words) {
+    return error.context.find(words) != std::string::npos;
+  };
   const bool is_https = server.starts_with("https://");
   if (!is_https && error.code == ErrorCode::kClosed)
     return error.context + "; if the server uses TLS, write https:// in --server";
   // These are OpenSSL's messages for an untrusted issuer; name and expiry errors have different ones.
-  if (!is_https || (!says("self-signed certificate") && !says("issuer certificate"))) return error.context;
+  if (!is_https || (!error_contains("self-signed certificate") && !error_contains("issuer certificate")))
+    return error.context;
   if (!login.pin.empty())
     return error.context + "; none of the server's certificates has the fingerprint of --ca-fingerprint";
   if (!login.ca_file.empty())

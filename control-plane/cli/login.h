@@ -16,7 +16,7 @@ struct SavedLogin {
 };
 
 // Returns the default credentials file: $MERIDIAN_LOGIN, or ~/.config/meridian/login.json.
-std::string login_file();
+std::string default_login_path();
 // Reads the saved credentials. Fails if other users can access the file.
 [[nodiscard]] Result<SavedLogin> read_login(const std::string& path);
 [[nodiscard]] Result<void> write_login(const std::string& path, const SavedLogin& login);

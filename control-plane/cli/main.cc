@@ -16,5 +16,5 @@ int main(int argc, char** argv) {
   if (done) done = meridian::cli::check_stdout_errors();
   if (done) return 0;
   std::fprintf(stderr, "meridian: %s\n", done.error().context.c_str());
-  return meridian::cli::exit_status_of(done.error());
+  return meridian::cli::exit_status_for_error(done.error());
 }

@@ -39,13 +39,13 @@ Result<SteeringMap> simulate_outages(const Options& options, SteeringMap map, St
     if (!region) return Failure(region.error());
     if (auto carried = check_drain_capacity(map, now, name); !carried) return Failure(carried.error());
     (*region)->draining = true;
-    map = converged_map(map, now);
+    map = compute_converged_map(map, now);
   }
   for (const std::string& name : options.dead) {
     const auto region = region_named(now, name);
     if (!region) return Failure(region.error());
-    (*region)->health = control::steering::RegionState::kDead;
-    map = next_steering_map(map, now);
+    (*region)->health = control::steering::RegionHealthState::kDead;
+    map = compute_next_steering_map(map, now);
   }
   return map;
 }
@@ -67,9 +67,9 @@ std::string regions_text(const SteeringMap& map, const SteeringModel& world,
     const Region& region = *world.regions()[i];
     const bool serves = all[i].clients > 0;
     rows.push_back(
-        {region.name, percent_text(serves ? all[i].clients / sum : 0),
-         serves && region_coordinates(region) ? kilometres_text(all[i].kilometres / all[i].clients) : "-",
-         load_text(all[i].load, region.capacity), countries_text(all[i].countries)});
+        {region.name, format_percent(serves ? all[i].clients / sum : 0),
+         serves && region_coordinates(region) ? format_kilometres(all[i].kilometres / all[i].clients) : "-",
+         format_load_and_capacity(all[i].load, region.capacity), format_top_countries(all[i].countries)});
     if (with_states) rows.back().insert(rows.back().begin() + 1, state_text(region));
   }
   return format_table(rows);
@@ -79,14 +79,15 @@ std::string regions_text(const SteeringMap& map, const SteeringModel& world,
 std::string shares_text(const SteeringMap& map, const SteeringModel& world, SteeringMap::ClassId of,
                         geo::AreaId area) {
   std::map<std::uint16_t, unsigned> parts;
-  for (const SteeringShare& share : map.shares(of, area)) parts[share.region] += share.parts;
+  for (const SteeringShare& share : map.region_shares(of, area)) parts[share.region] += share.parts;
   std::string text;
   for (const auto& [id, part] : parts) {
     const Region& region = *world.regions()[id];
     const auto place = region_coordinates(region);
     text.append(text.empty() ? "" : ", ").append(region.name);
     if (part < SteeringMap::kParts) text.append(" " + std::to_string(part) + " %");
-    if (place) text.append(" (" + kilometres_text(geo::distance_km(*place, geo::areas()[area].centre)) + ")");
+    if (place)
+      text.append(" (" + format_kilometres(geo::distance_km(*place, geo::all_areas()[area].centre)) + ")");
   }
   return text;
 }
@@ -94,8 +95,8 @@ std::string shares_text(const SteeringMap& map, const SteeringModel& world, Stee
 std::string areas_text(const SteeringMap& map, const SteeringModel& world, SteeringMap::ClassId of) {
   std::vector<std::vector<std::string>> rows = {{"AREA", "PEOPLE", "SERVED BY"}};
   for (std::size_t i = 0; i < world.area_count(); ++i) {
-    const geo::Area& area = geo::areas()[i];
-    rows.push_back({std::string(area.name), population_text(area.users_thousands),
+    const geo::Area& area = geo::all_areas()[i];
+    rows.push_back({std::string(area.name), format_population(area.users_thousands),
                     shares_text(map, world, of, static_cast<geo::AreaId>(i))});
   }
   return format_table(rows);
@@ -115,21 +116,21 @@ std::string as_json(const SteeringMap& map, const SteeringModel& world,
     to.key("kilometres").number(round_to_uint(all[i].clients > 0 ? all[i].kilometres / all[i].clients : 0));
     to.end_object();
   }
-  to.end_array().key("map").raw(to_text(map)).end_object();
+  to.end_array().key("map").raw_json(to_text(map)).end_object();
   return text + "\n";
 }
 
 }  // namespace
 
-Result<void> show_map(const Options& options) {
+Result<void> show_steering_map(const Options& options) {
   Result<FleetSteeringMap> shown = load_steering_map(options, options.file);
   if (!shown) return Failure(shown.error());
-  SteeringSnapshot& now = shown->now;
+  SteeringSnapshot& now = shown->snapshot;
   const Result<SteeringMap> map = simulate_outages(options, shown->map, now);
   if (!map) return Failure(map.error());
   std::optional<SteeringMap::ClassId> only;
   if (!options.site.empty()) {
-    const auto site = site_named(shown->fleet, options.site);
+    const auto site = find_site_by_name(shown->fleet, options.site);
     if (!site) return Failure(site.error());
     only = map->find_site_class(control::steering::site_region_constraint(**site));
   }

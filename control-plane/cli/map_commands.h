@@ -6,7 +6,7 @@
 namespace meridian::cli {
 
 // The `meridian map` subcommands. They use a fleet configuration file or the control plane's current state.
-[[nodiscard]] Result<void> show_map(const Options& options);
-[[nodiscard]] Result<void> compare_maps(const Options& options);
+[[nodiscard]] Result<void> show_steering_map(const Options& options);
+[[nodiscard]] Result<void> diff_steering_maps(const Options& options);
 
 }  // namespace meridian::cli

@@ -23,52 +23,55 @@ using control::steering::SteeringMap;
 using control::steering::SteeringSnapshot;
 
 // One side of the comparison: a fleet configuration and its steering map.
-struct Side : FleetSteeringMap {
+struct MapDiffSide : FleetSteeringMap {
   geo::Locator locator;
-  std::map<std::string, RegionConstraint> fences = {};  // region constraints by site name
+  std::map<std::string, RegionConstraint> region_constraints = {};  // region constraints by site name
 
-  SteeringMap::ClassId class_of(const std::string& site) const {
-    const auto found = fences.find(site);
-    return found == fences.end() ? SteeringMap::ClassId{0} : map.find_site_class(found->second).value_or(0);
+  SteeringMap::ClassId site_class(const std::string& site) const {
+    const auto found = region_constraints.find(site);
+    return found == region_constraints.end() ? SteeringMap::ClassId{0}
+                                             : map.find_site_class(found->second).value_or(0);
   }
 };
 
-Result<Side> side_of(const Options& options, FleetSteeringMap map) {
+Result<MapDiffSide> make_diff_side(const Options& options, FleetSteeringMap map) {
   Result<geo::Locator> locator = build_geo_locator(map.fleet, options.databases);
   if (!locator) return Failure(locator.error());
-  Side side{std::move(map), *std::move(locator)};
+  MapDiffSide side{std::move(map), *std::move(locator)};
   for (const config::SiteConfig& site : side.fleet.sites)
-    side.fences[site.name] = control::steering::site_region_constraint(site);
+    side.region_constraints[site.name] = control::steering::site_region_constraint(site);
   return side;
 }
 
 // Distributes the fleet's total load according to the access log's clients instead of the world population.
-void apply_logged_demand(const AccessLogClients& log, Side& side) {
+void apply_logged_demand(const AccessLogClients& log, MapDiffSide& side) {
   double load = 0, requests = 0;
-  for (control::steering::SiteClass& each : side.now.classes) {
+  for (control::steering::SiteClass& each : side.snapshot.classes) {
     for (double& demand : each.demand) load += demand, demand = 0;
   }
-  for (const auto& [key, count] : log.requests()) requests += static_cast<double>(count);
-  for (const auto& [key, count] : log.requests()) {
+  for (const auto& [key, count] : log.requests_by_client()) requests += static_cast<double>(count);
+  for (const auto& [key, count] : log.requests_by_client()) {
     const auto& [client, site] = key;
-    const auto known = side.fences.find(site);
-    const RegionConstraint fence = known == side.fences.end() ? RegionConstraint() : known->second;
-    auto of = std::find_if(side.now.classes.begin(), side.now.classes.end(),
-                           [&](const auto& each) { return each.fence == fence; });
-    if (of == side.now.classes.end())
-      of = side.now.classes.insert(of, {fence, std::vector<double>(geo::areas().size())});
+    const auto known = side.region_constraints.find(site);
+    const RegionConstraint constraint =
+        known == side.region_constraints.end() ? RegionConstraint() : known->second;
+    auto of = std::find_if(side.snapshot.classes.begin(), side.snapshot.classes.end(),
+                           [&](const auto& each) { return each.region_constraint == constraint; });
+    if (of == side.snapshot.classes.end())
+      of = side.snapshot.classes.insert(of, {constraint, std::vector<double>(geo::all_areas().size())});
     const geo::Place place = side.locator.find(*SocketAddress::from_ip(client, 0)).place;
-    of->demand[geo::nearest_area(place.country, place.at)] += load * static_cast<double>(count) / requests;
+    of->demand[geo::nearest_area(place.country, place.coordinates)] +=
+        load * static_cast<double>(count) / requests;
   }
 }
 
-std::string region_for(const Side& side, const SocketAddress& client, const std::string& site) {
+std::string region_for(const MapDiffSide& side, const SocketAddress& client, const std::string& site) {
   const geo::Place place = side.locator.find(client).place;
-  const SteeringMap::ClassId of = side.class_of(site);
-  if (const auto* by_hand = find_pinned_region(side.now, side.map.classes()[of], place.region))
+  const SteeringMap::ClassId of = side.site_class(site);
+  if (const auto* by_hand = find_pinned_region(side.snapshot, side.map.site_classes()[of], place.region))
     return by_hand->name;
-  const geo::AreaId area = geo::nearest_area(place.country, place.at);
-  return side.map.regions()[side.map.region_for(of, area, steering::network_hash(client))].name;
+  const geo::AreaId area = geo::nearest_area(place.country, place.coordinates);
+  return side.map.regions()[side.map.region_for_client(of, area, steering::network_hash(client))].name;
 }
 
 // The clients that would move from one region to another.
@@ -81,24 +84,24 @@ using Moves = std::map<std::pair<std::string, std::string>, Moved>;
 
 double all_people() {
   double people = 0;
-  for (const geo::Area& area : geo::areas()) people += area.users_thousands;
+  for (const geo::Area& area : geo::all_areas()) people += area.users_thousands;
   return people;
 }
 
-Moves moves_of_people(const Side& before, const Side& after) {
+Moves moves_of_people(const MapDiffSide& before, const MapDiffSide& after) {
   // Group sites by their steering classes before and after, to evaluate each pair only once.
   std::map<std::pair<SteeringMap::ClassId, SteeringMap::ClassId>, double> sites;
   double all_sites = 0;
   for (const config::SiteConfig& site : after.fleet.sites) {
-    if (!before.fences.contains(site.name)) continue;
-    sites[{before.class_of(site.name), after.class_of(site.name)}] += 1;
+    if (!before.region_constraints.contains(site.name)) continue;
+    sites[{before.site_class(site.name), after.site_class(site.name)}] += 1;
     all_sites += 1;
   }
   Moves all;
   for (const auto& [classes, count] : sites) {
     for (const auto& move :
          control::steering::list_client_moves(before.map, classes.first, after.map, classes.second)) {
-      const geo::Area& area = geo::areas()[move.area];
+      const geo::Area& area = geo::all_areas()[move.area];
       Moved& moved = all[{move.from, move.to}];
       moved.clients +=
           count / all_sites * area.users_thousands / all_people() * move.parts / SteeringMap::kParts;
@@ -108,9 +111,9 @@ Moves moves_of_people(const Side& before, const Side& after) {
   return all;
 }
 
-Moves moves_of_clients(const Side& before, const Side& after, const AccessLogClients& log) {
+Moves moves_of_clients(const MapDiffSide& before, const MapDiffSide& after, const AccessLogClients& log) {
   Moves all;
-  for (const auto& [key, requests] : log.requests()) {
+  for (const auto& [key, requests] : log.requests_by_client()) {
     const SocketAddress client = *SocketAddress::from_ip(key.first, 0);
     const std::string from = region_for(before, client, key.second),
                       to = region_for(after, client, key.second);
@@ -130,26 +133,26 @@ Moved sum_of(const Moves& moves) {
 
 std::string text_of_people(const Moves& moves) {
   const double moved = sum_of(moves).clients;
-  std::string text = percent_text(moved) + " of all clients would move, " +
-                     population_text(moved * all_people()) + " people";
+  std::string text = format_percent(moved) + " of all clients would move, " +
+                     format_population(moved * all_people()) + " people";
   std::vector<std::vector<std::string>> rows = {{"FROM", "TO", "CLIENTS", "PEOPLE", "IN"}};
   for (const auto& [from_to, each] : moves) {
-    rows.push_back({from_to.first, from_to.second, percent_text(each.clients),
-                    population_text(each.clients * all_people()),
-                    abbreviated_list({each.countries.begin(), each.countries.end()})});
+    rows.push_back({from_to.first, from_to.second, format_percent(each.clients),
+                    format_population(each.clients * all_people()),
+                    format_abbreviated_list({each.countries.begin(), each.countries.end()})});
   }
   return text + "\n\n" + format_table(rows);
 }
 
 std::string text_of_clients(const Moves& moves, const AccessLogClients& log) {
   double requests = 0;
-  for (const auto& [key, count] : log.requests()) requests += static_cast<double>(count);
-  const auto clients = static_cast<double>(log.requests().size());
+  for (const auto& [key, count] : log.requests_by_client()) requests += static_cast<double>(count);
+  const auto clients = static_cast<double>(log.requests_by_client().size());
   const Moved sum = sum_of(moves);
   std::string text = std::to_string(round_to_uint(sum.clients)) + " of " +
                      std::to_string(round_to_uint(clients)) + " clients in the log would move (" +
-                     percent_text(sum.clients / clients) + "), with " +
-                     percent_text(sum.requests / requests) + " of the requests";
+                     format_percent(sum.clients / clients) + "), with " +
+                     format_percent(sum.requests / requests) + " of the requests";
   if (log.skipped_lines() > 0) text += "; " + std::to_string(log.skipped_lines()) + " lines name no client";
   std::vector<std::vector<std::string>> rows = {{"FROM", "TO", "CLIENTS", "REQUESTS"}};
   for (const auto& [from_to, each] : moves) {
@@ -213,16 +216,16 @@ Result<FleetSteeringMap> new_fleet(const Options& options, const FleetSteeringMa
 
 }  // namespace
 
-Result<void> compare_maps(const Options& options) {
+Result<void> diff_steering_maps(const Options& options) {
   if (options.to.empty() && options.weights.empty())
     return user_error("there is nothing to compare with: name a second document, or give --weights");
   Result<FleetSteeringMap> old = load_steering_map(options, options.from);
   if (!old) return Failure(old.error());
   Result<FleetSteeringMap> fleet = new_fleet(options, *old);
   if (!fleet) return Failure(fleet.error());
-  Result<Side> before = side_of(options, *std::move(old));
+  Result<MapDiffSide> before = make_diff_side(options, *std::move(old));
   if (!before) return Failure(before.error());
-  Result<Side> after = side_of(options, *std::move(fleet));
+  Result<MapDiffSide> after = make_diff_side(options, *std::move(fleet));
   if (!after) return Failure(after.error());
 
   std::optional<AccessLogClients> log;
@@ -235,9 +238,10 @@ Result<void> compare_maps(const Options& options) {
     apply_logged_demand(*log, *before);
     apply_logged_demand(*log, *after);
     // Recompute the old map for this load, unless it came from the control plane.
-    if (!before->seq) before->map = next_steering_map(SteeringMap(), before->now);
+    if (!before->seq) before->map = compute_next_steering_map(SteeringMap(), before->snapshot);
   }
-  after->map = converged_map(next_steering_map(before->map, after->now), after->now);
+  after->map =
+      compute_converged_map(compute_next_steering_map(before->map, after->snapshot), after->snapshot);
 
   const Moves moves = log ? moves_of_clients(*before, *after, *log) : moves_of_people(*before, *after);
   if (options.json) {

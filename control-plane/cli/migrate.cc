@@ -39,11 +39,13 @@ class StoreMigrator {
   }
 
   Result<std::uint64_t> move(LogStore& from, LogStore& to) {
-    const auto head = wait<Result<LogHead>>([&](auto done) { from.head(ReadConsistency::kLatest, done); });
+    const auto head =
+        wait<Result<LogHead>>([&](auto done) { from.read_log_head(ReadConsistency::kLatest, done); });
     if (!head) return Failure(head.error());
     if (*head == LogHead()) return user_error("no log found in " + from.description());
     // Report a non-empty target here as a user error, because a retry would not help.
-    const auto there = wait<Result<LogHead>>([&](auto done) { to.head(ReadConsistency::kLatest, done); });
+    const auto there =
+        wait<Result<LogHead>>([&](auto done) { to.read_log_head(ReadConsistency::kLatest, done); });
     if (!there) return Failure(there.error());
     if (*there != LogHead())
       return user_error(to.description() + " is not empty; name a new store with --to");
@@ -53,7 +55,7 @@ class StoreMigrator {
     auto at = wait<Result<LogHead>>([&](auto done) { to.restore(*base, head->epoch, done); });
     if (!at) return Failure(at.error());
     while (at->seq < head->seq) {
-      const auto copied = copy_some(from, to, *at);
+      const auto copied = copy_next_batch(from, to, *at);
       if (!copied) return Failure(copied.error());
       *at = *copied;
     }
@@ -82,7 +84,7 @@ class StoreMigrator {
         options.prefix = url.substr(slash);
         url = url.substr(0, slash);
       }
-      auto tls = trust(url);
+      auto tls = tls_context_for_url(url);
       if (!tls) return Failure(tls.error());
       Result<http::ServerEndpoint> server = http::parse_server_url(url, *std::move(tls));
       if (!server) return Failure(server.error());
@@ -94,14 +96,14 @@ class StoreMigrator {
   }
 
   // Returns the TLS context for `url`, or nullptr for plain http.
-  Result<std::shared_ptr<TlsClientContext>> trust(std::string_view url) const {
+  Result<std::shared_ptr<TlsClientContext>> tls_context_for_url(std::string_view url) const {
     if (!url.starts_with("https://")) return std::shared_ptr<TlsClientContext>();
     TlsClientOptions options;
     options.ca_file = ca_file_;
     return TlsClientContext::create(options);
   }
 
-  Result<LogHead> copy_some(LogStore& from, LogStore& to, const LogHead& at) {
+  Result<LogHead> copy_next_batch(LogStore& from, LogStore& to, const LogHead& at) {
     auto entries = wait<Result<std::vector<LogEntry>>>(
         [&](auto done) { from.read(at.seq, LogStore::kMaxAppend, ReadConsistency::kLatest, done); });
     if (!entries) return Failure(entries.error());
@@ -123,9 +125,9 @@ class StoreMigrator {
   }
 
   template <class T>
-  T wait(const std::function<void(std::function<void(T)>)>& ask) {
+  T wait(const std::function<void(std::function<void(T)>)>& start_request) {
     std::optional<T> answer;
-    ask([&](T given) {
+    start_request([&](T given) {
       answer.emplace(std::move(given));
       loop_->stop();
     });

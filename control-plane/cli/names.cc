@@ -14,7 +14,7 @@ namespace {
 // Short timeout, because the user is waiting for tab completion.
 constexpr std::int64_t kPromptMs = 2000;
 
-std::optional<config::FleetConfig> fleet_of(ApiSession& session) {
+std::optional<config::FleetConfig> fetch_fleet_config(ApiSession& session) {
   const auto newest = session.request_json("GET", "/v1/config");
   if (!newest) return std::nullopt;
   auto config = config::parse_fleet_config(json_member_text(*newest, "document"), "document");
@@ -30,11 +30,11 @@ Result<std::vector<std::string>> listed(ApiSession& session, const std::string& 
   return names;
 }
 
-Result<std::vector<std::string>> names_of(ApiSession& session, const std::string& kind) {
+Result<std::vector<std::string>> fetch_names(ApiSession& session, const std::string& kind) {
   if (kind == "edge") return listed(session, "/v1/edges", "edges", "name");
   if (kind == "token") return listed(session, "/v1/tokens", "tokens", "name");
   std::vector<std::string> names;
-  const auto fleet = fleet_of(session);
+  const auto fleet = fetch_fleet_config(session);
   if (kind == "region") {
     for (std::size_t i = 0; fleet && i < fleet->regions.size(); ++i) names.push_back(fleet->regions[i].name);
     return names.empty() ? listed(session, "/v1/edges", "edges", "region") : names;
@@ -50,20 +50,20 @@ Result<std::vector<std::string>> names_of(ApiSession& session, const std::string
 
 }  // namespace
 
-void warn_of_unknown_site(ApiSession& session, const std::string& site) {
-  const auto fleet = fleet_of(session);
+void warn_if_unknown_site(ApiSession& session, const std::string& site) {
+  const auto fleet = fetch_fleet_config(session);
   if (!fleet) return;
   std::vector<std::string> names;
   for (const config::SiteConfig& each : fleet->sites) names.push_back(each.name);
   if (std::find(names.begin(), names.end(), site) != names.end()) return;
   std::fprintf(stderr, "meridian: warning: no site is called '%s' in the fleet's configuration%s\n",
                replace_control_chars(site, '?').c_str(),
-               names.empty() ? "" : ("; there are: " + abbreviated_list(names)).c_str());
+               names.empty() ? "" : ("; there are: " + format_abbreviated_list(names)).c_str());
 }
 
-Result<void> print_names(ApiSession& session, const Options& options) {
+Result<void> print_resource_names(ApiSession& session, const Options& options) {
   session.set_timeout(kPromptMs);
-  auto names = names_of(session, options.kind);
+  auto names = fetch_names(session, options.kind);
   if (!names) return Failure(names.error());
   std::sort(names->begin(), names->end());
   names->erase(std::unique(names->begin(), names->end()), names->end());

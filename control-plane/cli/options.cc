@@ -62,9 +62,9 @@ void add_login(CLI::App& app, Options& options) {
 
 // Parses a UTC time in the tables' format; the seconds or the time of day may be omitted.
 std::optional<std::int64_t> parse_time(const std::string& text) {
-  for (const char* const form : {"%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d"}) {
+  for (const char* const syntax : {"%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d"}) {
     std::tm parts{};
-    const char* const end = ::strptime(text.c_str(), form, &parts);
+    const char* const end = ::strptime(text.c_str(), syntax, &parts);
     if (end != nullptr && (*end == '\0' || std::string_view(end) == "Z"))
       return std::int64_t{::timegm(&parts)} * 1000;
   }
@@ -165,9 +165,9 @@ void add_store(CLI::App& app, Options& options) {
   store->require_subcommand(1);
   CLI::App* const migrate =
       store->add_subcommand("migrate", "copy a whole log to an empty store; stop the nodes of the log first");
-  const std::string form = "sqlite:FILE, or etcd:http://host:2379,...[/prefix/]";
-  migrate->add_option("--from", options.from, form)->required();
-  migrate->add_option("--to", options.to, form)->required();
+  const std::string syntax = "sqlite:FILE, or etcd:http://host:2379,...[/prefix/]";
+  migrate->add_option("--from", options.from, syntax)->required();
+  migrate->add_option("--to", options.to, syntax)->required();
   migrate->add_option("--ca", options.ca_file,
                       "for https: PEM file with the authority that signed etcd's certificates");
   migrate->callback([&] { options.command = Command::kStoreMigrate; });
@@ -206,7 +206,7 @@ void add_all(CLI::App& app, std::string& output, Options& options) {
   app.set_version_flag("--version", version_line("meridian"));
   add_login(app, options);
   add_state_and_log(app, options);
-  add_live_commands(app, options);
+  add_live_request_commands(app, options);
   add_purge(app, options);
   add_sign_command(app, options);
   add_config_commands(app, options);
@@ -231,7 +231,8 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   std::string output = "table";
   CLI::App app{std::string(kDescription), "meridian"};
   add_all(app, output, line.options);
-  if (const auto end = config::read_command_line(app, argc, argv)) return {{}, end->print, end->exit_status};
+  if (const auto end = config::parse_cli_arguments(app, argc, argv))
+    return {{}, end->output_text, end->exit_status};
   line.options.json = output == "json";
   return line;
 }

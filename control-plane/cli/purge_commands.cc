@@ -31,35 +31,35 @@ Result<std::vector<std::string>> urls_to_verify(const Options& options) {
 }
 
 // Merges the receipt and the verification results into one JSON object.
-std::string as_json(const wire::Json& receipt, const std::vector<PurgeCheck>& looks) {
+std::string as_json(const wire::Json& receipt, const std::vector<PurgeCheck>& checks) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
-  for (std::size_t i = 0; i < receipt.names().size(); ++i)
-    writer.key(receipt.names()[i]).raw(receipt.items()[i].to_text());
-  write(looks, writer.key("verified"));
+  for (std::size_t i = 0; i < receipt.member_names().size(); ++i)
+    writer.key(receipt.member_names()[i]).raw_json(receipt.items()[i].to_text());
+  write_purge_checks_json(checks, writer.key("verified"));
   writer.end_object();
   return text + "\n";
 }
 
 Failure not_proven(const std::string& why) {
-  return fail(kNotProven, ErrorSource::kOperator,
+  return fail(kNotVerified, ErrorSource::kOperator,
               "the purge is in the log, but it is not proven to be in force" + why);
 }
 
 Result<void> verify(ApiSession& session, const Options& options, const PurgeToVerify& purge,
                     const wire::Json& receipt) {
   const auto edges = session.fetch_all_pages("/v1/edges", "edges");
-  const auto looks = edges ? verify_purge_on_edges(purge, *edges) : Failure(edges.error());
-  if (options.json) print(as_json(receipt, looks ? *looks : std::vector<PurgeCheck>()));
-  if (!looks) return not_proven(": " + looks.error().context);
-  if (!options.json) print("\n" + format_purge_checks(*looks));
-  if (looks->empty()) return not_proven(": no edge has joined the cluster yet");
+  const auto checks = edges ? verify_purge_on_edges(purge, *edges) : Failure(edges.error());
+  if (options.json) print(as_json(receipt, checks ? *checks : std::vector<PurgeCheck>()));
+  if (!checks) return not_proven(": " + checks.error().context);
+  if (!options.json) print("\n" + format_purge_checks(*checks));
+  if (checks->empty()) return not_proven(": no edge has joined the cluster yet");
   std::string names;
-  for (const PurgeCheck& look : *looks) {
-    if (!confirms_purge(look.served))
+  for (const PurgeCheck& check : *checks) {
+    if (!confirms_purge(check.served))
       names.append(names.empty() ? "" : ", ")
-          .append(look.edge + " (" + std::string(name_of(look.served)) + ")");
+          .append(check.edge + " (" + std::string(name_of(check.served)) + ")");
   }
   if (names.empty()) return {};
   return not_proven(" at: " + names);
@@ -67,7 +67,7 @@ Result<void> verify(ApiSession& session, const Options& options, const PurgeToVe
 
 }  // namespace
 
-Result<std::string> purge_body(const Options& options, const std::string& challenge) {
+Result<std::string> build_purge_request_body(const Options& options, const std::string& challenge) {
   const bool has_some = !options.urls.empty() || !options.prefixes.empty() || !options.tags.empty();
   if (options.all && (has_some || !options.site.empty()))
     return user_error("--all cannot be combined with --url, --prefix, --tag or --site");
@@ -99,7 +99,7 @@ Result<void> show_purge_status(ApiSession& session, const Options& options) {
   if (!receipt) return Failure(receipt.error());
   print(options.json ? receipt->to_text() + "\n" : format_purge_receipt(*receipt, false));
   if (is_receipt_complete(*receipt)) return {};
-  return fail(kNotEverywhere, ErrorSource::kOperator,
+  return fail(kNotAppliedEverywhere, ErrorSource::kOperator,
               "these edges have not applied the entry: " + format_pending_edges(*receipt));
 }
 
@@ -114,7 +114,7 @@ Result<void> run_purge(ApiSession& session, const Options& options) {
     // nobody else can compute it.
     wanted = {0, options.soft, session.derive_secret("verifier " + key), *std::move(urls)};
   }
-  const auto body = purge_body(options, verifies ? sha256_hex(wanted.verifier) : "");
+  const auto body = build_purge_request_body(options, verifies ? sha256_hex(wanted.verifier) : "");
   if (!body) return Failure(body.error());
   session.set_timeout(options.timeout_ms);
   const auto receipt = session.post_idempotent("/v1/purges", *body, key);
@@ -129,13 +129,13 @@ Result<void> run_purge(ApiSession& session, const Options& options) {
     print("purge " + seq->text() + " is in the log: " + targets->text() +
           (targets->text() == "1" ? " target\n" : " targets\n"));
   // Only warn: the site may exist in an older configuration version.
-  if (!options.site.empty()) warn_of_unknown_site(session, options.site);
+  if (!options.site.empty()) warn_if_unknown_site(session, options.site);
   if (!waits) return {};
 
   wanted.seq = seq->number().value_or(0);
-  const auto latest = wait_for_receipt(session, options, wanted.seq);
+  const auto latest = wait_for_purge_receipt(session, options, wanted.seq);
   if (!latest)
-    return fail(kNotEverywhere, ErrorSource::kOperator,
+    return fail(kNotAppliedEverywhere, ErrorSource::kOperator,
                 "the purge is in the log, but the server does not say which edges have applied it: " +
                     latest.error().context);
   if (!options.json) print(format_purge_receipt(*latest, options.soft));
@@ -143,7 +143,7 @@ Result<void> run_purge(ApiSession& session, const Options& options) {
   Result<void> proven = verifies ? verify(session, options, wanted, *latest) : Result<void>();
   if (!proven || is_receipt_complete(*latest)) return proven;
   return fail(
-      kNotEverywhere, ErrorSource::kOperator,
+      kNotAppliedEverywhere, ErrorSource::kOperator,
       "the purge is in the log, but these edges have not applied it: " + format_pending_edges(*latest));
 }
 

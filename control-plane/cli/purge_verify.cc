@@ -52,8 +52,8 @@ class PurgeCheckRunner {
     const PurgeCheck& check = checks_[at];
     Result<http::ServerEndpoint> server = edge_server_for_url(check.address, check.url, tls_);
     if (!server) return end(at, server.error().context);
-    PendingRequest& question = requests_[at];
-    question.client = std::make_unique<http::Client>(loop_, *resolver_, *std::move(server));
+    PendingRequest& pending = requests_[at];
+    pending.client = std::make_unique<http::Client>(loop_, *resolver_, *std::move(server));
     http::ClientRequest request;
     request.target = url_request_target(check.url);
     request.fields = fields_;
@@ -64,7 +64,7 @@ class PurgeCheckRunner {
     handlers.on_end = [this, at](const Result<void>& result) {
       end(at, result ? "" : result.error().context);
     };
-    question.operation = question.client->send_streaming(std::move(request), std::move(handlers));
+    pending.operation = pending.client->send_streaming(std::move(request), std::move(handlers));
   }
 
   void on_response_head(std::size_t at, const http::ResponseHead& head) {
@@ -72,7 +72,7 @@ class PurgeCheckRunner {
     PurgeCheck& check = checks_[at];
     const auto fill = wire::parse_peer_response_header(head.fields.value(http::FieldId::kMeridianFill));
     check.status = head.status;
-    check.served = classify_response(purge_, fill);
+    check.served = classify_purge_response(purge_, fill);
     if (fill) check.fill_seq = fill->fill_seq;
     end(at, fill ? ""
                  : "the edge answered " + std::to_string(head.status) +
@@ -106,8 +106,8 @@ std::string_view name_of(PurgeCheckOutcome served) {
   return kNames[static_cast<std::size_t>(served)];
 }
 
-PurgeCheckOutcome classify_response(const PurgeToVerify& purge,
-                                    const std::optional<wire::PeerResponseHeader>& fill) {
+PurgeCheckOutcome classify_purge_response(const PurgeToVerify& purge,
+                                          const std::optional<wire::PeerResponseHeader>& fill) {
   if (!fill) return PurgeCheckOutcome::kUnproven;
   if (fill->fill_seq >= purge.seq) return PurgeCheckOutcome::kRefetched;
   return purge.is_soft && fill->age_s >= fill->lifetime_s ? PurgeCheckOutcome::kStale
@@ -147,7 +147,7 @@ std::string format_purge_checks(const std::vector<PurgeCheck>& checks) {
          " answers show that the purge is in force\n";
 }
 
-void write(const std::vector<PurgeCheck>& checks, wire::JsonWriter& to) {
+void write_purge_checks_json(const std::vector<PurgeCheck>& checks, wire::JsonWriter& to) {
   to.begin_array();
   for (const PurgeCheck& check : checks) {
     to.begin_object().key("edge").string(check.edge).key("region").string(check.region);

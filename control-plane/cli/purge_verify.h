@@ -46,8 +46,8 @@ struct PurgeCheck {
 
 // Classifies a response relative to the purge. `fill` is the edge's report of the response's age, or nullopt
 // if there is none.
-PurgeCheckOutcome classify_response(const PurgeToVerify& purge,
-                                    const std::optional<wire::PeerResponseHeader>& fill);
+PurgeCheckOutcome classify_purge_response(const PurgeToVerify& purge,
+                                          const std::optional<wire::PeerResponseHeader>& fill);
 
 // Requests the URLs concurrently from all joined `edges` (items of GET /v1/edges). Blocks, using a private
 // event loop.
@@ -56,6 +56,6 @@ PurgeCheckOutcome classify_response(const PurgeToVerify& purge,
 
 // Formats the results as a table, followed by a summary line.
 std::string format_purge_checks(const std::vector<PurgeCheck>& checks);
-void write(const std::vector<PurgeCheck>& checks, wire::JsonWriter& to);
+void write_purge_checks_json(const std::vector<PurgeCheck>& checks, wire::JsonWriter& to);
 
 }  // namespace meridian::cli

@@ -15,9 +15,9 @@ std::vector<RegionClientStats> client_stats_by_region(const SteeringMap& map, co
   std::vector<RegionClientStats> regions(world.regions().size());
   for (std::size_t of = 0; of < world.classes().size(); ++of) {
     for (std::size_t i = 0; i < world.area_count(); ++i) {
-      const geo::Area& area = geo::areas()[i];
+      const geo::Area& area = geo::all_areas()[i];
       for (const SteeringShare& share :
-           map.shares(static_cast<SteeringMap::ClassId>(of), static_cast<geo::AreaId>(i))) {
+           map.region_shares(static_cast<SteeringMap::ClassId>(of), static_cast<geo::AreaId>(i))) {
         RegionClientStats& region = regions[share.region];
         const double clients = world.classes()[of].demand[i] * share.parts;
         region.load += clients;
@@ -32,7 +32,7 @@ std::vector<RegionClientStats> client_stats_by_region(const SteeringMap& map, co
   return regions;
 }
 
-std::string countries_text(const std::map<std::string, double>& countries) {
+std::string format_top_countries(const std::map<std::string, double>& countries) {
   std::vector<std::pair<double, std::string>> sorted;
   sorted.reserve(countries.size());
   for (const auto& [name, clients] : countries)
@@ -41,7 +41,7 @@ std::string countries_text(const std::map<std::string, double>& countries) {
   std::vector<std::string> names;
   names.reserve(sorted.size());
   for (const auto& [clients, name] : sorted) names.push_back(name);
-  return abbreviated_list(names);
+  return format_abbreviated_list(names);
 }
 
 }  // namespace meridian::cli

@@ -25,6 +25,6 @@ std::vector<RegionClientStats> client_stats_by_region(const steering::SteeringMa
                                                       std::optional<steering::SteeringMap::ClassId> only);
 
 // Lists the countries in descending order of clients.
-std::string countries_text(const std::map<std::string, double>& countries);
+std::string format_top_countries(const std::map<std::string, double>& countries);
 
 }  // namespace meridian::cli

@@ -95,7 +95,7 @@ std::string votes_table(const wire::Json& from, std::string_view name) {
 }
 
 // Returns the failed addresses listed in a region's or a verdict's JSON.
-std::vector<wire::AddressFault> faults_of(const wire::Json& json) {
+std::vector<wire::AddressFault> parse_address_faults(const wire::Json& json) {
   Result<wire::Verdict> verdict = wire::parse_verdict(json);
   return verdict ? std::move(verdict->faults) : std::vector<wire::AddressFault>();
 }
@@ -104,7 +104,7 @@ std::vector<wire::AddressFault> faults_of(const wire::Json& json) {
 std::string faults_table(std::span<const wire::Json> regions) {
   std::vector<std::vector<std::string>> rows = {{"REGION", "ADDRESS LEFT OUT", "FOR SITE", "STATE", "WHY"}};
   for (const wire::Json& region : regions) {
-    for (const wire::AddressFault& fault : faults_of(region)) {
+    for (const wire::AddressFault& fault : parse_address_faults(region)) {
       rows.push_back({json_member_text(region, "region"), fault.address,
                       fault.site.empty() ? "(all)" : fault.site, std::string(name_of(fault.state)),
                       fault.why});
@@ -114,7 +114,7 @@ std::string faults_table(std::span<const wire::Json> regions) {
 }
 
 // Fetches a region's health verdicts that are still in the log, oldest first.
-Result<std::vector<wire::Json>> verdicts_on(ApiSession& session, const std::string& region) {
+Result<std::vector<wire::Json>> fetch_region_verdicts(ApiSession& session, const std::string& region) {
   std::vector<wire::Json> verdicts;
   std::string after;
   for (bool has_more = true; has_more;) {
@@ -142,7 +142,7 @@ std::string earlier_table(const std::vector<wire::Json>& verdicts) {
       const std::string why = json_member_text(votes->items()[j], "why");
       if (!why.empty()) evidence.append(evidence.empty() ? "" : "; ").append(why);
     }
-    if (const std::string faults = wire::describe(faults_of(verdict)); !faults.empty())
+    if (const std::string faults = wire::describe(parse_address_faults(verdict)); !faults.empty())
       evidence.append(evidence.empty() ? "" : "; ").append(faults);
     rows.push_back({since_text(verdicts[i], "time_ms"), json_member_text(verdict, "state"),
                     list_text(verdict, "unreachable_from"), evidence});
@@ -207,13 +207,13 @@ Result<void> restore_region(ApiSession& session, const Options& options) {
 Result<void> explain_region_health(ApiSession& session, const Options& options) {
   const auto region = session.request_json("GET", "/v1/regions/" + url_encode(options.region));
   if (!region) return Failure(region.error());
-  const auto verdicts = verdicts_on(session, options.region);
+  const auto verdicts = fetch_region_verdicts(session, options.region);
   if (!verdicts) return Failure(verdicts.error());
   if (options.json) {
     std::string text;
     wire::JsonWriter writer(text);
-    writer.begin_object().key("now").raw(region->to_text()).key("verdicts").begin_array();
-    for (const wire::Json& verdict : *verdicts) writer.raw(verdict.to_text());
+    writer.begin_object().key("now").raw_json(region->to_text()).key("verdicts").begin_array();
+    for (const wire::Json& verdict : *verdicts) writer.raw_json(verdict.to_text());
     writer.end_array().end_object();
     print(text + "\n");
     return {};

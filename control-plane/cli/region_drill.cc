@@ -52,23 +52,23 @@ Result<void> write_report(const std::string& file, const std::string& text) {
 
 Result<void> run_drill(const Options& options) {
   const bool has_colours = ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr;
-  if (!options.drill.log_file.empty() && !options.drill.is_in_lab())
+  if (!options.drill.log_file.empty() && !options.drill.is_lab_drill())
     return user_error("--log is for labs: add --fleet, --world or --lab");
   for (const std::string& file : {options.drill.json_file, options.drill.html_file}) {
     if (auto has_place = check_writable(file); !has_place) return has_place;
   }
   const Result<drill::DrillResult> outcome =
-      options.drill.tries_all     ? drill::run_all_drills(options.drill, has_colours)
-      : options.drill.is_in_lab() ? drill::run_lab_drill(options.drill, open_fleet, has_colours)
-                                  : run_fleet_drill(options, open_fleet, has_colours);
+      options.drill.runs_all_faults  ? drill::run_all_drills(options.drill, has_colours)
+      : options.drill.is_lab_drill() ? drill::run_lab_drill(options.drill, open_fleet, has_colours)
+                                     : run_fleet_drill(options, open_fleet, has_colours);
   if (!outcome) return Failure(outcome.error());
   print(options.json ? outcome->json : outcome->text);
   if (auto written = write_report(options.drill.json_file, outcome->json); !written) return written;
   if (auto written = write_report(options.drill.html_file, outcome->html); !written) return written;
   if (outcome->exceeded_limits.empty() && outcome->inconclusive > 0) {
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
-                "the drill is incomplete: " + drill::pluralize(outcome->inconclusive, "failure") +
-                    " without a result");
+                "the drill is incomplete: " +
+                    drill::format_count_with_noun(outcome->inconclusive, "failure") + " without a result");
   }
   if (outcome->exceeded_limits.empty()) return {};
   std::string text;

@@ -91,7 +91,7 @@ void add_drill_all(CLI::App& parent, Options& options) {
   add_file(*all, "--json", plan.json_file, "file for the report as JSON");
   add_file(*all, "--html", plan.html_file, "file for the report as one page for browsers");
   all->callback([&options] {
-    options.drill.tries_all = true;
+    options.drill.runs_all_faults = true;
     options.command = Options::Command::kDrillRegion;
   });
 }

@@ -24,9 +24,9 @@ constexpr Family kFamilies[] = {{AF_INET, "4", "ipv4"}, {AF_INET6, "6", "ipv6"}}
 
 std::string bird_text(const std::string& text) { return "\"" + text + "\""; }
 
-std::string networks_of(const config::AnnounceConfig& announce, int family) {
+std::string format_networks(const config::AnnounceConfig& announce, int family) {
   std::string list;
-  for (const Cidr& network : config::announced_networks(announce)) {
+  for (const Cidr& network : config::all_bgp_prefixes(announce)) {
     if (network.base_address().family() == family) list += (list.empty() ? "" : ", ") + network.to_string();
   }
   return list;
@@ -37,7 +37,7 @@ std::string networks_of(const config::AnnounceConfig& announce, int family) {
 std::string filters(const config::AnnounceConfig& announce, const std::string& is_low) {
   std::string text;
   for (const Family& family : kFamilies) {
-    const std::string networks = networks_of(announce, family.family);
+    const std::string networks = format_networks(announce, family.family);
     if (networks.empty()) continue;
     std::string begin = " {\n  if net !~ [ ";
     begin.append(networks).append(" ] then reject;\n  if ").append(is_low).append(" then {\n");
@@ -66,7 +66,7 @@ std::string session(const config::AnnounceConfig& announce, const BgpRouterConfi
                     const SocketAddress* source) {
   const config::BgpConfig& bgp = *announce.bgp;
   const Family& family = kFamilies[address.family() == AF_INET6 ? 1 : 0];
-  if (networks_of(announce, family.family).empty()) return {};
+  if (format_networks(announce, family.family).empty()) return {};
   std::string text = "protocol bgp " + name + " {\n";
   const auto add = [&](const std::string& line) { text += "  " + line + ";\n"; };
   add("local " + (source == nullptr ? std::string() : source->ip() + " ") + "as " +
@@ -127,7 +127,7 @@ Result<std::vector<SocketAddress>> read_sources(const std::vector<std::string>& 
     const bool is_second =
         source && std::any_of(sources.begin(), sources.end(),
                               [&](const SocketAddress& other) { return other.family() == source->family(); });
-    if (!source || source->is_any() || is_second)
+    if (!source || source->is_unspecified() || is_second)
       return user_error("--source " + text +
                         ": expected one address of this machine for IPv4, and one for IPv6");
     sources.push_back(*source);
@@ -137,19 +137,19 @@ Result<std::vector<SocketAddress>> read_sources(const std::vector<std::string>& 
 
 // Returns the BIRD configuration with fixed addresses, for comparing only the BGP session settings of two
 // edges.
-std::string sessions_of(const config::AnnounceConfig& announce) {
+std::string bgp_session_settings(const config::AnnounceConfig& announce) {
   config::AnnounceConfig same = announce;
   same.device = "same";
   same.addresses.clear();
   same.networks = {*Cidr::parse("0.0.0.0/0"), *Cidr::parse("::/0")};
-  return bird_config({same}, std::vector<std::string>(announce.bgp->routers.size()));
+  return generate_bird_config({same}, std::vector<std::string>(announce.bgp->routers.size()));
 }
 
 }  // namespace
 
-std::string bird_config(const std::vector<config::AnnounceConfig>& edges,
-                        const std::vector<std::string>& passwords,
-                        const std::vector<SocketAddress>& sources) {
+std::string generate_bird_config(const std::vector<config::AnnounceConfig>& edges,
+                                 const std::vector<std::string>& passwords,
+                                 const std::vector<SocketAddress>& sources) {
   const config::AnnounceConfig announce = merged(edges);
   const config::BgpConfig& bgp = *announce.bgp;
   std::string devices, others, is_low;
@@ -201,12 +201,12 @@ Result<void> print_bird_config(const Options& options) {
         return user_error(file + ": `announce.device` must be one that no other edge of the machine has");
     }
     edges.push_back(*std::move(config->announce));
-    if (sessions_of(edges.back()) != sessions_of(edges.front()))
+    if (bgp_session_settings(edges.back()) != bgp_session_settings(edges.front()))
       return user_error(file + ": `announce.bgp` must be the same as in " + options.files.front());
   }
   const auto sources = read_sources(options.sources);
   if (!sources) return Failure(sources.error());
-  print(bird_config(edges, passwords, *sources));
+  print(generate_bird_config(edges, passwords, *sources));
   return {};
 }
 

@@ -16,8 +16,8 @@ namespace meridian::cli {
 // The first edge's settings define the BGP routers. `passwords` has one entry per router, "" for none.
 // `sources` are the local addresses for multihop sessions, at most one per address family. Has no side
 // effects.
-std::string bird_config(const std::vector<config::AnnounceConfig>& edges,
-                        const std::vector<std::string>& passwords,
-                        const std::vector<SocketAddress>& sources = {});
+std::string generate_bird_config(const std::vector<config::AnnounceConfig>& edges,
+                                 const std::vector<std::string>& passwords,
+                                 const std::vector<SocketAddress>& sources = {});
 
 }  // namespace meridian::cli

@@ -23,7 +23,7 @@ using SignedValues = std::vector<std::pair<std::string, std::string>>;
 std::string signing_key_file(const Options& options) {
   if (!options.file.empty()) return options.file;
   if (const char* const named = std::getenv("MERIDIAN_SIGNING_KEY")) return named;
-  const std::filesystem::path login = options.login_file.empty() ? login_file() : options.login_file;
+  const std::filesystem::path login = options.login_file.empty() ? default_login_path() : options.login_file;
   return (login.parent_path() / "signing.key").string();
 }
 
@@ -33,7 +33,7 @@ Result<signing::Key> read_signing_key(const std::string& path) {
   const Result<std::string> text = read_bounded_file(path, kMaxKeyFileBytes);
   if (!text && text.error().code == ErrorCode::kTooLarge) return user_error(text.error().context);
   if (!text) return user_error("cannot read the key " + path + "; name its file with --key");
-  const Result<signing::Keys> keys = signing::read_keys(*text);
+  const Result<signing::Keys> keys = signing::parse_key_file(*text);
   if (!keys) return user_error(path + ": " + keys.error().context);
   const auto found =
       std::find_if(keys->begin(), keys->end(), [](const auto& each) { return each.key.can_sign(); });
@@ -44,20 +44,20 @@ Result<signing::Key> read_signing_key(const std::string& path) {
 
 // Normalizes the URL so that browsers send it unchanged, because the signature covers the exact bytes.
 // Escapes "*", which would be a wildcard in a policy.
-Result<http::TargetKey> url_to_sign(std::string_view url) {
+Result<http::UrlCacheKey> url_to_sign(std::string_view url) {
   const http::UrlParts parts = http::split_url(url, http::AuthorityEnd::kSlashOrQuery);
   if (!parts.has_scheme) return user_error("the URL must begin with https:// or http://");
   std::string target = parts.rest.starts_with('/') ? "" : "/";
   for (const char c : parts.rest)
-    target += c == ' ' || c == '\'' || c == '*' ? wire::percent_encoded({&c, 1}) : std::string(1, c);
-  http::TargetKey key;
+    target += c == ' ' || c == '\'' || c == '*' ? wire::percent_encode({&c, 1}) : std::string(1, c);
+  http::UrlCacheKey key;
   const http::UriError error = http::make_cache_key(parts.scheme, parts.authority, target, {}, key);
   if (error != http::UriError::kNone)
-    return user_error("the URL is invalid: " + std::string(http::token_of(error)));
+    return user_error("the URL is invalid: " + std::string(http::bad_message_name(error)));
   return key;
 }
 
-Result<signing::SigningRequest> make_signing_request(const Options& options, const http::TargetKey& url) {
+Result<signing::SigningRequest> make_signing_request(const Options& options, const http::UrlCacheKey& url) {
   const std::int64_t for_ms = options.for_ms.value_or(0);
   if (for_ms < 1000) return user_error("--for must be at least 1s");
   signing::SigningRequest request{
@@ -81,12 +81,12 @@ Result<SignedValues> signed_values(const Options& options, const signing::Signin
                                    const signing::Key& key) {
   SignedValues values;
   if (key.kind() == signing::Key::Kind::kSecret) {
-    Result<std::string> token = signing::sign_akamai(request, key);
+    Result<std::string> token = signing::sign_akamai_token(request, key);
     if (!token) return Failure(token.error());
     values.emplace_back(options.token_name, *std::move(token));
     return values;
   }
-  const auto parts = signing::sign_cloudfront(request, key, wire::percent_encoded(options.key_id));
+  const auto parts = signing::sign_cloudfront_url(request, key, wire::percent_encode(options.key_id));
   if (!parts) return Failure(parts.error());
   const std::string prefix(options.cookies ? signing::kCloudFrontCookie : std::string_view());
   for (std::size_t i = 0; i < parts->size(); ++i) {
@@ -118,7 +118,7 @@ void print_signed(const Options& options, const std::string& url, const SignedVa
 
 Result<void> run_sign(const Options& options) {
   const std::size_t fragment = std::min(options.url.find('#'), options.url.size());
-  const Result<http::TargetKey> url = url_to_sign(std::string_view(options.url).substr(0, fragment));
+  const Result<http::UrlCacheKey> url = url_to_sign(std::string_view(options.url).substr(0, fragment));
   if (!url) return Failure(url.error());
   const Result<signing::SigningRequest> request = make_signing_request(options, *url);
   if (!request) return Failure(request.error());

@@ -11,16 +11,16 @@ namespace meridian::cli {
 namespace {
 
 // Returns the number of UTF-8 code points, not bytes.
-std::size_t width_of(std::string_view text) {
+std::size_t display_width(std::string_view text) {
   return static_cast<std::size_t>(std::count_if(
       text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }));
 }
 
 void append_padded(std::string_view text, std::size_t width, std::string& to) {
-  to.append(text).append(width - std::min(width, width_of(text)), ' ');
+  to.append(text).append(width - std::min(width, display_width(text)), ' ');
 }
 
-std::int64_t time_of(const wire::Json& json) {
+std::int64_t entry_time_ms(const wire::Json& json) {
   const wire::Json* const value = json.find("time_ms");
   return value == nullptr ? 0 : static_cast<std::int64_t>(value->number(INT64_MAX).value_or(0));
 }
@@ -39,14 +39,14 @@ void write_short(const wire::Json& json, wire::JsonWriter& to) {
   } else if (json.is(wire::Json::Kind::kObject)) {
     to.begin_object();
     for (std::size_t i = 0; i < json.items().size(); ++i)
-      write_short(json.items()[i], to.key(json.names()[i]));
+      write_short(json.items()[i], to.key(json.member_names()[i]));
     to.end_object();
   } else {
-    to.raw(json.to_text());
+    to.raw_json(json.to_text());
   }
 }
 
-std::string what_of(const wire::Json& entry) {
+std::string summarize_payload(const wire::Json& entry) {
   constexpr std::size_t kMaxBytes = 1000;
   const wire::Json* const payload = entry.find("payload");
   if (payload == nullptr) return {};
@@ -56,7 +56,7 @@ std::string what_of(const wire::Json& entry) {
   return text.size() <= kMaxBytes ? text : wire::truncate_utf8(text, kMaxBytes) + "...";
 }
 
-std::string from_of(const wire::Json& entry) {
+std::string describe_author(const wire::Json& entry) {
   const std::string from = json_member_text(entry, "from");
   return json_member_text(entry, "author") + (from.empty() ? "" : " from " + from) + " at " +
          json_member_text(entry, "node");
@@ -80,7 +80,7 @@ std::string format_table(const std::vector<std::vector<std::string>>& rows) {
     widths.resize(std::max(widths.size(), row.size()));
     for (std::size_t i = 0; i < row.size(); ++i) {
       row[i] = replace_control_chars(row[i], '?');
-      widths[i] = std::max(widths[i], width_of(row[i]));
+      widths[i] = std::max(widths[i], display_width(row[i]));
     }
   }
   std::string text;
@@ -95,13 +95,13 @@ std::string format_table(const std::vector<std::vector<std::string>>& rows) {
 
 std::vector<std::string> log_table_header() { return {"SEQ", "EPOCH", "TIME (UTC)", "KIND", "BY", "WHAT"}; }
 
-std::vector<std::string> log_entry_row(const wire::Json& entry) {
+std::vector<std::string> format_log_entry_row(const wire::Json& entry) {
   return {json_member_text(entry, "seq"),
           json_member_text(entry, "epoch"),
-          format_utc_time(time_of(entry)),
+          format_utc_time(entry_time_ms(entry)),
           json_member_text(entry, "kind"),
-          from_of(entry),
-          what_of(entry)};
+          describe_author(entry),
+          summarize_payload(entry)};
 }
 
 std::string format_fixed_row(const std::vector<std::string>& row, std::span<const std::size_t> widths) {
@@ -115,7 +115,7 @@ std::string format_fixed_row(const std::vector<std::string>& row, std::span<cons
 
 std::string format_log_entry(const wire::Json& entry) {
   constexpr std::array<std::size_t, 5> kWidths = {8, 4, 20, 14, 40};
-  return format_fixed_row(log_entry_row(entry), kWidths);
+  return format_fixed_row(format_log_entry_row(entry), kWidths);
 }
 
 std::string format_cluster_state(const wire::Json& state) {

@@ -16,7 +16,7 @@ std::string format_table(const std::vector<std::vector<std::string>>& rows);
 std::string format_fixed_row(const std::vector<std::string>& row, std::span<const std::size_t> widths);
 
 // Return the table row for a log entry, and the header row of that table.
-std::vector<std::string> log_entry_row(const wire::Json& entry);
+std::vector<std::string> format_log_entry_row(const wire::Json& entry);
 std::vector<std::string> log_table_header();
 // Formats a log entry as one fixed-width line, for `log --follow`.
 std::string format_log_entry(const wire::Json& entry);

@@ -7,23 +7,25 @@
 namespace meridian::control {
 
 CertificateSecrets::CertificateSecrets(const Aes256Gcm::Key& cluster_key)
-    : seal_(cluster_key, "meridian: keys of managed certificates"),
+    : key_cipher_(cluster_key, "meridian: keys of managed certificates"),
       tickets_(derive_key(cluster_key, "meridian: secrets of session tickets")) {}
 
-Result<wire::ManagedCertificate> CertificateSecrets::encrypt_keys(wire::ManagedCertificate record) const {
+Result<wire::ManagedCertificate> CertificateSecrets::encrypt_private_keys(
+    wire::ManagedCertificate record) const {
   for (std::string* const key : {&record.key, &record.order.key}) {
     if (key->empty()) continue;
-    *key = seal_.encrypt_key(*key, record.name);
+    *key = key_cipher_.encrypt_key(*key, record.name);
     if (key->empty())
       return fail(ErrorCode::kUnavailable, ErrorSource::kEdge, "cannot encrypt the key", true);
   }
   return record;
 }
 
-Result<wire::ManagedCertificate> CertificateSecrets::decrypt_keys(wire::ManagedCertificate record) const {
+Result<wire::ManagedCertificate> CertificateSecrets::decrypt_private_keys(
+    wire::ManagedCertificate record) const {
   for (std::string* const key : {&record.key, &record.order.key}) {
     if (key->empty()) continue;
-    Result<std::string> open = seal_.decrypt_key(*key, record.name, "the key of " + record.name);
+    Result<std::string> open = key_cipher_.decrypt_key(*key, record.name, "the key of " + record.name);
     if (!open) return Failure(open.error());
     *key = *std::move(open);
   }
@@ -31,11 +33,11 @@ Result<wire::ManagedCertificate> CertificateSecrets::decrypt_keys(wire::ManagedC
 }
 
 std::string CertificateSecrets::encrypt_account_key(std::string_view key, std::string_view thumbprint) const {
-  return seal_.encrypt_key(key, thumbprint);
+  return key_cipher_.encrypt_key(key, thumbprint);
 }
 
 Result<std::string> CertificateSecrets::decrypt_account_key(const CertificateState& log) const {
-  return seal_.decrypt_key(log.account_key(), log.thumbprint(), "the key of the ACME account");
+  return key_cipher_.decrypt_key(log.account_key(), log.thumbprint(), "the key of the ACME account");
 }
 
 std::string CertificateSecrets::membership_digest(const Membership& members) {
@@ -46,7 +48,8 @@ std::string CertificateSecrets::membership_digest(const Membership& members) {
   return hex(sha256(list));
 }
 
-std::string CertificateSecrets::ticket_secret(std::int64_t now_ms, std::string_view members) const {
+std::string CertificateSecrets::derive_session_ticket_secret(std::int64_t now_ms,
+                                                             std::string_view members) const {
   const Aes256Gcm::Key secret =
       derive_key(tickets_, std::to_string(now_ms / kTicketPeriodMs).append(" ").append(members));
   return hex({reinterpret_cast<const char*>(secret.data()), secret.size()});

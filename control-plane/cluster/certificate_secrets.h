@@ -19,18 +19,18 @@ class CertificateSecrets {
 
   explicit CertificateSecrets(const Aes256Gcm::Key& cluster_key);
 
-  [[nodiscard]] Result<wire::ManagedCertificate> encrypt_keys(wire::ManagedCertificate record) const;
-  [[nodiscard]] Result<wire::ManagedCertificate> decrypt_keys(wire::ManagedCertificate record) const;
+  [[nodiscard]] Result<wire::ManagedCertificate> encrypt_private_keys(wire::ManagedCertificate record) const;
+  [[nodiscard]] Result<wire::ManagedCertificate> decrypt_private_keys(wire::ManagedCertificate record) const;
   std::string encrypt_account_key(std::string_view key, std::string_view thumbprint) const;
   [[nodiscard]] Result<std::string> decrypt_account_key(const CertificateState& log) const;
   // Derives the session ticket secret. All nodes compute the same value without a log entry, so it also works
   // without `acme`. The value depends on `members`, so a removed edge knows no secret that is still in use.
-  std::string ticket_secret(std::int64_t now_ms, std::string_view members) const;
+  std::string derive_session_ticket_secret(std::int64_t now_ms, std::string_view members) const;
   // Returns a digest of the joined edges and their join tokens, so the digest changes when an edge rejoins.
   static std::string membership_digest(const Membership& members);
 
  private:
-  const PrivateKeyCipher seal_;
+  const PrivateKeyCipher key_cipher_;
   const Aes256Gcm::Key tickets_;
 };
 

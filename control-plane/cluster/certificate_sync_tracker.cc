@@ -13,12 +13,12 @@ Result<void> CertificateSyncTracker::record_progress(const std::string& edge, co
   wire::JsonObjectReader fields(progress, "has");
   fields.allow_unknown();
   Follower follower;
-  follower.era = fields.number("era");
-  follower.revision = fields.number("revision");
-  follower.thumbprint = fields.text("thumbprint", 0, wire::kMaxAcmeTextBytes);
-  follower.waits_for = fields.text("waits_for", 0, wire::kMaxAcmeTextBytes);
+  follower.era = fields.read_number("era");
+  follower.revision = fields.read_number("revision");
+  follower.thumbprint = fields.read_string("thumbprint", 0, wire::kMaxAcmeTextBytes);
+  follower.waits_for = fields.read_string("waits_for", 0, wire::kMaxAcmeTextBytes);
   follower.silent_ms =
-      now_ms + static_cast<std::int64_t>(kMissed * std::min(fields.number("again_ms"), kMaxAgainMs));
+      now_ms + static_cast<std::int64_t>(kMissed * std::min(fields.read_number("again_ms"), kMaxAgainMs));
   if (auto finished = fields.finish(); !finished) return finished;
   followers_[edge] = std::move(follower);
   const Membership::Edges& edges = state.members().edges();
@@ -27,8 +27,8 @@ Result<void> CertificateSyncTracker::record_progress(const std::string& edge, co
   return {};
 }
 
-bool CertificateSyncTracker::all_edges_synced(const ClusterState& state, std::uint64_t revision,
-                                              std::int64_t now_ms) const {
+bool CertificateSyncTracker::are_all_edges_synced(const ClusterState& state, std::uint64_t revision,
+                                                  std::int64_t now_ms) const {
   const Membership::Edges& edges = state.members().edges();
   return std::all_of(edges.begin(), edges.end(), [&](const auto& edge) {
     if (!edge.second.has_joined()) return true;
@@ -42,7 +42,7 @@ bool CertificateSyncTracker::all_edges_synced(const ClusterState& state, std::ui
   });
 }
 
-std::string CertificateSyncTracker::blocking_reason(std::int64_t now_ms) const {
+std::string CertificateSyncTracker::edge_blocking_reason(std::int64_t now_ms) const {
   for (const auto& [name, follower] : followers_) {
     if (now_ms < follower.silent_ms && !follower.waits_for.empty()) return follower.waits_for;
   }

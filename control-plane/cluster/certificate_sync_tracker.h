@@ -26,10 +26,10 @@ class CertificateSyncTracker {
                                              const ClusterState& state, std::int64_t now_ms);
   // Returns true if all edges have the ACME account thumbprint and, unless `revision` is 0, the certificate
   // records up to that revision. Ignores edges that have stopped reporting.
-  bool all_edges_synced(const ClusterState& state, std::uint64_t revision, std::int64_t now_ms) const;
+  bool are_all_edges_synced(const ClusterState& state, std::uint64_t revision, std::int64_t now_ms) const;
   // Returns the reason why an edge does not request certificates yet, or an empty string if no edge reports a
   // reason.
-  std::string blocking_reason(std::int64_t now_ms) const;
+  std::string edge_blocking_reason(std::int64_t now_ms) const;
 
  private:
   struct Follower {

@@ -14,14 +14,14 @@ Failure unavailable(std::string why) {
 
 }  // namespace
 
-ClusterCa::ClusterCa(const Aes256Gcm::Key& cluster_key) : seal_(cluster_key, kPurpose) {}
+ClusterCa::ClusterCa(const Aes256Gcm::Key& cluster_key) : key_cipher_(cluster_key, kPurpose) {}
 
 Result<SigningCa> ClusterCa::load_signing_ca(const Membership& members) {
   const CaRecord* const signing = members.signing_ca();
   if (signing == nullptr) return unavailable("the cluster has no certificate authority yet");
   if (!cached_ca_ || cached_ca_->certificate != signing->certificate) {
     Result<std::string> key =
-        seal_.decrypt_key(signing->encrypted_key, signing->certificate, "the authority's key");
+        key_cipher_.decrypt_key(signing->encrypted_key, signing->certificate, "the authority's key");
     if (!key) return Failure(key.error());
     cached_ca_ = SigningCa{*std::move(key), signing->certificate};
   }
@@ -30,7 +30,7 @@ Result<SigningCa> ClusterCa::load_signing_ca(const Membership& members) {
 
 Result<CaRecord> ClusterCa::create_next_ca(const Membership& members, std::int64_t now_ms) {
   CaRecord next;
-  next.number = members.cas().empty() ? 1 : members.cas().back().number + 1;
+  next.number = members.ca_records().empty() ? 1 : members.ca_records().back().number + 1;
   const std::string name = "Meridian cluster authority " + std::to_string(next.number) + " " + random_hex(4);
   const Result<SigningCa> made = make_self_signed_ca(name, {now_ms - kBackdateMs, now_ms + kLifeMs});
   if (!made) return Failure(made.error());
@@ -38,64 +38,62 @@ Result<CaRecord> ClusterCa::create_next_ca(const Membership& members, std::int64
   if (members.signing_ca() != nullptr) {
     const Result<SigningCa> before = load_signing_ca(members);
     if (!before) return Failure(before.error());
-    Result<std::string> cross = cross_sign(*before, made->certificate);
+    Result<std::string> cross = cross_sign_ca(*before, made->certificate);
     if (!cross) return Failure(cross.error());
     next.cross_signed_certificate = *std::move(cross);
   }
-  next.encrypted_key = seal_.encrypt_key(made->key, made->certificate);
+  next.encrypted_key = key_cipher_.encrypt_key(made->key, made->certificate);
   if (next.encrypted_key.empty()) return unavailable("cannot encrypt the authority's key");
   return next;
 }
 
-Result<ClusterCa::IssuedCertificate> ClusterCa::issue(const Membership& members,
-                                                      const CertificateProfile& purpose,
-                                                      std::string_view request) {
-  const Result<SigningCa> authority = load_signing_ca(members);
-  if (!authority) return Failure(authority.error());
-  Result<std::string> certificate = sign_certificate(*authority, request, purpose);
+Result<ClusterCa::IssuedCertificate> ClusterCa::issue_certificate(const Membership& members,
+                                                                  const CertificateProfile& purpose,
+                                                                  std::string_view request) {
+  const Result<SigningCa> ca = load_signing_ca(members);
+  if (!ca) return Failure(ca.error());
+  Result<std::string> certificate = sign_certificate(*ca, request, purpose);
   if (!certificate) return Failure(certificate.error());
   const Result<CertificateInfo> info = read_certificate(*certificate);
   if (!info) return Failure(info.error());
   // Append the cross-signed certificates, so that a peer that knows only an older, still trusted CA can
   // verify the chain.
   std::string chain = *std::move(certificate);
-  const std::vector<CaRecord>& authorities = members.cas();
-  for (std::size_t i = authorities.size(); i-- > 1;) {
-    if (authorities[i].number <= members.signing_ca_number())
-      chain += authorities[i].cross_signed_certificate;
+  const std::vector<CaRecord>& ca_records = members.ca_records();
+  for (std::size_t i = ca_records.size(); i-- > 1;) {
+    if (ca_records[i].number <= members.signing_ca_number()) chain += ca_records[i].cross_signed_certificate;
   }
   return IssuedCertificate{std::move(chain), info->serial, info->public_key, info->not_after_ms};
 }
 
-Result<ClusterCa::IssuedCertificate> ClusterCa::issue_for_edge(const Membership& members,
-                                                               const std::string& edge,
-                                                               std::string_view request, std::int64_t now_ms,
-                                                               std::int64_t life_ms) {
+Result<ClusterCa::IssuedCertificate> ClusterCa::issue_edge_certificate(const Membership& members,
+                                                                       const std::string& edge,
+                                                                       std::string_view request,
+                                                                       std::int64_t now_ms,
+                                                                       std::int64_t life_ms) {
   CertificateProfile purpose;
   purpose.common_name = edge;
   purpose.names = {wire::edge_certificate_name(edge), std::string(wire::kAnyEdge)};
   purpose.validity = {now_ms - kBackdateMs, now_ms + life_ms};
-  return issue(members, purpose, request);
+  return issue_certificate(members, purpose, request);
 }
 
-Result<ClusterCa::IssuedCertificate> ClusterCa::issue_for_node(const Membership& members,
-                                                               const std::string& node,
-                                                               const std::vector<std::string>& names,
-                                                               std::string_view request, std::int64_t now_ms,
-                                                               std::int64_t life_ms) {
+Result<ClusterCa::IssuedCertificate> ClusterCa::issue_node_certificate(
+    const Membership& members, const std::string& node, const std::vector<std::string>& names,
+    std::string_view request, std::int64_t now_ms, std::int64_t life_ms) {
   CertificateProfile purpose;
   // The space in this name prevents a collision with any edge name.
   purpose.common_name = ("node " + node).substr(0, 64);
   purpose.names = names;
   purpose.validity = {now_ms - kBackdateMs, now_ms + life_ms};
   purpose.for_clients = false;
-  Result<IssuedCertificate> issued = issue(members, purpose, request);
+  Result<IssuedCertificate> issued = issue_certificate(members, purpose, request);
   if (issued) issued->chain += members.trusted_ca_pem();
   return issued;
 }
 
-std::string fingerprint_text(const CaRecord& authority) {
-  const Result<CertificateInfo> info = read_certificate(authority.certificate);
+std::string format_ca_fingerprint(const CaRecord& ca) {
+  const Result<CertificateInfo> info = read_certificate(ca.certificate);
   return info ? "sha256:" + info->fingerprint : std::string();
 }
 

@@ -37,26 +37,29 @@ class ClusterCa {
   };
   // Issues an edge certificate for both server and client authentication. The common name is the edge's name;
   // peers verify it against wire::edge_certificate_name() or wire::kAnyEdge.
-  [[nodiscard]] Result<IssuedCertificate> issue_for_edge(const Membership& members, const std::string& edge,
-                                                         std::string_view request, std::int64_t now_ms,
-                                                         std::int64_t life_ms);
+  [[nodiscard]] Result<IssuedCertificate> issue_edge_certificate(const Membership& members,
+                                                                 const std::string& edge,
+                                                                 std::string_view request,
+                                                                 std::int64_t now_ms, std::int64_t life_ms);
   // Issues a certificate for a control node's listener. The chain includes every trusted CA, so that a client
   // that pins any of them by fingerprint finds it there.
-  [[nodiscard]] Result<IssuedCertificate> issue_for_node(const Membership& members, const std::string& node,
-                                                         const std::vector<std::string>& names,
-                                                         std::string_view request, std::int64_t now_ms,
-                                                         std::int64_t life_ms);
+  [[nodiscard]] Result<IssuedCertificate> issue_node_certificate(const Membership& members,
+                                                                 const std::string& node,
+                                                                 const std::vector<std::string>& names,
+                                                                 std::string_view request,
+                                                                 std::int64_t now_ms, std::int64_t life_ms);
 
  private:
   [[nodiscard]] Result<SigningCa> load_signing_ca(const Membership& members);
-  [[nodiscard]] Result<IssuedCertificate> issue(const Membership& members, const CertificateProfile& purpose,
-                                                std::string_view request);
+  [[nodiscard]] Result<IssuedCertificate> issue_certificate(const Membership& members,
+                                                            const CertificateProfile& purpose,
+                                                            std::string_view request);
 
-  const PrivateKeyCipher seal_;
+  const PrivateKeyCipher key_cipher_;
   std::optional<SigningCa> cached_ca_;  // cached decrypted key and certificate of the most recently used CA
 };
 
 // Returns the SHA-256 fingerprint of a CA certificate for display, as "sha256:<hex>".
-std::string fingerprint_text(const CaRecord& authority);
+std::string format_ca_fingerprint(const CaRecord& ca);
 
 }  // namespace meridian::control

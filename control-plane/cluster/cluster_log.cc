@@ -17,17 +17,17 @@ constexpr int kMaxEmptyReads = 8;
 constexpr std::int64_t kExpiryMs = 100;  // interval between checks of command deadlines
 
 std::string random_key(Random& random) {
-  const std::array<std::uint64_t, 2> words = {random.u64(), random.u64()};
+  const std::array<std::uint64_t, 2> words = {random.next_u64(), random.next_u64()};
   return "~" + hex({reinterpret_cast<const char*>(words.data()), 12});
 }
 
-Error error_of(ErrorCode code, std::string why) {
+Error make_log_error(ErrorCode code, std::string why) {
   return {code, ErrorSource::kOperator, code == ErrorCode::kUnavailable, std::move(why)};
 }
 
-Error error_of(const StoreFullMessage& told) {
+Error make_log_error(const StoreFullMessage& message) {
   return {ErrorCode::kTooLarge, ErrorSource::kOperator, true,
-          std::string(told.what) + ", so nothing was changed. " + std::string(told.remedy) +
+          std::string(message.what) + ", so nothing was changed. " + std::string(message.remedy) +
               ", and send the request again. The node detects the free space automatically."};
 }
 
@@ -39,9 +39,9 @@ ClusterLog::ClusterLog(EventLoop& loop, LogStore& store, std::string node, const
       node_(std::move(node)),
       limits_(limits),
       state_(std::make_shared<const ClusterState>()),
-      pump_soon_(loop, [this] { append_next_batch(); }),
+      deferred_append_(loop, [this] { append_next_batch(); }),
       retry_(loop, [this] { poll_store(); }),
-      refresh_(loop, [this] { poll_for_refreshes(); }),
+      refresh_(loop, [this] { poll_for_pending_refreshes(); }),
       expiry_(loop, [this] { expire_commands(); }) {}
 
 ClusterLog::~ClusterLog() { store_.watch(nullptr); }
@@ -61,9 +61,9 @@ void ClusterLog::publish_state(ClusterState state, std::span<const LogEntry> ent
   for (LogObserver* observer : std::vector<LogObserver*>(observers_)) {
     if (std::find(observers_.begin(), observers_.end(), observer) == observers_.end()) continue;
     if (entries.empty()) {
-      observer->on_reset(state_);
+      observer->on_state_reloaded(state_);
     } else {
-      observer->on_entries(state_, entries);
+      observer->on_entries_applied(state_, entries);
     }
   }
 }
@@ -82,7 +82,7 @@ void ClusterLog::poll_store() {
   refreshes_running_ = std::exchange(refreshes_, {});
   empty_reads_ = 0;
   // After a failure, alternate with local reads, which work without a quorum.
-  read_more(failures_ % 2 == 1 ? ReadConsistency::kLocal : ReadConsistency::kLatest);
+  read_next_entries(failures_ % 2 == 1 ? ReadConsistency::kLocal : ReadConsistency::kLatest);
 }
 
 void ClusterLog::refresh(std::function<void()> done) {
@@ -92,11 +92,11 @@ void ClusterLog::refresh(std::function<void()> done) {
   if (pause_ms > 0) return refresh_.arm(pause_ms);
   // Post the work so that `done` never runs synchronously, even if reading has stopped permanently.
   loop_.post([this, token = cancellation_.token()] {
-    if (!token.is_cancelled()) poll_for_refreshes();
+    if (!token.is_cancelled()) poll_for_pending_refreshes();
   });
 }
 
-void ClusterLog::poll_for_refreshes() {
+void ClusterLog::poll_for_pending_refreshes() {
   // Another poll may already have served the callbacks.
   if (refreshes_.empty()) return;
   refreshed_ms_ = loop_.clock().mono_ms();
@@ -112,16 +112,17 @@ void ClusterLog::finish_poll() {
   for (const auto& done : std::exchange(refreshes_running_, {})) done();
 }
 
-void ClusterLog::read_more(ReadConsistency freshness) {
-  store_.read(
-      state_->seq(), LogStore::kMaxRead, freshness,
-      [this, freshness](Result<std::vector<LogEntry>> entries) { on_read(freshness, std::move(entries)); });
+void ClusterLog::read_next_entries(ReadConsistency freshness) {
+  store_.read(state_->seq(), LogStore::kMaxRead, freshness,
+              [this, freshness](Result<std::vector<LogEntry>> entries) {
+                on_entries_read(freshness, std::move(entries));
+              });
 }
 
-void ClusterLog::on_read(ReadConsistency freshness, Result<std::vector<LogEntry>> entries) {
+void ClusterLog::on_entries_read(ReadConsistency freshness, Result<std::vector<LogEntry>> entries) {
   if (!entries && entries.error().code == ErrorCode::kNotFound) return load_snapshot(freshness);
   if (!entries) return on_store_error(entries.error());
-  if (entries->empty()) return check_head(freshness);
+  if (entries->empty()) return check_for_newer_entries(freshness);
   ClusterState next = *state_;
   for (const LogEntry& entry : *entries) {
     const auto reason = next.apply(entry);
@@ -132,7 +133,7 @@ void ClusterLog::on_read(ReadConsistency freshness, Result<std::vector<LogEntry>
   }
   empty_reads_ = 0;
   publish_state(std::move(next), *entries);
-  read_more(freshness);
+  read_next_entries(freshness);
 }
 
 void ClusterLog::load_snapshot(ReadConsistency freshness) {
@@ -145,26 +146,26 @@ void ClusterLog::on_snapshot_loaded(ReadConsistency freshness, Result<std::optio
   if (!base) return on_store_error(base.error());
   // A lagging store server may have compacted the entries without having the snapshot yet.
   if (!*base || (*base)->seq <= state_->seq())
-    return on_store_error(error_of(ErrorCode::kUnavailable, "the log's base is missing"));
+    return on_store_error(make_log_error(ErrorCode::kUnavailable, "the log's base is missing"));
   Result<ClusterState> state = ClusterState::parse((*base)->state);
   if (!state || state->seq() != (*base)->seq) return set_fatal_error("cannot read the log's base");
   if (state_->seq() > 0) ++counts_.resets;
   publish_state(*std::move(state), {});
-  read_more(freshness);
+  read_next_entries(freshness);
 }
 
-void ClusterLog::check_head(ReadConsistency freshness) {
-  store_.head(freshness, [this, freshness](Result<LogHead> head) {
+void ClusterLog::check_for_newer_entries(ReadConsistency freshness) {
+  store_.read_log_head(freshness, [this, freshness](Result<LogHead> head) {
     if (!head) return on_store_error(head.error());
     if (head->seq > state_->seq()) {
       // New entries arrived meanwhile. Read again, but fail after too many empty reads.
-      if (++empty_reads_ < kMaxEmptyReads) return read_more(freshness);
-      return on_store_error(
-          error_of(ErrorCode::kUnavailable, "the store reports newer log entries, but does not return them"));
+      if (++empty_reads_ < kMaxEmptyReads) return read_next_entries(freshness);
+      return on_store_error(make_log_error(ErrorCode::kUnavailable,
+                                           "the store reports newer log entries, but does not return them"));
     }
     // Ignore the older head that a lagging store server reports.
     if (head->seq == state_->seq()) head_ = *head;
-    has_state_ = true;
+    has_loaded_state_ = true;
     if (freshness == ReadConsistency::kLatest) {
       failures_ = 0;
       is_current_ = head->seq == state_->seq();
@@ -191,8 +192,10 @@ void ClusterLog::on_store_error(const Error& error) {
   is_current_ = false;
   last_error_ = error.context;
   ++failures_;
-  const std::int64_t most = std::min(kMaxRetryMs, kMinRetryMs << std::min<std::size_t>(failures_, 5));
-  retry_.arm(most / 2 + static_cast<std::int64_t>(loop_.random().u64() % static_cast<std::uint64_t>(most)));
+  const std::int64_t max_backoff_ms =
+      std::min(kMaxRetryMs, kMinRetryMs << std::min<std::size_t>(failures_, 5));
+  retry_.arm(max_backoff_ms / 2 + static_cast<std::int64_t>(loop_.random().next_u64() %
+                                                            static_cast<std::uint64_t>(max_backoff_ms)));
   finish_poll();
 }
 
@@ -217,8 +220,8 @@ void ClusterLog::append(LogCommand command, AppendCallback done) {
     if (fatal_error_.empty()) ++counts_.full;
     const Error error =
         fatal_error_.empty()
-            ? error_of(ErrorCode::kRefused, "too many commands wait for the store; try again soon")
-            : error_of(ErrorCode::kUnavailable, fatal_error_);
+            ? make_log_error(ErrorCode::kRefused, "too many commands wait for the store; try again soon")
+            : make_log_error(ErrorCode::kUnavailable, fatal_error_);
     // Post the callback so that it never runs synchronously.
     loop_.post([done = std::move(waiting.done), error] { done(Failure(error)); });
     return;
@@ -232,7 +235,7 @@ void ClusterLog::append(LogCommand command, AppendCallback done) {
     retry_.arm(kMinRetryMs);
   }
   // Defer to the end of this event loop iteration, so that further commands join the same batch.
-  pump_soon_.schedule();
+  deferred_append_.schedule();
 }
 
 void ClusterLog::complete_command(QueuedCommand& waiting, Result<AppendReceipt> receipt) {
@@ -243,12 +246,12 @@ void ClusterLog::complete_command(QueuedCommand& waiting, Result<AppendReceipt> 
 
 // Adds a command to the batch. Returns false if the command was instead completed at once, as an error or a
 // duplicate.
-bool ClusterLog::add_to_batch(Batch& batch, QueuedCommand& waiting) {
+bool ClusterLog::try_add_to_batch(Batch& batch, QueuedCommand& waiting) {
   const LogCommand& command = waiting.command;
   if (const auto use = batch.state.idempotency_keys().find(command.key)) {
     if (use->digest != waiting.digest) {
-      complete_command(waiting, Failure(error_of(ErrorCode::kInvalid,
-                                                 "this idempotency key was used for another command")));
+      complete_command(waiting, Failure(make_log_error(ErrorCode::kInvalid,
+                                                       "this idempotency key was used for another command")));
     } else if (use->seq > state_->seq()) {
       // The command is a duplicate within this batch; it completes when the original is appended.
       return true;
@@ -258,17 +261,17 @@ bool ClusterLog::add_to_batch(Batch& batch, QueuedCommand& waiting) {
     return false;
   }
   if (command.epoch != 0 && command.epoch < head_.epoch) {
-    complete_command(waiting, Failure(error_of(ErrorCode::kRefused, "another node is the leader now")));
+    complete_command(waiting, Failure(make_log_error(ErrorCode::kRefused, "another node is the leader now")));
     return false;
   }
   if (!command.token.empty() && batch.state.token(command.token) == nullptr) {
-    complete_command(waiting, Failure(error_of(ErrorCode::kCancelled, "this token has been revoked")));
+    complete_command(waiting, Failure(make_log_error(ErrorCode::kCancelled, "this token has been revoked")));
     return false;
   }
   const EdgeRecord* const edge = command.edge.empty() ? nullptr : batch.state.members().edge(command.edge);
   if (!command.edge.empty() && (edge == nullptr || !edge->has_certificate_serial(command.serial))) {
-    complete_command(
-        waiting, Failure(error_of(ErrorCode::kCancelled, "the cluster no longer accepts this certificate")));
+    complete_command(waiting, Failure(make_log_error(ErrorCode::kCancelled,
+                                                     "the cluster no longer accepts this certificate")));
     return false;
   }
   LogEntry entry{.seq = batch.state.seq() + 1,
@@ -282,14 +285,14 @@ bool ClusterLog::add_to_batch(Batch& batch, QueuedCommand& waiting) {
                  .kind = command.kind,
                  .payload = command.payload};
   if (!survives_round_trip(entry)) {
-    complete_command(
-        waiting, Failure(error_of(ErrorCode::kInvalid, "the command does not fit the format of the log")));
+    complete_command(waiting, Failure(make_log_error(ErrorCode::kInvalid,
+                                                     "the command does not fit the format of the log")));
     return false;
   }
   if (const auto reason = batch.state.apply(entry)) {
-    complete_command(waiting,
-                     Failure(error_of(ErrorCode::kInvalid, "the command does not fit the current state: " +
-                                                               std::string(name_of(*reason)))));
+    complete_command(
+        waiting, Failure(make_log_error(ErrorCode::kInvalid, "the command does not fit the current state: " +
+                                                                 std::string(name_of(*reason)))));
     return false;
   }
   batch.entries.push_back(std::move(entry));
@@ -312,7 +315,7 @@ void ClusterLog::append_next_batch() {
     QueuedCommand waiting = std::move(queue_.front());
     queue_.pop_front();
     queued_bytes_ -= more;
-    if (!add_to_batch(*batch, waiting)) continue;
+    if (!try_add_to_batch(*batch, waiting)) continue;
     bytes += more;
     batch->commands.push_back(std::move(waiting));
   }
@@ -340,8 +343,9 @@ void ClusterLog::on_appended(std::shared_ptr<Batch> batch, AppendResult appended
       const auto use = state_->idempotency_keys().find(waiting.command.key);
       const bool is_second = use->digest != waiting.digest;
       if (is_second) {
-        complete_command(waiting, Failure(error_of(ErrorCode::kInvalid,
-                                                   "this idempotency key was used for another command")));
+        complete_command(waiting,
+                         Failure(make_log_error(ErrorCode::kInvalid,
+                                                "this idempotency key was used for another command")));
       } else {
         complete_command(waiting, AppendReceipt{use->seq, false});
       }
@@ -354,7 +358,7 @@ void ClusterLog::on_appended(std::shared_ptr<Batch> batch, AppendResult appended
     // Fail API commands at once. Requeue the leader's commands until the store has free space.
     for (QueuedCommand& waiting : batch->commands) {
       if (waiting.command.epoch == 0)
-        complete_command(waiting, Failure(error_of(store_.store_full_message())));
+        complete_command(waiting, Failure(make_log_error(store_.store_full_message())));
     }
     requeue_batch(*batch);
     return retry_.arm(kMaxRetryMs);
@@ -365,7 +369,7 @@ void ClusterLog::on_appended(std::shared_ptr<Batch> batch, AppendResult appended
     // another request.
     for (QueuedCommand& waiting : batch->commands) waiting.was_tried = true;
     requeue_batch(*batch);
-    return on_store_error(error_of(ErrorCode::kUnavailable, appended.why));
+    return on_store_error(make_log_error(ErrorCode::kUnavailable, appended.why));
   }
   ++counts_.conflicts;
   requeue_batch(*batch);
@@ -406,9 +410,9 @@ void ClusterLog::expire_commands() {
   for (QueuedCommand& waiting : expired) {
     ++counts_.expired;
     complete_command(waiting,
-                     Failure(error_of(ErrorCode::kUnavailable, not_current_reason().empty()
-                                                                   ? "the store does not answer in time"
-                                                                   : not_current_reason())));
+                     Failure(make_log_error(ErrorCode::kUnavailable, not_current_reason().empty()
+                                                                         ? "the store does not answer in time"
+                                                                         : not_current_reason())));
   }
   if (!queue_.empty() || appending_) expiry_.arm(kExpiryMs);
 }

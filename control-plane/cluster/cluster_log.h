@@ -46,10 +46,10 @@ struct AppendReceipt {
 class LogObserver {
  public:
   // Called after `entries` were applied to the previous state, producing `state`.
-  virtual void on_entries(const std::shared_ptr<const ClusterState>& state,
-                          std::span<const LogEntry> entries) = 0;
+  virtual void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                                  std::span<const LogEntry> entries) = 0;
   // Called when the state was loaded from a snapshot, so the entries that produced it are unavailable.
-  virtual void on_reset(const std::shared_ptr<const ClusterState>& state) = 0;
+  virtual void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) = 0;
 
  protected:
   ~LogObserver() = default;
@@ -97,7 +97,7 @@ class ClusterLog {
   const LogHead& head() const { return head_; }
   // Returns true once the log has been read to the end known to some store server. Until then the state is
   // stale and may still accept revoked tokens.
-  bool has_state() const { return has_state_; }
+  bool has_loaded_state() const { return has_loaded_state_; }
   // Returns true if, as far as this node knows, the state covers the whole log and appends succeed. Otherwise
   // not_current_reason() returns the reason.
   bool is_current() const { return is_current_ && fatal_error_.empty(); }
@@ -144,18 +144,18 @@ class ClusterLog {
   };
 
   void poll_store();
-  void poll_for_refreshes();
-  void read_more(ReadConsistency freshness);
-  void on_read(ReadConsistency freshness, Result<std::vector<LogEntry>> entries);
+  void poll_for_pending_refreshes();
+  void read_next_entries(ReadConsistency freshness);
+  void on_entries_read(ReadConsistency freshness, Result<std::vector<LogEntry>> entries);
   void load_snapshot(ReadConsistency freshness);
   void on_snapshot_loaded(ReadConsistency freshness, Result<std::optional<LogSnapshot>> base);
-  void check_head(ReadConsistency freshness);
+  void check_for_newer_entries(ReadConsistency freshness);
   void on_store_error(const Error& error);
   void finish_poll();
   void set_fatal_error(std::string why);
 
   void append_next_batch();
-  bool add_to_batch(Batch& batch, QueuedCommand& waiting);
+  bool try_add_to_batch(Batch& batch, QueuedCommand& waiting);
   void on_appended(std::shared_ptr<Batch> batch, AppendResult appended);
   void requeue_batch(Batch& batch);
   void complete_command(QueuedCommand& waiting, Result<AppendReceipt> receipt);
@@ -168,7 +168,7 @@ class ClusterLog {
   const Limits limits_;
   std::shared_ptr<const ClusterState> state_;
   LogHead head_;
-  bool has_state_ = false;
+  bool has_loaded_state_ = false;
   bool is_current_ = false;
   bool polling_ = false;            // a poll of the store is in progress
   bool poll_again_ = false;         // poll again, as the log may have changed since the current poll began
@@ -187,7 +187,7 @@ class ClusterLog {
   std::vector<LogObserver*> observers_;
   Counts counts_;
   CancellationSource cancellation_;
-  DeferredCall pump_soon_;
+  DeferredCall deferred_append_;
   std::shared_ptr<Batch> in_flight_;  // the batch being appended; set only while `appending_` is true
   std::int64_t append_began_ns_ = 0;
   std::function<void(std::int64_t)> on_append_latency_;

@@ -7,7 +7,7 @@
 namespace meridian::control {
 namespace {
 
-wire::RolloutPlan at_once() {
+wire::RolloutPlan immediate_rollout_plan() {
   wire::RolloutPlan plan;
   plan.stages.emplace_back();
   return plan;
@@ -17,20 +17,21 @@ wire::RolloutPlan at_once() {
 
 const ConfigVersion* default_rollback_version(const ConfigHistory& history) {
   const wire::FleetConfig& fleet = history.fleet();
-  if (fleet.rollout() != nullptr && fleet.stable() != nullptr)
-    return history.version(fleet.stable()->version);
-  if (fleet.stable() == nullptr) return nullptr;
+  if (fleet.rollout() != nullptr && fleet.stable_version() != nullptr)
+    return history.version(fleet.stable_version()->version);
+  if (fleet.stable_version() == nullptr) return nullptr;
   const auto& versions = history.versions();
   for (auto version = versions.rbegin(); version != versions.rend(); ++version) {
-    const bool was_in_force = (*version)->outcome == ConfigOutcome::kFinished && !(*version)->was_rolled_back;
-    if (was_in_force && (*version)->digest != fleet.stable()->digest && (*version)->text != nullptr)
+    const bool was_in_force =
+        (*version)->outcome == ConfigRolloutStatus::kFinished && !(*version)->was_rolled_back;
+    if (was_in_force && (*version)->digest != fleet.stable_version()->digest && (*version)->text != nullptr)
       return version->get();
   }
   return nullptr;
 }
 
-wire::ConfigEntry make_config_entry(const ConfigHistory& history, std::string text, std::string message) {
-  wire::ConfigEntry entry;
+wire::ConfigLogEntry make_config_entry(const ConfigHistory& history, std::string text, std::string message) {
+  wire::ConfigLogEntry entry;
   entry.version = history.fleet().version() + 1;
   entry.digest = sha256_hex(text);
   entry.text = std::move(text);
@@ -38,15 +39,15 @@ wire::ConfigEntry make_config_entry(const ConfigHistory& history, std::string te
   return entry;
 }
 
-wire::ConfigEntry make_rollback_entry(const ConfigHistory& history, const ConfigVersion& to,
-                                      std::string message) {
-  wire::ConfigEntry entry = make_config_entry(history, *to.text, std::move(message));
+wire::ConfigLogEntry make_rollback_entry(const ConfigHistory& history, const ConfigVersion& to,
+                                         std::string message) {
+  wire::ConfigLogEntry entry = make_config_entry(history, *to.text, std::move(message));
   entry.restores = to.number;
-  entry.plan = at_once();
+  entry.plan = immediate_rollout_plan();
   return entry;
 }
 
-void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigEntry entry,
+void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigLogEntry entry,
                    ClusterLog::AppendCallback done) {
   std::vector<std::string> pieces = wire::split_into_entry_chunks(entry.text);
   for (std::size_t i = 0; i + 1 < pieces.size(); ++i) {

@@ -15,15 +15,15 @@ const ConfigVersion* default_rollback_version(const ConfigHistory& history);
 
 // Builds the log entry for a new configuration version with its full text; append_config() splits the text
 // into parts.
-wire::ConfigEntry make_config_entry(const ConfigHistory& history, std::string text, std::string message);
+wire::ConfigLogEntry make_config_entry(const ConfigHistory& history, std::string text, std::string message);
 // Builds the log entry for a new version that restores the text of `to` on all edges at once.
-wire::ConfigEntry make_rollback_entry(const ConfigHistory& history, const ConfigVersion& to,
-                                      std::string message);
+wire::ConfigLogEntry make_rollback_entry(const ConfigHistory& history, const ConfigVersion& to,
+                                         std::string message);
 
 // Appends a configuration version, preceded by the parts of its text. `prototype` supplies the author, the
 // other caller fields and the final entry's idempotency key. Calls `done` once, with kInvalid if another
 // version was appended first.
-void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigEntry entry,
+void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigLogEntry entry,
                    ClusterLog::AppendCallback done);
 
 }  // namespace meridian::control

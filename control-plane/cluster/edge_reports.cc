@@ -21,14 +21,15 @@ std::string_view name_of(EdgeReports::Liveness presence) {
   return kNames[static_cast<std::size_t>(presence)];
 }
 
-std::optional<std::int64_t> EdgeReports::EdgeStatus::applied_at_ms(std::uint64_t seq) const {
+std::optional<std::int64_t> EdgeReports::EdgeStatus::entry_applied_at_ms(std::uint64_t seq) const {
   // The time is unknown for entries that the edge had applied before its first report.
   if (seq <= first_seq) return std::nullopt;
   const auto found =
-      std::lower_bound(steps.begin(), steps.end(), seq,
+      std::lower_bound(progress.begin(), progress.end(), seq,
                        [](const ProgressRecord& step, std::uint64_t wanted) { return step.seq < wanted; });
   // If the history is full, the record for `seq` may already have been evicted.
-  if (found == steps.end() || (found == steps.begin() && steps.size() == kMaxSteps)) return std::nullopt;
+  if (found == progress.end() || (found == progress.begin() && progress.size() == kMaxSteps))
+    return std::nullopt;
   return found->wall_ms;
 }
 
@@ -58,18 +59,18 @@ void EdgeReports::add(const wire::EdgeStatusReport& report, std::string from, st
   if (is_same_run && report.applied_seq < known.report.applied_seq && report.requests < known.report.requests)
     return;
   if (!is_new && report.applied_seq < known.report.applied_seq) {
-    known.steps.clear();
+    known.progress.clear();
     known.first_seq = report.applied_seq;
   }
   if (!is_new && report.applied_seq > known.report.applied_seq) {
-    known.steps.push_back({report.applied_seq, wall_ms});
-    if (known.steps.size() > kMaxSteps) known.steps.pop_front();
+    known.progress.push_back({report.applied_seq, wall_ms});
+    if (known.progress.size() > kMaxSteps) known.progress.pop_front();
   }
   for (const wire::PurgeMatchCount& hits : report.purge_hits) {
-    std::uint64_t& objects = known.hits[hits.seq];
+    std::uint64_t& objects = known.purged_objects[hits.seq];
     objects = std::max(objects, hits.objects);
   }
-  while (known.hits.size() > kMaxHits) known.hits.erase(known.hits.begin());
+  while (known.purged_objects.size() > kMaxHits) known.purged_objects.erase(known.purged_objects.begin());
   const bool counts_anew = !is_same_run || report.requests < known.samples.back().requests ||
                            report.hits < known.samples.back().hits ||
                            report.errors < known.samples.back().errors;
@@ -84,7 +85,7 @@ void EdgeReports::add(const wire::EdgeStatusReport& report, std::string from, st
   known.received_ms = now_ms;
   known.received_wall_ms = wall_ms;
   known.from = std::move(from);
-  for (ReportObserver* observer : std::vector<ReportObserver*>(observers_)) {
+  for (EdgeReportObserver* observer : std::vector<EdgeReportObserver*>(observers_)) {
     if (std::find(observers_.begin(), observers_.end(), observer) != observers_.end())
       observer->on_report(report.edge);
   }
@@ -95,8 +96,8 @@ void EdgeReports::add(const wire::EdgeStatusReport& report, std::string from, st
 void EdgeReports::reset_applied_seqs() {
   for (auto& [name, known] : statuses_) {
     known.report.applied_seq = known.first_seq = 0;
-    known.steps.clear();
-    known.hits.clear();
+    known.progress.clear();
+    known.purged_objects.clear();
   }
 }
 
@@ -109,7 +110,7 @@ const EdgeReports::EdgeStatus* EdgeReports::find(std::string_view edge) const {
   return found == statuses_.end() ? nullptr : &found->second;
 }
 
-void EdgeReports::on_log_advanced(std::uint64_t edge_seq, std::int64_t now_ms) {
+void EdgeReports::record_log_position(std::uint64_t edge_seq, std::int64_t now_ms) {
   if (!log_.empty() && log_.back().seq == edge_seq) return;
   // Merge records that are less than `late_ms` / 16 apart, so that a burst of entries uses little memory.
   const bool is_close = log_.size() > 1 && now_ms - log_[log_.size() - 2].now_ms < limits_.late_ms / 16;
@@ -138,7 +139,7 @@ EdgeReports::Liveness EdgeReports::edge_liveness(const EdgeRecord& edge, std::in
   if (!edge.has_joined()) return Liveness::kNotJoined;
   if (has_stopped_reporting(edge.name, now_ms)) return Liveness::kUnreachable;
   const EdgeStatus& known = *find(edge.name);
-  if (!known.has_applied(expected_applied_seq(now_ms))) return Liveness::kLate;
+  if (!known.has_applied_entry(expected_applied_seq(now_ms))) return Liveness::kLate;
   return edge.draining || known.report.draining ? Liveness::kDraining : Liveness::kUp;
 }
 

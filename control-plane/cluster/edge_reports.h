@@ -14,12 +14,12 @@
 namespace meridian::control {
 
 // Callback interface for status reports received from edges.
-class ReportObserver {
+class EdgeReportObserver {
  public:
   virtual void on_report(const std::string& edge) = 0;
 
  protected:
-  ~ReportObserver() = default;
+  ~EdgeReportObserver() = default;
 };
 
 // The status reports that this control node has received from edges. They are kept in memory only, for edges
@@ -52,17 +52,17 @@ class EdgeReports {
     wire::EdgeStatusReport report;
     std::int64_t received_ms = 0;
     std::int64_t received_wall_ms = 0;
-    std::string from;                  // the address that the report came from
-    std::uint64_t first_seq = 0;       // `applied_seq` of the edge's first report
-    std::deque<ProgressRecord> steps;  // history of the edge's log position, oldest first
+    std::string from;                     // the address that the report came from
+    std::uint64_t first_seq = 0;          // `applied_seq` of the edge's first report
+    std::deque<ProgressRecord> progress;  // history of the edge's log position, oldest first
     // Number of purged objects, keyed by the purge's sequence number.
-    std::map<std::uint64_t, std::uint64_t> hits;
+    std::map<std::uint64_t, std::uint64_t> purged_objects;
     std::deque<CounterSample> samples;  // counter samples from the last kWindowMs
 
     // Returns when the edge reported having applied entry `seq`. Returns nullopt if it has not yet, or if
     // that predates the stored history.
-    std::optional<std::int64_t> applied_at_ms(std::uint64_t seq) const;
-    bool has_applied(std::uint64_t seq) const { return report.applied_seq >= seq; }
+    std::optional<std::int64_t> entry_applied_at_ms(std::uint64_t seq) const;
+    bool has_applied_entry(std::uint64_t seq) const { return report.applied_seq >= seq; }
     // Returns the cache hit ratio over the sample window, or nullopt if there were no requests.
     std::optional<double> hit_ratio() const;
     double requests_per_s() const;
@@ -78,7 +78,7 @@ class EdgeReports {
   const EdgeStatus* find(std::string_view edge) const;
 
   // Records the sequence number of the newest log entry that edges must apply.
-  void on_log_advanced(std::uint64_t edge_seq, std::int64_t now_ms);
+  void record_log_position(std::uint64_t edge_seq, std::int64_t now_ms);
 
   enum class Liveness : std::uint8_t {
     kNotJoined,    // the edge has never joined, or has not rejoined since it was revoked
@@ -92,8 +92,8 @@ class EdgeReports {
   // Returns the log sequence number that every edge should have applied by now.
   std::uint64_t expected_applied_seq(std::int64_t now_ms) const;
 
-  void add_observer(ReportObserver& observer) { observers_.push_back(&observer); }
-  void remove_observer(ReportObserver& observer) { std::erase(observers_, &observer); }
+  void add_observer(EdgeReportObserver& observer) { observers_.push_back(&observer); }
+  void remove_observer(EdgeReportObserver& observer) { std::erase(observers_, &observer); }
 
  private:
   const Limits limits_;
@@ -104,7 +104,7 @@ class EdgeReports {
   };
   // Recent log positions: the newest that is at least `late_ms` old, and all later positions.
   std::deque<LogPosition> log_;
-  std::vector<ReportObserver*> observers_;
+  std::vector<EdgeReportObserver*> observers_;
 };
 std::string_view name_of(EdgeReports::Liveness presence);
 

@@ -4,12 +4,12 @@
 
 namespace meridian::control {
 
-std::map<std::string, RegionTotals> sum_by_region(const Membership::Edges& edges, const EdgeReports& reports,
-                                                  std::int64_t now_ms) {
+std::map<std::string, RegionTotals> edge_totals_by_region(const Membership::Edges& edges,
+                                                          const EdgeReports& reports, std::int64_t now_ms) {
   std::map<std::string, RegionTotals> sums;
   for (const auto& [name, edge] : edges) {
-    const bool has_room = sums.contains(edge.region) || sums.size() < kMaxRegionSums;
-    RegionTotals& sum = sums[has_room ? edge.region : "other"];
+    const bool is_within_limit = sums.contains(edge.region) || sums.size() < kMaxRegionSums;
+    RegionTotals& sum = sums[is_within_limit ? edge.region : "other"];
     const EdgeReports::Liveness presence = reports.edge_liveness(edge, now_ms);
     ++sum.edges[static_cast<std::size_t>(presence)];
     if (presence <= EdgeReports::Liveness::kUnreachable) continue;

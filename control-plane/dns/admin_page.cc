@@ -4,7 +4,7 @@
 
 namespace meridian::name_server {
 
-http::Page handle_admin_request(const http::RequestHead& head, const std::string& why_unready) {
+http::BufferedResponse handle_admin_request(const http::RequestHead& head, const std::string& why_unready) {
   if (head.method != http::Method::kGet && head.method != http::Method::kHead)
     return http::method_not_allowed({.text = "Only GET and HEAD are allowed.\n"}, "GET, HEAD");
   const std::string_view path = head.path.substr(0, head.path.find('?'));

@@ -8,6 +8,6 @@ namespace meridian::name_server {
 
 // Handles the admin endpoints /metrics, /healthz and /readyz. /readyz returns 503 unless `why_unready` is
 // empty.
-http::Page handle_admin_request(const http::RequestHead& head, const std::string& why_unready);
+http::BufferedResponse handle_admin_request(const http::RequestHead& head, const std::string& why_unready);
 
 }  // namespace meridian::name_server

@@ -13,10 +13,10 @@ struct Span {
   bool contains(const Span& other) const { return first <= other.first && other.end <= end; }
 };
 
-Span span_of(const Cidr& network) {
-  const dns::IpBytes ip = dns::IpBytes::from_sockaddr(network.base_address().raw());
+Span network_span(const Cidr& network) {
+  const dns::IpBytes ip = dns::IpBytes::from_sockaddr(network.base_address().as_sockaddr());
   const unsigned width = ip.size == 4 ? kV4Bits : kV6Bits;
-  const std::uint64_t first = network_number(ip);
+  const std::uint64_t first = client_network_number(ip);
   return {first, first + (std::uint64_t{1} << (width - std::min(network.prefix_length(), width)))};
 }
 
@@ -24,7 +24,7 @@ Span span_of(const Cidr& network) {
 const std::vector<Span>& private_networks(int family) {
   const auto spans = [](std::initializer_list<const char*> texts) {
     std::vector<Span> all;
-    for (const char* text : texts) all.push_back(span_of(*Cidr::parse(text)));
+    for (const char* text : texts) all.push_back(network_span(*Cidr::parse(text)));
     return all;
   };
   static const std::vector<Span> v4 = spans(
@@ -34,8 +34,8 @@ const std::vector<Span>& private_networks(int family) {
 }
 
 // Returns true if the network starts on a /24 (IPv4) or /56 (IPv6) boundary.
-bool begins_a_network(const Cidr& network) {
-  const dns::IpBytes ip = dns::IpBytes::from_sockaddr(network.base_address().raw());
+bool is_network_aligned(const Cidr& network) {
+  const dns::IpBytes ip = dns::IpBytes::from_sockaddr(network.base_address().as_sockaddr());
   const std::size_t counted = (ip.size == 4 ? kV4Bits : kV6Bits) / 8;
   return std::all_of(ip.bytes.begin() + counted, ip.bytes.begin() + ip.size,
                      [](unsigned char byte) { return byte == 0; });
@@ -52,13 +52,13 @@ void begin_range(std::uint64_t first, ClientAreaIndex::Placement place,
 }  // namespace
 
 ClientAreaIndex::ClientAreaIndex(const geo::Locator& locator)
-    : ipv4_ranges_(build_ranges(locator, AF_INET)),
-      ipv6_ranges_(build_ranges(locator, AF_INET6)),
-      area_table_(build_table(&Placement::area)) {
-  if (!pinned_regions_.empty()) pin_table_.emplace(build_table(&Placement::pin));
+    : ipv4_ranges_(build_network_ranges(locator, AF_INET)),
+      ipv6_ranges_(build_network_ranges(locator, AF_INET6)),
+      area_table_(build_prefix_table(&Placement::area)) {
+  if (!pinned_regions_.empty()) pin_table_.emplace(build_prefix_table(&Placement::pin));
 }
 
-ClientPrefixTable ClientAreaIndex::build_table(std::uint16_t Placement::*member) const {
+ClientPrefixTable ClientAreaIndex::build_prefix_table(std::uint16_t Placement::*member) const {
   const auto select = [member](const std::vector<Range>& ranges) {
     std::vector<AnswerRange> values;
     values.reserve(ranges.size());
@@ -68,15 +68,16 @@ ClientPrefixTable ClientAreaIndex::build_table(std::uint16_t Placement::*member)
   return {select(ipv4_ranges_), select(ipv6_ranges_)};
 }
 
-std::vector<ClientAreaIndex::Range> ClientAreaIndex::build_ranges(const geo::Locator& locator, int family) {
+std::vector<ClientAreaIndex::Range> ClientAreaIndex::build_network_ranges(const geo::Locator& locator,
+                                                                          int family) {
   std::vector<Range> ranges;
   locator.for_each_network(family, [&](const Cidr& network, const geo::Place& known) {
-    if (!begins_a_network(network)) return;
-    const Span span = span_of(network);
+    if (!is_network_aligned(network)) return;
+    const Span span = network_span(network);
     const Placement place = make_placement(known);
     if (known != geo::Place()) return begin_range(span.first, place, ranges);
     const std::vector<Span>& all = private_networks(family);
-    const Placement private_place{private_area()};
+    const Placement private_place{private_network_area()};
     if (std::any_of(all.begin(), all.end(), [&](const Span& each) { return each.contains(span); }))
       return begin_range(span.first, private_place, ranges);
     begin_range(span.first, place, ranges);
@@ -91,7 +92,7 @@ std::vector<ClientAreaIndex::Range> ClientAreaIndex::build_ranges(const geo::Loc
 }
 
 ClientAreaIndex::Placement ClientAreaIndex::make_placement(const geo::Place& place) {
-  Placement found{geo::nearest_area(place.country, place.at)};
+  Placement found{geo::nearest_area(place.country, place.coordinates)};
   if (place.region.empty()) return found;
   const auto known = std::find(pinned_regions_.begin(), pinned_regions_.end(), place.region);
   // The table can hold more names than a fleet can have regions, so any further names cannot be valid

@@ -28,7 +28,7 @@ class ClientAreaIndex {
     std::uint64_t first = 0;  // first network of the range, which extends to the start of the next range
     Placement place;
   };
-  static geo::AreaId private_area() { return static_cast<geo::AreaId>(geo::areas().size()); }
+  static geo::AreaId private_network_area() { return static_cast<geo::AreaId>(geo::all_areas().size()); }
 
   explicit ClientAreaIndex(const geo::Locator& locator);
 
@@ -50,9 +50,9 @@ class ClientAreaIndex {
   }
 
  private:
-  std::vector<Range> build_ranges(const geo::Locator& locator, int family);
+  std::vector<Range> build_network_ranges(const geo::Locator& locator, int family);
   Placement make_placement(const geo::Place& place);
-  ClientPrefixTable build_table(std::uint16_t Placement::*member) const;
+  ClientPrefixTable build_prefix_table(std::uint16_t Placement::*member) const;
 
   std::vector<std::string> pinned_regions_;
   const std::vector<Range> ipv4_ranges_;

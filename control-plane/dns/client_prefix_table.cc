@@ -43,7 +43,7 @@ void for_each_network(std::span<const AnswerRange> ranges, unsigned width, Visit
 
 }  // namespace
 
-std::uint64_t network_number(const dns::IpBytes& ip) {
+std::uint64_t client_network_number(const dns::IpBytes& ip) {
   std::uint64_t network = 0;
   for (std::size_t i = 0; i < (ip.size == 4 ? kV4Bits : kV6Bits) / 8; ++i)
     network = (network << 8U) | ip.bytes[i];
@@ -53,17 +53,17 @@ std::uint64_t network_number(const dns::IpBytes& ip) {
 ClientPrefixTable::ClientPrefixTable(std::span<const AnswerRange> v4, std::span<const AnswerRange> v6)
     : v4_(kTops) {
   for_each_network(v4, kV4Bits, [this](std::uint64_t first, unsigned prefix, std::uint16_t answer) {
-    add_v4(first, prefix, answer);
+    add_v4_network(first, prefix, answer);
   });
   for_each_network(v6, kV6Bits, [this](std::uint64_t first, unsigned prefix, std::uint16_t answer) {
     v6_.push_back({first, {answer, static_cast<std::uint8_t>(prefix)}});
   });
-  index_v6();
+  build_v6_index();
   v4_blocks_.shrink_to_fit();
   v6_.shrink_to_fit();
 }
 
-void ClientPrefixTable::add_v4(std::uint64_t first, unsigned prefix, std::uint16_t answer) {
+void ClientPrefixTable::add_v4_network(std::uint64_t first, unsigned prefix, std::uint16_t answer) {
   ++v4_networks_;
   const std::uint16_t entry = packed({answer, static_cast<std::uint8_t>(prefix)});
   const std::uint64_t count = std::uint64_t{1} << (kV4Bits - prefix);
@@ -80,7 +80,7 @@ void ClientPrefixTable::add_v4(std::uint64_t first, unsigned prefix, std::uint16
   std::fill_n(v4_blocks_.end() - static_cast<std::ptrdiff_t>(kBlock - first % kBlock), count, entry);
 }
 
-void ClientPrefixTable::index_v6() {
+void ClientPrefixTable::build_v6_index() {
   v6_begin_.reserve(kTops + 1);
   std::uint32_t at = 0;
   for (std::uint64_t top = 0; top <= kTops; ++top) {
@@ -90,7 +90,7 @@ void ClientPrefixTable::index_v6() {
 }
 
 ClientPrefixTable::LookupResult ClientPrefixTable::find(const dns::IpBytes& client) const {
-  const std::uint64_t network = network_number(client);
+  const std::uint64_t network = client_network_number(client);
   if (client.size != 4) return find_v6(network);
   const std::uint32_t top = v4_[network / kBlock];
   if ((top & kIsBlock) == 0) return unpacked(top);

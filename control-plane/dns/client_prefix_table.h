@@ -19,7 +19,7 @@ inline constexpr unsigned kV4Bits = 24;
 inline constexpr unsigned kV6Bits = 56;
 
 // Returns the number of the /24 (IPv4) or /56 (IPv6) network that contains the address.
-std::uint64_t network_number(const dns::IpBytes& ip);
+std::uint64_t client_network_number(const dns::IpBytes& ip);
 
 // Maps a client address to an answer index, and to the widest network whose clients all get that answer.
 // These networks never overlap. An IPv4 lookup costs one or two memory reads; each /16 with mixed answers
@@ -46,8 +46,8 @@ class ClientPrefixTable {
     std::uint64_t first;
     LookupResult found;
   };
-  void add_v4(std::uint64_t first, unsigned prefix, std::uint16_t answer);
-  void index_v6();
+  void add_v4_network(std::uint64_t first, unsigned prefix, std::uint16_t answer);
+  void build_v6_index();
   LookupResult find_v6(std::uint64_t network) const;
 
   // One entry per /16: either an answer with its scope, or the index of a block that has one entry per /24.

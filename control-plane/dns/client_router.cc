@@ -12,9 +12,9 @@ ClientRouter::ClientRouter(std::shared_ptr<const ClientAreaIndex> areas,
                            std::shared_ptr<const steering::SteeringMap> map,
                            steering::SteeringMap::ClassId class_id, const std::vector<bool>& may_pin)
     : areas_(std::move(areas)), map_(std::move(map)), class_(class_id) {
-  for (std::size_t area = 0; area < geo::areas().size(); ++area) {
+  for (std::size_t area = 0; area < geo::all_areas().size(); ++area) {
     const std::span<const steering::SteeringShare> shares =
-        map_->shares(class_id, static_cast<geo::AreaId>(area));
+        map_->region_shares(class_id, static_cast<geo::AreaId>(area));
     const std::uint16_t region = shares.front().region;
     const bool is_divided =
         std::any_of(shares.begin(), shares.end(),
@@ -29,7 +29,7 @@ ClientRouter::ClientRouter(std::shared_ptr<const ClientAreaIndex> areas,
   for (const std::string& name : areas_->pinned_regions()) {
     const std::optional<std::uint16_t> region = map_->find_region_index(name);
     std::optional<std::uint16_t>& answer = by_pin_.emplace_back();
-    if (region && may_pin[*region] && !map_->regions()[*region].is_out)
+    if (region && may_pin[*region] && !map_->regions()[*region].is_excluded)
       answer = static_cast<std::uint16_t>(kFirstRegion + *region);
   }
 }
@@ -46,7 +46,7 @@ ClientPrefixTable::LookupResult ClientRouter::find_by_area(const dns::IpBytes& c
 
 ClientPrefixTable::LookupResult ClientRouter::find_in_split_area(geo::AreaId area, const dns::IpBytes& client,
                                                                  std::uint8_t scope) const {
-  const std::uint16_t region = map_->region_for(class_, area, steering::network_hash(client.view()));
+  const std::uint16_t region = map_->region_for_client(class_, area, steering::network_hash(client.view()));
   return {static_cast<std::uint16_t>(kFirstRegion + region),
           std::max(scope, client.size == 4 ? steering::kV4NetworkBits : steering::kV6NetworkBits)};
 }
@@ -57,22 +57,25 @@ ClientPrefixTable::LookupResult ClientRouter::find_by_resolver(const dns::IpByte
                                                                const dns::IpBytes& resolver,
                                                                std::uint8_t scope) const {
   scope = std::max<std::uint8_t>(scope, 1);
-  const std::uint16_t answer = locate(resolver).answer;
-  if (answer == kUnlocated || answer == kUseResolverLocation) return find_unlocated(subnet, scope);
+  const std::uint16_t answer = find_answer_or_unlocated(resolver).answer;
+  if (answer == kUnlocated || answer == kUseResolverLocation)
+    return default_answer_for_unlocated(subnet, scope);
   return {answer, scope};
 }
 
 void ClientRouter::widen_ecs_scopes() const {
   if (merged_table() != nullptr) return;
-  std::vector<AnswerRange> v4 = merge_ranges(areas_->ipv4_ranges());
-  std::vector<AnswerRange> v6 = merge_ranges(areas_->ipv6_ranges());
+  std::vector<AnswerRange> v4 = merge_ranges_by_answer(areas_->ipv4_ranges());
+  std::vector<AnswerRange> v6 = merge_ranges_by_answer(areas_->ipv6_ranges());
   // If one region serves all clients, the resolver's location does not matter either.
-  if (const std::optional<std::uint16_t> common = common_answer(v4); common && common == common_answer(v6))
+  if (const std::optional<std::uint16_t> common = answer_if_uniform(v4);
+      common && common == answer_if_uniform(v6))
     v4 = v6 = {AnswerRange{0, *common}};
   merged_table_.store(new ClientPrefixTable(v4, v6), std::memory_order_release);
 }
 
-std::vector<AnswerRange> ClientRouter::merge_ranges(const std::vector<ClientAreaIndex::Range>& ranges) const {
+std::vector<AnswerRange> ClientRouter::merge_ranges_by_answer(
+    const std::vector<ClientAreaIndex::Range>& ranges) const {
   std::vector<AnswerRange> answers;
   for (const ClientAreaIndex::Range& range : ranges) {
     const std::uint16_t answer = by_pin_[range.place.pin].value_or(by_area_[range.place.area]);
@@ -81,7 +84,7 @@ std::vector<AnswerRange> ClientRouter::merge_ranges(const std::vector<ClientArea
   return answers;
 }
 
-std::optional<std::uint16_t> ClientRouter::common_answer(const std::vector<AnswerRange>& ranges) const {
+std::optional<std::uint16_t> ClientRouter::answer_if_uniform(const std::vector<AnswerRange>& ranges) const {
   std::optional<std::uint16_t> common;
   for (const AnswerRange& range : ranges) {
     const std::uint16_t answer = range.answer == kUnlocated ? for_unlocated_ : range.answer;

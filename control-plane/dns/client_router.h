@@ -34,13 +34,13 @@ class ClientRouter {
   ClientRouter& operator=(const ClientRouter&) = delete;
 
   ClientPrefixTable::LookupResult find(const dns::IpBytes& client) const {
-    const ClientPrefixTable::LookupResult found = locate(client);
-    return found.answer == kUnlocated ? find_unlocated(client, found.scope) : found;
+    const ClientPrefixTable::LookupResult found = find_answer_or_unlocated(client);
+    return found.answer == kUnlocated ? default_answer_for_unlocated(client, found.scope) : found;
   }
   // Looks up an EDNS Client Subnet. Falls back to the resolver's location if the GeoIP data does not cover
   // the subnet.
   ClientPrefixTable::LookupResult find(const dns::IpBytes& subnet, const dns::IpBytes& resolver) const {
-    const ClientPrefixTable::LookupResult found = locate(subnet);
+    const ClientPrefixTable::LookupResult found = find_answer_or_unlocated(subnet);
     return found.answer == kUnlocated ? find_by_resolver(subnet, resolver, found.scope) : found;
   }
 
@@ -61,7 +61,7 @@ class ClientRouter {
   static constexpr std::uint16_t kFirstSplitArea = kUnlocated + 1;
 
   // Like find(), but may return kUnlocated.
-  ClientPrefixTable::LookupResult locate(const dns::IpBytes& client) const {
+  ClientPrefixTable::LookupResult find_answer_or_unlocated(const dns::IpBytes& client) const {
     const ClientPrefixTable* const merged = merged_table_.load(std::memory_order_acquire);
     return resolve_split_area(merged != nullptr ? merged->find(client) : find_by_area(client), client);
   }
@@ -74,14 +74,15 @@ class ClientRouter {
   ClientPrefixTable::LookupResult find_by_area(const dns::IpBytes& client) const;
   ClientPrefixTable::LookupResult find_in_split_area(geo::AreaId area, const dns::IpBytes& client,
                                                      std::uint8_t scope) const;
-  ClientPrefixTable::LookupResult find_unlocated(const dns::IpBytes& client, std::uint8_t scope) const {
+  ClientPrefixTable::LookupResult default_answer_for_unlocated(const dns::IpBytes& client,
+                                                               std::uint8_t scope) const {
     return resolve_split_area({for_unlocated_, scope}, client);
   }
   ClientPrefixTable::LookupResult find_by_resolver(const dns::IpBytes& subnet, const dns::IpBytes& resolver,
                                                    std::uint8_t scope) const;
-  std::vector<AnswerRange> merge_ranges(const std::vector<ClientAreaIndex::Range>& ranges) const;
+  std::vector<AnswerRange> merge_ranges_by_answer(const std::vector<ClientAreaIndex::Range>& ranges) const;
   // Returns the answer shared by all clients in these ranges, or nullopt if their answers differ.
-  std::optional<std::uint16_t> common_answer(const std::vector<AnswerRange>& ranges) const;
+  std::optional<std::uint16_t> answer_if_uniform(const std::vector<AnswerRange>& ranges) const;
 
   const std::shared_ptr<const ClientAreaIndex> areas_;
   const std::shared_ptr<const steering::SteeringMap> map_;

@@ -24,13 +24,13 @@ Failure bad_event(std::string_view why) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::string(why));
 }
 
-Result<std::string> token_of(const std::string& path) {
+Result<std::string> read_api_token(const std::string& path) {
   Result<std::string> line = read_first_line(path);
   if (line ? !line->empty() : line.error().code == ErrorCode::kTooLarge) return line;
   return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot read a token from the first line of " + path);
 }
 
-std::string fields_with(const std::string& token) {
+std::string make_request_headers(const std::string& token) {
   std::string fields;
   http::append_field(fields, "Authorization", "Bearer " + token);
   http::append_field(fields, "User-Agent", user_agent("meridian-dns"));
@@ -58,9 +58,9 @@ FleetEventStream::FleetEventStream(EventLoop& loop, const config::DnsControlConf
       retry_(loop, [this] { connect(); }) {}
 
 Result<void> FleetEventStream::open() {
-  const Result<std::string> token = token_of(config_.token_file);
+  const Result<std::string> token = read_api_token(config_.token_file);
   if (!token) return Failure(token.error());
-  fields_ = fields_with(*token);
+  fields_ = make_request_headers(*token);
   TlsClientOptions options;
   options.ca_file = config_.ca_file;
   auto tls = TlsClientContext::create(options);
@@ -71,14 +71,15 @@ Result<void> FleetEventStream::open() {
     nodes_.push_back(std::make_unique<http::Client>(loop_, *resolver_, *std::move(server)));
   }
   // Start at a random control node, to spread the name servers across the nodes.
-  node_ = loop_.random().u64() % nodes_.size();
+  node_ = loop_.random().next_u64() % nodes_.size();
   retry_.arm(1);
   return {};
 }
 
 void FleetEventStream::connect() {
   // Reread the token, which may have been rotated. If the file is unreadable, keep the previous token.
-  if (const Result<std::string> token = token_of(config_.token_file)) fields_ = fields_with(*token);
+  if (const Result<std::string> token = read_api_token(config_.token_file))
+    fields_ = make_request_headers(*token);
   http::ClientRequest request;
   request.target = "/v1/stream";
   request.fields = fields_;
@@ -110,8 +111,8 @@ void FleetEventStream::on_bytes(std::string_view bytes) {
   if (!taken)
     return disconnect_and_retry(config_.servers[node_] +
                                 " sent an event that cannot be used: " + taken.error().context);
-  if (!has_position_ || is_up_) return;
-  is_up_ = true;
+  if (!has_position_ || is_connected_) return;
+  is_connected_ = true;
   tries_ = 0;
   last_logged_error_.clear();
   logger_.info("following the log of " + config_.servers[node_]);
@@ -157,9 +158,9 @@ Result<void> FleetEventStream::apply_snapshot(const wire::Event& snapshot) {
   has_position_ = true;
   seq_ = snapshot.seq;
   chain_ = snapshot.chain;
-  notify_config();
-  notify_verdicts();
-  notify_edges();
+  notify_config_changed();
+  notify_verdicts_changed();
+  notify_edges_changed();
   notify_steering_map();
   return {};
 }
@@ -173,28 +174,28 @@ Result<void> FleetEventStream::apply_delta(const wire::Event& delta) {
   if (delta.kind == "purge") return {};
   const Result<wire::Json> entry = wire::Json::parse(delta.body, state_limits());
   if (!entry) return Failure(entry.error());
-  entry_time_ms_ = delta.time_ms;
-  apply_entry(delta.kind, *entry);
-  entry_time_ms_.reset();
+  current_entry_time_ms_ = delta.time_ms;
+  apply_log_entry(delta.kind, *entry);
+  current_entry_time_ms_.reset();
   return {};
 }
 
 // Applies a log entry. Entries of other kinds and entries that cannot be applied are ignored: they are
 // irrelevant here or come from a later release, and the next snapshot includes their effect.
-void FleetEventStream::apply_entry(std::string_view kind, const wire::Json& entry) {
+void FleetEventStream::apply_log_entry(std::string_view kind, const wire::Json& entry) {
   if (kind == "verdict") {
     apply_verdict(entry);
-    notify_verdicts();
+    notify_verdicts_changed();
   } else if (kind == "edge") {
     apply_edge_record(entry);
-    notify_edges();
+    notify_edges_changed();
   } else if (kind == wire::kRegionDrainKind) {
     draining_.apply_drain_record(entry);
-    notify_draining();
+    notify_draining_changed();
   } else if (kind == wire::SteeringMapAssembler::kKind) {
     if (map_.apply(entry)) notify_steering_map();
   } else if (wire::FleetConfig::handles_entry_kind(kind)) {
-    if (fleet_.apply(kind, entry)) notify_config();
+    if (fleet_.apply(kind, entry)) notify_config_changed();
   }
 }
 
@@ -203,7 +204,7 @@ void FleetEventStream::apply_verdict(const wire::Json& json) {
     verdicts_.insert_or_assign(verdict->region, *verdict);
 }
 
-void FleetEventStream::notify_verdicts() {
+void FleetEventStream::notify_verdicts_changed() {
   std::vector<wire::Verdict> all;
   for (const auto& [region, verdict] : verdicts_) all.push_back(verdict);
   callbacks_.verdicts(all);
@@ -215,16 +216,16 @@ void FleetEventStream::apply_edge_record(const wire::Json& record) {
   edges_.apply_edge_update(edge);
 }
 
-void FleetEventStream::notify_edges() {
-  notify_draining();
+void FleetEventStream::notify_edges_changed() {
+  notify_draining_changed();
   std::vector<probe::ObservedEdge> edges = edges_.participating_edges();
   if (notified_edges_ == edges) return;
   notified_edges_ = std::move(edges);
   callbacks_.edges(*notified_edges_);
 }
 
-void FleetEventStream::notify_draining() {
-  std::vector<std::string> names = draining_.names();
+void FleetEventStream::notify_draining_changed() {
+  std::vector<std::string> names = draining_.region_names();
   if (drained_ == names) return;
   drained_ = std::move(names);
   callbacks_.draining(*drained_);
@@ -237,16 +238,16 @@ void FleetEventStream::notify_steering_map() {
   callbacks_.map(notified_map_);
 }
 
-void FleetEventStream::notify_config() {
-  const wire::FleetConfigVersion* const document = fleet_.stable();
-  if (document == nullptr || document->digest == notified_config_digest_) return;
-  notified_config_digest_ = document->digest;
-  callbacks_.document(*document);
+void FleetEventStream::notify_config_changed() {
+  const wire::FleetConfigVersion* const stable_config = fleet_.stable_version();
+  if (stable_config == nullptr || stable_config->digest == notified_config_digest_) return;
+  notified_config_digest_ = stable_config->digest;
+  callbacks_.fleet_config(*stable_config);
 }
 
 void FleetEventStream::disconnect_and_retry(const std::string& why) {
   stream_.reset();
-  is_up_ = false;
+  is_connected_ = false;
   // Log once per reason, not once per attempt.
   if (why != last_logged_error_)
     logger_.warning("no event stream, so the last document stays in use: " + why);
@@ -256,7 +257,8 @@ void FleetEventStream::disconnect_and_retry(const std::string& why) {
   const std::int64_t longest = std::min(config_.retry_ms, kFirstPauseMs << rounds);
   // Add jitter, so that name servers that lost the same control node do not all reconnect at once.
   retry_.arm(longest / 2 +
-             static_cast<std::int64_t>(loop_.random().u64() % static_cast<std::uint64_t>(longest)) / 2 + 1);
+             static_cast<std::int64_t>(loop_.random().next_u64() % static_cast<std::uint64_t>(longest)) / 2 +
+             1);
 }
 
 }  // namespace meridian::name_server

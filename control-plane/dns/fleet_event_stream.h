@@ -28,7 +28,7 @@ class FleetEventStream {
  public:
   struct Callbacks {
     // Called for each configuration version that has been released to all edges.
-    std::function<void(const wire::FleetConfigVersion&)> document;
+    std::function<void(const wire::FleetConfigVersion&)> fleet_config;
     // Called with all current region health verdicts whenever one changes.
     std::function<void(const std::vector<wire::Verdict>&)> verdicts;
     // Called when the set of draining regions changes: those drained by an operator, or whose edges are all
@@ -46,13 +46,13 @@ class FleetEventStream {
   FleetEventStream& operator=(const FleetEventStream&) = delete;
 
   // Returns true while a control node is sending events.
-  bool is_up() const { return is_up_; }
+  bool is_connected() const { return is_connected_; }
   // Returns true if the connected control node also reaches its store. Otherwise there may be no leader, and
   // the last events may be stale.
-  bool is_leader_reachable() const { return is_up_ && is_current_; }
+  bool is_leader_reachable() const { return is_connected_ && is_current_; }
   // Returns the timestamp of the log entry being passed to the callbacks, which is the same on all nodes.
   // Returns nullopt for a snapshot.
-  std::optional<std::int64_t> entry_time_ms() const { return entry_time_ms_; }
+  std::optional<std::int64_t> current_entry_time_ms() const { return current_entry_time_ms_; }
 
  private:
   FleetEventStream(EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks,
@@ -64,13 +64,13 @@ class FleetEventStream {
   [[nodiscard]] Result<void> handle_event(const wire::Event& event);
   [[nodiscard]] Result<void> apply_snapshot(const wire::Event& snapshot);
   [[nodiscard]] Result<void> apply_delta(const wire::Event& delta);
-  void apply_entry(std::string_view kind, const wire::Json& entry);
+  void apply_log_entry(std::string_view kind, const wire::Json& entry);
   void apply_verdict(const wire::Json& json);
-  void notify_config();
-  void notify_verdicts();
+  void notify_config_changed();
+  void notify_verdicts_changed();
   void apply_edge_record(const wire::Json& record);
-  void notify_edges();
-  void notify_draining();
+  void notify_edges_changed();
+  void notify_draining_changed();
   void notify_steering_map();
   void disconnect_and_retry(const std::string& why);
 
@@ -84,13 +84,13 @@ class FleetEventStream {
   std::size_t node_ = 0;     // index of the control node in use
   std::uint64_t tries_ = 0;  // connection attempts since a control node last responded
   std::string last_logged_error_;
-  bool is_up_ = false;
+  bool is_connected_ = false;
   bool is_current_ = true;  // whether the control node last reported being up to date with its store
   // Position in the log, and the state at that position. Every stream starts with a snapshot.
   bool has_position_ = false;
   std::uint64_t seq_ = 0;
   std::uint64_t chain_ = 0;
-  std::optional<std::int64_t> entry_time_ms_;
+  std::optional<std::int64_t> current_entry_time_ms_;
   wire::FleetConfig fleet_;
   std::map<std::string, wire::Verdict> verdicts_;  // keyed by region name
   steering::DrainingRegions draining_;

@@ -12,34 +12,34 @@ using steering::SteeringMap;
 
 Record address_record(const dns::Name& owner, std::uint32_t ttl_s, const SocketAddress& address) {
   return {owner, address.family() == AF_INET ? Type::kA : Type::kAaaa, ttl_s,
-          std::string(dns::IpBytes::from_sockaddr(address.raw()).view())};
+          std::string(dns::IpBytes::from_sockaddr(address.as_sockaddr()).view())};
 }
 
 }  // namespace
 
-Zone::Contents build_zone_contents(const config::FleetZoneConfig& document,
+Zone::Contents build_zone_contents(const config::FleetZoneConfig& zone_config,
                                    const std::shared_ptr<const SteeringMap>& map,
                                    const control::steering::SteeringSnapshot& snapshot,
                                    const std::shared_ptr<const ClientAreaIndex>& areas) {
-  const config::FleetConfig& fleet = document.fleet;
+  const config::FleetConfig& fleet = zone_config.fleet;
   const config::SteeringConfig& steering = *fleet.steering;
   Zone::Contents zone;
   zone.name = config::zone_name(steering);
   zone.contact = config::zone_contact(steering);
-  zone.further_zones = document.layout.additional_zones;
-  zone.serial = document.serial;
+  zone.further_zones = zone_config.layout.additional_zones;
+  zone.serial = zone_config.serial;
   zone.ttl_s = steering.ttl_s;
   for (const config::NameServerConfig& server : steering.name_servers) {
     Zone::Server& made = zone.servers.emplace_back(Zone::Server{*dns::Name::parse(server.name), {}});
     for (const SocketAddress& address : server.addresses)
       made.addresses.push_back(address_record(made.name, Zone::kServerTtl_s, address));
   }
-  zone.records = document.layout.records;
-  SteeredAnswerBuilder sites(steering, map, snapshot, areas);
-  for (const auto& [name, index, region] : document.layout.steered) {
+  zone.records = zone_config.layout.records;
+  GeoDnsAnswerBuilder sites(steering, map, snapshot, areas);
+  for (const auto& [name, index, region] : zone_config.layout.steered) {
     const config::SiteConfig& site = fleet.sites[index];
-    zone.sites.push_back(
-        {name, region.empty() ? sites.add_site(site) : sites.add_regional_site(site, region)});
+    zone.sites.push_back({name, region.empty() ? sites.add_site_answers(site)
+                                               : sites.add_region_specific_answers(site, region)});
   }
   zone.steered = sites.release_answers();
   return zone;

@@ -12,7 +12,7 @@ namespace meridian::name_server {
 
 // Builds the DNS zone contents from a validated fleet configuration that has `steering.zone`. `map` must be
 // derived from `snapshot`, and `snapshot` from that configuration.
-Zone::Contents build_zone_contents(const config::FleetZoneConfig& document,
+Zone::Contents build_zone_contents(const config::FleetZoneConfig& zone_config,
                                    const std::shared_ptr<const steering::SteeringMap>& map,
                                    const control::steering::SteeringSnapshot& snapshot,
                                    const std::shared_ptr<const ClientAreaIndex>& areas);

@@ -12,23 +12,23 @@
 namespace meridian::name_server {
 
 // Reports on a name server's GeoIP files: readiness, metrics and warnings. Main thread only.
-class GeoStatus {
+class GeoIpStatus {
  public:
-  GeoStatus(const geo::DatabaseReloader& keeper, const config::GeoConfig& geo, Logger logger)
-      : keeper_(keeper), geo_(geo), logger_(std::move(logger)) {}
+  GeoIpStatus(const geo::DatabaseReloader& reloader, const config::GeoConfig& geo, Logger logger)
+      : reloader_(reloader), geo_(geo), logger_(std::move(logger)) {}
 
   // Call when the GeoIP data or the fleet configuration has changed. `document` is nullptr while there is no
   // configuration.
-  void update(const config::FleetZoneConfig* document);
+  void update(const config::FleetZoneConfig* zone_config);
   // Returns why the node is not ready, or "" if it is. `is_indexed` is true if the current zone was built
   // from the current GeoIP data.
   std::string not_ready_reason(bool is_indexed);
   void report_metrics(stats::MetricSink& to) const;
 
  private:
-  const geo::DatabaseReloader::WatchedFile* file_without_data() const;
+  const geo::DatabaseReloader::WatchedFile* first_unloaded_file() const;
 
-  const geo::DatabaseReloader& keeper_;
+  const geo::DatabaseReloader& reloader_;
   const config::GeoConfig& geo_;
   const Logger logger_;
   bool has_incomplete_zone_ = false;  // the active zone may have been built while a GeoIP file was missing

@@ -14,7 +14,7 @@ using meridian::SignalWatch;
 using meridian::name_server::DnsServerProgram;
 
 int run(const meridian::config::DnsConfig& config) {
-  SignalWatch::block({SIGTERM, SIGINT, SIGHUP});
+  SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP});
   auto program = DnsServerProgram::create(config);
   if (!program) {
     meridian::process_logger().error(program.error().context);
@@ -25,9 +25,9 @@ int run(const meridian::config::DnsConfig& config) {
     meridian::notify_systemd("STOPPING=1");
     (*program)->loop().stop();
   });
-  for (const meridian::SocketAddress& address : (*program)->addresses())
+  for (const meridian::SocketAddress& address : (*program)->listen_addresses())
     std::printf("listening on %s\n", address.to_string().c_str());
-  if (const auto* admin = (*program)->admin())
+  if (const auto* admin = (*program)->admin_server())
     std::printf("admin on %s\n", admin->address().to_string().c_str());
   std::fflush(stdout);
   meridian::notify_systemd("READY=1");
@@ -40,10 +40,10 @@ int run(const meridian::config::DnsConfig& config) {
 int main(int argc, char** argv) {
   meridian::install_crash_report("meridian-dns");
   // Block SIGHUP early, so that a reload signal during startup does not terminate the process.
-  SignalWatch::block({SIGHUP});
+  SignalWatch::block_signals({SIGHUP});
   const auto line = meridian::name_server::parse_command_line(argc, argv);
   meridian::configure_process_logger("meridian-dns", line.log);
   if (line.config) return run(*line.config);
-  std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
+  std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);
   return line.exit_status;
 }

@@ -28,7 +28,7 @@ Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(EventLoop
   self->saved_ = *std::move(saved);
   // Ignore a missing or corrupt file; the next round rewrites it.
   Result<probe::ObserverGroup> group = probe::parse_observer_group(self->saved_);
-  if (group && !group->secret.empty()) self->apply_group(*std::move(group));
+  if (group && !group->secret.empty()) self->apply_observer_group(*std::move(group));
   return self;
 }
 
@@ -40,7 +40,7 @@ NeighbourDiscovery::NeighbourDiscovery(EventLoop& loop, const config::DnsConfig&
       observer_(observer),
       logger_(std::move(logger)),
       resolver_(Resolver::create(loop, {})),
-      timer_(loop, [this] { begin_round(); }) {}
+      timer_(loop, [this] { begin_registration_round(); }) {}
 
 void NeighbourDiscovery::set_fleet_config(const config::FleetConfig& fleet) {
   if (!fleet.health || !fleet.steering) return timer_.cancel();
@@ -59,8 +59,8 @@ bool NeighbourDiscovery::is_control_plane_reachable() const {
   return answered_ms_ && loop_.clock().mono_ms() - *answered_ms_ < 5 * kRoundMs / 2;
 }
 
-void NeighbourDiscovery::begin_round() {
-  if (pending_ > 0) end_round();
+void NeighbourDiscovery::begin_registration_round() {
+  if (pending_ > 0) end_registration_round();
   timer_.arm(kRoundMs);
   // The token file may have changed. While it cannot be read, the last token stays in use.
   if (const Result<std::string> token = read_first_line(config_.token_file); token && !token->empty()) {
@@ -88,13 +88,16 @@ void NeighbourDiscovery::send_registration(ControlNode& node) {
   request.method = "POST";
   request.target = "/v1/observers";
   request.fields = fields_;
-  request.body = probe::observer_registration(group_.secret.empty() ? std::uint16_t{0} : group_.self.port());
-  node.request = node.client->send(
-      std::move(request),
-      [this, &node](const Result<http::ClientResponse>& response) { on_response(node, response); });
+  request.body =
+      probe::serialize_observer_registration(group_.secret.empty() ? std::uint16_t{0} : group_.self.port());
+  node.request =
+      node.client->send(std::move(request), [this, &node](const Result<http::ClientResponse>& response) {
+        on_registration_response(node, response);
+      });
 }
 
-void NeighbourDiscovery::on_response(ControlNode& node, const Result<http::ClientResponse>& response) {
+void NeighbourDiscovery::on_registration_response(ControlNode& node,
+                                                  const Result<http::ClientResponse>& response) {
   if (response) answered_ms_ = loop_.clock().mono_ms();
   if (response && response->status == 404) log_no_neighbours("the control plane runs an older release");
   if (response && response->status == 200) {
@@ -104,10 +107,10 @@ void NeighbourDiscovery::on_response(ControlNode& node, const Result<http::Clien
     else
       log_no_neighbours("cannot read the control plane's list of observers: " + group.error().context);
   }
-  if (--pending_ == 0) end_round();
+  if (--pending_ == 0) end_registration_round();
 }
 
-void NeighbourDiscovery::end_round() {
+void NeighbourDiscovery::end_registration_round() {
   pending_ = 0;
   std::vector<probe::ObserverGroup> admissions;
   const ControlNode* refusal = nullptr;
@@ -122,7 +125,7 @@ void NeighbourDiscovery::end_round() {
     if (refusal == nullptr) return;
     // A rejection of the host's default source address does not imply that the listed address would be
     // rejected.
-    if (refusal->binds_source || !source_.valid()) apply_group({});
+    if (refusal->binds_source || !source_.valid()) apply_observer_group({});
     return log_no_neighbours(refusal->answer.value_or(probe::ObserverGroup()).refusal);
   }
   // Control nodes may see different addresses for this node. Prefer the address already in use.
@@ -136,13 +139,13 @@ void NeighbourDiscovery::end_round() {
   if (!merged.is_complete)
     merged.members.insert(merged.members.end(), group_.members.begin(), group_.members.end());
   const std::uint16_t registered_port = merged.self.port();
-  apply_group(std::move(merged));
+  apply_observer_group(std::move(merged));
   if (!group_.secret.empty() && group_.self.port() != registered_port && timer_.armed()) timer_.arm(1);
 }
 
-void NeighbourDiscovery::apply_group(probe::ObserverGroup group) {
+void NeighbourDiscovery::apply_observer_group(probe::ObserverGroup group) {
   if (group.secret.empty()) {
-    observer_.close_neighbours();
+    observer_.close_gossip_socket();
   } else if (group.secret == group_.secret && group.self.ip() == group_.self.ip()) {
     group.self = group_.self;
   } else if (const Result<std::uint16_t> port = open_socket(group)) {
@@ -182,8 +185,8 @@ Result<std::uint16_t> NeighbourDiscovery::open_socket(const probe::ObserverGroup
   for (const std::uint16_t port : {preferred, std::uint16_t{0}}) {
     for (SocketAddress address : {group.self, any}) {
       address.set_port(port);
-      opened = observer_.open_neighbours(address, *seal);
-      if (opened) return observer_.neighbours()->address().port();
+      opened = observer_.open_gossip_socket(address, *seal);
+      if (opened) return observer_.gossip()->address().port();
     }
   }
   return Failure(opened.error());

@@ -47,11 +47,11 @@ class NeighbourDiscovery {
   };
   NeighbourDiscovery(EventLoop& loop, const config::DnsConfig& config, probe::NodeObserver& observer,
                      Logger logger);
-  void begin_round();
+  void begin_registration_round();
   void send_registration(ControlNode& node);
-  void on_response(ControlNode& node, const Result<http::ClientResponse>& response);
-  void end_round();
-  void apply_group(probe::ObserverGroup group);
+  void on_registration_response(ControlNode& node, const Result<http::ClientResponse>& response);
+  void end_registration_round();
+  void apply_observer_group(probe::ObserverGroup group);
   [[nodiscard]] Result<std::uint16_t> open_socket(const probe::ObserverGroup& group);
   void log_no_neighbours(const std::string& why);
 

@@ -36,14 +36,14 @@ void add_options(CLI::App& app, Flags& flags) {
 }
 
 // Implements --check. Unusable GeoIP files produce only warnings, because the node can start without them.
-config::CommandLine<config::DnsConfig> check_files_of(const config::DnsConfig& config) {
-  const config::GeoInspection files = config::inspect_geo_files(config.geo, system_clock().wall_ms());
+config::CommandLineResult<config::DnsConfig> check_config_files(const config::DnsConfig& config) {
+  const config::GeoFileInspection files = config::inspect_geo_files(config.geo, system_clock().wall_ms());
   std::vector<std::string> warnings = files.all_messages();
   if (!config.fleet_file.empty()) {
-    const Result<config::FleetZoneConfig> document = config::load_fleet_zone_config(config.fleet_file);
-    if (!document) return {std::nullopt, document.error().context + "\n", 2};
-    warnings.insert(warnings.end(), document->warnings.begin(), document->warnings.end());
-    for (std::string& warning : config::steering_geo_warnings(document->fleet, config.geo, files.coverage))
+    const Result<config::FleetZoneConfig> zone_config = config::load_fleet_zone_config(config.fleet_file);
+    if (!zone_config) return {std::nullopt, zone_config.error().context + "\n", 2};
+    warnings.insert(warnings.end(), zone_config->warnings.begin(), zone_config->warnings.end());
+    for (std::string& warning : config::steering_geo_warnings(zone_config->fleet, config.geo, files.coverage))
       warnings.push_back(std::move(warning));
   }
   std::string text;
@@ -53,15 +53,15 @@ config::CommandLine<config::DnsConfig> check_files_of(const config::DnsConfig& c
 
 }  // namespace
 
-config::CommandLine<config::DnsConfig> parse_command_line(int argc, const char* const* argv) {
+config::CommandLineResult<config::DnsConfig> parse_command_line(int argc, const char* const* argv) {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-dns"};
   add_options(app, flags);
-  if (auto end = config::read_command_line(app, argc, argv)) return *end;
+  if (auto end = config::parse_cli_arguments(app, argc, argv)) return *end;
   Result<config::DnsConfig> loaded = config::load_dns_config(flags.file);
   if (!loaded) return {std::nullopt, loaded.error().context + "\n", 2};
   if (!flags.check) return {*std::move(loaded), "", 0, flags.log};
-  return check_files_of(*loaded);
+  return check_config_files(*loaded);
 }
 
 config::CommandDescription command_text() {

@@ -6,7 +6,7 @@
 namespace meridian::name_server {
 
 // Parses the command line and loads the configuration file that it names.
-config::CommandLine<config::DnsConfig> parse_command_line(int argc, const char* const* argv);
+config::CommandLineResult<config::DnsConfig> parse_command_line(int argc, const char* const* argv);
 
 config::CommandDescription command_text();
 

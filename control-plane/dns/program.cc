@@ -68,17 +68,17 @@ Result<void> DnsServerProgram::init_zone() {
       *loop_,
       [this](std::shared_ptr<const geo::Locator> locator) {
         zones_->update_input(std::move(locator));
-        geo_status_->update(document_.get());
+        geo_status_->update(zone_config_.get());
       },
       process_logger());
-  geo_status_ = std::make_unique<GeoStatus>(*places_, config_.geo, process_logger());
+  geo_status_ = std::make_unique<GeoIpStatus>(*places_, config_.geo, process_logger());
   if (Result<void> opened = start_health_monitor(); !opened) return opened;
   if (config_.control) return connect_to_control_plane();
-  Result<config::FleetZoneConfig> document = config::load_fleet_zone_config(config_.fleet_file);
-  if (!document) return Failure(document.error());
-  places_->load_initial(config::geo_sources(config_.geo, document->fleet.places));
+  Result<config::FleetZoneConfig> new_config = config::load_fleet_zone_config(config_.fleet_file);
+  if (!new_config) return Failure(new_config.error());
+  places_->load_at_startup(config::geo_sources(config_.geo, new_config->fleet.places));
   if (health_monitor_ != nullptr) zones_->update_input(health_monitor_->verdicts());
-  set_fleet_config(*std::move(document));
+  set_fleet_config(*std::move(new_config));
   if (health_monitor_ != nullptr) health_monitor_->wait_for_first_probes();
   zones_->build_first_zone();
   return {};
@@ -100,15 +100,15 @@ Result<void> DnsServerProgram::start_health_monitor() {
 Result<void> DnsServerProgram::connect_to_control_plane() {
   Result<SavedState> saved = read_saved_state(config_.control->data_folder);
   if (!saved) return Failure(saved.error());
-  places_->load_initial(config::geo_sources(config_.geo, {}));
-  set_verdicts(std::move(saved->verdicts));
+  places_->load_at_startup(config::geo_sources(config_.geo, {}));
+  set_health_verdicts(std::move(saved->verdicts));
   if (health_monitor_ != nullptr) health_monitor_->set_edges(std::move(saved->edges));
   zones_->set_draining_regions(std::move(saved->draining));
   apply_steering_map(saved->map);
-  if (!saved->document.empty()) apply_update(saved->document, "the saved document");
+  if (!saved->fleet_config_text.empty()) apply_update(saved->fleet_config_text, "the saved document");
   auto stream = FleetEventStream::create(
       *loop_, *config_.control,
-      {.document = [this](const wire::FleetConfigVersion& document) { apply_update(document); },
+      {.fleet_config = [this](const wire::FleetConfigVersion& new_config) { apply_update(new_config); },
        .verdicts = [this](const std::vector<wire::Verdict>& verdicts) { apply_update(verdicts); },
        .draining = [this](const std::vector<std::string>& regions) { on_draining_regions(regions); },
        .map = [this](const std::shared_ptr<const std::string>& text) { on_steering_map(text); },
@@ -122,24 +122,24 @@ Result<void> DnsServerProgram::connect_to_control_plane() {
 }
 
 bool DnsServerProgram::apply_update(std::string_view text, const std::string& name) {
-  Result<config::FleetZoneConfig> document = config::parse_fleet_zone_config(text, name);
-  if (!document) {
-    log_rejected_config(document.error());
+  Result<config::FleetZoneConfig> new_config = config::parse_fleet_zone_config(text, name);
+  if (!new_config) {
+    log_rejected_config(new_config.error());
     return false;
   }
-  set_fleet_config(*std::move(document));
+  set_fleet_config(*std::move(new_config));
   return true;
 }
 
-void DnsServerProgram::apply_update(const wire::FleetConfigVersion& document) {
-  if (!apply_update(*document.text, "version " + std::to_string(document.version))) return;
-  if (const Result<void> saved = save_fleet_config(config_.control->data_folder, *document.text); !saved)
+void DnsServerProgram::apply_update(const wire::FleetConfigVersion& new_config) {
+  if (!apply_update(*new_config.text, "version " + std::to_string(new_config.version))) return;
+  if (const Result<void> saved = save_fleet_config(config_.control->data_folder, *new_config.text); !saved)
     process_logger().error("cannot save the document for the next start: " + saved.error().context);
 }
 
 void DnsServerProgram::apply_update(const std::vector<wire::Verdict>& verdicts) {
-  set_verdicts(verdicts);
-  if (const Result<void> saved = save_verdicts(config_.control->data_folder, verdicts); !saved)
+  set_health_verdicts(verdicts);
+  if (const Result<void> saved = save_leader_verdicts(config_.control->data_folder, verdicts); !saved)
     process_logger().error("cannot save the health of regions for the next start: " + saved.error().context);
 }
 
@@ -151,7 +151,7 @@ void DnsServerProgram::apply_update(const std::vector<probe::ObservedEdge>& edge
                            saved.error().context);
 }
 
-void DnsServerProgram::set_verdicts(std::vector<wire::Verdict> verdicts) {
+void DnsServerProgram::set_health_verdicts(std::vector<wire::Verdict> verdicts) {
   if (health_monitor_ == nullptr) return zones_->update_input(std::move(verdicts));
   health_monitor_->set_leader_verdicts(std::move(verdicts));
 }
@@ -173,7 +173,7 @@ void DnsServerProgram::on_steering_map(const std::shared_ptr<const std::string>&
 bool DnsServerProgram::apply_steering_map(std::string_view text) {
   std::shared_ptr<const steering::SteeringMap> leaders;
   if (!text.empty()) {
-    Result<steering::SteeringMap> map = steering::parse_map(text);
+    Result<steering::SteeringMap> map = steering::parse_steering_map(text);
     if (!map) {
       process_logger().error(
           "cannot read the control plane's map, so the last one stays in use; update this node: " +
@@ -182,37 +182,37 @@ bool DnsServerProgram::apply_steering_map(std::string_view text) {
     }
     leaders = std::make_shared<const steering::SteeringMap>(*std::move(map));
   }
-  zones_->set_leader_map(std::move(leaders));
+  zones_->set_leader_steering_map(std::move(leaders));
   return true;
 }
 
-void DnsServerProgram::set_fleet_config(config::FleetZoneConfig document) {
+void DnsServerProgram::set_fleet_config(config::FleetZoneConfig new_config) {
   // Changing the GeoIP sources rebuilds the whole index, which takes seconds with a city database.
-  const geo::DatabaseReloader::Sources sources = config::geo_sources(config_.geo, document.fleet.places);
-  if (document_ && config::geo_sources(config_.geo, document_->fleet.places).configured_networks ==
-                       sources.configured_networks)
-    places_->check_files();
+  const geo::DatabaseReloader::Sources sources = config::geo_sources(config_.geo, new_config.fleet.places);
+  if (zone_config_ && config::geo_sources(config_.geo, zone_config_->fleet.places).configured_networks ==
+                          sources.configured_networks)
+    places_->reload_changed_files();
   else
     places_->update_sources(sources);
-  if (health_monitor_ != nullptr) health_monitor_->set_fleet_config(document.fleet);
-  for (const std::string& warning : document.warnings) process_logger().warning(warning);
-  document.serial = next_serial(document.checksum);
-  document_ = std::make_shared<const config::FleetZoneConfig>(std::move(document));
-  zones_->update_input(document_);
-  geo_status_->update(document_.get());
+  if (health_monitor_ != nullptr) health_monitor_->set_fleet_config(new_config.fleet);
+  for (const std::string& warning : new_config.warnings) process_logger().warning(warning);
+  new_config.serial = advance_soa_serial(new_config.checksum);
+  zone_config_ = std::make_shared<const config::FleetZoneConfig>(std::move(new_config));
+  zones_->update_input(zone_config_);
+  geo_status_->update(zone_config_.get());
 }
 
-std::uint32_t DnsServerProgram::next_serial(std::uint32_t checksum) {
+std::uint32_t DnsServerProgram::advance_soa_serial(std::uint32_t checksum) {
   std::int64_t changed_ms = loop_->wall_ms();
-  if (stream_ != nullptr) changed_ms = stream_->entry_time_ms().value_or(changed_ms);
+  if (stream_ != nullptr) changed_ms = stream_->current_entry_time_ms().value_or(changed_ms);
   if (!config_.control) {
     // Sleeps for at most one serial tick, at startup or right after another reload. Queries are answered on
     // other threads.
-    const std::int64_t delay_ms = serial_.delay_ms(changed_ms);
+    const std::int64_t delay_ms = serial_.delay_until_unused_tick_ms(changed_ms);
     std::this_thread::sleep_for(std::chrono::milliseconds(delay_ms));
     changed_ms += delay_ms;
   }
-  const std::uint32_t serial = serial_.advance(checksum, changed_ms);
+  const std::uint32_t serial = serial_.advance_if_changed(checksum, changed_ms);
   if (const Result<void> saved = serial_.save(); !saved)
     process_logger().error("cannot save the SOA serial for the next start: " + saved.error().context);
   return serial;
@@ -246,7 +246,7 @@ std::string DnsServerProgram::not_ready_reason() {
 
 Result<void> DnsServerProgram::open_listeners() {
   for (const config::DnsListenConfig& listen : config_.listen) {
-    if (Result<void> opened = open_address(listen.address); !opened) return opened;
+    if (Result<void> opened = open_tcp_and_udp_sockets(listen.address); !opened) return opened;
   }
   stats::ThreadCounters& counters = registry_->add_thread_counters();
   tcp_ = std::make_unique<TcpServer>(
@@ -256,7 +256,7 @@ Result<void> DnsServerProgram::open_listeners() {
   if (!config_.admin.valid()) return {};
   Result<ListenSocket> socket = ListenSocket::open(config_.admin);
   if (!socket) return Failure(socket.error());
-  admin_ = std::make_unique<http::PageServer>(
+  admin_server_ = std::make_unique<http::PageServer>(
       *loop_, *std::move(socket), *registry_,
       [this](const http::RequestHead& head) { return handle_admin_request(head, not_ready_reason()); });
   return {};
@@ -264,7 +264,7 @@ Result<void> DnsServerProgram::open_listeners() {
 
 // Opens the TCP socket first: its bind fails if another program uses the address, whereas the UDP sockets
 // would silently share it.
-Result<void> DnsServerProgram::open_address(const SocketAddress& address) {
+Result<void> DnsServerProgram::open_tcp_and_udp_sockets(const SocketAddress& address) {
   Error last;
   for (int tries = address.port() == 0 ? kPortTries : 1; tries > 0; --tries) {
     Result<ListenSocket> socket = ListenSocket::open(address);
@@ -280,7 +280,7 @@ Result<void> DnsServerProgram::open_address(const SocketAddress& address) {
       workers.push_back(*std::move(worker));
     }
     if (workers.size() < config_.workers) continue;
-    addresses_.push_back(chosen);
+    listen_addresses_.push_back(chosen);
     sockets_.push_back(*std::move(socket));
     std::move(workers.begin(), workers.end(), std::back_inserter(workers_));
     return {};
@@ -293,7 +293,7 @@ void DnsServerProgram::run() {
   std::thread by_tcp([this] { tcp_loop_->run(); });
   const SystemdWatchdog heartbeat(*loop_, {tcp_loop_.get()}, watchdog_interval_ms(), [this] {
     return std::all_of(workers_.begin(), workers_.end(),
-                       [](auto& worker) { return worker->has_made_progress(); });
+                       [](auto& worker) { return worker->check_and_reset_liveness(); });
   });
   loop_->run();
   tcp_loop_->stop();
@@ -307,10 +307,10 @@ void DnsServerProgram::reload() {
                            read.error().context);
   publish_zone();
   if (config_.control) return;
-  if (Result<config::FleetZoneConfig> document = config::load_fleet_zone_config(config_.fleet_file))
-    set_fleet_config(*std::move(document));
+  if (Result<config::FleetZoneConfig> new_config = config::load_fleet_zone_config(config_.fleet_file))
+    set_fleet_config(*std::move(new_config));
   else
-    log_rejected_config(document.error());
+    log_rejected_config(new_config.error());
 }
 
 void DnsServerProgram::report_metrics(stats::MetricSink& scrape) const {
@@ -320,11 +320,11 @@ void DnsServerProgram::report_metrics(stats::MetricSink& scrape) const {
   scrape.set(SourcedMetric::kDnsDropped, static_cast<double>(dropped));
   scrape.set(SourcedMetric::kDnsZones, static_cast<double>(zones_accepted_), {"taken"});
   scrape.set(SourcedMetric::kDnsZones, static_cast<double>(zones_refused_), {"refused"});
-  if (stream_ != nullptr) scrape.set(SourcedMetric::kDnsControlUp, stream_->is_up() ? 1 : 0);
+  if (stream_ != nullptr) scrape.set(SourcedMetric::kDnsControlUp, stream_->is_connected() ? 1 : 0);
   if (health_monitor_ != nullptr) health_monitor_->report_metrics(scrape);
   geo_status_->report_metrics(scrape);
   if (zone_ == nullptr) return;
-  scrape.set(SourcedMetric::kDnsSerial, document_->checksum);
+  scrape.set(SourcedMetric::kDnsSerial, zone_config_->checksum);
   scrape.set(SourcedMetric::kDnsSoaSerial, zone_->serial());
   std::size_t networks = 0, bytes = 0;
   std::set<const void*> counted;

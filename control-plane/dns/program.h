@@ -30,8 +30,8 @@ class DnsServerProgram {
   ~DnsServerProgram();
 
   // Returns the listening addresses in configuration order, with any kernel-assigned ports filled in.
-  const std::vector<SocketAddress>& addresses() const { return addresses_; }
-  const http::PageServer* admin() const { return admin_.get(); }
+  const std::vector<SocketAddress>& listen_addresses() const { return listen_addresses_; }
+  const http::PageServer* admin_server() const { return admin_server_.get(); }
   EventLoop& loop() { return *loop_; }
   // Serves until the loop is stopped.
   void run();
@@ -45,18 +45,18 @@ class DnsServerProgram {
   [[nodiscard]] Result<void> start_health_monitor();
   [[nodiscard]] Result<void> connect_to_control_plane();
   [[nodiscard]] Result<void> open_listeners();
-  [[nodiscard]] Result<void> open_address(const SocketAddress& address);
+  [[nodiscard]] Result<void> open_tcp_and_udp_sockets(const SocketAddress& address);
   [[nodiscard]] Result<void> load_cookie_secret();
-  void set_fleet_config(config::FleetZoneConfig document);
-  std::uint32_t next_serial(std::uint32_t checksum);
+  void set_fleet_config(config::FleetZoneConfig new_config);
+  std::uint32_t advance_soa_serial(std::uint32_t checksum);
   void log_rejected_config(const Error& error);
   // Parses and applies a fleet configuration. Returns false if it is invalid.
   bool apply_update(std::string_view text, const std::string& name);
-  void apply_update(const wire::FleetConfigVersion& document);
+  void apply_update(const wire::FleetConfigVersion& new_config);
   void apply_update(const std::vector<wire::Verdict>& verdicts);
   void apply_update(const std::vector<probe::ObservedEdge>& edges);
   void on_draining_regions(const std::vector<std::string>& regions);
-  void set_verdicts(std::vector<wire::Verdict> verdicts);
+  void set_health_verdicts(std::vector<wire::Verdict> verdicts);
   void on_steering_map(const std::shared_ptr<const std::string>& text);
   // Parses and applies the leader's steering map; empty `text` means that there is none. Returns false if the
   // map cannot be parsed.
@@ -78,18 +78,18 @@ class DnsServerProgram {
   ResponseRateLimiter limit_;
   SoaSerial serial_;
   std::unique_ptr<ZoneUpdater> zones_;
-  std::shared_ptr<const config::FleetZoneConfig> document_;
+  std::shared_ptr<const config::FleetZoneConfig> zone_config_;
   std::unique_ptr<geo::DatabaseReloader> places_;
-  std::unique_ptr<GeoStatus> geo_status_;
+  std::unique_ptr<GeoIpStatus> geo_status_;
   std::unique_ptr<FleetEventStream> stream_;  // nullptr if the fleet configuration comes from a local file
   std::unique_ptr<RegionHealthMonitor> health_monitor_;  // nullptr if this node does not probe regions
-  std::vector<SocketAddress> addresses_;
+  std::vector<SocketAddress> listen_addresses_;
   std::vector<std::unique_ptr<UdpWorker>> workers_;
   std::vector<ListenSocket> sockets_;
   std::unique_ptr<EventLoop> tcp_loop_;
   std::unique_ptr<TcpServer> tcp_;
   std::unique_ptr<stats::Registry::SourceHandle> source_;
-  std::unique_ptr<http::PageServer> admin_;
+  std::unique_ptr<http::PageServer> admin_server_;
 };
 
 }  // namespace meridian::name_server

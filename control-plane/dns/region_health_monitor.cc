@@ -16,7 +16,7 @@
 namespace meridian::name_server {
 namespace {
 
-std::string folder_of(const config::DnsConfig& config) {
+std::string state_folder(const config::DnsConfig& config) {
   if (config.observe && !config.observe->data_folder.empty()) return config.observe->data_folder;
   return config.control ? config.control->data_folder : std::string();
 }
@@ -36,15 +36,15 @@ config::DnsObserveConfig default_observe_config() {
 // individual edges are unknown.
 std::vector<probe::ObservedEdge> region_probe_targets(const config::FleetConfig& fleet,
                                                       const config::DnsObserveConfig& config) {
-  std::vector<probe::ObservedEdge> doors;
+  std::vector<probe::ObservedEdge> targets;
   for (const config::FleetRegionConfig& region : fleet.regions) {
-    probe::ObservedEdge& door = doors.emplace_back(probe::ObservedEdge{region.name, region.name, {}});
+    probe::ObservedEdge& target = targets.emplace_back(probe::ObservedEdge{region.name, region.name, {}});
     for (SocketAddress address : region.addresses) {
       address.set_port(static_cast<std::uint16_t>(config.port));
-      door.addresses.push_back((config.tls ? "https://" : "http://") + address.to_string());
+      target.addresses.push_back((config.tls ? "https://" : "http://") + address.to_string());
     }
   }
-  return doors;
+  return targets;
 }
 
 }  // namespace
@@ -54,10 +54,12 @@ Result<std::unique_ptr<RegionHealthMonitor>> RegionHealthMonitor::create(const c
   std::unique_ptr<RegionHealthMonitor> votes(new RegionHealthMonitor(config, std::move(deps)));
   RegionHealthMonitor* const self = votes.get();
   const std::string& own_secret = self->config_.secret_file;
-  auto observer = control::create_node_observer(
-      "meridian-dns", self->config_, own_secret.empty() ? config.cookie_secret_file : own_secret,
-      /*trusts_regions=*/true,
-      {.loop = self->deps_.loop, .on_update = [self] { self->count_votes(); }, .logger = self->deps_.logger});
+  auto observer = control::create_node_observer("meridian-dns", self->config_,
+                                                own_secret.empty() ? config.cookie_secret_file : own_secret,
+                                                /*trusts_regions=*/true,
+                                                {.loop = self->deps_.loop,
+                                                 .on_update = [self] { self->count_health_votes(); },
+                                                 .logger = self->deps_.logger});
   if (!observer) return Failure(observer.error());
   self->observer_ = *std::move(observer);
   if (Result<void> read = self->load_saved_state(); !read) return Failure(read.error());
@@ -74,7 +76,7 @@ Result<void> RegionHealthMonitor::load_saved_state() {
   if (!kept) return Failure(kept.error());
   own_.import_verdicts(*kept, deps_.loop.clock().mono_ms());
   if (!has_control_) return {};
-  Result<std::set<std::string>> reached = read_reached_regions(folder_);
+  Result<std::set<std::string>> reached = load_ever_reachable_regions(folder_);
   if (!reached) return Failure(reached.error());
   expected_ = *std::move(reached);
   return {};
@@ -83,18 +85,18 @@ Result<void> RegionHealthMonitor::load_saved_state() {
 RegionHealthMonitor::RegionHealthMonitor(const config::DnsConfig& config, Dependencies deps)
     : config_(config.observe ? *config.observe : default_observe_config()),
       has_control_(config.control.has_value()),
-      folder_(folder_of(config)),
+      folder_(state_folder(config)),
       reach_(config::origin_address_rules(config.listen.front().address, config_.allow_origins)),
       deps_(std::move(deps)),
-      timer_(deps_.loop, [this] { count_votes(); }) {}
+      timer_(deps_.loop, [this] { count_health_votes(); }) {}
 
 void RegionHealthMonitor::set_fleet_config(const config::FleetConfig& fleet) {
-  std::optional<control::HealthProbeSettings> orders = control::health_probe_settings(fleet);
+  std::optional<control::HealthProbeSettings> probe_settings = control::extract_health_probe_settings(fleet);
   regions_.clear();
   addresses_.clear();
   timer_.cancel();
   if (discovery_ != nullptr) discovery_->set_fleet_config(fleet);
-  if (!orders) {
+  if (!probe_settings) {
     startup_ = {};
     if (discovery_ == nullptr)
       deps_.logger.warning(
@@ -111,12 +113,13 @@ void RegionHealthMonitor::set_fleet_config(const config::FleetConfig& fleet) {
     for (const config::FleetRegionConfig& region : fleet.regions) {
       if (!region.addresses.empty()) expected_.insert(region.name);
     }
-    orders->region_addresses.clear();
+    probe_settings->region_addresses.clear();
     observer_->set_edges(region_probe_targets(fleet, config_));
   }
-  control::configure_observer(orders, reach_, *observer_);
-  own_.set_probe_interval(orders->rules.interval_ms);
-  if (!has_started_) startup_ = health::StartupCheck(expected_, orders->rules, deps_.loop.clock().mono_ms());
+  control::configure_health_observer(probe_settings, reach_, *observer_);
+  own_.set_probe_interval(probe_settings->rules.interval_ms);
+  if (!has_started_)
+    startup_ = health::StartupHealthCheck(expected_, probe_settings->rules, deps_.loop.clock().mono_ms());
   timer_.arm(kTickMs);
 }
 
@@ -124,7 +127,7 @@ void RegionHealthMonitor::wait_for_first_probes() {
   has_started_ = true;
   if (startup_.may_answer_queries()) return;
   Timer limit(deps_.loop, [this] { deps_.loop.stop(); });
-  limit.arm(health::StartupCheck::kMaxWaitMs + kTickMs);
+  limit.arm(health::StartupHealthCheck::kMaxWaitMs + kTickMs);
   is_waiting_ = true;
   deps_.loop.run();
   is_waiting_ = false;
@@ -144,7 +147,7 @@ void RegionHealthMonitor::set_leader_verdicts(std::vector<wire::Verdict> verdict
   publish_verdicts();
 }
 
-void RegionHealthMonitor::count_votes() {
+void RegionHealthMonitor::count_health_votes() {
   if (regions_.empty()) return;
   timer_.arm(kTickMs);
   const std::int64_t now_ms = deps_.loop.clock().mono_ms();
@@ -152,23 +155,25 @@ void RegionHealthMonitor::count_votes() {
   if (has_control_) persist_reached_regions();
   // While the leader is reachable, the edges' votes cover the regions that this node has not reached.
   observer_->set_expected_regions(is_leader_reachable ? std::set<std::string>() : expected_);
-  const std::vector<control::ObserverReport> witnesses = control::collect_node_reports(*observer_);
-  is_alone_ = witnesses.size() < 2;
-  own_.count_votes(witnesses, regions_, now_ms);
+  const std::vector<control::ObserverReport> observer_reports =
+      control::collect_node_observer_reports(*observer_);
+  is_alone_ = observer_reports.size() < 2;
+  own_.count_votes(observer_reports, regions_, now_ms);
   if (is_leader_reachable) {
     own_.apply_leader_verdicts(leader_verdicts_);
     startup_ = {};
   }
   for (const wire::Verdict& verdict : own_.local_verdicts()) {
-    if (verdict.state != wire::RegionState::kDead && verdict.faults.empty())
+    if (verdict.state != wire::RegionHealthState::kDead && verdict.faults.empty())
       decided_.erase(verdict.region);
-    else if (!defers_to_leader())
+    else if (!should_defer_to_leader())
       decided_.insert(verdict.region);
   }
-  std::vector<wire::Observation> observations;
-  for (const control::ObserverReport& witness : witnesses)
-    observations.insert(observations.end(), witness.observations.begin(), witness.observations.end());
-  startup_.update(observations, counted_verdicts(), now_ms);
+  std::vector<wire::HealthObservation> observations;
+  for (const control::ObserverReport& observer_report : observer_reports)
+    observations.insert(observations.end(), observer_report.observations.begin(),
+                        observer_report.observations.end());
+  startup_.update(observations, verdicts_from_votes(), now_ms);
   publish_verdicts();
   if (startup_.may_answer_queries() && std::exchange(is_waiting_, false)) deps_.loop.stop();
 }
@@ -180,26 +185,26 @@ void RegionHealthMonitor::persist_reached_regions() {
   }
   if (reached == expected_) return;
   expected_ = std::move(reached);
-  if (const Result<void> kept = save_reached_regions(folder_, expected_); !kept)
+  if (const Result<void> kept = save_ever_reachable_regions(folder_, expected_); !kept)
     deps_.logger.error("cannot save the list of reachable regions for the next start: " +
                        kept.error().context);
 }
 
 // Returns true if the leader's verdicts take precedence. By default a lone name server does not overrule the
 // edges' votes, provided that at least two regions are alive, as edges vote only on other regions.
-bool RegionHealthMonitor::defers_to_leader() const {
+bool RegionHealthMonitor::should_defer_to_leader() const {
   const auto dead = static_cast<std::size_t>(
       std::count_if(leader_verdicts_.begin(), leader_verdicts_.end(), [this](const wire::Verdict& each) {
-        return each.state == wire::RegionState::kDead && addresses_.contains(each.region);
+        return each.state == wire::RegionHealthState::kDead && addresses_.contains(each.region);
       }));
   return regions_.size() > dead + 1 && discovery_ != nullptr && is_alone_ && deps_.is_leader_reachable() &&
          discovery_->is_control_plane_reachable();
 }
 
-std::vector<wire::Verdict> RegionHealthMonitor::counted_verdicts() const {
+std::vector<wire::Verdict> RegionHealthMonitor::verdicts_from_votes() const {
   std::vector<wire::Verdict> verdicts =
-      own_.merged_with_leader(leader_verdicts_, deps_.is_leader_reachable());
-  if (!defers_to_leader()) return verdicts;
+      own_.merge_with_leader_verdicts(leader_verdicts_, deps_.is_leader_reachable());
+  if (!should_defer_to_leader()) return verdicts;
   std::erase_if(verdicts, [this](const wire::Verdict& each) { return !decided_.contains(each.region); });
   std::copy_if(leader_verdicts_.begin(), leader_verdicts_.end(), std::back_inserter(verdicts),
                [this](const wire::Verdict& each) { return !decided_.contains(each.region); });
@@ -207,11 +212,11 @@ std::vector<wire::Verdict> RegionHealthMonitor::counted_verdicts() const {
 }
 
 std::vector<wire::Verdict> RegionHealthMonitor::verdicts() const {
-  std::vector<wire::Verdict> verdicts = counted_verdicts();
+  std::vector<wire::Verdict> verdicts = verdicts_from_votes();
   control::prefer_local_address_faults(verdicts, own_.local_verdicts(), addresses_);
   for (const std::string& region : startup_.excluded_regions()) {
     std::erase_if(verdicts, [&](const wire::Verdict& each) { return each.region == region; });
-    verdicts.push_back({region, wire::RegionState::kDead, {}, 0, {}});
+    verdicts.push_back({region, wire::RegionHealthState::kDead, {}, 0, {}});
   }
   return verdicts;
 }
@@ -228,12 +233,12 @@ void RegionHealthMonitor::publish_verdicts() {
   for (const wire::Verdict& verdict : own) {
     if (std::find(saved_verdicts_.begin(), saved_verdicts_.end(), verdict) != saved_verdicts_.end()) continue;
     std::string why;
-    for (const wire::Vote& vote : verdict.votes) {
+    for (const wire::RegionHealthVote& vote : verdict.votes) {
       if (!vote.why.empty()) why.append(why.empty() ? ": " : "; ").append(vote.why);
     }
-    deps_.logger.log(verdict.state == wire::RegionState::kDead ? LogLevel::kWarning : LogLevel::kInfo,
+    deps_.logger.log(verdict.state == wire::RegionHealthState::kDead ? LogLevel::kWarning : LogLevel::kInfo,
                      "observers find region " + verdict.region + " " +
-                         (verdict.state == wire::RegionState::kDead ? "dead" + why : "alive") +
+                         (verdict.state == wire::RegionHealthState::kDead ? "dead" + why : "alive") +
                          (verdict.faults.empty() ? "" : ", but " + wire::describe(verdict.faults)));
   }
   saved_verdicts_ = std::move(own);
@@ -247,14 +252,15 @@ void RegionHealthMonitor::report_metrics(stats::MetricSink& scrape) const {
   for (const std::string& region : regions_) {
     const auto verdict = std::find_if(published_verdicts_.begin(), published_verdicts_.end(),
                                       [&](const wire::Verdict& each) { return each.region == region; });
-    const bool is_dead = verdict != published_verdicts_.end() && verdict->state == wire::RegionState::kDead;
+    const bool is_dead =
+        verdict != published_verdicts_.end() && verdict->state == wire::RegionHealthState::kDead;
     scrape.set(SourcedMetric::kDnsRegionDead, is_dead ? 1 : 0, {region});
-    for (const auto& [kind, count] : wire::count_by_kind(
+    for (const auto& [kind, count] : wire::count_faults_by_kind(
              verdict != published_verdicts_.end() ? verdict->faults : std::vector<wire::AddressFault>()))
       scrape.set(SourcedMetric::kDnsAddressFaults, static_cast<double>(count), {region, kind});
   }
-  if (observer_->neighbours() == nullptr) return;
-  for (const auto& [address, is_heard] : observer_->neighbours()->liveness_by_address())
+  if (observer_->gossip() == nullptr) return;
+  for (const auto& [address, is_heard] : observer_->gossip()->liveness_by_address())
     scrape.set(SourcedMetric::kDnsNeighbours, is_heard ? 1 : 0, {address});
 }
 

@@ -51,10 +51,10 @@ class RegionHealthMonitor {
  private:
   RegionHealthMonitor(const config::DnsConfig& config, Dependencies deps);
   [[nodiscard]] Result<void> load_saved_state();
-  void count_votes();
+  void count_health_votes();
   void persist_reached_regions();
-  bool defers_to_leader() const;
-  std::vector<wire::Verdict> counted_verdicts() const;
+  bool should_defer_to_leader() const;
+  std::vector<wire::Verdict> verdicts_from_votes() const;
   void publish_verdicts();
 
   const config::DnsObserveConfig config_;
@@ -72,7 +72,7 @@ class RegionHealthMonitor {
   // Regions expected to respond to this node's probes: with `control`, those that ever have; otherwise all
   // that have addresses.
   std::set<std::string> expected_;
-  health::StartupCheck startup_;
+  health::StartupHealthCheck startup_;
   bool has_started_ = false;
   bool is_waiting_ = false;  // true while wait_for_first_probes() runs the loop
   bool is_alone_ = true;     // true if no neighbour took part in the last vote count

@@ -34,15 +34,15 @@ std::size_t DnsResponder::answer_query(std::string_view message, const dns::IpBy
   Query query;
   const std::optional<Rcode> code = dns::parse_query(message, query);
   if (!code) {
-    count_result(DnsResult::kIgnored);
+    count_query_result(DnsResult::kIgnored);
     return 0;
   }
   if (query.subnet.has_prefix()) counters_.add(stats::kDnsSubnets);
   Reply reply{.rcode = *code};
   if (*code == Rcode::kNoError)
-    reply = reply_to(query, client);
+    reply = build_reply(query, client);
   else
-    count_result(*code == Rcode::kFormErr ? DnsResult::kMalformed : DnsResult::kRefused);
+    count_query_result(*code == Rcode::kFormErr ? DnsResult::kMalformed : DnsResult::kRefused);
   std::array<char, dns::kServerCookieBytes> cookie;
   bool is_known = is_tcp_;
   if (!query.cookie_option.empty()) {
@@ -52,7 +52,7 @@ std::size_t DnsResponder::answer_query(std::string_view message, const dns::IpBy
                          cookie.data());
     reply.server_cookie = {cookie.data(), cookie.size()};
   }
-  if (!is_known && !limit_.allow_response(client, now_s_)) {
+  if (!is_known && !limit_.try_admit_response(client, now_s_)) {
     counters_.add(stats::kDnsTruncated, stats::DnsTruncation::kRate);
     reply.is_truncated = true;
   }
@@ -64,32 +64,32 @@ std::size_t DnsResponder::answer_query(std::string_view message, const dns::IpBy
   return size;
 }
 
-Reply DnsResponder::reply_to(const Query& query, const dns::IpBytes& client) {
+Reply DnsResponder::build_reply(const Query& query, const dns::IpBytes& client) {
   const Zone* const zone = served_->zone.get();
   if (zone == nullptr) {
-    count_result(DnsResult::kUnready);
+    count_query_result(DnsResult::kUnready);
     return {.rcode = Rcode::kServFail};
   }
-  const Zone::Match match = zone->find_closest_encloser(query.name());
+  const Zone::ClosestMatch match = zone->find_closest_encloser(query.name());
   if (query.record_class != dns::kClassInternet || is_transfer(query.type) || match.entry == nullptr) {
-    count_result(DnsResult::kRefused);
+    count_query_result(DnsResult::kRefused);
     return {.rcode = Rcode::kRefused};
   }
   // The DS record of a name belongs to the parent's side of a zone cut (RFC 4035 section 3.1.4.1).
   if (query.type == static_cast<std::uint16_t>(Type::kDs) && match.name_bytes == query.name_bytes &&
       !match.entry->alias) {
-    const Zone::Entry* const parent = zone->find(dns::parent_of(query.name()));
+    const Zone::Entry* const parent = zone->find(dns::parent_domain(query.name()));
     if (parent != nullptr && parent->referral == nullptr)
       return negative_reply(*parent, query, Rcode::kNoError);
   }
   if (const Zone::SubtreeAnswer* const referral = match.entry->referral) {
-    count_result(DnsResult::kAnswered);
+    count_query_result(DnsResult::kAnswered);
     return {.answer = &referral->answer, .pointer_shift = query.name_bytes - referral->name_bytes};
   }
   return reply_from_zone(*zone, match, query, client);
 }
 
-Reply DnsResponder::reply_from_zone(const Zone& zone, Zone::Match match, const Query& query,
+Reply DnsResponder::reply_from_zone(const Zone& zone, Zone::ClosestMatch match, const Query& query,
                                     const dns::IpBytes& client) {
   if (match.name_bytes != query.name_bytes) {
     if (match.entry->wildcard == nullptr) return negative_reply(*match.entry, query, Rcode::kNxDomain);
@@ -108,12 +108,12 @@ Reply DnsResponder::reply_from_zone(const Zone& zone, Zone::Match match, const Q
     reply.pointer_shift = query.name_bytes - match.name_bytes;
   }
   if (reply.answer == nullptr) return negative_reply(entry, query, Rcode::kNoError);
-  count_result(DnsResult::kAnswered);
+  count_query_result(DnsResult::kAnswered);
   return reply;
 }
 
 Reply DnsResponder::negative_reply(const Zone::Entry& closest, const Query& query, Rcode code) {
-  count_result(code == Rcode::kNxDomain ? DnsResult::kNoName : DnsResult::kNoData);
+  count_query_result(code == Rcode::kNxDomain ? DnsResult::kNoName : DnsResult::kNoData);
   return {.rcode = code,
           .is_authoritative = true,
           .answer = &closest.negative->answer,

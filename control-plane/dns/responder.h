@@ -29,14 +29,14 @@ class DnsResponder {
   std::size_t answer_query(std::string_view message, const dns::IpBytes& client, char* to);
 
  private:
-  dns::Reply reply_to(const dns::Query& query, const dns::IpBytes& client);
-  dns::Reply reply_from_zone(const Zone& zone, Zone::Match match, const dns::Query& query,
+  dns::Reply build_reply(const dns::Query& query, const dns::IpBytes& client);
+  dns::Reply reply_from_zone(const Zone& zone, Zone::ClosestMatch match, const dns::Query& query,
                              const dns::IpBytes& client);
   dns::Reply negative_reply(const Zone::Entry& closest, const dns::Query& query, dns::Rcode code);
   const dns::Answer* select_steered_answer(const SteeredAddresses& addresses, const dns::Query& query,
                                            const dns::IpBytes& client, std::uint8_t& scope) const;
 
-  void count_result(stats::DnsResult result) {
+  void count_query_result(stats::DnsResult result) {
     counters_.add(stats::kDnsQueries, result,
                   is_tcp_ ? stats::DnsTransport::kTcp : stats::DnsTransport::kUdp);
   }

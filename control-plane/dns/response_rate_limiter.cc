@@ -9,7 +9,7 @@ namespace meridian::name_server {
 ResponseRateLimiter::ResponseRateLimiter(unsigned per_second)
     : per_second_(per_second), seed_(random_u64()), counters_(per_second == 0 ? 0 : kCounters) {}
 
-bool ResponseRateLimiter::allow_response(const dns::IpBytes& client, std::uint32_t now_s) {
+bool ResponseRateLimiter::try_admit_response(const dns::IpBytes& client, std::uint32_t now_s) {
   if (per_second_ == 0) return true;
   const std::string_view network = client.view().substr(0, (client.size == 4 ? kV4Bits : kV6Bits) / 8);
   std::atomic<std::uint64_t>& counter = counters_[hash_bytes(network, seed_) % kCounters];

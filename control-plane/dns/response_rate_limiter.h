@@ -15,7 +15,7 @@ class ResponseRateLimiter {
  public:
   // `per_second` is the limit on responses to one /24 or /56 network; 0 means no limit.
   explicit ResponseRateLimiter(unsigned per_second);
-  bool allow_response(const dns::IpBytes& client, std::uint32_t now_s);
+  bool try_admit_response(const dns::IpBytes& client, std::uint32_t now_s);
 
  private:
   static constexpr std::size_t kCounters = 65536;

@@ -9,7 +9,7 @@
 namespace meridian::name_server {
 namespace {
 
-constexpr std::string_view kDocument = "/fleet.yaml";
+constexpr std::string_view kFleetConfigFile = "/fleet.yaml";
 constexpr std::string_view kVerdicts = "/verdicts.json";         // one verdict per line
 constexpr std::string_view kOwnVerdicts = "/own-verdicts.json";  // one verdict per line
 constexpr std::string_view kDraining = "/draining";              // one region per line
@@ -56,9 +56,9 @@ Result<void> write_verdicts(const std::string& file, const std::vector<wire::Ver
 Result<SavedState> read_saved_state(const std::string& folder) {
   SavedState saved;
   Result<std::optional<std::string>> document =
-      read_private_file(folder + std::string(kDocument), wire::kMaxDocumentBytes);
+      read_private_file(folder + std::string(kFleetConfigFile), wire::kMaxFleetConfigBytes);
   if (!document) return Failure(document.error());
-  saved.document = std::move(*document).value_or("");
+  saved.fleet_config_text = std::move(*document).value_or("");
   Result<std::vector<wire::Verdict>> verdicts = read_verdicts(folder + std::string(kVerdicts));
   if (!verdicts) return Failure(verdicts.error());
   saved.verdicts = *std::move(verdicts);
@@ -81,10 +81,10 @@ Result<SavedState> read_saved_state(const std::string& folder) {
 }
 
 Result<void> save_fleet_config(const std::string& folder, std::string_view text) {
-  return write_private_file(folder + std::string(kDocument), text);
+  return write_private_file(folder + std::string(kFleetConfigFile), text);
 }
 
-Result<void> save_verdicts(const std::string& folder, const std::vector<wire::Verdict>& verdicts) {
+Result<void> save_leader_verdicts(const std::string& folder, const std::vector<wire::Verdict>& verdicts) {
   return write_verdicts(folder + std::string(kVerdicts), verdicts);
 }
 
@@ -96,13 +96,13 @@ Result<void> save_local_verdicts(const std::string& folder, const std::vector<wi
   return write_verdicts(folder + std::string(kOwnVerdicts), verdicts);
 }
 
-Result<std::set<std::string>> read_reached_regions(const std::string& folder) {
+Result<std::set<std::string>> load_ever_reachable_regions(const std::string& folder) {
   const Result<std::vector<std::string>> lines = read_lines(folder + std::string(kReached));
   if (!lines) return Failure(lines.error());
   return std::set<std::string>(lines->begin(), lines->end());
 }
 
-Result<void> save_reached_regions(const std::string& folder, const std::set<std::string>& regions) {
+Result<void> save_ever_reachable_regions(const std::string& folder, const std::set<std::string>& regions) {
   std::string lines;
   for (const std::string& region : regions) lines += region + "\n";
   return write_private_file(folder + std::string(kReached), lines);

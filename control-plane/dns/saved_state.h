@@ -14,7 +14,7 @@
 namespace meridian::name_server {
 
 struct SavedState {
-  std::string document;  // fleet configuration text; empty if none was saved
+  std::string fleet_config_text;  // fleet configuration text; empty if none was saved
   std::vector<wire::Verdict> verdicts;
   std::vector<std::string> draining;  // names of the draining regions
   std::string map;                    // the leader's serialized steering map; empty if there is none
@@ -22,16 +22,16 @@ struct SavedState {
 };
 [[nodiscard]] Result<SavedState> read_saved_state(const std::string& folder);
 [[nodiscard]] Result<void> save_fleet_config(const std::string& folder, std::string_view text);
-[[nodiscard]] Result<void> save_verdicts(const std::string& folder,
-                                         const std::vector<wire::Verdict>& verdicts);
+[[nodiscard]] Result<void> save_leader_verdicts(const std::string& folder,
+                                                const std::vector<wire::Verdict>& verdicts);
 // Reads the saved health verdicts that this name server reached without the leader (region_health_monitor.h).
 [[nodiscard]] Result<std::vector<wire::Verdict>> read_local_verdicts(const std::string& folder);
 [[nodiscard]] Result<void> save_local_verdicts(const std::string& folder,
                                                const std::vector<wire::Verdict>& verdicts);
 // Reads the names of the regions that have ever responded to this node's probes.
-[[nodiscard]] Result<std::set<std::string>> read_reached_regions(const std::string& folder);
-[[nodiscard]] Result<void> save_reached_regions(const std::string& folder,
-                                                const std::set<std::string>& regions);
+[[nodiscard]] Result<std::set<std::string>> load_ever_reachable_regions(const std::string& folder);
+[[nodiscard]] Result<void> save_ever_reachable_regions(const std::string& folder,
+                                                       const std::set<std::string>& regions);
 // Reads the serialized probe::ObserverGroup. Returns an empty string if none was saved.
 [[nodiscard]] Result<std::string> read_observer_group(const std::string& folder);
 [[nodiscard]] Result<void> save_observer_group(const std::string& folder, std::string_view text);

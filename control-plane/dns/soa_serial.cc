@@ -26,7 +26,7 @@ SoaSerial::SoaSerial(const std::string& folder) {
   if (std::uint32_t serial = 0; words >> serial >> checksum_) serial_ = serial;
 }
 
-std::uint32_t SoaSerial::advance(std::uint32_t checksum, std::int64_t changed_ms) {
+std::uint32_t SoaSerial::advance_if_changed(std::uint32_t checksum, std::int64_t changed_ms) {
   if (serial_ && checksum == checksum_) return *serial_;
   const std::uint32_t by_clock = serial_at(changed_ms);
   serial_ = !serial_ || is_later_serial(by_clock, *serial_) ? by_clock : *serial_ + 1;
@@ -35,7 +35,7 @@ std::uint32_t SoaSerial::advance(std::uint32_t checksum, std::int64_t changed_ms
   return *serial_;
 }
 
-std::int64_t SoaSerial::delay_ms(std::int64_t now_ms) const {
+std::int64_t SoaSerial::delay_until_unused_tick_ms(std::int64_t now_ms) const {
   return !serial_ || *serial_ == serial_at(now_ms) ? kTickMs - now_ms % kTickMs : 0;
 }
 

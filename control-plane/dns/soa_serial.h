@@ -20,11 +20,11 @@ class SoaSerial {
 
   // Returns the serial for the configuration with this checksum. The serial changes only if the checksum
   // does.
-  std::uint32_t advance(std::uint32_t checksum, std::int64_t changed_ms);
+  std::uint32_t advance_if_changed(std::uint32_t checksum, std::int64_t changed_ms);
   // Returns how long to delay a change so that it gets an unused clock tick. Without saved state, a serial
   // ahead of the clock could decrease after a restart, and the previous process may have used the current
   // tick.
-  std::int64_t delay_ms(std::int64_t now_ms) const;
+  std::int64_t delay_until_unused_tick_ms(std::int64_t now_ms) const;
   // Writes the serial to the folder if it has changed.
   [[nodiscard]] Result<void> save();
 

@@ -22,18 +22,18 @@ namespace meridian::name_server {
 // Builds the A and AAAA answers for sites, omitting addresses that have a fault. If a region has no address
 // left for a family or a site, its clients are routed as if the region were dead. Sites with the same
 // `serve_from` and no site-specific faults share their answers.
-class SteeredAnswerBuilder {
+class GeoDnsAnswerBuilder {
  public:
   // `map` must be derived from `snapshot`, which must outlive this object.
-  SteeredAnswerBuilder(const config::SteeringConfig& config, std::shared_ptr<const steering::SteeringMap> map,
-                       const control::steering::SteeringSnapshot& snapshot,
-                       std::shared_ptr<const ClientAreaIndex> areas);
+  GeoDnsAnswerBuilder(const config::SteeringConfig& config, std::shared_ptr<const steering::SteeringMap> map,
+                      const control::steering::SteeringSnapshot& snapshot,
+                      std::shared_ptr<const ClientAreaIndex> areas);
 
   // Adds the site's answers if they are new, and returns their index in the result of release_answers().
-  std::size_t add_site(const config::SiteConfig& site);
+  std::size_t add_site_answers(const config::SiteConfig& site);
   // Like add_site(), but for the site's region-specific name: all clients get that region's addresses. While
   // the region accepts no clients, they get the site's normal answers.
-  std::size_t add_regional_site(const config::SiteConfig& site, std::string_view region);
+  std::size_t add_region_specific_answers(const config::SiteConfig& site, std::string_view region);
   std::vector<SteeredAddresses> release_answers() { return std::move(all_); }
 
  private:

@@ -17,7 +17,7 @@ class TcpServer::Connection final : public StreamHandler {
   Connection(TcpServer& server, std::unique_ptr<Stream> stream)
       : server_(server),
         stream_(std::move(stream)),
-        client_(dns::IpBytes::from_sockaddr(stream_->peer().raw())),
+        client_(dns::IpBytes::from_sockaddr(stream_->peer().as_sockaddr())),
         idle_timer_(server.loop_, [this] { end(stats::DnsClosed::kTimeout); }) {}
 
   void start(Connections::iterator self) {
@@ -44,7 +44,7 @@ class TcpServer::Connection final : public StreamHandler {
 
   bool read() {
     if (is_full_) return true;
-    char* const scratch = server_.loop_.scratch();
+    char* const scratch = server_.loop_.scratch_buffer();
     const IoResult got = stream_->read(scratch, EventLoop::kScratchBytes);
     if (got.kind == IoResult::Kind::kOk) in_.append(scratch, got.bytes);
     return got.kind == IoResult::Kind::kOk || got.kind == IoResult::Kind::kWouldBlock;
@@ -113,12 +113,12 @@ TcpServer::~TcpServer() {
 void TcpServer::add_connection(std::unique_ptr<Stream> stream) {
   if (connections_.size() >= limits_.connections) connections_.front()->end(stats::DnsClosed::kLimit);
   connections_.push_back(std::make_unique<Connection>(*this, std::move(stream)));
-  counters_.change(stats::kDnsConnections, +1);
+  counters_.adjust_gauge(stats::kDnsConnections, +1);
   connections_.back()->start(std::prev(connections_.end()));
 }
 
 void TcpServer::close(Connections::iterator connection) {
-  counters_.change(stats::kDnsConnections, -1);
+  counters_.adjust_gauge(stats::kDnsConnections, -1);
   connections_.erase(connection);
 }
 

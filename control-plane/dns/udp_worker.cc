@@ -29,7 +29,7 @@ bool set_option(int fd, int level, int option, const Value& value) {
 
 // Enables packet info on a wildcard socket, which must reply from the address that the query was sent to.
 bool enable_packet_info(int fd, const SocketAddress& address) {
-  if (!address.is_any()) return true;
+  if (!address.is_unspecified()) return true;
   return address.family() == AF_INET ? set_option(fd, IPPROTO_IP, IP_PKTINFO, 1)
                                      : set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
 }
@@ -95,7 +95,7 @@ struct UdpWorker::DatagramBatch {
 Result<std::unique_ptr<UdpWorker>> UdpWorker::open(const SocketAddress& address, const Dependencies& deps) {
   const int fd = ::socket(address.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
   std::unique_ptr<UdpWorker> worker(new UdpWorker(fd, address, deps));
-  if (fd >= 0 && prepare_udp(fd, address) && ::bind(fd, address.raw(), address.raw_size()) == 0)
+  if (fd >= 0 && prepare_udp(fd, address) && ::bind(fd, address.as_sockaddr(), address.sockaddr_size()) == 0)
     return worker;
   const int error = errno;
   return bind_failure("cannot receive queries at " + address.to_string() + " by UDP", address.port(), error);
@@ -126,7 +126,7 @@ std::uint64_t UdpWorker::dropped_queries() const {
 }
 
 void UdpWorker::run() {
-  const auto messages = std::make_unique<DatagramBatch>(address_.is_any());
+  const auto messages = std::make_unique<DatagramBatch>(address_.is_unspecified());
   messages->expect(kBatch);
   while (!is_ending_.load(std::memory_order_relaxed)) {
     has_made_progress_.store(true, std::memory_order_relaxed);

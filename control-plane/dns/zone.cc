@@ -10,7 +10,7 @@ using dns::AnswerBuilder;
 using dns::Record;
 using dns::Type;
 
-std::uint16_t number_of(Type type) { return static_cast<std::uint16_t>(type); }
+std::uint16_t type_code(Type type) { return static_cast<std::uint16_t>(type); }
 
 // Returns the addresses of the hosts that the records point to, each host once.
 std::vector<const Record*> addresses_of_targets(
@@ -34,19 +34,19 @@ Zone::Zone(Contents contents) : contents_(std::move(contents)) {
   RecordsByName addresses;
   for (const Record& record : contents_.records) {
     if (record.type == Type::kA || record.type == Type::kAaaa)
-      addresses[record.owner.wire()].push_back(&record);
+      addresses[record.owner.wire_format()].push_back(&record);
   }
   std::vector<dns::Name> zones = contents_.further_zones;
   zones.push_back(contents_.name);
   // Build the negative answers and referrals first, because entries point to them.
   for (const dns::Name& zone : zones)
-    negatives_[std::string(zone.wire())] = {AnswerBuilder(zone).add_authority(make_soa_record(zone)).finish(),
-                                            zone.wire().size()};
+    negatives_[std::string(zone.wire_format())] = {
+        AnswerBuilder(zone).add_authority(make_soa_record(zone)).finish(), zone.wire_format().size()};
   add_referrals(addresses);
-  for (const dns::Name& zone : zones) add_apex(zone);
-  add_records(addresses);
+  for (const dns::Name& zone : zones) add_apex_records(zone);
+  add_static_records(addresses);
   for (const Site& site : contents_.sites)
-    find_or_create_entry(site.name.wire()).steered = &contents_.steered[site.addresses];
+    find_or_create_entry(site.name.wire_format()).steered = &contents_.steered[site.addresses];
   // The HINFO record holds two strings: "RFC8482" and an empty string.
   const Record hint{contents_.name, Type::kHinfo, kServerTtl_s, std::string("\7RFC8482\0", 9)};
   any_query_answer_ = AnswerBuilder(contents_.name).add_answer(hint).finish();
@@ -66,12 +66,13 @@ Zone::Entry& Zone::find_or_create_entry(std::string_view name) {
   longest_name_bytes_ = std::max(longest_name_bytes_, name.size());
   if (const auto apex = negatives_.find(name); apex != negatives_.end()) {
     made.negative = &apex->second;
-    for (std::string_view above = dns::parent_of(name); above.size() > 1; above = dns::parent_of(above)) {
-      if (negatives_.contains(above)) find_or_create_entry(dns::parent_of(name));
+    for (std::string_view above = dns::parent_domain(name); above.size() > 1;
+         above = dns::parent_domain(above)) {
+      if (negatives_.contains(above)) find_or_create_entry(dns::parent_domain(name));
     }
     return made;
   }
-  Entry& parent = find_or_create_entry(dns::parent_of(name));
+  Entry& parent = find_or_create_entry(dns::parent_domain(name));
   made.negative = parent.negative;
   const auto delegation = referrals_.find(name);
   made.referral = delegation != referrals_.end() ? &delegation->second : parent.referral;
@@ -82,7 +83,7 @@ Zone::Entry& Zone::find_or_create_entry(std::string_view name) {
 void Zone::add_referrals(const RecordsByName& addresses) {
   RecordsByName delegations;
   for (const Record& record : contents_.records) {
-    if (record.type == Type::kNs) delegations[record.owner.wire()].push_back(&record);
+    if (record.type == Type::kNs) delegations[record.owner.wire_format()].push_back(&record);
   }
   for (const auto& [name, servers] : delegations) {
     AnswerBuilder builder(servers.front()->owner);
@@ -93,23 +94,24 @@ void Zone::add_referrals(const RecordsByName& addresses) {
   }
 }
 
-void Zone::add_apex(const dns::Name& zone) {
-  Entry& apex = find_or_create_entry(zone.wire());
-  apex.answers.emplace_back(number_of(Type::kSoa),
+void Zone::add_apex_records(const dns::Name& zone) {
+  Entry& apex = find_or_create_entry(zone.wire_format());
+  apex.answers.emplace_back(type_code(Type::kSoa),
                             AnswerBuilder(zone).add_answer(make_soa_record(zone)).finish());
   if (contents_.servers.empty()) return;
   AnswerBuilder servers(zone);
   for (const Server& server : contents_.servers)
-    servers.add_answer({zone, Type::kNs, kServerTtl_s, std::string(server.name.wire())});
+    servers.add_answer({zone, Type::kNs, kServerTtl_s, std::string(server.name.wire_format())});
   for (const Server& server : contents_.servers) {
     for (const Record& address : server.addresses) servers.add_optional_additional(address);
   }
-  apex.answers.emplace_back(number_of(Type::kNs), servers.finish());
+  apex.answers.emplace_back(type_code(Type::kNs), servers.finish());
 }
 
-void Zone::add_records(const RecordsByName& addresses) {
+void Zone::add_static_records(const RecordsByName& addresses) {
   std::map<std::pair<std::string_view, Type>, std::vector<const Record*>> sets;
-  for (const Record& record : contents_.records) sets[{record.owner.wire(), record.type}].push_back(&record);
+  for (const Record& record : contents_.records)
+    sets[{record.owner.wire_format(), record.type}].push_back(&record);
   for (const auto& [key, records] : sets) {
     const auto [name, type] = key;
     Entry& own = find_or_create_entry(name);
@@ -119,14 +121,14 @@ void Zone::add_records(const RecordsByName& addresses) {
     // Add only static addresses: steered addresses would make the whole answer depend on the client.
     if (type == Type::kMx || type == Type::kSrv) {
       for (const Record* address : addresses_of_targets(records, addresses)) {
-        if (find_or_create_entry(address->owner.wire()).referral == nullptr)
+        if (find_or_create_entry(address->owner.wire_format()).referral == nullptr)
           builder.add_optional_additional(*address);
       }
     }
     if (type == Type::kCname)
       own.alias = builder.finish();
     else
-      own.answers.emplace_back(number_of(type), builder.finish());
+      own.answers.emplace_back(type_code(type), builder.finish());
   }
 }
 

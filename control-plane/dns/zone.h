@@ -78,7 +78,7 @@ class Zone {
     const Entry* wildcard = nullptr;          // the entry of this name's wildcard child ("*"), if any
   };
   // The longest existing suffix of a query name: the name itself, or its closest encloser (RFC 4592).
-  struct Match {
+  struct ClosestMatch {
     const Entry* entry = nullptr;  // nullptr if the name is outside all served zones
     std::size_t name_bytes = 0;
   };
@@ -87,7 +87,7 @@ class Zone {
   Zone(const Zone&) = delete;
   Zone& operator=(const Zone&) = delete;
 
-  std::string_view name() const { return contents_.name.wire(); }
+  std::string_view name() const { return contents_.name.wire_format(); }
   std::uint32_t serial() const { return contents_.serial; }
   std::size_t name_count() const { return entries_.size(); }
   const std::vector<SteeredAddresses>& steered_addresses() const { return contents_.steered; }
@@ -97,8 +97,8 @@ class Zone {
     const auto found = entries_.find(name);
     return found == entries_.end() ? nullptr : &found->second;
   }
-  Match find_closest_encloser(std::string_view name) const {
-    for (;; name = dns::parent_of(name)) {
+  ClosestMatch find_closest_encloser(std::string_view name) const {
+    for (;; name = dns::parent_domain(name)) {
       // The length check saves hashing for queries with many labels.
       const Entry* const entry = name.size() <= longest_name_bytes_ ? find(name) : nullptr;
       if (entry != nullptr || name.size() == 1) return {entry, name.size()};
@@ -118,8 +118,8 @@ class Zone {
   dns::Record make_soa_record(const dns::Name& zone) const;
   Entry& find_or_create_entry(std::string_view name);
   void add_referrals(const RecordsByName& addresses);
-  void add_apex(const dns::Name& zone);
-  void add_records(const RecordsByName& addresses);
+  void add_apex_records(const dns::Name& zone);
+  void add_static_records(const RecordsByName& addresses);
 
   Contents contents_;
   std::unordered_map<std::string, Entry, Hash, std::equal_to<>> entries_;

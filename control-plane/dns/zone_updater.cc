@@ -15,14 +15,14 @@ using control::steering::Region;
 using control::steering::SteeringSnapshot;
 using steering::SteeringMap;
 
-std::vector<wire::AddressFault> faults_of(const std::vector<wire::Verdict>& verdicts) {
+std::vector<wire::AddressFault> collect_address_faults(const std::vector<wire::Verdict>& verdicts) {
   std::vector<wire::AddressFault> faults;
   for (const wire::Verdict& verdict : verdicts)
     faults.insert(faults.end(), verdict.faults.begin(), verdict.faults.end());
   return faults;
 }
 
-void widen_scopes_of(const Zone& zone) {
+void widen_zone_ecs_scopes(const Zone& zone) {
   for (const SteeredAddresses& steered : zone.steered_addresses()) {
     steered.v4.clients->widen_ecs_scopes();
     steered.v6.clients->widen_ecs_scopes();
@@ -38,20 +38,21 @@ ZoneUpdater::ZoneUpdater(EventLoop& loop, ZoneCallback on_zone, BuildMode place)
       thread_(place == BuildMode::kThread ? std::make_unique<BlockingThread>(loop) : nullptr),
       geo_thread_(place == BuildMode::kThread ? std::make_unique<BlockingThread>(loop) : nullptr) {}
 
-void ZoneUpdater::update_input(std::shared_ptr<const config::FleetZoneConfig> document) {
-  sources_.document = std::move(document);
+void ZoneUpdater::update_input(std::shared_ptr<const config::FleetZoneConfig> zone_config) {
+  sources_.zone_config = std::move(zone_config);
   sources_.has_changed = true;
   schedule_rebuild();
 }
 
 void ZoneUpdater::update_input(std::shared_ptr<const geo::Locator> locator) {
   new_locator_ = std::move(locator);
-  if (has_begun_) run_geo_work();
+  if (has_begun_) start_pending_geoip_job();
 }
 
 void ZoneUpdater::update_input(std::vector<wire::Verdict> verdicts) {
   // Address faults change the answers even if the map stays the same.
-  sources_.has_changed = sources_.has_changed || faults_of(verdicts) != faults_of(sources_.verdicts);
+  sources_.has_changed =
+      sources_.has_changed || collect_address_faults(verdicts) != collect_address_faults(sources_.verdicts);
   sources_.verdicts = std::move(verdicts);
   schedule_rebuild();
 }
@@ -63,7 +64,7 @@ void ZoneUpdater::set_draining_regions(std::vector<std::string> regions) {
   schedule_rebuild();
 }
 
-void ZoneUpdater::set_leader_map(std::shared_ptr<const SteeringMap> leaders_map) {
+void ZoneUpdater::set_leader_steering_map(std::shared_ptr<const SteeringMap> leaders_map) {
   sources_.leaders_map = std::move(leaders_map);
   schedule_rebuild();
 }
@@ -71,15 +72,15 @@ void ZoneUpdater::set_leader_map(std::shared_ptr<const SteeringMap> leaders_map)
 void ZoneUpdater::build_first_zone() {
   has_begun_ = true;
   sources_.areas = std::make_shared<const ClientAreaIndex>(*std::exchange(new_locator_, nullptr));
-  if (sources_.document == nullptr) return;
+  if (sources_.zone_config == nullptr) return;
   BuildResult made = build_zone(sources_, loop_.wall_ms());
-  widen_scopes_of(*made.zone);
+  widen_zone_ecs_scopes(*made.zone);
   sources_.has_changed = false;
   on_zone_built(std::move(made));
 }
 
 void ZoneUpdater::schedule_rebuild() {
-  if (!has_begun_ || sources_.document == nullptr) return;
+  if (!has_begun_ || sources_.zone_config == nullptr) return;
   if (is_building_) {
     rebuild_pending_ = true;
     return;
@@ -102,17 +103,17 @@ void ZoneUpdater::on_zone_built(BuildResult made) {
   if (made.zone == nullptr) return;
   narrow_zone_ = made.zone;
   on_zone_(std::move(made.zone));
-  run_geo_work();
+  start_pending_geoip_job();
 }
 
 // Starts pending work on the GeoIP thread. New GeoIP data has priority over widening scopes, because it leads
 // to a new zone anyway.
-void ZoneUpdater::run_geo_work() {
+void ZoneUpdater::start_pending_geoip_job() {
   if (is_geo_thread_busy_ || (!new_locator_ && !narrow_zone_)) return;
   is_geo_thread_busy_ = true;
   std::shared_ptr<const Zone> zone = new_locator_ ? nullptr : std::exchange(narrow_zone_, nullptr);
   auto work = [locator = std::exchange(new_locator_, nullptr), zone = std::move(zone)] {
-    if (zone) widen_scopes_of(*zone);
+    if (zone) widen_zone_ecs_scopes(*zone);
     return locator ? std::make_shared<const ClientAreaIndex>(*locator) : nullptr;
   };
   const auto done = [this](std::shared_ptr<const ClientAreaIndex> areas) {
@@ -122,34 +123,34 @@ void ZoneUpdater::run_geo_work() {
       sources_.has_changed = true;
       schedule_rebuild();
     }
-    run_geo_work();
+    start_pending_geoip_job();
   };
   if (geo_thread_ == nullptr) return done(work());
   geo_thread_->submit_job(std::move(work), done);
 }
 
 ZoneUpdater::BuildResult ZoneUpdater::build_zone(BuildInputs sources, std::int64_t now_ms) {
-  SteeringSnapshot snapshot = control::steering::make_steering_snapshot(sources.document->fleet);
+  SteeringSnapshot snapshot = control::steering::make_steering_snapshot(sources.zone_config->fleet);
   snapshot.now_ms = now_ms;
-  if (sources.document->fleet.health) {
+  if (sources.zone_config->fleet.health) {
     for (const wire::Verdict& verdict : sources.verdicts)
       control::steering::apply_health_verdict(verdict, snapshot);
   }
-  control::steering::set_draining(sources.draining, snapshot);
+  control::steering::mark_draining_regions(sources.draining, snapshot);
   const SteeringMap before = sources.map ? *sources.map : SteeringMap();
   // Remove dead regions from the leader's map: a verdict may arrive before the next map, or the leader may
   // fail before sending that map.
   sources.map = std::make_shared<const SteeringMap>(
       sources.leaders_map ? control::steering::remove_dead_regions(*sources.leaders_map, snapshot)
-                          : control::steering::next_steering_map(before, snapshot));
+                          : control::steering::compute_next_steering_map(before, snapshot));
   BuildResult made{std::move(sources), nullptr, false};
   const SteeringMap& map = *made.sources.map;
   made.is_settled =
-      made.sources.leaders_map != nullptr || control::steering::has_converged(before, map, snapshot);
+      made.sources.leaders_map != nullptr || control::steering::has_map_converged(before, map, snapshot);
   if (!made.sources.has_changed && control::steering::have_same_routing(map, before)) return made;
-  const config::FleetZoneConfig& document = *made.sources.document;
+  const config::FleetZoneConfig& zone_config = *made.sources.zone_config;
   made.zone = std::make_shared<const Zone>(
-      build_zone_contents(document, made.sources.map, snapshot, made.sources.areas));
+      build_zone_contents(zone_config, made.sources.map, snapshot, made.sources.areas));
   return made;
 }
 

@@ -34,14 +34,14 @@ class ZoneUpdater {
   ZoneUpdater(const ZoneUpdater&) = delete;
   ZoneUpdater& operator=(const ZoneUpdater&) = delete;
 
-  void update_input(std::shared_ptr<const config::FleetZoneConfig> document);
+  void update_input(std::shared_ptr<const config::FleetZoneConfig> zone_config);
   void update_input(std::shared_ptr<const geo::Locator> locator);
   // Sets the regions' health verdicts. Regions without a verdict count as healthy.
   void update_input(std::vector<wire::Verdict> verdicts);
   // Sets the regions from which clients are gradually moved away.
   void set_draining_regions(std::vector<std::string> regions);
   // Sets the steering map from the control plane's leader. With nullptr, the map is computed locally.
-  void set_leader_map(std::shared_ptr<const steering::SteeringMap> leaders_map);
+  void set_leader_steering_map(std::shared_ptr<const steering::SteeringMap> leaders_map);
   // Call once at startup, after the GeoIP locator is set. If there is a fleet configuration, builds and
   // publishes the first zone before returning.
   void build_first_zone();
@@ -52,7 +52,7 @@ class ZoneUpdater {
   // The inputs of a zone build. They include the previous steering map, so that as few clients as possible
   // are moved.
   struct BuildInputs {
-    std::shared_ptr<const config::FleetZoneConfig> document;
+    std::shared_ptr<const config::FleetZoneConfig> zone_config;
     std::shared_ptr<const ClientAreaIndex> areas;
     std::vector<wire::Verdict> verdicts;
     std::vector<std::string> draining;
@@ -68,7 +68,7 @@ class ZoneUpdater {
   static BuildResult build_zone(BuildInputs sources, std::int64_t now_ms);
   void schedule_rebuild();
   void on_zone_built(BuildResult made);
-  void run_geo_work();
+  void start_pending_geoip_job();
 
   EventLoop& loop_;
   const ZoneCallback on_zone_;

@@ -17,9 +17,9 @@ using wire::AddressFault;
 // Length limit for a fault's reason: a verdict lists one reason per fault and must fit in a log entry.
 constexpr std::size_t kMaxFaultReasonBytes = 200;
 
-bool has_opinion(const AttributedObservation& statement, const std::string& address) {
-  const wire::Observation& seen = *statement.observation;
-  return seen.state != wire::RegionState::kDead && seen.faults &&
+bool votes_on_address(const AttributedObservation& statement, const std::string& address) {
+  const wire::HealthObservation& seen = *statement.observation;
+  return seen.state != wire::RegionHealthState::kDead && seen.faults &&
          std::find(seen.abstains.begin(), seen.abstains.end(), address) == seen.abstains.end();
 }
 
@@ -38,7 +38,7 @@ std::optional<AddressFault> vote_on(const std::string& site, const std::string& 
   std::map<std::string_view, int> lead_by_region;  // observers that see the fault minus those that do not
   std::optional<AddressFault> mildest;
   for (const AttributedObservation& each : statements) {
-    if (!has_opinion(each, address)) continue;
+    if (!votes_on_address(each, address)) continue;
     const AddressFault* const fault = find_fault(each, site, address);
     lead_by_region[each.report->region] += fault != nullptr ? 1 : -1;
     if (fault == nullptr || (mildest && mildest->state <= fault->state)) continue;
@@ -60,7 +60,7 @@ std::optional<AddressVoteResult> count_address_votes(std::span<const AttributedO
   std::set<std::string> doubted;
   for (const std::span<const AttributedObservation> statements : {others, own}) {
     for (const AttributedObservation& each : statements) {
-      is_reached = is_reached || each.observation->state != wire::RegionState::kDead;
+      is_reached = is_reached || each.observation->state != wire::RegionHealthState::kDead;
       doubted.insert(each.observation->abstains.begin(), each.observation->abstains.end());
       if (!each.observation->faults) continue;
       for (const AddressFault& fault : *each.observation->faults)
@@ -70,7 +70,7 @@ std::optional<AddressVoteResult> count_address_votes(std::span<const AttributedO
   if (!is_reached) return std::nullopt;
   const auto has_voter = [](std::span<const AttributedObservation> statements, const std::string& address) {
     return std::any_of(statements.begin(), statements.end(),
-                       [&](const AttributedObservation& each) { return has_opinion(each, address); });
+                       [&](const AttributedObservation& each) { return votes_on_address(each, address); });
   };
   AddressVoteResult count;
   for (const auto& [site, address] : reported_faults) {

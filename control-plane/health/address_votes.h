@@ -13,7 +13,7 @@ namespace meridian::control {
 // A probe result for one region, together with the observer that reported it.
 struct AttributedObservation {
   const ObserverReport* report;
-  const wire::Observation* observation;
+  const wire::HealthObservation* observation;
 };
 
 // The outcome of the vote on the individual addresses of one region.

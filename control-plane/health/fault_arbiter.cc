@@ -29,14 +29,14 @@ bool has_address_left(const wire::Verdict& verdict, const std::vector<std::strin
 
 }  // namespace
 
-void prefer_local_address_faults(std::vector<wire::Verdict>& in_force, std::span<const wire::Verdict> own,
+void prefer_local_address_faults(std::vector<wire::Verdict>& effective, std::span<const wire::Verdict> own,
                                  const RegionAddresses& regions) {
   for (const bool is_ipv6 : {false, true}) {
     std::size_t living = 0;
     bool has_address = false;
     for (const auto& [region, addresses] : regions) {
-      const wire::Verdict& verdict = verdict_on(in_force, region);
-      if (verdict.state == wire::RegionState::kDead) continue;
+      const wire::Verdict& verdict = verdict_on(effective, region);
+      if (verdict.state == wire::RegionHealthState::kDead) continue;
       ++living;
       has_address = has_address || has_address_left(verdict, addresses, is_ipv6);
     }
@@ -44,9 +44,10 @@ void prefer_local_address_faults(std::vector<wire::Verdict>& in_force, std::span
     const auto is_of_family = [is_ipv6](const wire::AddressFault& each) {
       return is_ipv6_text(each.address) == is_ipv6;
     };
-    for (wire::Verdict& verdict : in_force) {
+    for (wire::Verdict& verdict : effective) {
       const wire::Verdict& replacement = verdict_on(own, verdict.region);
-      if (verdict.state == wire::RegionState::kDead || replacement.state == wire::RegionState::kDead)
+      if (verdict.state == wire::RegionHealthState::kDead ||
+          replacement.state == wire::RegionHealthState::kDead)
         continue;
       std::erase_if(verdict.faults, is_of_family);
       std::copy_if(replacement.faults.begin(), replacement.faults.end(), std::back_inserter(verdict.faults),

@@ -21,7 +21,7 @@ using RegionAddresses = std::map<std::string, std::vector<std::string>>;
 //
 // `in_force` is the result of LocalHealthVerdicts::merged_with_leader(), and `own` that of
 // LocalHealthVerdicts::local_verdicts().
-void prefer_local_address_faults(std::vector<wire::Verdict>& in_force, std::span<const wire::Verdict> own,
+void prefer_local_address_faults(std::vector<wire::Verdict>& effective, std::span<const wire::Verdict> own,
                                  const RegionAddresses& regions);
 
 }  // namespace meridian::control

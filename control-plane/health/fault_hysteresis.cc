@@ -12,7 +12,7 @@ void FaultHysteresis::update_histories(const std::vector<wire::AddressFault>& in
     const auto [found, is_new] = histories_.try_emplace({fault.site, fault.address});
     History& history = found->second;
     if (is_new || !before[found->first].is_in_force) {
-      const bool is_relapse = !is_new && fault.state != wire::AddressState::kDraining;
+      const bool is_relapse = !is_new && fault.state != wire::AddressFaultState::kDraining;
       history.hold_ms = is_relapse ? std::clamp(2 * history.hold_ms, kFirstHoldMs, kMaxHoldMs) : 0;
       history.voted_ms = now_ms;
     }

@@ -26,7 +26,8 @@ bool is_worse_anywhere(const From& from, const To& to) {
 
 }  // namespace
 
-std::int64_t HealthHysteresis::hold_time_ms(const wire::Verdict& in_force, const VoteTally& count) const {
+std::int64_t HealthHysteresis::required_hold_time_ms(const wire::Verdict& in_force,
+                                                     const VoteTally& count) const {
   if (count.state > in_force.state) return count.is_conclusive ? 0 : settle_ms_;
   const bool is_better = is_worse_anywhere(count, in_force);
   if (!is_better || in_force.relapses == 0) return settle_ms_;
@@ -34,24 +35,25 @@ std::int64_t HealthHysteresis::hold_time_ms(const wire::Verdict& in_force, const
   return std::max(settle_ms_, std::min(kFirstHoldMs << doublings, kMaxHoldMs));
 }
 
-std::optional<wire::Verdict> HealthHysteresis::next_verdict(const std::string& region,
-                                                            const wire::Verdict* in_force,
-                                                            std::int64_t age_ms, const VoteTally& count,
-                                                            std::int64_t now_ms) {
-  std::optional<wire::Verdict> changed = next_state_verdict(region, in_force, age_ms, count, now_ms);
+std::optional<wire::Verdict> HealthHysteresis::verdict_if_changed(const std::string& region,
+                                                                  const wire::Verdict* in_force,
+                                                                  std::int64_t age_ms, const VoteTally& count,
+                                                                  std::int64_t now_ms) {
+  std::optional<wire::Verdict> changed = state_verdict_if_changed(region, in_force, age_ms, count, now_ms);
   if (now_ms - warmup_start_ms_.value_or(now_ms) < warmup_ms_) return changed;
   const wire::Verdict before = in_force != nullptr ? *in_force : wire::Verdict{region, {}, {}, 0, {}};
   wire::Verdict verdict = changed.value_or(before);
   verdict.faults = faults_[region].update_faults(before.faults, count.addresses, settle_ms_, now_ms);
-  if (verdict.state == wire::RegionState::kDead) verdict.faults.clear();
+  if (verdict.state == wire::RegionHealthState::kDead) verdict.faults.clear();
   if (!changed && wire::are_same_faults(verdict.faults, before.faults)) return std::nullopt;
   return verdict;
 }
 
-std::optional<wire::Verdict> HealthHysteresis::next_state_verdict(const std::string& region,
-                                                                  const wire::Verdict* in_force,
-                                                                  std::int64_t age_ms, const VoteTally& count,
-                                                                  std::int64_t now_ms) {
+std::optional<wire::Verdict> HealthHysteresis::state_verdict_if_changed(const std::string& region,
+                                                                        const wire::Verdict* in_force,
+                                                                        std::int64_t age_ms,
+                                                                        const VoteTally& count,
+                                                                        std::int64_t now_ms) {
   static const wire::Verdict kNever;
   const wire::Verdict& now = in_force == nullptr ? kNever : *in_force;
   const auto [found, is_new] = regions_.try_emplace(region);
@@ -63,11 +65,12 @@ std::optional<wire::Verdict> HealthHysteresis::next_state_verdict(const std::str
   if (!warmup_start_ms_) warmup_start_ms_ = now_ms;
   if (now_ms - *warmup_start_ms_ < warmup_ms_) return std::nullopt;
   const std::string other = count.is_inconclusive ? std::string() : pending_change_key(now, count);
-  if (other != known.other) {
-    known.other = other;
-    known.other_since_ms = now_ms;
+  if (other != known.pending_change) {
+    known.pending_change = other;
+    known.pending_since_ms = now_ms;
   }
-  if (other.empty() || now_ms - known.other_since_ms < hold_time_ms(now, count)) return std::nullopt;
+  if (other.empty() || now_ms - known.pending_since_ms < required_hold_time_ms(now, count))
+    return std::nullopt;
   wire::Verdict verdict{region, count.state, count.unreachable_from, now.relapses, count.votes};
   if (known.has_improved && is_worse_anywhere(now, count)) {
     const bool is_relapse = in_force != nullptr && age_ms < kRelapseMs;

@@ -27,8 +27,8 @@ class HealthHysteresis {
 
   // `interval_ms` is the observers' probe interval. `listen_ms` is the warm-up period after startup during
   // which no verdict changes, because the first votes to arrive may not represent the majority.
-  HealthHysteresis(std::int64_t interval_ms, std::int64_t listen_ms)
-      : settle_ms_(2 * interval_ms), warmup_ms_(listen_ms) {}
+  HealthHysteresis(std::int64_t interval_ms, std::int64_t warmup_ms)
+      : settle_ms_(2 * interval_ms), warmup_ms_(warmup_ms) {}
   void set_probe_interval(std::int64_t interval_ms) { settle_ms_ = 2 * interval_ms; }
   // Restarts the warm-up period, during which no verdict changes. Call after this node was partitioned.
   void restart_warmup() { warmup_start_ms_.reset(); }
@@ -36,8 +36,9 @@ class HealthHysteresis {
   // Returns the region's new verdict, or nullopt if it is unchanged. `in_force` is the current verdict, or
   // nullptr if the region has never had one. `age_ms` is its age according to the log, as this node may have
   // started since. Call regularly, even when no verdict will be written.
-  std::optional<wire::Verdict> next_verdict(const std::string& region, const wire::Verdict* in_force,
-                                            std::int64_t age_ms, const VoteTally& count, std::int64_t now_ms);
+  std::optional<wire::Verdict> verdict_if_changed(const std::string& region, const wire::Verdict* in_force,
+                                                  std::int64_t age_ms, const VoteTally& count,
+                                                  std::int64_t now_ms);
   // Erases the state of all regions that are not in `regions`.
   template <class Regions>
   void retain_regions(const Regions& regions) {
@@ -47,16 +48,17 @@ class HealthHysteresis {
 
  private:
   struct Region {
-    wire::RegionState state = wire::RegionState::kUp;  // state in the current verdict
+    wire::RegionHealthState state = wire::RegionHealthState::kUp;  // state in the current verdict
     std::vector<std::string> unreachable_from;
     bool has_improved = false;  // the last change was an improvement
-    std::string other;  // description of the pending change that the votes call for; empty if there is none
-    std::int64_t other_since_ms = 0;
+    std::string
+        pending_change;  // description of the pending change that the votes call for; empty if there is none
+    std::int64_t pending_since_ms = 0;
   };
-  std::optional<wire::Verdict> next_state_verdict(const std::string& region, const wire::Verdict* in_force,
-                                                  std::int64_t age_ms, const VoteTally& count,
-                                                  std::int64_t now_ms);
-  std::int64_t hold_time_ms(const wire::Verdict& in_force, const VoteTally& count) const;
+  std::optional<wire::Verdict> state_verdict_if_changed(const std::string& region,
+                                                        const wire::Verdict* in_force, std::int64_t age_ms,
+                                                        const VoteTally& count, std::int64_t now_ms);
+  std::int64_t required_hold_time_ms(const wire::Verdict& in_force, const VoteTally& count) const;
 
   std::int64_t settle_ms_;
   std::int64_t warmup_ms_;

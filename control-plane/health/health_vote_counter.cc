@@ -7,12 +7,12 @@
 namespace meridian::control {
 namespace {
 
-using wire::RegionState;
+using wire::RegionHealthState;
 
-bool finds_dead(const ObserverReport& witness, std::string_view region) {
-  return std::any_of(witness.observations.begin(), witness.observations.end(),
-                     [&](const wire::Observation& each) {
-                       return each.region == region && each.state == RegionState::kDead;
+bool finds_dead(const ObserverReport& observer_report, std::string_view region) {
+  return std::any_of(observer_report.observations.begin(), observer_report.observations.end(),
+                     [&](const wire::HealthObservation& each) {
+                       return each.region == region && each.state == RegionHealthState::kDead;
                      });
 }
 
@@ -20,11 +20,11 @@ bool finds_dead(const ObserverReport& witness, std::string_view region) {
 // ill.
 class Majority {
  public:
-  void add(RegionState state) { ++counts_[static_cast<std::size_t>(state)]; }
+  void add(RegionHealthState state) { ++counts_[static_cast<std::size_t>(state)]; }
   std::size_t voices() const { return counts_[0] + counts_[1] + counts_[2]; }
-  RegionState state() const {
-    if (2 * counts_[2] > voices()) return RegionState::kDead;
-    return 2 * (counts_[1] + counts_[2]) > voices() ? RegionState::kIll : RegionState::kUp;
+  RegionHealthState state() const {
+    if (2 * counts_[2] > voices()) return RegionHealthState::kDead;
+    return 2 * (counts_[1] + counts_[2]) > voices() ? RegionHealthState::kIll : RegionHealthState::kUp;
   }
 
  private:
@@ -33,12 +33,13 @@ class Majority {
 
 }  // namespace
 
-HealthVoteCounter::HealthVoteCounter(std::span<const ObserverReport> witnesses, Regions dead)
+HealthVoteCounter::HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead)
     : dead_(std::move(dead)) {
-  for (const ObserverReport& witness : witnesses) {
-    witnesses_[witness.region].push_back(&witness);
-    for (const wire::Observation& each : witness.observations) {
-      if (each.region != witness.region) about_[each.region].push_back({&witness, &each});
+  for (const ObserverReport& observer_report : observer_reports) {
+    reports_by_region_[observer_report.region].push_back(&observer_report);
+    for (const wire::HealthObservation& each : observer_report.observations) {
+      if (each.region != observer_report.region)
+        observations_by_target_[each.region].push_back({&observer_report, &each});
     }
   }
 }
@@ -46,25 +47,25 @@ HealthVoteCounter::HealthVoteCounter(std::span<const ObserverReport> witnesses, 
 const HealthVoteCounter::Observations& HealthVoteCounter::observations_of_region(
     std::string_view region) const {
   static const Observations kNone;
-  const auto found = about_.find(region);
-  return found == about_.end() ? kNone : found->second;
+  const auto found = observations_by_target_.find(region);
+  return found == observations_by_target_.end() ? kNone : found->second;
 }
 
 bool HealthVoteCounter::has_voter_in_live_region(std::string_view region) const {
-  const Observations& said = observations_of_region(region);
-  return std::any_of(said.begin(), said.end(),
+  const Observations& observed = observations_of_region(region);
+  return std::any_of(observed.begin(), observed.end(),
                      [&](const AttributedObservation& each) { return !dead_.contains(each.report->region); });
 }
 
 // Returns true if the region is known to be in state `as` or better, from its own reports or from observers
 // outside region `without`.
-bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionState as,
+bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionHealthState as,
                                            std::string_view without) const {
-  const auto own = witnesses_.find(region);
-  const bool reports = own != witnesses_.end() &&
+  const auto own = reports_by_region_.find(region);
+  const bool reports = own != reports_by_region_.end() &&
                        std::any_of(own->second.begin(), own->second.end(),
                                    [](const ObserverReport* w) { return w->is_edge && !w->is_late; });
-  if (reports && as == RegionState::kIll) return true;
+  if (reports && as == RegionHealthState::kIll) return true;
   std::size_t yes = 0, no = 0;
   for (const AttributedObservation& each : observations_of_region(region)) {
     if (each.report->region != without) ++(each.observation->state <= as ? yes : no);
@@ -74,19 +75,19 @@ bool HealthVoteCounter::is_known_reachable(std::string_view region, RegionState 
 
 // Returns true if the observer reaches fewer than half of the other regions known to be reachable. `as` is
 // the worst state that counts as reached.
-bool HealthVoteCounter::is_observer_isolated(const ObserverReport& witness, std::string_view accused,
-                                             RegionState as) const {
+bool HealthVoteCounter::is_observer_isolated(const ObserverReport& observer_report,
+                                             std::string_view target_region, RegionHealthState as) const {
   std::size_t known = 0, reached = 0;
-  for (const wire::Observation& each : witness.observations) {
-    if (each.region == accused || each.region == witness.region) continue;
-    if (!is_known_reachable(each.region, as, witness.region)) continue;
+  for (const wire::HealthObservation& each : observer_report.observations) {
+    if (each.region == target_region || each.region == observer_report.region) continue;
+    if (!is_known_reachable(each.region, as, observer_report.region)) continue;
     ++known;
     if (each.state <= as) ++reached;
   }
   return 2 * reached < known;
 }
 
-VoteTally HealthVoteCounter::tally_region(std::string_view region) const {
+VoteTally HealthVoteCounter::tally_votes_on_region(std::string_view region) const {
   struct Voice {
     Majority majority;
     std::optional<bool> sees_outside;
@@ -97,15 +98,17 @@ VoteTally HealthVoteCounter::tally_region(std::string_view region) const {
   VoteTally count;
   const bool only_living = has_voter_in_live_region(region);
   for (const AttributedObservation& each : observations_of_region(region)) {
-    const RegionState said = each.observation->state;
-    const RegionState as = said == RegionState::kDead ? RegionState::kIll : RegionState::kUp;
+    const RegionHealthState observed = each.observation->state;
+    const RegionHealthState as =
+        observed == RegionHealthState::kDead ? RegionHealthState::kIll : RegionHealthState::kUp;
     const bool is_of_dead = only_living && dead_.contains(each.report->region);
-    if (said != RegionState::kUp && (is_of_dead || is_observer_isolated(*each.report, region, as))) {
+    if (observed != RegionHealthState::kUp &&
+        (is_of_dead || is_observer_isolated(*each.report, region, as))) {
       count.abstain.push_back(each.report->observer);
       continue;
     }
     Voice& voice = voices[each.report->region];
-    voice.majority.add(said);
+    voice.majority.add(observed);
     if (each.report->has_external_connectivity)
       voice.sees_outside = voice.sees_outside.value_or(false) || *each.report->has_external_connectivity;
     voice.has_edge = voice.has_edge || each.report->is_edge;
@@ -114,50 +117,50 @@ VoteTally HealthVoteCounter::tally_region(std::string_view region) const {
   Observations counted;
   for (const auto& [name, voice] : voices)
     counted.insert(counted.end(), voice.heard.begin(), voice.heard.end());
-  count.addresses = count_address_votes(counted, internal_observations(region));
+  count.addresses = count_address_votes(counted, observations_from_within(region));
   Majority all;
   for (const auto& [name, voice] : voices) {
-    wire::Vote& vote = count.votes.emplace_back();
+    wire::RegionHealthVote& vote = count.votes.emplace_back();
     vote.region = name;
     vote.state = voice.majority.state();
     all.add(vote.state);
     const auto as_all = std::find_if(
         voice.heard.begin(), voice.heard.end(),
         [&](const AttributedObservation& each) { return each.observation->state == vote.state; });
-    if (vote.state != RegionState::kUp && as_all != voice.heard.end())
+    if (vote.state != RegionHealthState::kUp && as_all != voice.heard.end())
       vote.why = as_all->report->observer + ": " + as_all->observation->why;
-    if (vote.state == RegionState::kDead && !dead_.contains(vote.region))
+    if (vote.state == RegionHealthState::kDead && !dead_.contains(vote.region))
       count.unreachable_from.push_back(vote.region);
   }
   count.is_inconclusive = voices.empty();
   count.is_conclusive = voices.size() > 1;
   count.state = all.state();
-  if (voices.size() == 1 && count.state != RegionState::kUp) {
+  if (voices.size() == 1 && count.state != RegionHealthState::kUp) {
     const Voice& voice = voices.begin()->second;
     evaluate_single_vote(region, voice.sees_outside.value_or(voice.has_edge), count);
   }
-  if (count.state == RegionState::kDead) count.unreachable_from.clear();
+  if (count.state == RegionHealthState::kDead) count.unreachable_from.clear();
   return count;
 }
 
 // Returns the observations that control nodes and name servers make of their own region.
-HealthVoteCounter::Observations HealthVoteCounter::internal_observations(std::string_view region) const {
+HealthVoteCounter::Observations HealthVoteCounter::observations_from_within(std::string_view region) const {
   Observations statements;
-  const auto own = witnesses_.find(region);
-  if (own == witnesses_.end()) return statements;
-  for (const ObserverReport* witness : own->second) {
-    for (const wire::Observation& each : witness->observations) {
-      if (each.region == region) statements.push_back({witness, &each});
+  const auto own = reports_by_region_.find(region);
+  if (own == reports_by_region_.end()) return statements;
+  for (const ObserverReport* observer_report : own->second) {
+    for (const wire::HealthObservation& each : observer_report->observations) {
+      if (each.region == region) statements.push_back({observer_report, &each});
     }
   }
   return statements;
 }
 
-bool HealthVoteCounter::reports_other_dead(std::string_view region, std::string_view other) const {
-  const Observations& said = observations_of_region(other);
-  return std::any_of(said.begin(), said.end(), [&](const AttributedObservation& each) {
+bool HealthVoteCounter::has_reported_region_dead(std::string_view region, std::string_view other) const {
+  const Observations& observed = observations_of_region(other);
+  return std::any_of(observed.begin(), observed.end(), [&](const AttributedObservation& each) {
     return each.report->region == region && !each.report->is_late &&
-           each.observation->state == RegionState::kDead;
+           each.observation->state == RegionHealthState::kDead;
   });
 }
 
@@ -167,15 +170,15 @@ bool HealthVoteCounter::reports_other_dead(std::string_view region, std::string_
 void HealthVoteCounter::evaluate_single_vote(std::string_view region, bool sees_outside,
                                              VoteTally& count) const {
   count.is_inconclusive = !sees_outside;
-  const auto own = witnesses_.find(region);
+  const auto own = reports_by_region_.find(region);
   count.is_conclusive =
-      own == witnesses_.end() ||
-      std::all_of(own->second.begin(), own->second.end(), [&](const ObserverReport* witness) {
-        return witness->is_late || finds_dead(*witness, region);
+      own == reports_by_region_.end() ||
+      std::all_of(own->second.begin(), own->second.end(), [&](const ObserverReport* observer_report) {
+        return observer_report->is_late || finds_dead(*observer_report, region);
       });
-  if (count.state == RegionState::kDead && !count.is_conclusive &&
-      reports_other_dead(region, count.votes.front().region))
-    count.state = RegionState::kUp;
+  if (count.state == RegionHealthState::kDead && !count.is_conclusive &&
+      has_reported_region_dead(region, count.votes.front().region))
+    count.state = RegionHealthState::kUp;
 }
 
 }  // namespace meridian::control

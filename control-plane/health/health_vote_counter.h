@@ -22,9 +22,9 @@ struct VoteTally {
   // True if no further votes are needed: several regions voted, or the region in question has stopped
   // reporting.
   bool is_conclusive = false;
-  wire::RegionState state = wire::RegionState::kUp;
+  wire::RegionHealthState state = wire::RegionHealthState::kUp;
   std::vector<std::string> unreachable_from;  // regions that cannot reach this region; empty while it is dead
-  std::vector<wire::Vote> votes;              // one vote per voting region
+  std::vector<wire::RegionHealthVote> votes;  // one vote per voting region
   std::vector<std::string> abstain;           // observers that abstain because their own connectivity is poor
   std::optional<AddressVoteResult> addresses;  // nullopt if no observer reaches the region
 };
@@ -46,25 +46,26 @@ class HealthVoteCounter {
   using Regions = std::set<std::string, std::less<>>;
 
   // `dead` lists the regions that are dead according to the current verdicts.
-  explicit HealthVoteCounter(std::span<const ObserverReport> witnesses, Regions dead = {});
-  VoteTally tally_region(std::string_view region) const;
+  explicit HealthVoteCounter(std::span<const ObserverReport> observer_reports, Regions dead = {});
+  VoteTally tally_votes_on_region(std::string_view region) const;
 
  private:
   using Observations = std::vector<AttributedObservation>;
 
   const Observations& observations_of_region(std::string_view region) const;
   bool has_voter_in_live_region(std::string_view region) const;
-  bool is_known_reachable(std::string_view region, wire::RegionState as, std::string_view without) const;
-  bool is_observer_isolated(const ObserverReport& witness, std::string_view accused,
-                            wire::RegionState as) const;
-  Observations internal_observations(std::string_view region) const;
-  bool reports_other_dead(std::string_view region, std::string_view other) const;
+  bool is_known_reachable(std::string_view region, wire::RegionHealthState as,
+                          std::string_view without) const;
+  bool is_observer_isolated(const ObserverReport& observer_report, std::string_view target_region,
+                            wire::RegionHealthState as) const;
+  Observations observations_from_within(std::string_view region) const;
+  bool has_reported_region_dead(std::string_view region, std::string_view other) const;
   void evaluate_single_vote(std::string_view region, bool sees_outside, VoteTally& count) const;
 
   const Regions dead_;
-  std::map<std::string, Observations, std::less<>> about_;
+  std::map<std::string, Observations, std::less<>> observations_by_target_;
   // Observer reports, keyed by the observer's region.
-  std::map<std::string, std::vector<const ObserverReport*>, std::less<>> witnesses_;
+  std::map<std::string, std::vector<const ObserverReport*>, std::less<>> reports_by_region_;
 };
 
 }  // namespace meridian::control

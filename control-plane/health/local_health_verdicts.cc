@@ -8,12 +8,12 @@
 namespace meridian::control {
 namespace {
 
-using wire::RegionState;
+using wire::RegionHealthState;
 
 // Reduces a tally to dead or alive. A degraded or partly unreachable region can still serve, so it counts as
 // up.
 VoteTally reduce_to_dead_or_alive(VoteTally count) {
-  if (count.state == RegionState::kIll) count.state = RegionState::kUp;
+  if (count.state == RegionHealthState::kIll) count.state = RegionHealthState::kUp;
   count.unreachable_from.clear();
   return count;
 }
@@ -25,7 +25,7 @@ void merge_faults(const wire::Verdict& own, bool is_leader_reachable,
   if (own.faults.empty() && !in_force.contains(own.region)) return;
   wire::Verdict& verdict = in_force[own.region];
   verdict.region = own.region;
-  if (verdict.state == RegionState::kDead) return;
+  if (verdict.state == RegionHealthState::kDead) return;
   if (!is_leader_reachable) verdict.faults.clear();
   verdict.faults.insert(verdict.faults.end(), own.faults.begin(), own.faults.end());
   sort_and_dedup_faults(verdict.faults);
@@ -39,7 +39,7 @@ void LocalHealthVerdicts::import_faults(const wire::Verdict& verdict) {
   if (verdict.faults.empty()) return;
   wire::Verdict& own = known_[verdict.region].verdict;
   own.region = verdict.region;
-  if (own.state == RegionState::kDead) return;
+  if (own.state == RegionHealthState::kDead) return;
   own.faults.insert(own.faults.end(), verdict.faults.begin(), verdict.faults.end());
   sort_and_dedup_faults(own.faults);
 }
@@ -63,55 +63,55 @@ void LocalHealthVerdicts::drop_unconfirmed_faults(std::span<const wire::Verdict>
 void LocalHealthVerdicts::import_verdicts(std::span<const wire::Verdict> verdicts, std::int64_t now_ms) {
   for (const wire::Verdict& verdict : verdicts) {
     import_faults(verdict);
-    if (verdict.state != RegionState::kDead) continue;
+    if (verdict.state != RegionHealthState::kDead) continue;
     RegionRecord& known = known_[verdict.region];
     known.is_overruled = false;
-    if (known.verdict.state != RegionState::kDead) known = {verdict, now_ms, known.has_votes};
+    if (known.verdict.state != RegionHealthState::kDead) known = {verdict, now_ms, known.has_votes};
   }
 }
 
 void LocalHealthVerdicts::apply_leader_verdicts(std::span<const wire::Verdict> leaders) {
   for (auto& [region, known] : known_) {
     drop_unconfirmed_faults(leaders, known);
-    if (known.has_votes || known.verdict.state != RegionState::kDead) continue;
+    if (known.has_votes || known.verdict.state != RegionHealthState::kDead) continue;
     known.is_overruled =
         std::none_of(leaders.begin(), leaders.end(), [&name = region](const wire::Verdict& each) {
-          return each.region == name && each.state == RegionState::kDead;
+          return each.region == name && each.state == RegionHealthState::kDead;
         });
   }
 }
 
-bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> witnesses,
+bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> observer_reports,
                                       std::span<const std::string> regions, std::int64_t now_ms) {
   const std::set<std::string, std::less<>> names(regions.begin(), regions.end());
   hysteresis_.retain_regions(names);
   bool has_changed = std::erase_if(known_, [&](const auto& each) { return !names.contains(each.first); }) > 0;
   HealthVoteCounter::Regions dead;
   for (const auto& [region, known] : known_) {
-    if (known.verdict.state == RegionState::kDead && !known.is_overruled) dead.insert(region);
+    if (known.verdict.state == RegionHealthState::kDead && !known.is_overruled) dead.insert(region);
   }
-  const HealthVoteCounter poll(witnesses, std::move(dead));
+  const HealthVoteCounter poll(observer_reports, std::move(dead));
   for (const std::string& region : names) {
-    const VoteTally count = reduce_to_dead_or_alive(poll.tally_region(region));
+    const VoteTally count = reduce_to_dead_or_alive(poll.tally_votes_on_region(region));
     const auto known = known_.find(region);
     const bool is_known = known != known_.end();
     if (is_known && known->second.has_votes == count.is_inconclusive) {
       RegionRecord& own = known->second;
       own.has_votes = !count.is_inconclusive;
       // Accept the leader's view that the region is up, now that new votes agree with it.
-      if (own.is_overruled && own.has_votes && count.state != RegionState::kDead)
-        own = {{region, RegionState::kUp, {}, own.verdict.relapses, count.votes}, now_ms, true};
+      if (own.is_overruled && own.has_votes && count.state != RegionHealthState::kDead)
+        own = {{region, RegionHealthState::kUp, {}, own.verdict.relapses, count.votes}, now_ms, true};
       own.is_overruled = false;
       has_changed = true;
     }
     const auto verdict =
-        hysteresis_.next_verdict(region, is_known ? &known->second.verdict : nullptr,
-                                 is_known ? now_ms - known->second.since_ms : 0, count, now_ms);
+        hysteresis_.verdict_if_changed(region, is_known ? &known->second.verdict : nullptr,
+                                       is_known ? now_ms - known->second.since_ms : 0, count, now_ms);
     if (!verdict && !is_known) continue;
     RegionRecord& own = known_[region];
     own.undecided = count.addresses ? std::optional(count.addresses->undecided) : std::nullopt;
     if (!verdict) continue;
-    if (!verdict->only_changes_faults(own.verdict)) {
+    if (!verdict->differs_only_in_faults(own.verdict)) {
       own.since_ms = now_ms;
       own.has_votes = true;
       own.is_overruled = false;
@@ -130,14 +130,15 @@ std::vector<wire::Verdict> LocalHealthVerdicts::local_verdicts() const {
   return all;
 }
 
-std::vector<wire::Verdict> LocalHealthVerdicts::merged_with_leader(std::span<const wire::Verdict> leaders,
-                                                                   bool is_leader_reachable) const {
+std::vector<wire::Verdict> LocalHealthVerdicts::merge_with_leader_verdicts(
+    std::span<const wire::Verdict> leaders, bool is_leader_reachable) const {
   std::map<std::string, wire::Verdict, std::less<>> in_force;
   for (const wire::Verdict& verdict : leaders) {
-    if (verdict.state != RegionState::kDead || is_leader_reachable) in_force.emplace(verdict.region, verdict);
+    if (verdict.state != RegionHealthState::kDead || is_leader_reachable)
+      in_force.emplace(verdict.region, verdict);
   }
   for (const auto& [region, known] : known_) {
-    if (known.verdict.state != RegionState::kDead) {
+    if (known.verdict.state != RegionHealthState::kDead) {
       merge_faults(known.verdict, is_leader_reachable, in_force);
       continue;
     }

@@ -32,7 +32,7 @@ class LocalHealthVerdicts {
   void apply_leader_verdicts(std::span<const wire::Verdict> leaders);
   // Counts the votes and updates the verdicts, erasing regions that are not in `regions`. Returns true if
   // anything changed.
-  bool count_votes(std::span<const ObserverReport> witnesses, std::span<const std::string> regions,
+  bool count_votes(std::span<const ObserverReport> observer_reports, std::span<const std::string> regions,
                    std::int64_t now_ms);
 
   // Returns the local verdicts on regions that are or were dead or faulty, except those that the leader has
@@ -41,8 +41,8 @@ class LocalHealthVerdicts {
   // Returns the effective verdicts: the leader's merged with the local verdicts. While the leader is
   // reachable, a region is dead if either source reports it dead; otherwise local votes alone can restore a
   // region.
-  std::vector<wire::Verdict> merged_with_leader(std::span<const wire::Verdict> leaders,
-                                                bool is_leader_reachable) const;
+  std::vector<wire::Verdict> merge_with_leader_verdicts(std::span<const wire::Verdict> leaders,
+                                                        bool is_leader_reachable) const;
 
  private:
   static constexpr std::int64_t kLongAgoMs = -HealthHysteresis::kRelapseMs;

@@ -17,7 +17,7 @@ struct ObserverReport {
   // unknown.
   std::optional<bool> has_external_connectivity;
   bool is_late = false;  // the observer's next report is overdue
-  std::vector<wire::Observation> observations;
+  std::vector<wire::HealthObservation> observations;
   // True for an edge, whose reports prove that its region is alive. A control node or name server may outlive
   // the edges of its region.
   bool is_edge = true;
@@ -26,6 +26,6 @@ struct ObserverReport {
 // Builds an observer report from probe results received `age_ms` ago. Returns nullopt if they are too old to
 // count.
 std::optional<ObserverReport> make_observer_report(std::string observer, std::string region,
-                                                   const wire::HealthView& sight, std::int64_t age_ms);
+                                                   const wire::HealthView& health_view, std::int64_t age_ms);
 
 }  // namespace meridian::control

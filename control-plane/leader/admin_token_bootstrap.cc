@@ -12,7 +12,7 @@ AdminTokenBootstrap::AdminTokenBootstrap(EventLoop& loop, ClusterLog& log, Leade
     : log_(log),
       leadership_(leadership),
       token_file_(std::move(token_file)),
-      new_token_(make_token("first-admin", Role::kAdmin, {})),
+      new_token_(make_api_token("first-admin", TokenRole::kAdmin, {})),
       retry_(loop, [this] { create_token_if_needed(); }) {
   log_.add_observer(*this);
 }
@@ -21,7 +21,7 @@ AdminTokenBootstrap::~AdminTokenBootstrap() { log_.remove_observer(*this); }
 
 void AdminTokenBootstrap::create_token_if_needed() {
   const bool is_due = leadership_.is_leader() && log_.state()->epoch() == leadership_.epoch() &&
-                      !log_.state()->has_admin() && !running_ && !retry_.armed();
+                      !log_.state()->has_admin_token() && !running_ && !retry_.armed();
   if (!is_due) return;
   if (const auto written = write_private_file(token_file_, new_token_.text + "\n"); !written)
     return schedule_retry(written.error().context);

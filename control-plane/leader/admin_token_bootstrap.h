@@ -21,10 +21,10 @@ class AdminTokenBootstrap final : private LogObserver {
   AdminTokenBootstrap& operator=(const AdminTokenBootstrap&) = delete;
 
  private:
-  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
+  void on_entries_applied(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
     create_token_if_needed();
   }
-  void on_reset(const std::shared_ptr<const ClusterState>&) override { create_token_if_needed(); }
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override { create_token_if_needed(); }
   void create_token_if_needed();
   void schedule_retry(const std::string& why);
 

@@ -14,11 +14,11 @@ constexpr std::int64_t kMaxPauseMs = 60'000;
 }  // namespace
 
 CaRotationController::CaRotationController(EventLoop& loop, ClusterLog& log, LeaderElection& leadership,
-                                           ClusterCa& authority, std::int64_t life_ms)
+                                           ClusterCa& cluster_ca, std::int64_t life_ms)
     : loop_(loop),
       log_(log),
       leadership_(leadership),
-      authority_(authority),
+      cluster_ca_(cluster_ca),
       life_ms_(life_ms),
       timer_(loop, [this] { reconcile(); }) {
   log_.add_observer(*this);
@@ -30,7 +30,7 @@ CaRotationController::~CaRotationController() { log_.remove_observer(*this); }
 // lifetime later, plus a quarter for clock skew. `until_ms` covers older edge certificates that were issued
 // with a longer lifetime.
 std::vector<CaRecord> CaRotationController::unexpired_cas(const Membership& members) const {
-  const std::vector<CaRecord>& all = members.cas();
+  const std::vector<CaRecord>& all = members.ca_records();
   std::vector<CaRecord> kept;
   for (std::size_t i = 0; i < all.size(); ++i) {
     if (i + 1 < all.size()) {
@@ -49,23 +49,23 @@ void CaRotationController::reconcile() {
   const ClusterState& state = *log_.state();
   if (running_ || !leadership_.is_leader() || state.epoch() != leadership_.epoch()) return;
   const Membership& members = state.members();
-  if (members.cas().empty()) {
-    Result<CaRecord> first = authority_.create_next_ca(members, loop_.wall_ms());
+  if (members.ca_records().empty()) {
+    Result<CaRecord> first = cluster_ca_.create_next_ca(members, loop_.wall_ms());
     if (!first) {
       process_logger().error("cannot make the cluster's certificate authority: " + first.error().context);
       return;
     }
-    return append_entry("authority-key", ca_key_payload(*first));
+    return append_entry("authority-key", make_ca_key_payload(*first));
   }
   if (members.unannounced_ca() != nullptr) {
     return append_entry(
-        "authority",
-        ca_announcement_payload(members.ca_list_version(), members.unannounced_ca()->number, members.cas()));
+        "authority", make_ca_announcement_payload(members.ca_list_version(), members.unannounced_ca()->number,
+                                                  members.ca_records()));
   }
   const std::vector<CaRecord> kept = unexpired_cas(members);
-  if (kept.size() < members.cas().size())
+  if (kept.size() < members.ca_records().size())
     append_entry("authority",
-                 ca_announcement_payload(members.ca_list_version(), members.signing_ca_number(), kept));
+                 make_ca_announcement_payload(members.ca_list_version(), members.signing_ca_number(), kept));
 }
 
 void CaRotationController::append_entry(std::string kind, std::string payload) {

@@ -11,17 +11,17 @@ namespace meridian::control {
 class CaRotationController final : private LogObserver {
  public:
   // `life_ms` is the validity period of edge certificates.
-  CaRotationController(EventLoop& loop, ClusterLog& log, LeaderElection& leadership, ClusterCa& authority,
+  CaRotationController(EventLoop& loop, ClusterLog& log, LeaderElection& leadership, ClusterCa& cluster_ca,
                        std::int64_t life_ms);
   ~CaRotationController();
   CaRotationController(const CaRotationController&) = delete;
   CaRotationController& operator=(const CaRotationController&) = delete;
 
  private:
-  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
+  void on_entries_applied(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
     reconcile();
   }
-  void on_reset(const std::shared_ptr<const ClusterState>&) override { reconcile(); }
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override { reconcile(); }
   void reconcile();
   void append_entry(std::string kind, std::string payload);
   // Returns the CAs that may still have unexpired certificates.
@@ -30,7 +30,7 @@ class CaRotationController final : private LogObserver {
   EventLoop& loop_;
   ClusterLog& log_;
   LeaderElection& leadership_;
-  ClusterCa& authority_;
+  ClusterCa& cluster_ca_;
   const std::int64_t life_ms_;
   bool running_ = false;
   Timer timer_;

@@ -12,7 +12,7 @@ ClientLoadAggregator::ClientLoadAggregator(EventLoop& loop, ClusterLog& log, con
       leadership_(leadership),
       reports_(reports),
       written_ms_(loop.now_ms()),
-      timer_(loop, [this] { update_load(); }) {
+      timer_(loop, [this] { update_load_averages(); }) {
   reports_.add_observer(*this);
   load_.update_averages(loop_.wall_ms());
   timer_.arm(kUpdateIntervalMs);
@@ -44,7 +44,7 @@ void ClientLoadAggregator::on_report(const std::string& edge) {
   if (!is_new) load_.add_traffic(record->region, fresh);
 }
 
-void ClientLoadAggregator::update_load() {
+void ClientLoadAggregator::update_load_averages() {
   timer_.arm(kUpdateIntervalMs);
   // Drop the baselines of removed and unreachable edges, or a returning edge would add hours of traffic at
   // once.
@@ -59,10 +59,10 @@ void ClientLoadAggregator::update_load() {
   load_.update_averages(loop_.wall_ms());
   if (load_.empty()) return;
   ++update_count_;
-  if (leadership_.may_write() && loop_.now_ms() - written_ms_ >= kWriteMs) write_to_log();
+  if (leadership_.can_write_as_leader() && loop_.now_ms() - written_ms_ >= kWriteMs) append_load_to_log();
 }
 
-void ClientLoadAggregator::write_to_log() {
+void ClientLoadAggregator::append_load_to_log() {
   LogCommand command;
   command.kind = SteeringState::kLoadKind;
   command.payload = load_.to_text();

@@ -14,7 +14,7 @@ namespace meridian::control {
 // Aggregates the client traffic that edges report, by geographic area. Runs on every node, as edges report to
 // all of them. The leader periodically writes the result to the log, for nodes that start later. Runs on the
 // log's event loop; owns neither the log nor the reports.
-class ClientLoadAggregator final : private ReportObserver {
+class ClientLoadAggregator final : private EdgeReportObserver {
  public:
   static constexpr std::int64_t kUpdateIntervalMs = 60'000;
   // Interval between writes of the client load to the log.
@@ -36,8 +36,8 @@ class ClientLoadAggregator final : private ReportObserver {
     std::map<std::string, wire::AreaTraffic> areas;
   };
   void on_report(const std::string& edge) override;
-  void update_load();
-  void write_to_log();
+  void update_load_averages();
+  void append_load_to_log();
 
   EventLoop& loop_;
   ClusterLog& log_;

@@ -26,7 +26,7 @@ void DrainExpiryController::check_expired_drains(const ClusterState& state) {
   }
   if (next == nullptr) return timer_.cancel();
   const std::int64_t rest_ms = *next->drain.until_ms - loop_.wall_ms();
-  if (rest_ms <= 0 && !is_writing_ && leadership_.may_write()) end_drain(next->drain);
+  if (rest_ms <= 0 && !is_writing_ && leadership_.can_write_as_leader()) end_drain(next->drain);
   timer_.arm(rest_ms <= 0 ? kCheckIntervalMs : std::min(rest_ms, kCheckIntervalMs));
 }
 

@@ -17,10 +17,13 @@ class DrainExpiryController final : private LogObserver {
   // Maximum interval between checks, because the leader may change or the wall clock may be adjusted.
   static constexpr std::int64_t kCheckIntervalMs = 1000;
 
-  void on_entries(const std::shared_ptr<const ClusterState>& state, std::span<const LogEntry>) override {
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry>) override {
     check_expired_drains(*state);
   }
-  void on_reset(const std::shared_ptr<const ClusterState>& state) override { check_expired_drains(*state); }
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override {
+    check_expired_drains(*state);
+  }
   void check_expired_drains(const ClusterState& state);
   void end_drain(wire::RegionDrain drain);
 

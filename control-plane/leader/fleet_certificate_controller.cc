@@ -34,7 +34,7 @@ void FleetCertificateController::reconcile() {
   timer_.arm(kLeaseCheckMs);
   if (deps_.leadership.epoch() != epoch_) acme_controller_.reset();
   // Only when this node may write does its state include everything that earlier leaders wrote.
-  if (!deps_.leadership.may_write()) return;
+  if (!deps_.leadership.can_write_as_leader()) return;
   epoch_ = deps_.leadership.epoch();
   const Result<void> done = deps_.log.state()->certificates().thumbprint().empty() ? create_acme_account()
                                                                                    : sync_records_from_log();
@@ -46,16 +46,16 @@ void FleetCertificateController::reconcile() {
 Result<void> FleetCertificateController::create_acme_account() {
   // Older nodes cannot apply the account entry, so wait for the first requested host: an edge requests one
   // only after it has seen that no node is older.
-  if (makes_account_ || deps_.log.state()->certificates().records_by_name().empty()) return {};
+  if (is_creating_account_ || deps_.log.state()->certificates().records_by_name().empty()) return {};
   const Result<std::string> pem = make_private_key();
   const Result<acme::AccountKey> key = pem ? acme::AccountKey::from_pem(*pem) : Failure(pem.error());
   if (!key) return Failure(key.error());
   const std::string thumbprint = acme::jwk_thumbprint(*key);
-  makes_account_ = true;
-  append_entry(
-      CertificateState::kAccountKind,
-      CertificateState::account_payload(thumbprint, deps_.secrets.encrypt_account_key(*pem, thumbprint)),
-      [this](const Result<void>&) { makes_account_ = false; });
+  is_creating_account_ = true;
+  append_entry(CertificateState::kAccountKind,
+               CertificateState::make_acme_account_payload(
+                   thumbprint, deps_.secrets.encrypt_account_key(*pem, thumbprint)),
+               [this](const Result<void>&) { is_creating_account_ = false; });
   return {};
 }
 
@@ -70,10 +70,10 @@ Result<void> FleetCertificateController::sync_records_from_log() {
         settings_, *key);
     revision_ = 0;
   }
-  while (const CertificateState::VersionedRecord* const next = kept.next_after_revision(revision_)) {
+  while (const CertificateState::VersionedRecord* const next = kept.first_record_after_revision(revision_)) {
     revision_ = next->revision;
     if (acme_controller_->has_host(next->record.name)) continue;
-    Result<acme::Record> record = deps_.secrets.decrypt_keys(next->record);
+    Result<acme::Record> record = deps_.secrets.decrypt_private_keys(next->record);
     if (!record) return Failure(record.error());
     acme_controller_->add_record(*std::move(record));
   }
@@ -81,13 +81,13 @@ Result<void> FleetCertificateController::sync_records_from_log() {
 }
 
 void FleetCertificateController::save(const acme::Record& record, Done done) {
-  const Result<acme::Record> sealed = deps_.secrets.encrypt_keys(record);
+  const Result<acme::Record> sealed = deps_.secrets.encrypt_private_keys(record);
   if (!sealed) return done(Failure(sealed.error()));
   append_entry(CertificateState::kRecordKind, wire::to_json_object(*sealed), std::move(done));
 }
 
 void FleetCertificateController::remove(const std::string& name) {
-  append_entry(CertificateState::kRemovedKind, CertificateState::removed_payload(name),
+  append_entry(CertificateState::kRemovedKind, CertificateState::make_removal_payload(name),
                [this](const Result<void>& removed) {
                  // On failure, rescan the log so that the record is added again if it still exists.
                  if (!removed) revision_ = 0;
@@ -98,8 +98,8 @@ bool FleetCertificateController::has_propagated(const acme::Record& record) cons
   const ClusterState& state = *deps_.log.state();
   const auto* const kept =
       record.order.challenge.empty() ? nullptr : state.certificates().records_by_name().find(record.name);
-  return deps_.edges.all_edges_synced(state, kept == nullptr ? 0 : kept->second->revision,
-                                      deps_.loop.now_ms());
+  return deps_.edges.are_all_edges_synced(state, kept == nullptr ? 0 : kept->second->revision,
+                                          deps_.loop.now_ms());
 }
 
 void FleetCertificateController::append_entry(std::string_view kind, std::string payload, Done done) {

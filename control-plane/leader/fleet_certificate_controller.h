@@ -15,7 +15,7 @@ namespace meridian::control {
 // Manages the certificates of the fleet's hosts while this node is the leader: creates the ACME account and
 // runs an acme::RenewalController backed by the log. Every step that a later leader needs is logged under
 // this leader's epoch, so a deposed leader cannot start an order. Runs on the log's event loop.
-class FleetCertificateController final : private LogObserver, private acme::RecordStore {
+class FleetCertificateController final : private LogObserver, private acme::CertificateRecordStore {
  public:
   struct Dependencies {
     EventLoop& loop;
@@ -36,10 +36,10 @@ class FleetCertificateController final : private LogObserver, private acme::Reco
   const acme::OrderCounts& counts() const { return counts_; }
 
  private:
-  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
+  void on_entries_applied(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
     soon_.schedule();
   }
-  void on_reset(const std::shared_ptr<const ClusterState>&) override { soon_.schedule(); }
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override { soon_.schedule(); }
   void save(const acme::Record& record, Done done) override;
   void remove(const std::string& name) override;
   bool has_propagated(const acme::Record& record) const override;
@@ -54,7 +54,7 @@ class FleetCertificateController final : private LogObserver, private acme::Reco
   std::unique_ptr<acme::RenewalController> acme_controller_;
   std::uint64_t epoch_ = 0;     // leader epoch in which `acme_controller_` runs
   std::uint64_t revision_ = 0;  // revision of the last record passed to `acme_controller_`
-  bool makes_account_ = false;
+  bool is_creating_account_ = false;
   std::string last_logged_error_;
   DeferredCall soon_;
   Timer timer_;

@@ -29,7 +29,7 @@ JoinedRegions joined_regions(const Membership& members) {
 
 // Returns true if the edge is a health observer, by the rule in lib/probe/observed_edges.h: a draining edge
 // counts only if its region has no serving edge.
-bool takes_part(const EdgeRecord& edge, const JoinedRegions& regions) {
+bool is_health_observer(const EdgeRecord& edge, const JoinedRegions& regions) {
   if (!edge.has_joined() || edge.region.empty()) return false;
   return !edge.draining || !regions.find(edge.region)->second;
 }
@@ -37,7 +37,7 @@ bool takes_part(const EdgeRecord& edge, const JoinedRegions& regions) {
 HealthVoteCounter::Regions dead_regions(const RegionVerdicts& verdicts) {
   HealthVoteCounter::Regions dead;
   for (const auto& [region, kept] : verdicts.regions()) {
-    if (kept.verdict.state == wire::RegionState::kDead) dead.insert(region);
+    if (kept.verdict.state == wire::RegionHealthState::kDead) dead.insert(region);
   }
   return dead;
 }
@@ -45,14 +45,14 @@ HealthVoteCounter::Regions dead_regions(const RegionVerdicts& verdicts) {
 }  // namespace
 
 HealthController::HealthController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership,
-                                   EdgeReports& reports, std::int64_t listen_ms)
+                                   EdgeReports& reports, std::int64_t warmup_ms)
     : loop_(loop),
       log_(log),
       leadership_(leadership),
       reports_(reports),
-      hysteresis_(health::HealthCheckRules().interval_ms, listen_ms),
-      timer_(loop, [this] { tick(); }),
-      soon_(loop, [this] { tick(); }) {
+      hysteresis_(health::HealthCheckRules().interval_ms, warmup_ms),
+      timer_(loop, [this] { recount_health_votes(); }),
+      soon_(loop, [this] { recount_health_votes(); }) {
   reports_.add_observer(*this);
 }
 
@@ -69,12 +69,14 @@ void HealthController::set_rules(const std::optional<health::HealthCheckRules>& 
 
 void HealthController::on_report(const std::string& edge) {
   if (!rules_ || soon_.armed()) return;
-  const auto& sight = reports_.find(edge)->report.health_view;
-  const bool accuses =
-      sight && std::any_of(sight->regions.begin(), sight->regions.end(), [](const wire::Observation& each) {
-        return each.state != wire::RegionState::kUp || (each.faults && !each.faults->empty());
-      });
-  if (accuses) soon_.arm(kSoonMs);
+  const auto& health_view = reports_.find(edge)->report.health_view;
+  const bool reports_problem =
+      health_view && std::any_of(health_view->regions.begin(), health_view->regions.end(),
+                                 [](const wire::HealthObservation& each) {
+                                   return each.state != wire::RegionHealthState::kUp ||
+                                          (each.faults && !each.faults->empty());
+                                 });
+  if (reports_problem) soon_.arm(kSoonMs);
 }
 
 void HealthController::on_probe_update() {
@@ -87,16 +89,17 @@ std::vector<ObserverReport> HealthController::collect_observer_reports() const {
   const Membership& members = log_.state()->members();
   const JoinedRegions joined = joined_regions(members);
   for (const auto& [name, record] : members.edges()) {
-    const EdgeReports::EdgeStatus* const known = takes_part(record, joined) ? reports_.find(name) : nullptr;
+    const EdgeReports::EdgeStatus* const known =
+        is_health_observer(record, joined) ? reports_.find(name) : nullptr;
     if (known == nullptr || !known->report.health_view) continue;
-    auto witness =
+    auto observer_report =
         make_observer_report(name, record.region, *known->report.health_view, now_ms - known->received_ms);
-    if (witness) observer_reports.push_back(*std::move(witness));
+    if (observer_report) observer_reports.push_back(*std::move(observer_report));
   }
   return observer_reports;
 }
 
-std::vector<RegionHealth> HealthController::regions() const {
+std::vector<RegionHealth> HealthController::health_by_region() const {
   std::map<std::string, RegionHealth> regions;
   const std::int64_t now_ms = loop_.clock().mono_ms();
   for (const auto& [name, record] : log_.state()->members().edges()) {
@@ -117,13 +120,13 @@ std::vector<RegionHealth> HealthController::regions() const {
   std::vector<RegionHealth> all;
   for (auto& [name, region] : regions) {
     region.name = name;
-    region.count = poll.tally_region(name);
+    region.count = poll.tally_votes_on_region(name);
     all.push_back(std::move(region));
   }
   return all;
 }
 
-void HealthController::tick() {
+void HealthController::recount_health_votes() {
   timer_.arm(kTickMs);
   const ClusterState& state = *log_.state();
   const bool may_write = leadership_.is_leader() && log_.is_current() && state.epoch() == leadership_.epoch();
@@ -139,8 +142,8 @@ void HealthController::tick() {
   for (const auto& [region, serves] : regions) {
     const VerdictRecord* const kept = state.verdicts().find(region);
     const std::int64_t age_ms = kept == nullptr ? 0 : loop_.clock().wall_ms() - kept->since_ms;
-    const auto verdict = hysteresis_.next_verdict(region, kept == nullptr ? nullptr : &kept->verdict, age_ms,
-                                                  poll.tally_region(region), now_ms);
+    const auto verdict = hysteresis_.verdict_if_changed(region, kept == nullptr ? nullptr : &kept->verdict,
+                                                        age_ms, poll.tally_votes_on_region(region), now_ms);
     if (verdict && may_write && !appending_.contains(region)) append_verdict(*verdict);
   }
 }
@@ -159,7 +162,7 @@ void HealthController::append_verdict(const wire::Verdict& verdict) {
     ++verdicts_written_[static_cast<std::size_t>(verdict.state)];
     const std::string faults = verdict.faults.empty() ? "" : "; " + wire::describe(verdict.faults);
     const bool is_healthy =
-        verdict.state == wire::RegionState::kUp && verdict.unreachable_from.empty() && faults.empty();
+        verdict.state == wire::RegionHealthState::kUp && verdict.unreachable_from.empty() && faults.empty();
     process_logger().log(is_healthy ? LogLevel::kInfo : LogLevel::kWarning,
                          "region " + verdict.region + " is " + std::string(name_of(verdict.state)) +
                              (verdict.unreachable_from.empty() ? "" : ", but some regions cannot reach it") +

@@ -31,7 +31,7 @@ struct RegionHealth {
 // Tallies the regions' health votes on each other, several times a second on every node. While this node is
 // the leader, it appends each changed verdict to the log. A new leader therefore already has the votes, and
 // reads the verdicts from the log. Runs on the log's event loop; owns neither the log nor the reports.
-class HealthController final : private ReportObserver {
+class HealthController final : private EdgeReportObserver {
  public:
   static constexpr std::int64_t kTickMs = 200;
   // Delay before the votes are recounted after a report of an ill or dead region.
@@ -39,13 +39,13 @@ class HealthController final : private ReportObserver {
 
   // `listen_ms` is the warm-up period after startup, during which no verdict changes.
   HealthController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership, EdgeReports& reports,
-                   std::int64_t listen_ms);
+                   std::int64_t warmup_ms);
   ~HealthController();
   HealthController(const HealthController&) = delete;
   HealthController& operator=(const HealthController&) = delete;
 
   // Sets the source of probe results from observers other than edges: control nodes and name servers.
-  void set_node_report_source(std::function<std::vector<ObserverReport>()> nodes) {
+  void set_non_edge_report_source(std::function<std::vector<ObserverReport>()> nodes) {
     nodes_ = std::move(nodes);
   }
   // Schedules a recount. Call when a control node or name server has new probe results.
@@ -55,14 +55,14 @@ class HealthController final : private ReportObserver {
   void set_rules(const std::optional<health::HealthCheckRules>& rules);
   bool is_enabled() const { return rules_.has_value(); }
   // Returns the health of every region that has edges, sorted by name.
-  std::vector<RegionHealth> regions() const;
+  std::vector<RegionHealth> health_by_region() const;
   // Returns how many verdicts this node has written as leader, indexed by wire::RegionState.
   const std::array<std::uint64_t, 3>& verdicts_written() const { return verdicts_written_; }
 
  private:
   void on_report(const std::string& edge) override;
   std::vector<ObserverReport> collect_observer_reports() const;
-  void tick();
+  void recount_health_votes();
   void append_verdict(const wire::Verdict& verdict);
 
   EventLoop& loop_;

@@ -45,10 +45,11 @@ void LeaderElection::on_timer() {
 
 void LeaderElection::try_acquire_lease() {
   renewed_ms_ = loop_.clock().mono_ms();
-  store_.acquire_lease(log_.node(), [this](Result<Lease> lease) { on_lease(std::move(lease)); });
+  store_.acquire_lease(log_.node(),
+                       [this](Result<Lease> lease) { on_acquire_lease_result(std::move(lease)); });
 }
 
-void LeaderElection::on_lease(Result<Lease> lease) {
+void LeaderElection::on_acquire_lease_result(Result<Lease> lease) {
   if (resigned_) {
     if (lease) store_.release_lease(*lease, [](Result<void>) {});
     return;
@@ -57,11 +58,11 @@ void LeaderElection::on_lease(Result<Lease> lease) {
     // Add jitter, so that nodes waiting for the same lease do not all retry at once.
     const std::int64_t pause_ms = std::max<std::int64_t>(store_.lease_ttl_ms() / 4, 10);
     timer_.arm(pause_ms / 2 +
-               static_cast<std::int64_t>(loop_.random().u64() % static_cast<std::uint64_t>(pause_ms)));
+               static_cast<std::int64_t>(loop_.random().next_u64() % static_cast<std::uint64_t>(pause_ms)));
     return;
   }
   lease_ = *std::move(lease);
-  ++term_count_;
+  ++times_elected_;
   announced_ = false;
   timer_.arm(std::max<std::int64_t>(store_.lease_ttl_ms() / 3, 10));
   announce_leadership();
@@ -117,8 +118,8 @@ void LeaderElection::resign(std::function<void()> done) {
 
 // Runs on every node: a future leader must know the log's size, and the previous leader may have failed to
 // compact it.
-void LeaderElection::on_entries(const std::shared_ptr<const ClusterState>& state,
-                                std::span<const LogEntry> entries) {
+void LeaderElection::on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                                        std::span<const LogEntry> entries) {
   for (const LogEntry& entry : entries) bytes_ += entry.payload.size();
   const bool is_due = state->seq() >= checkpoint_->seq() + window_.entries || bytes_ >= window_.bytes;
   if (!is_due || compacting_) return;
@@ -127,7 +128,7 @@ void LeaderElection::on_entries(const std::shared_ptr<const ClusterState>& state
   compact_log();
 }
 
-void LeaderElection::on_reset(const std::shared_ptr<const ClusterState>& state) {
+void LeaderElection::on_state_reloaded(const std::shared_ptr<const ClusterState>& state) {
   // Another node has compacted the log past the pending snapshot.
   pending_snapshot_ = nullptr;
   checkpoint_ = state;

@@ -45,24 +45,28 @@ class LeaderElection final : private LogObserver {
 
   bool is_leader() const { return lease_.has_value(); }
   // Whether the log accepts leader-only entries from this node, as far as this node knows.
-  bool may_write() const { return is_leader() && log_.is_current() && log_.state()->epoch() == epoch(); }
+  bool can_write_as_leader() const {
+    return is_leader() && log_.is_current() && log_.state()->epoch() == epoch();
+  }
   // Returns the epoch of this node's lease, or 0 if it is not the leader.
   std::uint64_t epoch() const { return lease_ ? lease_->epoch : 0; }
   std::uint64_t compactions() const { return compactions_; }
   std::uint64_t failed_compactions() const { return failed_compactions_; }
-  std::uint64_t term_count() const { return term_count_; }  // number of times this node became the leader
+  std::uint64_t times_elected() const {
+    return times_elected_;
+  }  // number of times this node became the leader
 
  private:
   void try_acquire_lease();
-  void on_lease(Result<Lease> lease);
+  void on_acquire_lease_result(Result<Lease> lease);
   void announce_leadership();
   void renew_lease();
   void step_down();
   void on_timer();
 
-  void on_entries(const std::shared_ptr<const ClusterState>& state,
-                  std::span<const LogEntry> entries) override;
-  void on_reset(const std::shared_ptr<const ClusterState>& state) override;
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry> entries) override;
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override;
   void compact_log();
   void on_compacted(const Result<void>& done);
 
@@ -76,7 +80,7 @@ class LeaderElection final : private LogObserver {
   bool resigned_ = false;
   bool announced_ = false;  // the log records this node as the leader
   bool announcing_ = false;
-  std::uint64_t term_count_ = 0;
+  std::uint64_t times_elected_ = 0;
   std::uint64_t compactions_ = 0;
   std::uint64_t failed_compactions_ = 0;
   std::int64_t retry_ms_ = 0;  // current compaction backoff; 0 if the last compaction succeeded

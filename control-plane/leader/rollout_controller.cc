@@ -45,7 +45,7 @@ void write_progress(const StageProgress& progress, wire::JsonWriter& to) {
   to.end_object();
 }
 
-std::string_view state_of(const ConfigHistory& config) {
+std::string_view rollout_state_name(const ConfigHistory& config) {
   const wire::Rollout* const rollout = config.fleet().rollout();
   if (rollout != nullptr) return rollout->is_halted ? "halted" : "rolling-out";
   if (config.newest() == nullptr) return "none";
@@ -60,17 +60,17 @@ RolloutController::RolloutController(EventLoop& loop, ClusterLog& log, const Lea
       log_(log),
       leadership_(leadership),
       edges_(std::move(edges)),
-      core_(silent_ms),
-      timer_(loop, [this] { tick(); }) {
+      evaluator_(silent_ms),
+      timer_(loop, [this] { evaluate_rollout(); }) {
   timer_.arm(kTickMs);
 }
 
-void RolloutController::tick() {
+void RolloutController::evaluate_rollout() {
   timer_.arm(kTickMs);
   const std::vector<ObservedEdge> edges = edges_();
   const std::int64_t now_ms = loop_.clock().mono_ms();
-  core_.record_reports(now_ms, edges);
-  const RolloutDecision decision = core_.decide_next_step(now_ms, log_.state()->config().fleet(), edges);
+  evaluator_.record_reports(now_ms, edges);
+  const RolloutDecision decision = evaluator_.decide_next_step(now_ms, log_.state()->config().fleet(), edges);
   const bool may_act = leadership_.is_leader() && log_.is_current() && !appending_;
   if (may_act && decision.kind != RolloutDecision::Kind::kNone) apply_decision(decision);
 }
@@ -79,9 +79,9 @@ void RolloutController::apply_decision(const RolloutDecision& decision) {
   using Kind = RolloutDecision::Kind;
   const ConfigHistory& config = log_.state()->config();
   const wire::FleetConfig& fleet = config.fleet();
-  const std::uint64_t version = fleet.rollout()->document.version;
+  const std::uint64_t version = fleet.rollout()->config_version.version;
   if (decision.kind == Kind::kRollBack) {
-    const ConfigVersion* const to = config.version(fleet.stable()->version);
+    const ConfigVersion* const to = config.version(fleet.stable_version()->version);
     if (to == nullptr || to->text == nullptr) return;
     process_logger().warning("version " + std::to_string(version) + " is rolled back: " + decision.why);
     ++counts_.rollbacks;
@@ -95,19 +95,19 @@ void RolloutController::apply_decision(const RolloutDecision& decision) {
         [this](const Result<AppendReceipt>&) { appending_ = false; });
     return;
   }
-  wire::RolloutEntry entry;
+  wire::RolloutLogEntry entry;
   entry.version = version;
   entry.step = decision.kind == Kind::kStage  ? wire::RolloutStep::kStage
                : decision.kind == Kind::kHalt ? wire::RolloutStep::kHalt
                                               : wire::RolloutStep::kFinish;
   if (decision.kind == Kind::kStage) entry.stage = fleet.rollout()->stage + 1;
   entry.baseline_ppm = decision.baseline_ppm;
-  entry.why = decision.why;
+  entry.halt_reason = decision.why;
   (decision.kind == Kind::kHalt ? counts_.halts : counts_.stages) += 1;
   append_rollout_entry(std::move(entry));
 }
 
-void RolloutController::append_rollout_entry(wire::RolloutEntry entry) {
+void RolloutController::append_rollout_entry(wire::RolloutLogEntry entry) {
   LogCommand command;
   command.kind = "rollout";
   command.payload = serialize(entry);
@@ -125,23 +125,27 @@ std::string RolloutController::status_json() const {
   const std::vector<ObservedEdge> edges = edges_();
   std::string text;
   wire::JsonWriter writer(text);
-  writer.begin_object().key("version").number(fleet.version()).key("state").string(state_of(config));
-  writer.key("stable").number(fleet.stable() == nullptr ? 0 : fleet.stable()->version);
+  writer.begin_object()
+      .key("version")
+      .number(fleet.version())
+      .key("state")
+      .string(rollout_state_name(config));
+  writer.key("stable").number(fleet.stable_version() == nullptr ? 0 : fleet.stable_version()->version);
   if (const ConfigVersion* const newest = config.newest()) {
     writer.key("message").string(newest->message);
     if (newest->restores != 0) writer.key("restores").number(newest->restores);
   }
   if (const wire::Rollout* const rollout = fleet.rollout()) {
-    if (rollout->is_halted) writer.key("why").string(rollout->why);
+    if (rollout->is_halted) writer.key("why").string(rollout->halt_reason);
     writer.key("stage").number(rollout->stage).key("stages").begin_array();
     for (const wire::RolloutStage& stage : rollout->plan.stages) {
       writer.begin_object().key("stage").string(describe_stage(stage)).key("wait_ms").integer(stage.wait_ms);
       writer.end_object();
     }
-    writer.end_array().key("waited_ms").integer(core_.healthy_duration_ms(now_ms));
-    write_progress(core_.progress(now_ms, *rollout, edges), writer);
+    writer.end_array().key("waited_ms").integer(evaluator_.healthy_duration_ms(now_ms));
+    write_progress(evaluator_.progress(now_ms, *rollout, edges), writer);
   }
-  write_edges(edges, fleet, core_, now_ms, writer);
+  write_edges(edges, fleet, evaluator_, now_ms, writer);
   writer.end_object();
   return text;
 }

@@ -32,23 +32,23 @@ class RolloutController {
   std::vector<ObservedEdge> edges() const { return edges_(); }
   // Returns the baseline error rate, in parts per million, against which a rollout that starts now is
   // compared.
-  std::optional<std::uint64_t> baseline_ppm(std::uint64_t min_requests) const {
-    return core_.baseline_error_ppm(edges_(), min_requests);
+  std::optional<std::uint64_t> baseline_error_rate_ppm(std::uint64_t min_requests) const {
+    return evaluator_.baseline_error_rate_ppm(edges_(), min_requests);
   }
   // Returns the rollout status of the newest configuration version as JSON.
   std::string status_json() const;
   const Counts& counts() const { return counts_; }
 
  private:
-  void tick();
+  void evaluate_rollout();
   void apply_decision(const RolloutDecision& decision);
-  void append_rollout_entry(wire::RolloutEntry entry);
+  void append_rollout_entry(wire::RolloutLogEntry entry);
 
   EventLoop& loop_;
   ClusterLog& log_;
   const LeaderElection& leadership_;
   const Edges edges_;
-  RolloutEvaluator core_;
+  RolloutEvaluator evaluator_;
   bool appending_ = false;
   Counts counts_;
   Timer timer_;

@@ -43,10 +43,10 @@ SteeringMap current_steering_map(const std::shared_ptr<const std::string>& logge
                                  const SteeringSnapshot& now) {
   if (logged != nullptr) {
     // The fleet configuration may be newer than the logged map.
-    if (const Result<SteeringMap> read = meridian::steering::parse_map(*logged))
+    if (const Result<SteeringMap> read = meridian::steering::parse_steering_map(*logged))
       return steering::remove_dead_regions(*read, now);
   }
-  return steering::next_steering_map(SteeringMap(), now);
+  return steering::compute_next_steering_map(SteeringMap(), now);
 }
 
 SteeringMapController::SteeringMapController(EventLoop& loop, ClusterLog& log,
@@ -66,7 +66,7 @@ void SteeringMapController::set_fleet_inputs(FleetInputs fleet) {
   schedule_recompute();
 }
 
-SteeringSnapshot SteeringMapController::snapshot() const {
+SteeringSnapshot SteeringMapController::current_steering_inputs() const {
   const ClusterState& state = *log_.state();
   SteeringSnapshot now = *fleet_.regions;
   now.now_ms = loop_.wall_ms();
@@ -74,13 +74,13 @@ SteeringSnapshot SteeringMapController::snapshot() const {
     for (const auto& [region, kept] : state.verdicts().regions())
       steering::apply_health_verdict(kept.verdict, now);
   }
-  steering::set_draining(draining_regions(state), now);
+  steering::mark_draining_regions(draining_regions(state), now);
   load_.load().apply_to_snapshot(now);
   return now;
 }
 
-void SteeringMapController::on_entries(const std::shared_ptr<const ClusterState>&,
-                                       std::span<const LogEntry> entries) {
+void SteeringMapController::on_entries_applied(const std::shared_ptr<const ClusterState>&,
+                                               std::span<const LogEntry> entries) {
   if (std::any_of(entries.begin(), entries.end(), affects_steering)) schedule_recompute();
 }
 
@@ -93,7 +93,7 @@ void SteeringMapController::schedule_recompute() {
 
 void SteeringMapController::recompute_if_needed() {
   timer_.arm(kStepMs);
-  if (!leadership_.may_write()) {
+  if (!leadership_.can_write_as_leader()) {
     // Discard the local map: every new leader, including this node later, starts from the map in the log.
     map_ = nullptr;
     has_changed_ = true;
@@ -106,7 +106,9 @@ void SteeringMapController::recompute_if_needed() {
   computed_ms_ = loop_.now_ms();
   CachedLogMap logged = logged_;
   if (const auto& text = log_.state()->steering().map().text(); text != logged.text) logged = {text, nullptr};
-  const auto work = [logged, before = map_, now = snapshot()] { return compute_map(logged, before, now); };
+  const auto work = [logged, before = map_, now = current_steering_inputs()] {
+    return compute_map(logged, before, now);
+  };
   if (thread_ == nullptr) return on_map_computed(work());
   thread_->submit_job(work, [this](ComputeResult made) { on_map_computed(std::move(made)); });
 }
@@ -116,14 +118,14 @@ SteeringMapController::ComputeResult SteeringMapController::compute_map(CachedLo
                                                                         const SteeringSnapshot& now) {
   if (logged.map == nullptr && logged.text != nullptr) {
     // Treat a map in a later release's format as absent.
-    if (Result<SteeringMap> read = meridian::steering::parse_map(*logged.text))
+    if (Result<SteeringMap> read = meridian::steering::parse_steering_map(*logged.text))
       logged.map = std::make_shared<const SteeringMap>(*std::move(read));
   }
   const SteeringMap none;
   const SteeringMap& from = before != nullptr ? *before : logged.map != nullptr ? *logged.map : none;
   ComputeResult made;
-  made.map = std::make_shared<const SteeringMap>(steering::next_steering_map(from, now));
-  made.is_settled = steering::has_converged(from, *made.map, now);
+  made.map = std::make_shared<const SteeringMap>(steering::compute_next_steering_map(from, now));
+  made.is_settled = steering::has_map_converged(from, *made.map, now);
   if (logged.map == nullptr || !steering::have_same_routing(*logged.map, *made.map))
     made.entries = wire::SteeringMapAssembler::make_entry_payloads(to_text(*made.map));
   made.logged = std::move(logged);
@@ -133,7 +135,7 @@ SteeringMapController::ComputeResult SteeringMapController::compute_map(CachedLo
 void SteeringMapController::on_map_computed(ComputeResult made) {
   is_busy_ = false;
   logged_ = std::move(made.logged);
-  if (!leadership_.may_write() || !is_enabled()) return;
+  if (!leadership_.can_write_as_leader() || !is_enabled()) return;
   map_ = std::move(made.map);
   is_settled_ = made.is_settled;
   if (!made.entries.empty()) append_map_entries(std::move(made.entries));

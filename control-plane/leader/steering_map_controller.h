@@ -44,10 +44,10 @@ class SteeringMapController final : private LogObserver {
   };
   void set_fleet_inputs(FleetInputs fleet);
   bool is_enabled() const { return fleet_.regions != nullptr; }
-  std::uint64_t version() const { return fleet_.version; }
+  std::uint64_t config_version() const { return fleet_.version; }
   // Returns the fleet's current steering inputs, including health verdicts, drains and client load. Requires
   // is_enabled().
-  steering::SteeringSnapshot snapshot() const;
+  steering::SteeringSnapshot current_steering_inputs() const;
   const steering::ClientLoad& load() const { return load_.load(); }
   // Returns how many maps this node has written as leader.
   std::uint64_t maps_written() const { return maps_written_; }
@@ -68,9 +68,9 @@ class SteeringMapController final : private LogObserver {
   static ComputeResult compute_map(CachedLogMap logged, const SharedMap& before,
                                    const steering::SteeringSnapshot& now);
 
-  void on_entries(const std::shared_ptr<const ClusterState>& state,
-                  std::span<const LogEntry> entries) override;
-  void on_reset(const std::shared_ptr<const ClusterState>&) override { schedule_recompute(); }
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry> entries) override;
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override { schedule_recompute(); }
   void schedule_recompute();
   void recompute_if_needed();
   void on_map_computed(ComputeResult made);

@@ -7,9 +7,9 @@ namespace meridian::control {
 Result<CertificateState::CertificateRequest> CertificateState::parse_request(const wire::Json& json) {
   wire::JsonObjectReader fields(json, "");
   CertificateRequest request;
-  request.is_on_demand = fields.boolean("on_demand");
-  request.prefers_tls = fields.boolean("prefers_tls");
-  if (const wire::Json* const hosts = fields.array("hosts", kMaxRequestedHosts)) {
+  request.is_on_demand = fields.read_bool("on_demand");
+  request.prefers_tls = fields.read_bool("prefers_tls");
+  if (const wire::Json* const hosts = fields.read_array("hosts", kMaxRequestedHosts)) {
     for (const wire::Json& host : hosts->items()) {
       if (!wire::is_publicly_certifiable(host.text()) ||
           (request.is_on_demand && host.text().starts_with('*')))
@@ -21,7 +21,7 @@ Result<CertificateState::CertificateRequest> CertificateState::parse_request(con
   return request;
 }
 
-std::string CertificateState::request_payload(const CertificateRequest& request) {
+std::string CertificateState::make_request_payload(const CertificateRequest& request) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("hosts").begin_array();
@@ -31,20 +31,22 @@ std::string CertificateState::request_payload(const CertificateRequest& request)
   return text;
 }
 
-std::string CertificateState::account_payload(std::string_view thumbprint, std::string_view sealed_key) {
+std::string CertificateState::make_acme_account_payload(std::string_view thumbprint,
+                                                        std::string_view sealed_key) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("thumbprint").string(thumbprint).key("sealed").string(sealed_key).end_object();
   return text;
 }
 
-std::string CertificateState::removed_payload(std::string_view name) {
+std::string CertificateState::make_removal_payload(std::string_view name) {
   std::string text;
   wire::JsonWriter(text).begin_object().key("name").string(name).end_object();
   return text;
 }
 
-const CertificateState::VersionedRecord* CertificateState::next_after_revision(std::uint64_t revision) const {
+const CertificateState::VersionedRecord* CertificateState::first_record_after_revision(
+    std::uint64_t revision) const {
   const auto* const found = by_revision_.first_after(revision);
   return found == nullptr ? nullptr : found->second.get();
 }
@@ -52,11 +54,11 @@ const CertificateState::VersionedRecord* CertificateState::next_after_revision(s
 bool CertificateState::apply(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   if (!json) return false;
-  if (entry.kind == kAccountKind) return apply_account(*json);
-  if (entry.kind == kWantedKind) return apply_request(*json, entry.time_ms);
+  if (entry.kind == kAccountKind) return apply_acme_account_entry(*json);
+  if (entry.kind == kWantedKind) return apply_certificate_request(*json, entry.time_ms);
   if (entry.kind == kRemovedKind) {
     wire::JsonObjectReader fields(*json, "");
-    const std::string name = fields.text("name", 1, wire::kMaxAcmeTextBytes);
+    const std::string name = fields.read_string("name", 1, wire::kMaxAcmeTextBytes);
     if (!fields.finish() || !records_by_name().contains(name)) return false;
     erase_record(name);
     return true;
@@ -67,17 +69,17 @@ bool CertificateState::apply(const LogEntry& entry) {
   return true;
 }
 
-bool CertificateState::apply_account(const wire::Json& json) {
+bool CertificateState::apply_acme_account_entry(const wire::Json& json) {
   wire::JsonObjectReader fields(json, "");
-  std::string thumbprint = fields.text("thumbprint", 1, wire::kMaxAcmeTextBytes);
-  std::string key = fields.text("sealed", 1, wire::kMaxAcmeTextBytes);
+  std::string thumbprint = fields.read_string("thumbprint", 1, wire::kMaxAcmeTextBytes);
+  std::string key = fields.read_string("sealed", 1, wire::kMaxAcmeTextBytes);
   if (!fields.finish() || !thumbprint_.empty()) return false;
   thumbprint_ = std::move(thumbprint);
   account_key_ = std::move(key);
   return true;
 }
 
-bool CertificateState::apply_request(const wire::Json& json, std::int64_t time_ms) {
+bool CertificateState::apply_certificate_request(const wire::Json& json, std::int64_t time_ms) {
   const Result<CertificateRequest> request = parse_request(json);
   if (!request) return false;
   const std::uint64_t before = revision_;
@@ -109,22 +111,23 @@ void CertificateState::erase_record(const std::string& name) {
 void CertificateState::write(wire::JsonWriter& to) const {
   if (thumbprint_.empty() && revision_ == 0) return;
   to.key("certificates").begin_object().key("revision").number(revision_);
-  if (!thumbprint_.empty()) to.key("account").raw(account_payload(thumbprint_, account_key_));
+  if (!thumbprint_.empty()) to.key("account").raw_json(make_acme_account_payload(thumbprint_, account_key_));
   to.key("hosts").begin_array();
   by_revision_.for_each([&to](std::uint64_t revision, const auto& kept) {
-    to.begin_array().number(revision).raw(wire::to_json_object(kept->record)).end_array();
+    to.begin_array().number(revision).raw_json(wire::to_json_object(kept->record)).end_array();
   });
   to.end_array().end_object();
 }
 
 void CertificateState::read(wire::JsonObjectReader& state) {
-  const wire::Json* const object = state.has("certificates") ? state.object("certificates") : nullptr;
+  const wire::Json* const object = state.has("certificates") ? state.read_object("certificates") : nullptr;
   if (object == nullptr) return;
   wire::JsonObjectReader fields(*object, "");
-  revision_ = fields.number("revision");
-  const wire::Json* const account = fields.has("account") ? fields.object("account") : nullptr;
-  if (account != nullptr && !apply_account(*account)) fields.report_invalid("account", "is malformed");
-  if (const wire::Json* const hosts = fields.array("hosts", wire::kMaxManagedCertificates)) {
+  revision_ = fields.read_number("revision");
+  const wire::Json* const account = fields.has("account") ? fields.read_object("account") : nullptr;
+  if (account != nullptr && !apply_acme_account_entry(*account))
+    fields.report_invalid("account", "is malformed");
+  if (const wire::Json* const hosts = fields.read_array("hosts", wire::kMaxManagedCertificates)) {
     for (const wire::Json& row : hosts->items()) {
       auto record = wire::parse_managed_certificate(row.items().size() == 2 ? row.items()[1] : row, false);
       if (!record || row.items().size() != 2)

@@ -33,9 +33,9 @@ class CertificateState {
     bool prefers_tls = false;
   };
   [[nodiscard]] static Result<CertificateRequest> parse_request(const wire::Json& json);
-  static std::string request_payload(const CertificateRequest& request);
-  static std::string account_payload(std::string_view thumbprint, std::string_view sealed_key);
-  static std::string removed_payload(std::string_view name);
+  static std::string make_request_payload(const CertificateRequest& request);
+  static std::string make_acme_account_payload(std::string_view thumbprint, std::string_view sealed_key);
+  static std::string make_removal_payload(std::string_view name);
 
   // Returns the ACME account key's thumbprint, or an empty string if there is no account yet.
   const std::string& thumbprint() const { return thumbprint_; }
@@ -50,7 +50,7 @@ class CertificateState {
   using ByName = CowMap<std::string, std::shared_ptr<const VersionedRecord>>;
   const ByName& records_by_name() const { return by_name_; }
   // Returns the record with the lowest revision greater than `revision`, or nullptr if there is none.
-  const VersionedRecord* next_after_revision(std::uint64_t revision) const;
+  const VersionedRecord* first_record_after_revision(std::uint64_t revision) const;
 
   // Applies a log entry. Returns false if its payload is malformed or changes nothing.
   [[nodiscard]] bool apply(const LogEntry& entry);
@@ -60,8 +60,8 @@ class CertificateState {
   void read(wire::JsonObjectReader& state);
 
  private:
-  bool apply_account(const wire::Json& json);
-  bool apply_request(const wire::Json& json, std::int64_t time_ms);
+  bool apply_acme_account_entry(const wire::Json& json);
+  bool apply_certificate_request(const wire::Json& json, std::int64_t time_ms);
   void store_record(wire::ManagedCertificate record, std::uint64_t revision);
   void erase_record(const std::string& name);
 

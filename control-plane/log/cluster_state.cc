@@ -14,7 +14,9 @@ namespace {
 
 // Returns the entry's time in microseconds, a unit fine enough that one era's sequence numbers end before the
 // next era's begin.
-std::uint64_t began_at(const LogEntry& entry) { return static_cast<std::uint64_t>(entry.time_ms) * 1000; }
+std::uint64_t era_starting_at(const LogEntry& entry) {
+  return static_cast<std::uint64_t>(entry.time_ms) * 1000;
+}
 
 }  // namespace
 
@@ -27,28 +29,28 @@ struct ClusterState::EntryKind {
 
 const ClusterState::EntryKind* ClusterState::find_entry_kind(std::string_view name) {
   static constexpr auto kKinds = std::to_array<EntryKind>({
-      {"purge", true, &ClusterState::apply_purge},
-      {"token", false, &ClusterState::apply_token},
-      {"token-revoked", false, &ClusterState::apply_token_revoked},
-      {"leader", false, &ClusterState::apply_leader},
-      {"era", true, &ClusterState::apply_era},
-      {"config", true, &ClusterState::apply_config},
-      {"config-part", true, &ClusterState::apply_config},
-      {"rollout", true, &ClusterState::apply_config},
-      {"edge", true, &ClusterState::apply_member},
-      {"edge-added", false, &ClusterState::apply_member},
-      {"edge-token", false, &ClusterState::apply_member},
-      {"authority-key", false, &ClusterState::apply_member},
-      {"authority", true, &ClusterState::apply_member},
-      {"dead-letter", false, &ClusterState::apply_member},
-      {"verdict", true, &ClusterState::apply_verdict},
-      {wire::SteeringMapAssembler::kKind, true, &ClusterState::apply_map},
-      {wire::kRegionDrainKind, true, &ClusterState::apply_drain},
-      {SteeringState::kLoadKind, false, &ClusterState::apply_load},
-      {CertificateState::kAccountKind, false, &ClusterState::apply_certificate},
-      {CertificateState::kWantedKind, false, &ClusterState::apply_certificate},
-      {CertificateState::kRecordKind, false, &ClusterState::apply_certificate},
-      {CertificateState::kRemovedKind, false, &ClusterState::apply_certificate},
+      {"purge", true, &ClusterState::apply_purge_entry},
+      {"token", false, &ClusterState::apply_token_created_entry},
+      {"token-revoked", false, &ClusterState::apply_token_revoked_entry},
+      {"leader", false, &ClusterState::apply_leader_change_entry},
+      {"era", true, &ClusterState::apply_new_era_entry},
+      {"config", true, &ClusterState::apply_config_entry},
+      {"config-part", true, &ClusterState::apply_config_entry},
+      {"rollout", true, &ClusterState::apply_config_entry},
+      {"edge", true, &ClusterState::apply_membership_entry},
+      {"edge-added", false, &ClusterState::apply_membership_entry},
+      {"edge-token", false, &ClusterState::apply_membership_entry},
+      {"authority-key", false, &ClusterState::apply_membership_entry},
+      {"authority", true, &ClusterState::apply_membership_entry},
+      {"dead-letter", false, &ClusterState::apply_membership_entry},
+      {"verdict", true, &ClusterState::apply_health_verdict_entry},
+      {wire::SteeringMapAssembler::kKind, true, &ClusterState::apply_steering_map_entry},
+      {wire::kRegionDrainKind, true, &ClusterState::apply_region_drain_entry},
+      {SteeringState::kLoadKind, false, &ClusterState::apply_client_load_entry},
+      {CertificateState::kAccountKind, false, &ClusterState::apply_certificate_entry},
+      {CertificateState::kWantedKind, false, &ClusterState::apply_certificate_entry},
+      {CertificateState::kRecordKind, false, &ClusterState::apply_certificate_entry},
+      {CertificateState::kRemovedKind, false, &ClusterState::apply_certificate_entry},
   });
   const auto* const found =
       std::find_if(kKinds.begin(), kKinds.end(), [&](const EntryKind& kind) { return kind.name == name; });
@@ -79,13 +81,14 @@ const ApiToken* ClusterState::token(std::string_view id) const {
 }
 
 std::size_t ClusterState::admin_token_count() const {
-  return static_cast<std::size_t>(std::count_if(
-      tokens_->begin(), tokens_->end(), [](const auto& token) { return token.second.role == Role::kAdmin; }));
+  return static_cast<std::size_t>(std::count_if(tokens_->begin(), tokens_->end(), [](const auto& token) {
+    return token.second.role == TokenRole::kAdmin;
+  }));
 }
 
-bool ClusterState::is_last_admin(std::string_view id) const {
+bool ClusterState::is_last_admin_token(std::string_view id) const {
   const ApiToken* const found = token(id);
-  return found != nullptr && found->role == Role::kAdmin && admin_token_count() == 1;
+  return found != nullptr && found->role == TokenRole::kAdmin && admin_token_count() == 1;
 }
 
 bool ClusterState::has_token_named(std::string_view name) const {
@@ -104,20 +107,20 @@ std::optional<ApplyError> ClusterState::apply(const LogEntry& entry) {
   const EntryKind* const kind = find_entry_kind(entry.kind);
   if (kind == nullptr) return ApplyError::kUnknownKind;
   if (!(this->*kind->apply)(entry)) return ApplyError::kInvalidPayload;
-  if (seq_ == 0) era_ = began_at(entry);
+  if (seq_ == 0) era_ = era_starting_at(entry);
   seq_ = entry.seq;
   epoch_ = entry.epoch;
   if (!entry.key.empty())
     idempotency_keys_.add(entry.key, {entry.seq, command_digest(entry.kind, entry.payload)});
   if (kind->is_for_edges) {
-    edge_seq_ = entry.seq;
+    last_seq_sent_to_edges_ = entry.seq;
     chain_checksum_ =
         wire::next_chain_checksum(chain_checksum_, entry.seq, entry.time_ms, entry.kind, entry.payload);
   }
   return std::nullopt;
 }
 
-bool ClusterState::apply_purge(const LogEntry& entry) {
+bool ClusterState::apply_purge_entry(const LogEntry& entry) {
   const Result<wire::Purge> purge = wire::parse_purge(entry.payload);
   if (!purge) return false;
   retention_.append(purges_, {entry.seq, entry.time_ms, entry.payload, wire::purge_target_sites(*purge)});
@@ -137,9 +140,9 @@ const wire::RetainedPurge* ClusterState::find_purge(std::uint64_t seq) const {
   return low < purges_.size() && purges_[low]->seq == seq ? purges_[low].get() : nullptr;
 }
 
-bool ClusterState::apply_token(const LogEntry& entry) {
+bool ClusterState::apply_token_created_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
-  Result<ApiToken> token = json ? parse_token(*json) : Failure(json.error());
+  Result<ApiToken> token = json ? parse_api_token(*json) : Failure(json.error());
   if (!token || this->token(token->id) != nullptr) return false;
   // Check here as well as in the API, which cannot see commands that are still queued for the store.
   if (has_token_named(token->name) || !can_add_token(*token)) return false;
@@ -151,12 +154,12 @@ bool ClusterState::apply_token(const LogEntry& entry) {
   return true;
 }
 
-bool ClusterState::apply_token_revoked(const LogEntry& entry) {
+bool ClusterState::apply_token_revoked_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   if (!json) return false;
   wire::JsonObjectReader fields(*json, "");
-  const std::string id = fields.text("id", 1, kMaxNameBytes);
-  if (!fields.finish() || is_last_admin(id)) return false;
+  const std::string id = fields.read_string("id", 1, kMaxNameBytes);
+  if (!fields.finish() || is_last_admin_token(id)) return false;
   if (const ApiToken* const revoked = token(id)) token_bytes_ -= serialize(*revoked).size();
   auto tokens = std::make_shared<Tokens>(*tokens_);
   tokens->erase(id);
@@ -164,16 +167,16 @@ bool ClusterState::apply_token_revoked(const LogEntry& entry) {
   return true;
 }
 
-bool ClusterState::apply_member(const LogEntry& entry) {
+bool ClusterState::apply_membership_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   return json && members_.apply(entry.kind, *json, entry.seq, entry.time_ms);
 }
 
-bool ClusterState::apply_leader(const LogEntry& entry) {
+bool ClusterState::apply_leader_change_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   if (!json) return false;
   wire::JsonObjectReader fields(*json, "");
-  const std::string node = fields.text("node", 1, kMaxNameBytes);
+  const std::string node = fields.read_string("node", 1, kMaxNameBytes);
   if (!fields.finish()) return false;
   leader_ = node;
   return true;
@@ -186,22 +189,22 @@ std::string ClusterState::new_era_payload(std::uint64_t was, std::uint64_t seen,
   return payload;
 }
 
-bool ClusterState::apply_era(const LogEntry& entry) {
+bool ClusterState::apply_new_era_entry(const LogEntry& entry) {
   // Minimum increase of the era, in case the clock has gone back. Larger than any plausible number of lost
   // entries.
   constexpr std::uint64_t kMinStep = 1'000'000'000;
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   if (!json) return false;
   wire::JsonObjectReader fields(*json, "");
-  const std::uint64_t was = fields.number("was");
-  const std::uint64_t seen = fields.number("seen");
-  (void)fields.number("seq");
+  const std::uint64_t was = fields.read_number("was");
+  const std::uint64_t seen = fields.read_number("seen");
+  (void)fields.read_number("seq");
   if (!fields.finish() || was != era_) return false;
-  era_ = std::max(began_at(entry), std::max(was, seen) + entry.seq + kMinStep);
+  era_ = std::max(era_starting_at(entry), std::max(was, seen) + entry.seq + kMinStep);
   return true;
 }
 
-bool ClusterState::apply_config(const LogEntry& entry) {
+bool ClusterState::apply_config_entry(const LogEntry& entry) {
   auto config = std::make_shared<ConfigHistory>(*config_);
   if (!config->apply(entry)) return false;
   config_ = std::move(config);

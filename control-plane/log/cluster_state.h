@@ -52,9 +52,9 @@ class ClusterState {
   const std::map<std::string, ApiToken, std::less<>>& tokens() const { return *tokens_; }
   // Returns nullptr if there is no such token, or it was revoked.
   const ApiToken* token(std::string_view id) const;
-  bool has_admin() const { return admin_token_count() > 0; }
+  bool has_admin_token() const { return admin_token_count() > 0; }
   // Returns true if this is the only admin token, which cannot be revoked.
-  bool is_last_admin(std::string_view id) const;
+  bool is_last_admin_token(std::string_view id) const;
   // Returns true if a token has this name. Names must be unique, because the log identifies authors by name.
   bool has_token_named(std::string_view name) const;
   // Returns true if the token can be added without exceeding kMaxTokens or kMaxTokenBytes.
@@ -62,7 +62,7 @@ class ClusterState {
 
   // edge_seq() is the sequence number of the last entry sent to edges; chain_checksum() is the running
   // checksum of all such entries (wire::next_chain_checksum).
-  std::uint64_t edge_seq() const { return edge_seq_; }
+  std::uint64_t last_seq_sent_to_edges() const { return last_seq_sent_to_edges_; }
   std::uint64_t chain_checksum() const { return chain_checksum_; }
   const CowList<wire::PurgeRetention::Item>& purges() const { return purges_; }
   // Returns the log's generation number: the Unix time in microseconds, by the writer's clock, at which the
@@ -71,7 +71,7 @@ class ClusterState {
   std::uint64_t era() const { return era_; }
   // Returns the sequence number above which every purge is in purges(), either itself or covered by a
   // summary.
-  std::uint64_t purge_floor() const { return retention_.discarded_through_seq(); }
+  std::uint64_t last_discarded_purge_seq() const { return retention_.discarded_through_seq(); }
   // Returns nullptr if the entry is not a purge, or is no longer retained.
   const wire::RetainedPurge* find_purge(std::uint64_t seq) const;
 
@@ -123,22 +123,22 @@ class ClusterState {
   // the state.
   struct EntryKind;
   static const EntryKind* find_entry_kind(std::string_view name);
-  bool apply_purge(const LogEntry& entry);
-  bool apply_token(const LogEntry& entry);
-  bool apply_token_revoked(const LogEntry& entry);
-  bool apply_leader(const LogEntry& entry);
-  bool apply_era(const LogEntry& entry);
-  bool apply_config(const LogEntry& entry);
-  bool apply_member(const LogEntry& entry);
-  bool apply_verdict(const LogEntry& entry) { return verdicts_.apply(entry); }
-  bool apply_map(const LogEntry& entry) { return steering_.apply_map(entry); }
-  bool apply_drain(const LogEntry& entry) { return steering_.apply_drain(entry); }
-  bool apply_load(const LogEntry& entry) { return steering_.apply_load(entry); }
-  bool apply_certificate(const LogEntry& entry) { return certificates_.apply(entry); }
+  bool apply_purge_entry(const LogEntry& entry);
+  bool apply_token_created_entry(const LogEntry& entry);
+  bool apply_token_revoked_entry(const LogEntry& entry);
+  bool apply_leader_change_entry(const LogEntry& entry);
+  bool apply_new_era_entry(const LogEntry& entry);
+  bool apply_config_entry(const LogEntry& entry);
+  bool apply_membership_entry(const LogEntry& entry);
+  bool apply_health_verdict_entry(const LogEntry& entry) { return verdicts_.apply(entry); }
+  bool apply_steering_map_entry(const LogEntry& entry) { return steering_.apply_steering_map_entry(entry); }
+  bool apply_region_drain_entry(const LogEntry& entry) { return steering_.apply_region_drain_entry(entry); }
+  bool apply_client_load_entry(const LogEntry& entry) { return steering_.apply_client_load_entry(entry); }
+  bool apply_certificate_entry(const LogEntry& entry) { return certificates_.apply(entry); }
 
   std::uint64_t seq_ = 0;
   std::uint64_t epoch_ = 0;
-  std::uint64_t edge_seq_ = 0;
+  std::uint64_t last_seq_sent_to_edges_ = 0;
   std::uint64_t chain_checksum_ = 0;
   wire::PurgeRetention retention_{kMaxPurges, kMaxPurgeBytes};
   std::size_t token_bytes_ = 0;

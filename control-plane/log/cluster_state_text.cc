@@ -20,9 +20,9 @@ wire::JsonLimits state_limits() {
 
 // Returns a JSON array whose rows each have `columns` values, or nullptr if it is malformed. Rows in
 // snapshots of earlier versions may have up to `less` values fewer.
-const wire::Json* rows(wire::JsonObjectReader& fields, std::string_view name, std::size_t most,
+const wire::Json* rows(wire::JsonObjectReader& fields, std::string_view name, std::size_t max_rows,
                        std::size_t columns, std::size_t less = 0) {
-  const wire::Json* const array = fields.array(name, most);
+  const wire::Json* const array = fields.read_array(name, max_rows);
   if (array == nullptr) return nullptr;
   for (const wire::Json& row : array->items()) {
     const std::size_t has = row.is(wire::Json::Kind::kArray) ? row.items().size() : 0;
@@ -39,18 +39,18 @@ std::string ClusterState::to_text() const {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("format").number(kFormat).key("seq").number(seq_).key("epoch").number(epoch_);
-  writer.key("leader").string(leader_).key("edge_seq").number(edge_seq_);
+  writer.key("leader").string(leader_).key("edge_seq").number(last_seq_sent_to_edges_);
   writer.key("chain").string(wire::format_chain_checksum(chain_checksum_)).key("era").number(era_);
-  writer.key("purge_floor").number(purge_floor());
+  writer.key("purge_floor").number(last_discarded_purge_seq());
   writer.key("tokens").begin_array();
   for (const auto& [id, token] : *tokens_)
-    writer.begin_array().number(token.seq).raw(serialize(token)).end_array();
+    writer.begin_array().number(token.seq).raw_json(serialize(token)).end_array();
   writer.end_array();
   members_.write(writer);
   writer.key("purges").begin_array();
   for (std::size_t i = 0; i < purges_.size(); ++i) {
     const wire::RetainedPurge& purge = *purges_[i];
-    writer.begin_array().number(purge.seq).raw(purge.payload).integer(purge.time_ms).end_array();
+    writer.begin_array().number(purge.seq).raw_json(purge.payload).integer(purge.time_ms).end_array();
   }
   writer.end_array().key("keys").begin_array();
   for (const auto& [key, use] : idempotency_keys_.all())
@@ -75,21 +75,21 @@ Result<ClusterState> ClusterState::parse(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text, state_limits());
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
-  if (fields.number("format") != kFormat)
+  if (fields.read_number("format") != kFormat)
     fields.report_invalid("format", "belongs to another version of meridian-control");
   ClusterState state;
-  state.seq_ = fields.number("seq");
-  state.epoch_ = fields.number("epoch");
-  state.leader_ = fields.text("leader", 0, kMaxNameBytes);
-  state.edge_seq_ = fields.number("edge_seq");
-  state.era_ = fields.number_or("era", 0);
-  state.retention_.set_discarded_through_seq(fields.number("purge_floor"));
-  const Result<std::uint64_t> chain = wire::parse_chain_checksum(fields.text("chain", 16, 16));
+  state.seq_ = fields.read_number("seq");
+  state.epoch_ = fields.read_number("epoch");
+  state.leader_ = fields.read_string("leader", 0, kMaxNameBytes);
+  state.last_seq_sent_to_edges_ = fields.read_number("edge_seq");
+  state.era_ = fields.read_number_or("era", 0);
+  state.retention_.set_discarded_through_seq(fields.read_number("purge_floor"));
+  const Result<std::uint64_t> chain = wire::parse_chain_checksum(fields.read_string("chain", 16, 16));
   if (chain) state.chain_checksum_ = *chain;
   auto tokens = std::make_shared<Tokens>();
   if (const wire::Json* const all = rows(fields, "tokens", kMaxTokens, 2)) {
     for (const wire::Json& row : all->items()) {
-      Result<ApiToken> token = parse_token(row.items()[1]);
+      Result<ApiToken> token = parse_api_token(row.items()[1]);
       if (!token) return Failure(token.error());
       token->seq = row.items()[0].number().value_or(0);
       state.token_bytes_ += serialize(*token).size();
@@ -115,7 +115,7 @@ Result<ClusterState> ClusterState::parse(std::string_view text) {
                                   {row.items()[1].number().value_or(0), digest.value_or(0)});
     }
   }
-  if (const wire::Json* const config = fields.has("config") ? fields.object("config") : nullptr) {
+  if (const wire::Json* const config = fields.has("config") ? fields.read_object("config") : nullptr) {
     Result<ConfigHistory> history = ConfigHistory::parse(*config);
     if (!history) return Failure(history.error());
     state.config_ = std::make_shared<const ConfigHistory>(*std::move(history));
@@ -131,19 +131,19 @@ std::string ClusterState::summary_json(const ApiToken& caller) const {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("seq").number(seq_).key("epoch").number(epoch_);
-  writer.key("leader").string(leader_).key("edge_seq").number(edge_seq_);
+  writer.key("leader").string(leader_).key("edge_seq").number(last_seq_sent_to_edges_);
   writer.key("chain").string(wire::format_chain_checksum(chain_checksum_));
   writer.key("purges").begin_object().key("kept").number(purges_.size());
-  writer.key("floor").number(purge_floor()).end_object();
+  writer.key("floor").number(last_discarded_purge_seq()).end_object();
   const wire::FleetConfig& fleet = config_->fleet();
   writer.key("config").begin_object().key("version").number(fleet.version());
-  if (fleet.stable() != nullptr) writer.key("stable").number(fleet.stable()->version);
-  if (fleet.rollout() != nullptr) writer.key("rolling_out").number(fleet.rollout()->document.version);
+  if (fleet.stable_version() != nullptr) writer.key("stable").number(fleet.stable_version()->version);
+  if (fleet.rollout() != nullptr) writer.key("rolling_out").number(fleet.rollout()->config_version.version);
   writer.end_object().key("idempotency_keys").number(idempotency_keys_.size()).key("tokens").begin_array();
   for (const auto& [id, token] : *tokens_) {
     if (caller.is_site_scoped() && id != caller.id) continue;
     writer.begin_object();
-    write_members(token, writer);
+    write_edge_json_fields(token, writer);
     writer.key("seq").number(token.seq).end_object();
   }
   writer.end_array();
@@ -162,15 +162,15 @@ std::string ClusterState::snapshot_for_edges() const {
       const wire::RetainedPurge& purge = *purges_[i];
       if (purge.seq <= floor || purge.seq > up_to) continue;
       writer.begin_object().key("seq").number(purge.seq).key("time_ms").integer(purge.time_ms);
-      writer.key("purge").raw(purge.payload).end_object();
+      writer.key("purge").raw_json(purge.payload).end_object();
     }
     writer.end_array();
   };
   // Edges of earlier releases ignore "older", and expect every purge above "floor" unchanged.
   write_purges(retention_.complete_after_seq(), UINT64_MAX);
-  if (retention_.complete_after_seq() > purge_floor()) {
+  if (retention_.complete_after_seq() > last_discarded_purge_seq()) {
     writer.key("older").begin_object();
-    write_purges(purge_floor(), retention_.complete_after_seq());
+    write_purges(last_discarded_purge_seq(), retention_.complete_after_seq());
     writer.end_object();
   }
   writer.end_object();
@@ -178,7 +178,7 @@ std::string ClusterState::snapshot_for_edges() const {
     writer.key("config");
     config_->fleet().write(writer);
   }
-  members_.write_for_edges(writer);
+  members_.write_json_for_edges(writer);
   if (!verdicts_.empty()) verdicts_.write(writer.key("verdicts"));
   steering_.write(writer, true);
   writer.end_object();

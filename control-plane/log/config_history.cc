@@ -23,7 +23,7 @@ wire::JsonLimits payload_limits() {
 
 }  // namespace
 
-std::string_view name_of(ConfigOutcome outcome) { return kOutcomes[static_cast<std::size_t>(outcome)]; }
+std::string_view name_of(ConfigRolloutStatus outcome) { return kOutcomes[static_cast<std::size_t>(outcome)]; }
 
 std::uint64_t rollout_plan_digest(const wire::RolloutPlan& plan) {
   std::string text;
@@ -38,7 +38,7 @@ const ConfigVersion* ConfigHistory::version(std::uint64_t number) const {
   return found == versions_.end() ? nullptr : found->get();
 }
 
-void ConfigHistory::set_outcome(std::uint64_t number, ConfigOutcome outcome) {
+void ConfigHistory::set_rollout_outcome(std::uint64_t number, ConfigRolloutStatus outcome) {
   for (auto& version : versions_) {
     if (version->number != number) continue;
     auto changed = std::make_shared<ConfigVersion>(*version);
@@ -47,10 +47,10 @@ void ConfigHistory::set_outcome(std::uint64_t number, ConfigOutcome outcome) {
   }
 }
 
-void ConfigHistory::mark_rolled_back(const wire::FleetConfigVersion& document) {
-  set_outcome(document.version, ConfigOutcome::kRolledBack);
+void ConfigHistory::mark_rolled_back(const wire::FleetConfigVersion& config_version) {
+  set_rollout_outcome(config_version.version, ConfigRolloutStatus::kRolledBack);
   for (auto& version : versions_) {
-    if (version->digest != document.digest) continue;
+    if (version->digest != config_version.digest) continue;
     auto changed = std::make_shared<ConfigVersion>(*version);
     changed->was_rolled_back = true;
     version = std::move(changed);
@@ -60,28 +60,30 @@ void ConfigHistory::mark_rolled_back(const wire::FleetConfigVersion& document) {
 bool ConfigHistory::apply(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload, payload_limits());
   if (!json) return false;
-  const std::uint64_t rolling = fleet_.rollout() == nullptr ? 0 : fleet_.rollout()->document.version;
+  const std::uint64_t rolling = fleet_.rollout() == nullptr ? 0 : fleet_.rollout()->config_version.version;
   const wire::FleetConfigVersion before =
-      fleet_.stable() == nullptr ? wire::FleetConfigVersion() : *fleet_.stable();
+      fleet_.stable_version() == nullptr ? wire::FleetConfigVersion() : *fleet_.stable_version();
   if (!fleet_.apply(entry.kind, *json)) return false;
-  if (entry.kind == "rollout" && fleet_.rollout() == nullptr) set_outcome(rolling, ConfigOutcome::kFinished);
+  if (entry.kind == "rollout" && fleet_.rollout() == nullptr)
+    set_rollout_outcome(rolling, ConfigRolloutStatus::kFinished);
   if (entry.kind != "config") return true;
-  const Result<wire::ConfigEntry> read = wire::parse_config_entry(*json);
+  const Result<wire::ConfigLogEntry> read = wire::parse_config_entry(*json);
   const bool is_rollback = read->restores != 0;
-  if (is_rollback && rolling != 0) set_outcome(rolling, ConfigOutcome::kRolledBack);
-  const wire::FleetConfigVersion& document = is_rollback ? *fleet_.stable() : fleet_.rollout()->document;
-  if (is_rollback && document.digest != before.digest) mark_rolled_back(before);
+  if (is_rollback && rolling != 0) set_rollout_outcome(rolling, ConfigRolloutStatus::kRolledBack);
+  const wire::FleetConfigVersion& config_version =
+      is_rollback ? *fleet_.stable_version() : fleet_.rollout()->config_version;
+  if (is_rollback && config_version.digest != before.digest) mark_rolled_back(before);
   ConfigVersion version;
-  version.number = document.version;
-  version.digest = document.digest;
-  version.text = document.text;
+  version.number = config_version.version;
+  version.digest = config_version.digest;
+  version.text = config_version.text;
   version.seq = entry.seq;
   version.time_ms = entry.time_ms;
   version.author = entry.author;
   version.message = read->message;
   version.restores = read->restores;
   version.plan = rollout_plan_digest(read->plan);
-  version.outcome = is_rollback ? ConfigOutcome::kFinished : ConfigOutcome::kRollingOut;
+  version.outcome = is_rollback ? ConfigRolloutStatus::kFinished : ConfigRolloutStatus::kRollingOut;
   versions_.push_back(std::make_shared<const ConfigVersion>(std::move(version)));
   evict_old_versions();
   return true;
@@ -89,11 +91,11 @@ bool ConfigHistory::apply(const LogEntry& entry) {
 
 void ConfigHistory::evict_old_versions() {
   const auto is_in_use = [&](const ConfigVersion& version) {
-    const auto is_it = [&](const wire::FleetConfigVersion& document) {
-      return document.version == version.number;
+    const auto is_it = [&](const wire::FleetConfigVersion& config_version) {
+      return config_version.version == version.number;
     };
-    return (fleet_.stable() != nullptr && is_it(*fleet_.stable())) ||
-           (fleet_.rollout() != nullptr && is_it(fleet_.rollout()->document));
+    return (fleet_.stable_version() != nullptr && is_it(*fleet_.stable_version())) ||
+           (fleet_.rollout() != nullptr && is_it(fleet_.rollout()->config_version));
   };
   if (versions_.size() > kMaxVersions) {
     const auto oldest =
@@ -139,42 +141,42 @@ void ConfigHistory::write(wire::JsonWriter& to) const {
 Result<ConfigHistory> ConfigHistory::parse(const wire::Json& json) {
   wire::JsonObjectReader fields(json, "config");
   ConfigHistory history;
-  if (const wire::Json* const fleet = fields.object("fleet")) {
+  if (const wire::Json* const fleet = fields.read_object("fleet")) {
     Result<wire::FleetConfig> parsed = wire::FleetConfig::parse(*fleet);
     if (!parsed) return Failure(parsed.error());
     history.fleet_ = *std::move(parsed);
   }
   Texts texts;
-  if (const wire::Json* const all = fields.array("texts", kMaxVersions)) {
+  if (const wire::Json* const all = fields.read_array("texts", kMaxVersions)) {
     for (const wire::Json& row : all->items()) {
       if (row.items().size() == 2)
         texts.emplace(row.items()[0].text(), std::make_shared<const std::string>(row.items()[1].text()));
     }
   }
-  const wire::Json* const versions = fields.array("versions", kMaxVersions);
+  const wire::Json* const versions = fields.read_array("versions", kMaxVersions);
   for (std::size_t i = 0; versions != nullptr && i < versions->items().size(); ++i) {
     wire::JsonObjectReader inner(versions->items()[i], "config.versions[" + std::to_string(i) + "]");
     ConfigVersion version;
-    version.number = inner.number("number");
-    version.digest = inner.text("digest", 1, kMaxNameBytes);
-    if (inner.boolean("has_text")) {
+    version.number = inner.read_number("number");
+    version.digest = inner.read_string("digest", 1, kMaxNameBytes);
+    if (inner.read_bool("has_text")) {
       const auto found = texts.find(version.digest);
       if (found == texts.end()) inner.report_invalid("digest", "has no text");
       if (found != texts.end()) version.text = found->second;
     }
-    version.seq = inner.number("seq");
-    version.time_ms = static_cast<std::int64_t>(inner.number("time_ms", INT64_MAX));
-    version.author = inner.text("author", 0, kMaxNameBytes);
-    version.message = inner.text("message", 0, wire::kMaxMessageBytes);
-    version.restores = inner.number("restores");
-    version.plan = inner.number_or("plan", 0);
-    version.was_rolled_back = inner.boolean_or("left", false);
-    const std::string outcome = inner.text("outcome", 1, 32);
+    version.seq = inner.read_number("seq");
+    version.time_ms = static_cast<std::int64_t>(inner.read_number("time_ms", INT64_MAX));
+    version.author = inner.read_string("author", 0, kMaxNameBytes);
+    version.message = inner.read_string("message", 0, wire::kMaxMessageBytes);
+    version.restores = inner.read_number("restores");
+    version.plan = inner.read_number_or("plan", 0);
+    version.was_rolled_back = inner.read_bool_or("left", false);
+    const std::string outcome = inner.read_string("outcome", 1, 32);
     const auto* const known = std::find(kOutcomes.begin(), kOutcomes.end(), outcome);
     if (known == kOutcomes.end())
       inner.report_invalid("outcome", "is not known");
     else
-      version.outcome = static_cast<ConfigOutcome>(known - kOutcomes.begin());
+      version.outcome = static_cast<ConfigRolloutStatus>(known - kOutcomes.begin());
     if (const auto finished = inner.finish(); !finished) return Failure(finished.error());
     history.versions_.push_back(std::make_shared<const ConfigVersion>(std::move(version)));
   }

@@ -11,8 +11,8 @@
 namespace meridian::control {
 
 // The rollout status of a configuration version.
-enum class ConfigOutcome : std::uint8_t { kRollingOut, kFinished, kRolledBack };
-std::string_view name_of(ConfigOutcome outcome);
+enum class ConfigRolloutStatus : std::uint8_t { kRollingOut, kFinished, kRolledBack };
+std::string_view name_of(ConfigRolloutStatus outcome);
 
 // Returns a hash of a rollout plan, used to recognize a retry of the same request.
 std::uint64_t rollout_plan_digest(const wire::RolloutPlan& plan);
@@ -28,7 +28,7 @@ struct ConfigVersion {
   std::string message;
   std::uint64_t restores = 0;  // if nonzero, this version is a rollback to that version number
   std::uint64_t plan = 0;      // rollout_plan_digest() this version's rollout plan
-  ConfigOutcome outcome = ConfigOutcome::kRollingOut;
+  ConfigRolloutStatus outcome = ConfigRolloutStatus::kRollingOut;
   // True if a rollback replaced this configuration text, possibly under another version number. Such a
   // version is restored only if requested by number.
   bool was_rolled_back = false;
@@ -56,9 +56,9 @@ class ConfigHistory {
   [[nodiscard]] static Result<ConfigHistory> parse(const wire::Json& json);
 
  private:
-  void set_outcome(std::uint64_t number, ConfigOutcome outcome);
+  void set_rollout_outcome(std::uint64_t number, ConfigRolloutStatus outcome);
   // Marks all versions with this configuration text as replaced by a rollback.
-  void mark_rolled_back(const wire::FleetConfigVersion& document);
+  void mark_rolled_back(const wire::FleetConfigVersion& config_version);
   void evict_old_versions();
 
   wire::FleetConfig fleet_;

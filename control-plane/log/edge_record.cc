@@ -47,9 +47,10 @@ std::string problem_with_labels(const EdgeRecord& edge) {
   return {};
 }
 
-std::vector<std::string> read_texts(wire::JsonObjectReader& fields, std::string_view name, std::size_t most) {
+std::vector<std::string> read_texts(wire::JsonObjectReader& fields, std::string_view name,
+                                    std::size_t max_items) {
   std::vector<std::string> texts;
-  const wire::Json* const list = fields.array(name, most);
+  const wire::Json* const list = fields.read_array(name, max_items);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     if (!list->items()[i].is(wire::Json::Kind::kString))
       fields.report_invalid(name, "must have strings only");
@@ -67,7 +68,7 @@ bool EdgeRecord::has_certificate_serial(std::string_view serial) const {
 std::string validate_edge_record(const EdgeRecord& edge) {
   constexpr std::string_view kName = " must be 1 to 63 lower-case letters, digits, '-', '_' and '.'";
   if (!wire::is_edge_name(edge.name)) return "name" + std::string(kName);
-  if (edge.name == kSelf) return "name must not be self, which stands for the caller";
+  if (edge.name == kSelfEdgeName) return "name must not be self, which stands for the caller";
   if (!wire::is_edge_name(edge.region)) return "region" + std::string(kName);
   if (edge.addresses.size() > kMaxEdgeAddresses) return "an edge has at most 8 addresses";
   for (const std::string& address : edge.addresses) {
@@ -78,7 +79,7 @@ std::string validate_edge_record(const EdgeRecord& edge) {
   return problem_with_labels(edge);
 }
 
-void write_members(const EdgeRecord& edge, wire::JsonWriter& to) {
+void write_edge_json_fields(const EdgeRecord& edge, wire::JsonWriter& to) {
   to.key("name").string(edge.name).key("region").string(edge.region).key("addresses").begin_array();
   for (const std::string& address : edge.addresses) to.string(address);
   to.end_array().key("peer").string(edge.peer).key("labels").begin_object();
@@ -92,22 +93,22 @@ void write_members(const EdgeRecord& edge, wire::JsonWriter& to) {
 Result<EdgeRecord> parse_edge_record(const wire::Json& json, const std::vector<std::string_view>& besides) {
   wire::JsonObjectReader fields(json, "");
   EdgeRecord edge;
-  edge.name = fields.text("name", 1, wire::kMaxEdgeNameBytes);
-  edge.region = fields.text("region", 1, wire::kMaxRegionBytes);
+  edge.name = fields.read_string("name", 1, wire::kMaxEdgeNameBytes);
+  edge.region = fields.read_string("region", 1, wire::kMaxRegionBytes);
   edge.addresses = read_texts(fields, "addresses", kMaxEdgeAddresses);
-  edge.peer = fields.text("peer", 0, kMaxAddressBytes);
-  if (const wire::Json* const labels = fields.object("labels")) {
-    for (std::size_t i = 0; i < labels->names().size(); ++i) {
+  edge.peer = fields.read_string("peer", 0, kMaxAddressBytes);
+  if (const wire::Json* const labels = fields.read_object("labels")) {
+    for (std::size_t i = 0; i < labels->member_names().size(); ++i) {
       if (!labels->items()[i].is(wire::Json::Kind::kString))
         fields.report_invalid("labels", "must be strings");
-      edge.labels.emplace(labels->names()[i], labels->items()[i].text());
+      edge.labels.emplace(labels->member_names()[i], labels->items()[i].text());
     }
   }
-  edge.weight = fields.number("weight", kMaxEdgeWeight);
-  edge.draining = fields.boolean("draining");
+  edge.weight = fields.read_number("weight", kMaxEdgeWeight);
+  edge.draining = fields.read_bool("draining");
   edge.serials = read_texts(fields, "serials", kMaxSerials);
-  edge.key = fields.text("key", 0, 64);
-  edge.until_ms = fields.time_ms("until_ms");
+  edge.key = fields.read_string("key", 0, 64);
+  edge.until_ms = fields.read_time_ms("until_ms");
   for (const std::string& serial : edge.serials) {
     if (serial.empty() || serial.size() > kMaxSerialBytes || !is_hex(serial))
       fields.report_invalid("serials", "must be hex digits");

@@ -55,13 +55,13 @@ inline constexpr std::uint64_t kMaxEdgeWeight = 1000;
 inline constexpr std::size_t kMaxSerials = 2;
 
 // In API paths, refers to the edge named in the client certificate. No edge may therefore have this name.
-inline constexpr std::string_view kSelf = "self";
+inline constexpr std::string_view kSelfEdgeName = "self";
 
 // Validates an operator's edge declaration. Returns an error message, or "" if it is valid.
 std::string validate_edge_record(const EdgeRecord& edge);
 
 // Writes the record's fields, except its token and version, into an open JSON object.
-void write_members(const EdgeRecord& edge, wire::JsonWriter& to);
+void write_edge_json_fields(const EdgeRecord& edge, wire::JsonWriter& to);
 // Parses the output of write_members(). Unknown JSON members are an error, except those listed in `besides`.
 [[nodiscard]] Result<EdgeRecord> parse_edge_record(const wire::Json& json,
                                                    const std::vector<std::string_view>& besides = {});

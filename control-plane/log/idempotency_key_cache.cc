@@ -10,24 +10,24 @@ std::size_t IdempotencyKeyCache::size() const {
 
 std::optional<IdempotencyRecord> IdempotencyKeyCache::find(std::string_view key) const {
   const std::string name(key);
-  const auto look = [&name](const Map* map) -> const IdempotencyRecord* {
+  const auto find_in = [&name](const Map* map) -> const IdempotencyRecord* {
     if (map == nullptr) return nullptr;
     const auto found = map->find(name);
     return found == map->end() ? nullptr : &found->second;
   };
-  const IdempotencyRecord* found = look(young_.get());
-  if (found == nullptr) found = look(middle_.get());
-  for (auto map = old_.rbegin(); found == nullptr && map != old_.rend(); ++map) found = look(map->get());
+  const IdempotencyRecord* found = find_in(young_.get());
+  if (found == nullptr) found = find_in(middle_.get());
+  for (auto map = old_.rbegin(); found == nullptr && map != old_.rend(); ++map) found = find_in(map->get());
   return found == nullptr ? std::nullopt : std::optional(*found);
 }
 
-void IdempotencyKeyCache::add(const std::string& key, IdempotencyRecord use) {
+void IdempotencyKeyCache::add(const std::string& key, IdempotencyRecord record) {
   if (find(key)) return;
   if (young_ == nullptr || !owns_young_) {
     young_ = young_ == nullptr ? std::make_shared<Map>() : std::make_shared<Map>(*young_);
     owns_young_ = true;
   }
-  young_->emplace(key, use);
+  young_->emplace(key, record);
   if (young_->size() == kYoung) promote_young_keys();
 }
 

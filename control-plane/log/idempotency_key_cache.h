@@ -42,7 +42,7 @@ class IdempotencyKeyCache {
   std::size_t size() const;
   std::optional<IdempotencyRecord> find(std::string_view key) const;
   // Adds a key unless it is already present.
-  void add(const std::string& key, IdempotencyRecord use);
+  void add(const std::string& key, IdempotencyRecord record);
   // Returns all keys, oldest first.
   std::vector<std::pair<std::string, IdempotencyRecord>> all() const;
 

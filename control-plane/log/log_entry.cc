@@ -16,28 +16,28 @@ std::string serialize(const LogEntry& entry) {
   writer.key("node").string(entry.node).key("author").string(entry.author);
   if (!entry.from.empty()) writer.key("from").string(entry.from);
   if (!entry.key.empty()) writer.key("key").string(entry.key);
-  writer.key("kind").string(entry.kind).key("payload").raw(entry.payload).end_object();
+  writer.key("kind").string(entry.kind).key("payload").raw_json(entry.payload).end_object();
   return line;
 }
 
-Result<LogEntry> parse_entry(std::string_view line) {
+Result<LogEntry> parse_log_entry(std::string_view line) {
   wire::JsonLimits limits;
   limits.bytes = kMaxEntryBytes;
   const Result<wire::Json> json = wire::Json::parse(line, limits);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   LogEntry entry;
-  entry.seq = fields.number("seq");
-  entry.prev = fields.number("prev");
-  entry.epoch = fields.number("epoch");
+  entry.seq = fields.read_number("seq");
+  entry.prev = fields.read_number("prev");
+  entry.epoch = fields.read_number("epoch");
   entry.time_ms = static_cast<std::int64_t>(
-      fields.number("time_ms", static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max())));
-  entry.node = fields.text("node", 1, kMaxNameBytes);
-  entry.author = fields.text("author", 1, kMaxNameBytes);
-  entry.from = fields.text_or("from", "", kMaxNameBytes);
-  entry.key = fields.text_or("key", "", kMaxKeyBytes);
-  entry.kind = fields.text("kind", 1, wire::kMaxKindBytes);
-  const wire::Json* const payload = fields.object("payload");
+      fields.read_number("time_ms", static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max())));
+  entry.node = fields.read_string("node", 1, kMaxNameBytes);
+  entry.author = fields.read_string("author", 1, kMaxNameBytes);
+  entry.from = fields.read_string_or("from", "", kMaxNameBytes);
+  entry.key = fields.read_string_or("key", "", kMaxKeyBytes);
+  entry.kind = fields.read_string("kind", 1, wire::kMaxKindBytes);
+  const wire::Json* const payload = fields.read_object("payload");
   if (payload != nullptr) entry.payload = payload->to_text();
   if (fields.ok() && entry.prev >= entry.seq) fields.report_invalid("prev", "must be smaller than seq");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
@@ -45,7 +45,7 @@ Result<LogEntry> parse_entry(std::string_view line) {
 }
 
 bool survives_round_trip(const LogEntry& entry) {
-  const Result<LogEntry> again = parse_entry(serialize(entry));
+  const Result<LogEntry> again = parse_log_entry(serialize(entry));
   return again && *again == entry;
 }
 

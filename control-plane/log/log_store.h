@@ -89,11 +89,11 @@ class LogStore {
 
   // Reads the entries following `after`, in order: at most `most` and kMaxRead, and fewer if they are large.
   // Yields an empty list at the end of the log, and kNotFound if some of the entries were compacted.
-  virtual void read(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+  virtual void read(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
                     Done<std::vector<LogEntry>> done) = 0;
   static constexpr std::size_t kMaxRead = 256;
 
-  virtual void head(ReadConsistency freshness, Done<LogHead> done) = 0;
+  virtual void read_log_head(ReadConsistency freshness, Done<LogHead> done) = 0;
 
   // Calls `changed` whenever the log may have grown or the epoch may have changed, until the next watch().
   // Spurious calls are possible, and there is always a call after the connection to the store was
@@ -122,7 +122,7 @@ class LogStore {
 
   // Returns a message for the operator explaining why the store is full, or an empty string if it is not
   // known to be full.
-  virtual std::string full_reason() const { return {}; }
+  virtual std::string out_of_space_reason() const { return {}; }
   virtual StoreFullMessage store_full_message() const {
     return {"The disk of the control plane's log is full", "Make room on that disk"};
   }

@@ -9,18 +9,18 @@ namespace {
 
 JoinToken read_token(wire::JsonObjectReader& fields) {
   JoinToken token;
-  token.digest = fields.text("digest", 64, 64);
-  token.expires_ms = fields.time_ms("expires_ms");
-  token.used_key = fields.text_or("used_key", "", 64);
+  token.digest = fields.read_string("digest", 64, 64);
+  token.expires_ms = fields.read_time_ms("expires_ms");
+  token.used_key = fields.read_string_or("used_key", "", 64);
   return token;
 }
 
-CaRecord read_authority(wire::JsonObjectReader& fields) {
-  CaRecord authority;
-  authority.number = fields.number("number");
-  authority.certificate = fields.text("certificate", 1, Membership::kMaxCertificateBytes);
-  authority.cross_signed_certificate = fields.text("cross", 0, Membership::kMaxCertificateBytes);
-  return authority;
+CaRecord read_ca_record(wire::JsonObjectReader& fields) {
+  CaRecord ca;
+  ca.number = fields.read_number("number");
+  ca.certificate = fields.read_string("certificate", 1, Membership::kMaxCertificateBytes);
+  ca.cross_signed_certificate = fields.read_string("cross", 0, Membership::kMaxCertificateBytes);
+  return ca;
 }
 
 std::int64_t last_until_ms(const Membership::Edges& edges) {
@@ -31,7 +31,7 @@ std::int64_t last_until_ms(const Membership::Edges& edges) {
 
 }  // namespace
 
-Membership::Membership() : cas_(std::make_shared<const std::vector<CaRecord>>()) {}
+Membership::Membership() : ca_records_(std::make_shared<const std::vector<CaRecord>>()) {}
 
 const EdgeRecord* Membership::edge(std::string_view name) const {
   const auto found = edges_->find(name);
@@ -39,19 +39,19 @@ const EdgeRecord* Membership::edge(std::string_view name) const {
 }
 
 const CaRecord* Membership::signing_ca() const {
-  const auto found = std::find_if(cas_->begin(), cas_->end(),
+  const auto found = std::find_if(ca_records_->begin(), ca_records_->end(),
                                   [&](const CaRecord& each) { return each.number == signing_ca_number_; });
-  return found == cas_->end() ? nullptr : &*found;
+  return found == ca_records_->end() ? nullptr : &*found;
 }
 
 const CaRecord* Membership::unannounced_ca() const {
-  if (cas_->empty() || cas_->back().number <= signing_ca_number_) return nullptr;
-  return &cas_->back();
+  if (ca_records_->empty() || ca_records_->back().number <= signing_ca_number_) return nullptr;
+  return &ca_records_->back();
 }
 
 std::string Membership::trusted_ca_pem() const {
   std::string pem;
-  for (const CaRecord& each : *cas_) {
+  for (const CaRecord& each : *ca_records_) {
     if (each.number <= signing_ca_number_) pem += each.certificate;
   }
   return pem;
@@ -59,12 +59,12 @@ std::string Membership::trusted_ca_pem() const {
 
 bool Membership::apply(std::string_view kind, const wire::Json& payload, std::uint64_t seq,
                        std::int64_t time_ms) {
-  if (kind == "edge") return apply_edge(payload, seq, time_ms);
+  if (kind == "edge") return apply_edge_change_entry(payload, seq, time_ms);
   if (kind == "edge-added") return apply_edge_added(payload, seq);
-  if (kind == "edge-token") return apply_token(payload, seq);
+  if (kind == "edge-token") return apply_join_token_entry(payload, seq);
   if (kind == "authority-key") return apply_ca_key(payload);
   if (kind == "authority") return apply_ca_announcement(payload, seq);
-  return kind == "dead-letter" && apply_dead_letter(payload, seq, time_ms);
+  return kind == "dead-letter" && apply_dead_letter_purge(payload, seq, time_ms);
 }
 
 void Membership::store_edge(EdgeRecord edge) {
@@ -74,8 +74,8 @@ void Membership::store_edge(EdgeRecord edge) {
 
 bool Membership::apply_edge_added(const wire::Json& payload, std::uint64_t seq) {
   wire::JsonObjectReader fields(payload, "");
-  const wire::Json* const record = fields.object("edge");
-  const wire::Json* const token = fields.object("token");
+  const wire::Json* const record = fields.read_object("edge");
+  const wire::Json* const token = fields.read_object("token");
   if (!fields.finish()) return false;
   Result<EdgeRecord> edge = parse_edge_record(*record);
   wire::JsonObjectReader token_fields(*token, "token");
@@ -89,10 +89,10 @@ bool Membership::apply_edge_added(const wire::Json& payload, std::uint64_t seq) 
   return true;
 }
 
-bool Membership::apply_token(const wire::Json& payload, std::uint64_t seq) {
+bool Membership::apply_join_token_entry(const wire::Json& payload, std::uint64_t seq) {
   wire::JsonObjectReader fields(payload, "");
-  const std::string name = fields.text("name", 1, wire::kMaxEdgeNameBytes);
-  const std::uint64_t was = fields.number("was");
+  const std::string name = fields.read_string("name", 1, wire::kMaxEdgeNameBytes);
+  const std::uint64_t was = fields.read_number("was");
   const JoinToken token = read_token(fields);
   const EdgeRecord* const known = edge(name);
   if (!fields.finish() || known == nullptr || known->seq != was) return false;
@@ -103,7 +103,7 @@ bool Membership::apply_token(const wire::Json& payload, std::uint64_t seq) {
   return true;
 }
 
-bool Membership::apply_edge(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms) {
+bool Membership::apply_edge_change_entry(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms) {
   const wire::Json* const name = payload.find("name");
   const wire::Json* const was = payload.find("was");
   const EdgeRecord* const known = name == nullptr ? nullptr : edge(name->text());
@@ -111,7 +111,7 @@ bool Membership::apply_edge(const wire::Json& payload, std::uint64_t seq, std::i
   if (payload.find("removed") != nullptr) {
     wire::JsonObjectReader fields(payload, "");
     fields.skip("name"), fields.skip("was");
-    if (!fields.boolean("removed") || !fields.finish()) return false;
+    if (!fields.read_bool("removed") || !fields.finish()) return false;
     edges_.mutable_value().erase(name->text());
     if (since_ms_->contains(name->text())) since_ms_.mutable_value().erase(name->text());
     return true;
@@ -130,34 +130,34 @@ bool Membership::apply_edge(const wire::Json& payload, std::uint64_t seq, std::i
 
 bool Membership::apply_ca_key(const wire::Json& payload) {
   wire::JsonObjectReader fields(payload, "");
-  CaRecord authority = read_authority(fields);
-  authority.encrypted_key = fields.text("sealed", 1, kMaxCertificateBytes);
-  const std::uint64_t last = cas_->empty() ? 0 : cas_->back().number;
-  const bool follows = fields.finish() && authority.number == last + 1 && unannounced_ca() == nullptr &&
-                       cas_->size() < kMaxAuthorities;
+  CaRecord ca = read_ca_record(fields);
+  ca.encrypted_key = fields.read_string("sealed", 1, kMaxCertificateBytes);
+  const std::uint64_t last = ca_records_->empty() ? 0 : ca_records_->back().number;
+  const bool follows = fields.finish() && ca.number == last + 1 && unannounced_ca() == nullptr &&
+                       ca_records_->size() < kMaxCas;
   if (!follows) return false;
-  auto authorities = std::make_shared<std::vector<CaRecord>>(*cas_);
-  authorities->push_back(std::move(authority));
-  cas_ = std::move(authorities);
+  auto updated_cas = std::make_shared<std::vector<CaRecord>>(*ca_records_);
+  updated_cas->push_back(std::move(ca));
+  ca_records_ = std::move(updated_cas);
   return true;
 }
 
 bool Membership::apply_ca_announcement(const wire::Json& payload, std::uint64_t seq) {
   wire::JsonObjectReader fields(payload, "");
-  const std::uint64_t was = fields.number("was");
-  const std::uint64_t signs = fields.number("signs");
-  const wire::Json* const trusted = fields.array("trusted", kMaxAuthorities);
+  const std::uint64_t was = fields.read_number("was");
+  const std::uint64_t signs = fields.read_number("signs");
+  const wire::Json* const trusted = fields.read_array("trusted", kMaxCas);
   if (!fields.finish() || was != ca_list_version_) return false;
   // Only known CAs can be announced. CAs missing from the list are dropped together with their keys.
   auto kept = std::make_shared<std::vector<CaRecord>>();
   for (const wire::Json& item : trusted->items()) {
     wire::JsonObjectReader each(item, "");
-    const CaRecord said = read_authority(each);
-    const auto known = std::find_if(cas_->begin(), cas_->end(), [&](const CaRecord& one) {
+    const CaRecord said = read_ca_record(each);
+    const auto known = std::find_if(ca_records_->begin(), ca_records_->end(), [&](const CaRecord& one) {
       return one.number == said.number && one.certificate == said.certificate &&
              one.cross_signed_certificate == said.cross_signed_certificate;
     });
-    if (!each.finish() || known == cas_->end() || known->number > signs) return false;
+    if (!each.finish() || known == ca_records_->end() || known->number > signs) return false;
     if (!kept->empty() && kept->back().number >= known->number) return false;
     kept->push_back(*known);
     // This CA stops signing now. Record the expiry of its last certificate, so that later changes to the
@@ -167,30 +167,30 @@ bool Membership::apply_ca_announcement(const wire::Json& payload, std::uint64_t 
   }
   if (kept->empty() || kept->back().number != signs) return false;
   // Keep a newer CA that has not been announced yet.
-  if (!cas_->empty() && cas_->back().number > signs) kept->push_back(cas_->back());
-  cas_ = std::move(kept);
+  if (!ca_records_->empty() && ca_records_->back().number > signs) kept->push_back(ca_records_->back());
+  ca_records_ = std::move(kept);
   signing_ca_number_ = signs;
   ca_list_version_ = seq;
   return true;
 }
 
-bool Membership::apply_dead_letter(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms) {
+bool Membership::apply_dead_letter_purge(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms) {
   wire::JsonObjectReader fields(payload, "");
   DeadLetterPurge letter;
   letter.entry = seq;
   letter.time_ms = time_ms;
-  letter.edge = fields.text("edge", 1, wire::kMaxEdgeNameBytes);
-  letter.purge = fields.number("purge");
-  letter.to = fields.text("to", 1, wire::kMaxReasonBytes);
-  letter.why = fields.text("why", 0, wire::kMaxReasonBytes);
+  letter.edge = fields.read_string("edge", 1, wire::kMaxEdgeNameBytes);
+  letter.purge = fields.read_number("purge");
+  letter.to = fields.read_string("to", 1, wire::kMaxReasonBytes);
+  letter.why = fields.read_string("why", 0, wire::kMaxReasonBytes);
   if (!fields.finish()) return false;
-  store_dead_letter(std::move(letter));
+  store_dead_letter_purge(std::move(letter));
   return true;
 }
 
-void Membership::store_dead_letter(DeadLetterPurge letter) {
-  dead_letters_.push_back(std::make_shared<const DeadLetterPurge>(std::move(letter)));
-  while (dead_letters_.size() > kMaxDeadLetters) dead_letters_.pop_front();
+void Membership::store_dead_letter_purge(DeadLetterPurge letter) {
+  dead_letter_purges_.push_back(std::make_shared<const DeadLetterPurge>(std::move(letter)));
+  while (dead_letter_purges_.size() > kMaxDeadLetters) dead_letter_purges_.pop_front();
 }
 
 }  // namespace meridian::control

@@ -57,7 +57,7 @@ struct DeadLetterPurge {
 class Membership {
  public:
   static constexpr std::size_t kMaxDeadLetters = 1000;
-  static constexpr std::size_t kMaxAuthorities = 8;
+  static constexpr std::size_t kMaxCas = 8;
   static constexpr std::size_t kMaxCertificateBytes = 4096;
 
   using Edges = std::map<std::string, EdgeRecord, std::less<>>;
@@ -68,7 +68,7 @@ class Membership {
 
   // Returns the CAs, oldest first. signing_ca_number() is the number of the signing CA, or 0 if there is none
   // yet. A final CA with a higher number has been created but not yet announced.
-  const std::vector<CaRecord>& cas() const { return *cas_; }
+  const std::vector<CaRecord>& ca_records() const { return *ca_records_; }
   std::uint64_t signing_ca_number() const { return signing_ca_number_; }
   const CaRecord* signing_ca() const;
   const CaRecord* unannounced_ca() const;
@@ -77,7 +77,9 @@ class Membership {
   // Returns the version of the list of announced CAs, for the "was" member of the next change.
   std::uint64_t ca_list_version() const { return ca_list_version_; }
 
-  const CowList<std::shared_ptr<const DeadLetterPurge>>& dead_letters() const { return dead_letters_; }
+  const CowList<std::shared_ptr<const DeadLetterPurge>>& dead_letter_purges() const {
+    return dead_letter_purges_;
+  }
 
   // Applies a log entry. Returns false if the payload is malformed or conflicts with the current state.
   bool apply(std::string_view kind, const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
@@ -85,7 +87,7 @@ class Membership {
   // Writes the membership into an open JSON object: write() for the store's snapshot, write_for_edges() for
   // edges.
   void write(wire::JsonWriter& to) const;
-  void write_for_edges(wire::JsonWriter& to) const;
+  void write_json_for_edges(wire::JsonWriter& to) const;
   // Writes only the counts, for display to operators.
   void write_summary(wire::JsonWriter& to) const;
   // Reads the output of write(). Members missing from an earlier version's snapshot are left empty.
@@ -93,33 +95,33 @@ class Membership {
 
  private:
   bool apply_edge_added(const wire::Json& payload, std::uint64_t seq);
-  bool apply_token(const wire::Json& payload, std::uint64_t seq);
-  bool apply_edge(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
+  bool apply_join_token_entry(const wire::Json& payload, std::uint64_t seq);
+  bool apply_edge_change_entry(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
   bool apply_ca_key(const wire::Json& payload);
   bool apply_ca_announcement(const wire::Json& payload, std::uint64_t seq);
-  bool apply_dead_letter(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
+  bool apply_dead_letter_purge(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
   void store_edge(EdgeRecord edge);
-  void store_dead_letter(DeadLetterPurge letter);
+  void store_dead_letter_purge(DeadLetterPurge letter);
 
   CowValue<Edges> edges_;
   // When each edge started or stopped owning cache keys in its region, according to the entries that this
   // node has read. Only the last half hour matters. Not stored in the snapshot, which older nodes also read.
   CowValue<std::map<std::string, std::int64_t, std::less<>>> since_ms_;
-  std::shared_ptr<const std::vector<CaRecord>> cas_;
+  std::shared_ptr<const std::vector<CaRecord>> ca_records_;
   std::uint64_t signing_ca_number_ = 0;
   std::uint64_t ca_list_version_ = 0;
-  CowList<std::shared_ptr<const DeadLetterPurge>> dead_letters_;
+  CowList<std::shared_ptr<const DeadLetterPurge>> dead_letter_purges_;
 };
 
 // These functions build log entry payloads in the format that apply() reads.
-std::string edge_added_payload(const EdgeRecord& edge);
-std::string edge_token_payload(const EdgeRecord& edge, const JoinToken& token);
+std::string make_edge_added_payload(const EdgeRecord& edge);
+std::string make_join_token_payload(const EdgeRecord& edge, const JoinToken& token);
 enum class EdgeChangeKind : std::uint8_t { kChange, kJoin, kRevoke };
-std::string edge_payload(const EdgeRecord& edge, EdgeChangeKind step = EdgeChangeKind::kChange);
-std::string edge_removed_payload(const EdgeRecord& edge);
-std::string ca_key_payload(const CaRecord& authority);
-std::string ca_announcement_payload(std::uint64_t was, std::uint64_t signs,
-                                    const std::vector<CaRecord>& trusted);
-std::string dead_letter_payload(const DeadLetterPurge& letter);
+std::string make_edge_change_payload(const EdgeRecord& edge, EdgeChangeKind step = EdgeChangeKind::kChange);
+std::string make_edge_removed_payload(const EdgeRecord& edge);
+std::string make_ca_key_payload(const CaRecord& ca);
+std::string make_ca_announcement_payload(std::uint64_t was, std::uint64_t signs,
+                                         const std::vector<CaRecord>& trusted);
+std::string make_dead_letter_payload(const DeadLetterPurge& letter);
 
 }  // namespace meridian::control

@@ -27,7 +27,7 @@ bool RegionVerdicts::apply(const LogEntry& entry) {
   const VerdictRecord* const found = find(verdict->region);
   const VerdictRecord& previous = found != nullptr ? *found : kNeverLost;
   const std::int64_t since_ms =
-      verdict->only_changes_faults(previous.verdict) ? previous.since_ms : entry.time_ms;
+      verdict->differs_only_in_faults(previous.verdict) ? previous.since_ms : entry.time_ms;
   store_verdict({*std::move(verdict), entry.seq, since_ms});
   return true;
 }
@@ -43,14 +43,14 @@ void RegionVerdicts::write(wire::JsonWriter& to) const {
 }
 
 void RegionVerdicts::read(std::string_view name, wire::JsonObjectReader& fields) {
-  const wire::Json* const list = fields.array(name, kMaxRegions);
+  const wire::Json* const list = fields.read_array(name, kMaxRegions);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     const wire::Json& item = list->items()[i];
     Result<wire::Verdict> verdict = wire::parse_verdict(item);
     wire::JsonObjectReader members(item, std::string(name));
     members.allow_unknown();
-    const std::uint64_t seq = members.number("seq");
-    const std::int64_t since_ms = members.time_ms("since_ms");
+    const std::uint64_t seq = members.read_number("seq");
+    const std::int64_t since_ms = members.read_time_ms("since_ms");
     if (!verdict || !members.finish()) return fields.report_invalid(name, "has a malformed verdict");
     store_verdict({*std::move(verdict), seq, since_ms});
   }

@@ -4,7 +4,7 @@
 
 namespace meridian::control {
 
-bool SteeringState::apply_map(const LogEntry& entry) {
+bool SteeringState::apply_steering_map_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   const auto before = map_.text();
   if (!json || !map_.apply(*json)) return false;
@@ -14,7 +14,7 @@ bool SteeringState::apply_map(const LogEntry& entry) {
   return true;
 }
 
-bool SteeringState::apply_drain(const LogEntry& entry) {
+bool SteeringState::apply_region_drain_entry(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   Result<wire::RegionDrain> drain = json ? wire::parse_region_drain(*json) : Failure(json.error());
   if (!drain) return false;
@@ -34,10 +34,10 @@ bool SteeringState::apply_drain(const LogEntry& entry) {
 }
 
 void SteeringState::write(wire::JsonWriter& to, bool is_for_edges) const {
-  if (client_load_json_ != nullptr && !is_for_edges) to.key("client_load").raw(*client_load_json_);
+  if (client_load_json_ != nullptr && !is_for_edges) to.key("client_load").raw_json(*client_load_json_);
   if (!map_.empty()) {
     to.key("map").begin_object().key("seq").number(map_seq_).key("since_ms").integer(map_since_ms_);
-    map_.write_members(to);
+    map_.write_json_members(to);
     to.end_object();
   }
   if (drains_->empty()) return;
@@ -52,26 +52,26 @@ void SteeringState::write(wire::JsonWriter& to, bool is_for_edges) const {
 }
 
 void SteeringState::read(wire::JsonObjectReader& fields) {
-  if (const wire::Json* const load = fields.has("client_load") ? fields.object("client_load") : nullptr)
+  if (const wire::Json* const load = fields.has("client_load") ? fields.read_object("client_load") : nullptr)
     client_load_json_ = std::make_shared<const std::string>(load->to_text());
-  if (const wire::Json* const map = fields.has("map") ? fields.object("map") : nullptr) {
+  if (const wire::Json* const map = fields.has("map") ? fields.read_object("map") : nullptr) {
     wire::JsonObjectReader members(*map, "map");
     members.allow_unknown();
-    map_seq_ = members.number("seq");
-    map_since_ms_ = members.time_ms("since_ms");
+    map_seq_ = members.read_number("seq");
+    map_since_ms_ = members.read_time_ms("since_ms");
     Result<wire::SteeringMapAssembler> read = wire::SteeringMapAssembler::parse(*map);
     if (!members.finish() || !read) return fields.report_invalid("map", "is malformed");
     map_ = *std::move(read);
   }
-  const wire::Json* const drains = fields.has("drains") ? fields.array("drains", kMaxDrains) : nullptr;
+  const wire::Json* const drains = fields.has("drains") ? fields.read_array("drains", kMaxDrains) : nullptr;
   for (std::size_t i = 0; drains != nullptr && i < drains->items().size(); ++i) {
     const wire::Json& item = drains->items()[i];
     Result<wire::RegionDrain> drain = wire::parse_region_drain(item);
     wire::JsonObjectReader members(item, "drains");
     members.allow_unknown();
-    const std::uint64_t seq = members.number("seq");
-    const std::int64_t since_ms = members.time_ms("since_ms");
-    std::string author = members.text("author", 1, kMaxNameBytes);
+    const std::uint64_t seq = members.read_number("seq");
+    const std::int64_t since_ms = members.read_time_ms("since_ms");
+    std::string author = members.read_string("author", 1, kMaxNameBytes);
     if (!drain || !members.finish()) return fields.report_invalid("drains", "has a malformed drain");
     std::string region = drain->region;
     drains_.mutable_value().insert_or_assign(

@@ -45,9 +45,9 @@ class SteeringState {
   const Drains& drains() const { return *drains_; }
 
   // These return false if the payload is malformed or inconsistent with earlier entries.
-  [[nodiscard]] bool apply_map(const LogEntry& entry);
-  [[nodiscard]] bool apply_drain(const LogEntry& entry);
-  [[nodiscard]] bool apply_load(const LogEntry& entry) {
+  [[nodiscard]] bool apply_steering_map_entry(const LogEntry& entry);
+  [[nodiscard]] bool apply_region_drain_entry(const LogEntry& entry);
+  [[nodiscard]] bool apply_client_load_entry(const LogEntry& entry) {
     client_load_json_ = std::make_shared<const std::string>(entry.payload);
     return true;
   }

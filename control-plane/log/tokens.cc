@@ -19,7 +19,7 @@ constexpr std::size_t kSecretDigits = 48;
 
 }  // namespace
 
-std::string_view name_of(Role role) { return kRoles[static_cast<std::size_t>(role)]; }
+std::string_view name_of(TokenRole role) { return kRoles[static_cast<std::size_t>(role)]; }
 
 bool ApiToken::allows_site(std::string_view site) const {
   return !is_site_scoped() || std::find(sites.begin(), sites.end(), site) != sites.end();
@@ -31,11 +31,11 @@ bool ApiToken::allows_all_sites(const std::vector<std::string>& purged_sites) co
                      [this](const std::string& site) { return allows_site(site); });
 }
 
-Result<Role> parse_role(std::string_view text) {
+Result<TokenRole> parse_role(std::string_view text) {
   const auto* const found = std::find(kRoles.begin(), kRoles.end(), text);
   if (found == kRoles.end())
     return fail(ErrorCode::kInvalid, ErrorSource::kClient, "must be viewer, purger, operator or admin");
-  return static_cast<Role>(found - kRoles.begin());
+  return static_cast<TokenRole>(found - kRoles.begin());
 }
 
 bool is_valid_token_name(std::string_view name) {
@@ -46,7 +46,7 @@ bool is_valid_token_name(std::string_view name) {
          });
 }
 
-NewToken make_token(std::string name, Role role, std::vector<std::string> sites) {
+NewToken make_api_token(std::string name, TokenRole role, std::vector<std::string> sites) {
   NewToken made;
   made.token.id = random_hex(kIdDigits / 2);
   made.token.name = std::move(name);
@@ -57,7 +57,7 @@ NewToken make_token(std::string name, Role role, std::vector<std::string> sites)
   return made;
 }
 
-std::string_view token_id(std::string_view text) {
+std::string_view extract_token_id(std::string_view text) {
   const bool looks_right = text.size() == kBegin.size() + kIdDigits + kSecretDigits &&
                            text.starts_with(kBegin) && is_hex(text.substr(kBegin.size()));
   return looks_right ? text.substr(kBegin.size(), kIdDigits) : std::string_view();
@@ -67,16 +67,16 @@ bool verify_token_text(const ApiToken& token, std::string_view text) {
   return equals_in_constant_time(sha256_hex(text), token.digest);
 }
 
-void write_members(const ApiToken& token, wire::JsonWriter& to) {
+void write_edge_json_fields(const ApiToken& token, wire::JsonWriter& to) {
   to.key("id").string(token.id).key("name").string(token.name).key("role").string(name_of(token.role));
   to.key("sites").begin_array();
   for (const std::string& site : token.sites) to.string(site);
   to.end_array();
 }
 
-std::vector<std::string> parse_sites(wire::JsonObjectReader& fields) {
+std::vector<std::string> parse_token_sites(wire::JsonObjectReader& fields) {
   std::vector<std::string> found;
-  const wire::Json* const sites = fields.array("sites", kMaxTokenSites);
+  const wire::Json* const sites = fields.read_array("sites", kMaxTokenSites);
   for (std::size_t i = 0; sites != nullptr && i < sites->items().size(); ++i) {
     const wire::Json& site = sites->items()[i];
     const bool fits = site.is(wire::Json::Kind::kString) && !site.text().empty() &&
@@ -91,18 +91,18 @@ std::string serialize(const ApiToken& token) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
-  write_members(token, writer);
+  write_edge_json_fields(token, writer);
   writer.key("digest").string(token.digest).end_object();
   return text;
 }
 
-Result<ApiToken> parse_token(const wire::Json& json) {
+Result<ApiToken> parse_api_token(const wire::Json& json) {
   wire::JsonObjectReader fields(json, "token");
   ApiToken token;
-  token.id = fields.text("id", kIdDigits, kIdDigits);
-  token.name = fields.text("name", 1, kMaxNameBytes);
-  token.digest = fields.text("digest", 64, 64);
-  const Result<Role> role = parse_role(fields.text("role", 1, 16));
+  token.id = fields.read_string("id", kIdDigits, kIdDigits);
+  token.name = fields.read_string("name", 1, kMaxNameBytes);
+  token.digest = fields.read_string("digest", 64, 64);
+  const Result<TokenRole> role = parse_role(fields.read_string("role", 1, 16));
   if (role) {
     token.role = *role;
   } else {
@@ -111,7 +111,7 @@ Result<ApiToken> parse_token(const wire::Json& json) {
   if (!is_hex(token.id) || !is_hex(token.digest))
     fields.report_invalid("id", "and digest must be hex digits");
   if (!is_valid_token_name(token.name)) fields.report_invalid("name", "must be printable");
-  token.sites = parse_sites(fields);
+  token.sites = parse_token_sites(fields);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return token;
 }

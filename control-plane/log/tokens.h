@@ -12,19 +12,19 @@
 namespace meridian::control {
 
 // The permissions of an API token. Each role includes those of the roles before it.
-enum class Role : std::uint8_t {
+enum class TokenRole : std::uint8_t {
   kViewer,    // may read everything
   kPurger,    // may also purge, optionally limited to some sites
   kOperator,  // may also change edges and the configuration
   kAdmin,     // may also create and revoke tokens
 };
-std::string_view name_of(Role role);
+std::string_view name_of(TokenRole role);
 
 // An API token as stored in the log. Only its holder has the secret text.
 struct ApiToken {
   std::string id;    // 16 hex digits; the public part of the token text
   std::string name;  // identifies the holder as the author of log entries
-  Role role = Role::kViewer;
+  TokenRole role = TokenRole::kViewer;
   std::vector<std::string> sites;  // sites that a kPurger token may view and purge; empty means all
   std::string digest;              // hex SHA-256 of the whole token text
   std::uint64_t seq = 0;           // sequence number of the log entry that created the token
@@ -47,22 +47,22 @@ struct NewToken {
   std::string text;
   ApiToken token;
 };
-NewToken make_token(std::string name, Role role, std::vector<std::string> sites);
+NewToken make_api_token(std::string name, TokenRole role, std::vector<std::string> sites);
 
 // Extracts the ID from a token's text. Returns "" if the text is not a well-formed token.
-std::string_view token_id(std::string_view text);
+std::string_view extract_token_id(std::string_view text);
 // Returns true if `text` is this token's secret text. Compares in constant time.
 bool verify_token_text(const ApiToken& token, std::string_view text);
 
 // Writes a token's public fields (id, name, role, sites) into an open JSON object.
-void write_members(const ApiToken& token, wire::JsonWriter& to);
+void write_edge_json_fields(const ApiToken& token, wire::JsonWriter& to);
 // Reads the JSON member "sites". Errors are recorded in `fields`.
-std::vector<std::string> parse_sites(wire::JsonObjectReader& fields);
+std::vector<std::string> parse_token_sites(wire::JsonObjectReader& fields);
 
 // Returns the payload of a "token" log entry. The token's `seq` is omitted, because it is that of the entry.
 std::string serialize(const ApiToken& token);
-[[nodiscard]] Result<ApiToken> parse_token(const wire::Json& json);
-[[nodiscard]] Result<Role> parse_role(std::string_view text);
+[[nodiscard]] Result<ApiToken> parse_api_token(const wire::Json& json);
+[[nodiscard]] Result<TokenRole> parse_role(std::string_view text);
 // Returns true if `name` is a valid token name: printable, not empty and not too long.
 bool is_valid_token_name(std::string_view name);
 

@@ -23,16 +23,16 @@ std::vector<std::string> some_origins(const config::FleetConfig& fleet) {
 
 }  // namespace
 
-std::optional<HealthProbeSettings> health_probe_settings(const config::FleetConfig& fleet) {
+std::optional<HealthProbeSettings> extract_health_probe_settings(const config::FleetConfig& fleet) {
   if (!fleet.health) return std::nullopt;
-  return HealthProbeSettings{config::health_rules(*fleet.health), config::probed_region_addresses(fleet),
-                             some_origins(fleet), config::region_host_names(fleet),
-                             config::probed_sites(fleet)};
+  return HealthProbeSettings{config::to_health_check_rules(*fleet.health),
+                             config::probed_region_addresses(fleet), some_origins(fleet),
+                             config::region_host_names(fleet), config::build_probed_sites(fleet)};
 }
 
-void configure_observer(const std::optional<HealthProbeSettings>& settings,
-                        const std::shared_ptr<const OutboundAddressRules>& address_rules,
-                        probe::NodeObserver& observer) {
+void configure_health_observer(const std::optional<HealthProbeSettings>& settings,
+                               const std::shared_ptr<const OutboundAddressRules>& address_rules,
+                               probe::NodeObserver& observer) {
   if (!settings) return observer.configure(std::nullopt, {});
   observer.configure(
       probe::ObserverThread::Settings{settings->rules, address_rules, settings->region_addresses,

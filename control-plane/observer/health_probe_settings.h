@@ -22,12 +22,12 @@ struct HealthProbeSettings {
   std::shared_ptr<const std::vector<health::ProbedSite>> sites = {};
 };
 // Extracts the probe settings. Returns nullopt if the fleet configuration has no `health`.
-std::optional<HealthProbeSettings> health_probe_settings(const config::FleetConfig& fleet);
+std::optional<HealthProbeSettings> extract_health_probe_settings(const config::FleetConfig& fleet);
 
 // Applies the probe settings to `observer`; nullopt disables probing. `address_rules` restricts the edge and
 // origin addresses that may be contacted.
-void configure_observer(const std::optional<HealthProbeSettings>& settings,
-                        const std::shared_ptr<const OutboundAddressRules>& address_rules,
-                        probe::NodeObserver& observer);
+void configure_health_observer(const std::optional<HealthProbeSettings>& settings,
+                               const std::shared_ptr<const OutboundAddressRules>& address_rules,
+                               probe::NodeObserver& observer);
 
 }  // namespace meridian::control

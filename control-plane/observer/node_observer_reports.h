@@ -18,6 +18,6 @@ namespace meridian::control {
     bool trusts_regions, probe::NodeObserver::Dependencies parts);
 
 // Returns the probe results of this node, first, and of the neighbours that have reported recently.
-std::vector<ObserverReport> collect_node_reports(probe::NodeObserver& observer);
+std::vector<ObserverReport> collect_node_observer_reports(probe::NodeObserver& observer);
 
 }  // namespace meridian::control

@@ -4,7 +4,7 @@
 
 namespace meridian::control {
 
-const SocketAddress* ObserverRegistry::find_allowed(const SocketAddress& peer) const {
+const SocketAddress* ObserverRegistry::find_allowed_address(const SocketAddress& peer) const {
   // Cidr also matches the IPv4-mapped peers of a dual-stack listener.
   const auto found = std::find_if(allowed_.begin(), allowed_.end(), [&](const SocketAddress& each) {
     return Cidr::containing(each, each.family() == AF_INET6 ? 128 : 32).contains(peer);
@@ -24,9 +24,9 @@ void ObserverRegistry::renew_registration(const SocketAddress& address, std::int
 probe::ObserverGroup ObserverRegistry::register_observer(const SocketAddress& peer, std::uint16_t port,
                                                          std::int64_t now_ms) {
   std::erase_if(registrations_, [&](const Registration& each) {
-    return now_ms - each.renewed_ms > kExpiryMs || find_allowed(each.address) == nullptr;
+    return now_ms - each.renewed_ms > kExpiryMs || find_allowed_address(each.address) == nullptr;
   });
-  const SocketAddress* const allowed = find_allowed(peer);
+  const SocketAddress* const allowed = find_allowed_address(peer);
   probe::ObserverGroup group;
   group.self = allowed == nullptr ? peer : *allowed;
   group.self.set_port(port);

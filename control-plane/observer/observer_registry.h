@@ -34,7 +34,7 @@ class ObserverRegistry {
     SocketAddress address;
     std::int64_t renewed_ms = 0;
   };
-  const SocketAddress* find_allowed(const SocketAddress& peer) const;
+  const SocketAddress* find_allowed_address(const SocketAddress& peer) const;
   void renew_registration(const SocketAddress& address, std::int64_t now_ms);
 
   const std::string secret_;

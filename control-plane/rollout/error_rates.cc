@@ -4,7 +4,7 @@
 
 namespace meridian::control {
 
-void ErrorRates::record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges) {
+void EdgeErrorRateTracker::record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges) {
   std::map<std::string, EdgeHistory> next;
   for (const ObservedEdge& edge : edges) {
     const auto old = edges_.find(edge.name);
@@ -42,19 +42,19 @@ void ErrorRates::record_reports(std::int64_t now_ms, std::span<const ObservedEdg
   edges_ = std::move(next);
 }
 
-ErrorCounts ErrorRates::recent_counts(const std::string& edge) const {
+ErrorCounts EdgeErrorRateTracker::recent_counts(const std::string& edge) const {
   const auto found = edges_.find(edge);
   if (found == edges_.end() || found->second.marks.empty()) return {};
   return counts_between(found->second.marks.front().total, found->second.total);
 }
 
-ErrorCounts ErrorRates::current_version_counts(const std::string& edge) const {
+ErrorCounts EdgeErrorRateTracker::current_version_counts(const std::string& edge) const {
   const auto found = edges_.find(edge);
   return found == edges_.end() ? ErrorCounts()
                                : counts_between(found->second.at_version, found->second.total);
 }
 
-std::uint64_t ErrorRates::current_version_crashes(const std::string& edge) const {
+std::uint64_t EdgeErrorRateTracker::current_version_crashes(const std::string& edge) const {
   const auto found = edges_.find(edge);
   return found == edges_.end() ? 0 : found->second.crashes;
 }

@@ -30,7 +30,7 @@ struct ErrorCounts {
 // Tracks each edge's requests and errors, over the last minute and since it started running its current
 // configuration version, and its crashes with that version. The caller supplies monotonic time. Not
 // thread-safe.
-class ErrorRates {
+class EdgeErrorRateTracker {
  public:
   static constexpr std::int64_t kWindowMs = 60'000;
   static constexpr std::int64_t kStepMs = 5'000;

@@ -12,7 +12,7 @@ std::string percent(std::uint64_t ppm) {
   return std::to_string(ppm / 10'000) + "." + std::string(2 - digits.size(), '0') + digits + " %";
 }
 
-std::string names_of(const StageProgress& progress) {
+std::string join_waiting_edges(const StageProgress& progress) {
   std::string text;
   for (const std::string& name : progress.waiting_for) text.append(text.empty() ? "" : ", ").append(name);
   return text;
@@ -20,7 +20,8 @@ std::string names_of(const StageProgress& progress) {
 
 }  // namespace
 
-bool is_included_by_stage(const wire::RolloutPlan& plan, std::uint64_t stage, const ObservedEdge& edge) {
+bool is_edge_in_stage_or_earlier(const wire::RolloutPlan& plan, std::uint64_t stage,
+                                 const ObservedEdge& edge) {
   for (std::size_t i = 0; i <= stage && i < plan.stages.size(); ++i) {
     if (plan.stages[i].includes_edge(edge.region, edge.labels)) return true;
   }
@@ -32,8 +33,8 @@ void RolloutEvaluator::record_reports(std::int64_t now_ms, std::span<const Obser
   rates_.record_reports(now_ms, edges);
 }
 
-std::optional<std::uint64_t> RolloutEvaluator::baseline_error_ppm(std::span<const ObservedEdge> edges,
-                                                                  std::uint64_t min_requests) const {
+std::optional<std::uint64_t> RolloutEvaluator::baseline_error_rate_ppm(std::span<const ObservedEdge> edges,
+                                                                       std::uint64_t min_requests) const {
   ErrorCounts counts;
   for (const ObservedEdge& edge : edges) counts += rates_.recent_counts(edge.name);
   if (counts.requests < std::max<std::uint64_t>(min_requests, 1)) return std::nullopt;
@@ -44,9 +45,9 @@ StageProgress RolloutEvaluator::progress(std::int64_t now_ms, const wire::Rollou
                                          std::span<const ObservedEdge> edges) const {
   StageProgress progress;
   ErrorCounts others;
-  const std::uint64_t version = rollout.document.version;
+  const std::uint64_t version = rollout.config_version.version;
   for (const ObservedEdge& edge : edges) {
-    if (!is_included_by_stage(rollout.plan, rollout.stage, edge)) {
+    if (!is_edge_in_stage_or_earlier(rollout.plan, rollout.stage, edge)) {
       others += rates_.recent_counts(edge.name);
       continue;
     }
@@ -85,19 +86,20 @@ bool RolloutEvaluator::must_wait_for_edge(std::int64_t now_ms, const ObservedEdg
   return edge.last_report_ms + silent_ms_ >= began_ms_ && !edge.report->draining;
 }
 
-bool RolloutEvaluator::is_warmed_up(std::int64_t now_ms, std::span<const ObservedEdge> edges) const {
-  const auto was_heard = [](const ObservedEdge& edge) { return edge.report.has_value(); };
-  return std::all_of(edges.begin(), edges.end(), was_heard) ||
+bool RolloutEvaluator::has_finished_startup_wait(std::int64_t now_ms,
+                                                 std::span<const ObservedEdge> edges) const {
+  const auto has_reported = [](const ObservedEdge& edge) { return edge.report.has_value(); };
+  return std::all_of(edges.begin(), edges.end(), has_reported) ||
          now_ms - warmup_start_ms_.value_or(now_ms) >= silent_ms_;
 }
 
-RolloutDecision RolloutEvaluator::next_stage(const wire::Rollout& rollout,
-                                             std::span<const ObservedEdge> edges) const {
+RolloutDecision RolloutEvaluator::decide_stage_advance(const wire::Rollout& rollout,
+                                                       std::span<const ObservedEdge> edges) const {
   if (rollout.stage + 1 == rollout.plan.stages.size()) return {DecisionKind::kFinish, "", {}};
   ErrorCounts joining;
   for (const ObservedEdge& edge : edges) {
-    const bool joins = !is_included_by_stage(rollout.plan, rollout.stage, edge) &&
-                       is_included_by_stage(rollout.plan, rollout.stage + 1, edge);
+    const bool joins = !is_edge_in_stage_or_earlier(rollout.plan, rollout.stage, edge) &&
+                       is_edge_in_stage_or_earlier(rollout.plan, rollout.stage + 1, edge);
     if (joins) joining += rates_.recent_counts(edge.name);
   }
   RolloutDecision decision{DecisionKind::kStage, "", {}};
@@ -114,15 +116,16 @@ RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms, const wi
     good_since_ms_.reset();
     return {};
   }
-  const bool is_other = rollout->document.version != version_ || rollout->stage != stage_;
+  const bool is_other = rollout->config_version.version != version_ || rollout->stage != stage_;
   if (is_other || rollout->is_halted != was_halted_) {
-    version_ = rollout->document.version, stage_ = rollout->stage, was_halted_ = rollout->is_halted;
+    version_ = rollout->config_version.version, stage_ = rollout->stage, was_halted_ = rollout->is_halted;
     began_ms_ = now_ms;
     good_since_ms_.reset();
   }
   if (rollout->is_halted) return {};
   const StageProgress progress = this->progress(now_ms, *rollout, edges);
-  const DecisionKind on_failure = fleet.stable() == nullptr ? DecisionKind::kHalt : DecisionKind::kRollBack;
+  const DecisionKind on_failure =
+      fleet.stable_version() == nullptr ? DecisionKind::kHalt : DecisionKind::kRollBack;
   if (!progress.refused_by.empty())
     return {on_failure, progress.refused_by + " has refused the version: " + progress.refusal, {}};
   if (progress.max_crashes >= kMaxCrashes) {
@@ -132,20 +135,21 @@ RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms, const wi
             {}};
   }
   const std::uint64_t rate = progress.errors.error_rate_ppm();
-  const bool is_judged = progress.compared_ppm && progress.errors.requests >= rollout->plan.min_requests;
-  if (is_judged && rate > *progress.compared_ppm + rollout->plan.error_budget_ppm) {
+  const bool has_enough_data =
+      progress.compared_ppm && progress.errors.requests >= rollout->plan.min_requests;
+  if (has_enough_data && rate > *progress.compared_ppm + rollout->plan.error_budget_ppm) {
     return {on_failure,
             percent(rate) + " of " + std::to_string(progress.errors.requests) +
                 " requests are errors, compared with " + percent(*progress.compared_ppm) +
                 " before or on other edges",
             {}};
   }
-  if (!is_warmed_up(now_ms, edges)) return {};
+  if (!has_finished_startup_wait(now_ms, edges)) return {};
   const bool is_complete = progress.waiting_for.empty() && (progress.edges == 0 || progress.running > 0);
   if (!is_complete) {
     good_since_ms_.reset();
     if (now_ms - began_ms_ < rollout->plan.apply_timeout_ms) return {};
-    const std::string names = names_of(progress);
+    const std::string names = join_waiting_edges(progress);
     return {DecisionKind::kHalt,
             names.empty() ? "no edge of the stage has reported" : "not applied in time by " + names,
             {}};
@@ -155,7 +159,7 @@ RolloutDecision RolloutEvaluator::decide_next_step(std::int64_t now_ms, const wi
   crashes_ = progress.crashes;
   const bool is_empty = progress.edges == 0;
   if (!is_empty && now_ms - *good_since_ms_ < rollout->plan.stages[rollout->stage].wait_ms) return {};
-  return next_stage(*rollout, edges);
+  return decide_stage_advance(*rollout, edges);
 }
 
 }  // namespace meridian::control

@@ -69,21 +69,22 @@ class RolloutEvaluator {
                          std::span<const ObservedEdge> edges) const;
   // Returns the fleet's recent error rate, as the baseline for a rollout that starts now. Returns nullopt if
   // there were too few requests.
-  std::optional<std::uint64_t> baseline_error_ppm(std::span<const ObservedEdge> edges,
-                                                  std::uint64_t min_requests) const;
+  std::optional<std::uint64_t> baseline_error_rate_ppm(std::span<const ObservedEdge> edges,
+                                                       std::uint64_t min_requests) const;
   // Returns how long all edges of the stage have run the version without problems, or 0 if they have not.
   std::int64_t healthy_duration_ms(std::int64_t now_ms) const {
     return good_since_ms_ ? now_ms - *good_since_ms_ : 0;
   }
 
  private:
-  RolloutDecision next_stage(const wire::Rollout& rollout, std::span<const ObservedEdge> edges) const;
+  RolloutDecision decide_stage_advance(const wire::Rollout& rollout,
+                                       std::span<const ObservedEdge> edges) const;
 
-  bool is_warmed_up(std::int64_t now_ms, std::span<const ObservedEdge> edges) const;
+  bool has_finished_startup_wait(std::int64_t now_ms, std::span<const ObservedEdge> edges) const;
   bool must_wait_for_edge(std::int64_t now_ms, const ObservedEdge& edge, std::uint64_t version) const;
 
   const std::int64_t silent_ms_;
-  ErrorRates rates_;
+  EdgeErrorRateTracker rates_;
   std::optional<std::int64_t> warmup_start_ms_;
   // State of the most recently evaluated stage.
   std::uint64_t version_ = 0;
@@ -95,6 +96,7 @@ class RolloutEvaluator {
 };
 
 // Returns true if the edge belongs to `stage` or an earlier stage.
-bool is_included_by_stage(const wire::RolloutPlan& plan, std::uint64_t stage, const ObservedEdge& edge);
+bool is_edge_in_stage_or_earlier(const wire::RolloutPlan& plan, std::uint64_t stage,
+                                 const ObservedEdge& edge);
 
 }  // namespace meridian::control

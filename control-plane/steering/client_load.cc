@@ -31,7 +31,8 @@ void ClientLoad::add_traffic(std::string_view region, std::span<const wire::Area
     loads_[*area].counted += static_cast<double>(each.requests);
     if (each.round_trips == 0) continue;
     auto rtts = rtts_.find(region);
-    if (rtts == rtts_.end()) rtts = rtts_.emplace(region, std::vector<RttSamples>(geo::areas().size())).first;
+    if (rtts == rtts_.end())
+      rtts = rtts_.emplace(region, std::vector<RttSamples>(geo::all_areas().size())).first;
     rtts->second[*area].count += static_cast<double>(each.round_trips);
     rtts->second[*area].sum_ms += static_cast<double>(each.round_trips_us) / 1000;
   }
@@ -69,32 +70,32 @@ void ClientLoad::apply_to_snapshot(SteeringSnapshot& to) const {
       each.demand[area] =
           sum > 0 ? each.demand[area] / sum * load : load / static_cast<double>(to.classes.size());
   }
-  to.latencies = compute_latencies(to);
+  to.latencies = compute_area_rtts(to);
 }
 
 // Returns the RTT from each measured area to each region. Measured RTTs include the client's access network,
 // which estimates lack, so the same offset is added to the area's estimated RTTs. Otherwise a region would
 // look slower as soon as it served clients.
-std::vector<MeasuredLatency> ClientLoad::compute_latencies(const SteeringSnapshot& to) const {
+std::vector<MeasuredLatency> ClientLoad::compute_area_rtts(const SteeringSnapshot& to) const {
   const SteeringModel world(to);
   std::vector<MeasuredLatency> all;
   for (std::size_t i = 0; i < world.area_count(); ++i) {
     const auto area = static_cast<geo::AreaId>(i);
     std::vector<std::optional<double>> measured;
     std::optional<double> addition;
-    for (const SteeringModel::RegionId region : world.regions_by_cost(area)) {
+    for (const SteeringModel::RegionId region : world.regions_by_rtt(area)) {
       const auto known = rtts_.find(world.regions()[region]->name);
       const bool is_known = known != rtts_.end() && known->second[i].count >= kMinRttSamples;
       measured.push_back(is_known ? std::optional(known->second[i].sum_ms / known->second[i].count)
                                   : std::nullopt);
       // Take the offset from the nearest region that has measurements.
       if (is_known && !addition)
-        addition = std::max(0.0, *measured.back() - std::max(0.0, world.cost_ms(region, area)));
+        addition = std::max(0.0, *measured.back() - std::max(0.0, world.rtt_cost_ms(region, area)));
     }
     if (!addition) continue;
     for (std::size_t j = 0; j < measured.size(); ++j) {
-      const SteeringModel::RegionId region = world.regions_by_cost(area)[j];
-      const double ms = measured[j].value_or(std::max(0.0, world.cost_ms(region, area)) + *addition);
+      const SteeringModel::RegionId region = world.regions_by_rtt(area)[j];
+      const double ms = measured[j].value_or(std::max(0.0, world.rtt_cost_ms(region, area)) + *addition);
       all.push_back({world.regions()[region]->name, area, std::round(ms / kStepMs) * kStepMs});
     }
   }
@@ -109,7 +110,7 @@ std::string ClientLoad::to_text() const {
   std::vector<wire::AreaTraffic> loads;
   for (std::size_t i = 0; i < loads_.size(); ++i) {
     if (whole(loads_[i].held) > 0)
-      loads.push_back({std::string(geo::areas()[i].name), whole(loads_[i].held), 0, 0});
+      loads.push_back({std::string(geo::all_areas()[i].name), whole(loads_[i].held), 0, 0});
   }
   to.begin_object()
       .key("since_ms")
@@ -121,7 +122,7 @@ std::string ClientLoad::to_text() const {
     std::vector<wire::AreaTraffic> known;
     for (std::size_t i = 0; i < rtts.size(); ++i) {
       if (rtts[i].count < kMinRttSamples) continue;
-      known.push_back({std::string(geo::areas()[i].name), 0, static_cast<std::uint64_t>(rtts[i].count),
+      known.push_back({std::string(geo::all_areas()[i].name), 0, static_cast<std::uint64_t>(rtts[i].count),
                        whole(rtts[i].sum_ms)});
     }
     const std::string areas = wire::serialize_area_traffic(known);
@@ -138,10 +139,10 @@ Result<ClientLoad> ClientLoad::parse(std::string_view text) {
   wire::JsonObjectReader fields(*json, "load");
   fields.allow_unknown();
   ClientLoad load;
-  load.since_ms_ = fields.time_ms("since_ms");
-  const auto areas = wire::parse_area_traffic(fields.text("areas", 0, kMaxTextBytes));
+  load.since_ms_ = fields.read_time_ms("since_ms");
+  const auto areas = wire::parse_area_traffic(fields.read_string("areas", 0, kMaxTextBytes));
   if (!areas) fields.report_invalid("areas", "is malformed");
-  const wire::Json* const rtts = fields.array("ways", meridian::steering::kMaxRegions);
+  const wire::Json* const rtts = fields.read_array("ways", meridian::steering::kMaxRegions);
   if (auto read = fields.finish(); !read) return Failure(read.error());
   for (const wire::AreaTraffic& each : *areas) {
     if (const auto area = geo::find_area(each.area))
@@ -150,8 +151,8 @@ Result<ClientLoad> ClientLoad::parse(std::string_view text) {
   for (const wire::Json& rtt : rtts->items()) {
     wire::JsonObjectReader members(rtt, "load.ways");
     members.allow_unknown();
-    const std::string region = members.text("region", 1, 255);
-    const auto known = wire::parse_area_traffic(members.text("areas", 1, kMaxTextBytes));
+    const std::string region = members.read_string("region", 1, 255);
+    const auto known = wire::parse_area_traffic(members.read_string("areas", 1, kMaxTextBytes));
     if (!known) members.report_invalid("areas", "is malformed");
     if (auto read = members.finish(); !read) return Failure(read.error());
     load.add_traffic(region, *known);

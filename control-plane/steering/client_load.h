@@ -44,9 +44,9 @@ class ClientLoad {
     double count = 0;
     double sum_ms = 0;
   };
-  std::vector<MeasuredLatency> compute_latencies(const SteeringSnapshot& to) const;
+  std::vector<MeasuredLatency> compute_area_rtts(const SteeringSnapshot& to) const;
 
-  std::vector<AreaLoad> loads_ = std::vector<AreaLoad>(geo::areas().size());
+  std::vector<AreaLoad> loads_ = std::vector<AreaLoad>(geo::all_areas().size());
   // RTT samples per region, indexed by area.
   std::map<std::string, std::vector<RttSamples>, std::less<>> rtts_;
   std::int64_t since_ms_ = 0;  // time of the first counted request; 0 if there was none

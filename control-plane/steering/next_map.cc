@@ -24,11 +24,11 @@ std::vector<SteeringMap::Region> carry_over_regions(const SteeringMap& before, c
   for (const Region* region : world.regions()) {
     const auto known = before.find_region_index(region->name);
     SteeringMap::Region next = known ? before.regions()[*known] : SteeringMap::Region{region->name};
-    const bool is_out = region->health != RegionState::kUp;
+    const bool is_out = region->health != RegionHealthState::kUp;
     const std::int64_t back_ms = now.now_ms + wait_ms(*region, now.ttl_ms);
     // Cap `back_ms`, so that a clock set backwards cannot keep the region out forever.
-    next.back_ms = next.is_out && !is_out ? back_ms : std::min(next.back_ms, back_ms);
-    next.is_out = is_out;
+    next.back_ms = next.is_excluded && !is_out ? back_ms : std::min(next.back_ms, back_ms);
+    next.is_excluded = is_out;
     regions.push_back(std::move(next));
   }
   return regions;
@@ -47,7 +47,7 @@ std::vector<unsigned> ramps(const std::vector<SteeringMap::Region>& regions, con
 }
 
 // Returns true if a recovered region is still ramping up to its full share of clients.
-bool has_ramp(const SteeringMap& map, const SteeringSnapshot& now) {
+bool is_any_region_ramping_up(const SteeringMap& map, const SteeringSnapshot& now) {
   return std::any_of(map.regions().begin(), map.regions().end(), [&](const SteeringMap::Region& region) {
     return region.back_ms + 100 / kRampStep * now.ttl_ms > now.now_ms;
   });
@@ -60,7 +60,7 @@ bool is_time_to_step(const SteeringMap& before, const SteeringSnapshot& now) {
 
 std::vector<RegionConstraint> region_constraints(const SteeringModel& world) {
   std::vector<RegionConstraint> all;
-  for (const SteeringModel::SiteClassInfo& each : world.classes()) all.push_back(each.fence);
+  for (const SteeringModel::SiteClassInfo& each : world.classes()) all.push_back(each.region_constraint);
   return all;
 }
 
@@ -68,41 +68,42 @@ std::string rounded(double requests) { return std::to_string(std::llround(reques
 
 }  // namespace
 
-SteeringMap next_steering_map(const SteeringMap& before, const SteeringSnapshot& now) {
+SteeringMap compute_next_steering_map(const SteeringMap& before, const SteeringSnapshot& now) {
   if (now.regions.empty()) return {};
   const SteeringModel world(now);
   std::vector<SteeringMap::Region> regions = carry_over_regions(before, world, now);
   TrafficAssignment plan(world, before, ramps(regions, now));
   plan.assign_unassigned_clients();
   std::int64_t stepped_ms = before.last_rebalance_ms();
-  if (is_time_to_step(before, now) && plan.shift_traffic_once()) stepped_ms = now.now_ms;
+  if (is_time_to_step(before, now) && plan.run_rebalancing_step()) stepped_ms = now.now_ms;
   return SteeringMap(std::move(regions), region_constraints(world), plan.shares(), stepped_ms);
 }
 
-SteeringMap converged_map(SteeringMap map, SteeringSnapshot& now) {
+SteeringMap compute_converged_map(SteeringMap map, SteeringSnapshot& now) {
   constexpr int kMaxSteps = 1000;
   for (int i = 0; i < kMaxSteps; ++i) {
     SteeringSnapshot later = now;
     later.now_ms += now.ttl_ms;
-    SteeringMap after = next_steering_map(map, later);
-    if (after.has_same_routing(map) && !has_ramp(after, later)) break;
+    SteeringMap after = compute_next_steering_map(map, later);
+    if (after.has_same_routing(map) && !is_any_region_ramping_up(after, later)) break;
     map = std::move(after);
     now.now_ms = later.now_ms;
   }
   return map;
 }
 
-bool has_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now) {
+bool has_map_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now) {
   const bool is_any_out = std::any_of(after.regions().begin(), after.regions().end(),
-                                      [](const SteeringMap::Region& region) { return region.is_out; });
-  return after == before && is_time_to_step(before, now) && !is_any_out && !has_ramp(after, now);
+                                      [](const SteeringMap::Region& region) { return region.is_excluded; });
+  return after == before && is_time_to_step(before, now) && !is_any_out &&
+         !is_any_region_ramping_up(after, now);
 }
 
 bool have_same_routing(const SteeringMap& a, const SteeringMap& b) {
   return a.has_same_routing(b) &&
          std::equal(a.regions().begin(), a.regions().end(), b.regions().begin(),
                     [](const SteeringMap::Region& region, const SteeringMap::Region& other) {
-                      return region.is_out == other.is_out;
+                      return region.is_excluded == other.is_excluded;
                     });
 }
 
@@ -114,7 +115,7 @@ SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapsho
     const auto known = before.find_region_index(region->name);
     SteeringMap::Region& made =
         regions.emplace_back(known ? before.regions()[*known] : SteeringMap::Region{region->name});
-    made.is_out = made.is_out || region->health == RegionState::kDead;
+    made.is_excluded = made.is_excluded || region->health == RegionHealthState::kDead;
   }
   TrafficAssignment plan(world, before, ramps(regions, now));
   plan.assign_unassigned_clients();
@@ -126,8 +127,8 @@ const Region* find_pinned_region(const SteeringSnapshot& now, const RegionConstr
                                  std::string_view name) {
   const auto found = std::find_if(now.regions.begin(), now.regions.end(),
                                   [&](const Region& region) { return region.name == name; });
-  const bool serves = found != now.regions.end() && found->health == RegionState::kUp && !found->draining &&
-                      constraint.allows(found->name, found->country);
+  const bool serves = found != now.regions.end() && found->health == RegionHealthState::kUp &&
+                      !found->draining && constraint.allows(found->name, found->country);
   return serves ? &*found : nullptr;
 }
 

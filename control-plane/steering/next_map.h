@@ -20,16 +20,16 @@ namespace meridian::control::steering {
 // - If no region is healthy, all are used.
 //
 // Idempotent: calling it again with its own result changes nothing.
-SteeringMap next_steering_map(const SteeringMap& before, const SteeringSnapshot& now);
+SteeringMap compute_next_steering_map(const SteeringMap& before, const SteeringSnapshot& now);
 inline constexpr unsigned kMaxPartsPerStep = 25;
 
 // Returns the final map after all clients have moved, assuming that nothing else changes. Advances the
 // snapshot's time.
-SteeringMap converged_map(SteeringMap map, SteeringSnapshot& now);
+SteeringMap compute_converged_map(SteeringMap map, SteeringSnapshot& now);
 
 // Returns true if the map no longer changes over time, given that next_steering_map() just computed `after`
 // from `before`: all clients have moved, and no region is out of service or still ramping up.
-bool has_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now);
+bool has_map_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now);
 
 // Returns true if both maps send every client to the same region, including clients pinned to a region that
 // is out of service.

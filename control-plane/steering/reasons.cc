@@ -13,7 +13,7 @@ std::vector<double> loads(const SteeringMap& map, const SteeringModel& world) {
   for (std::size_t of = 0; of < world.classes().size(); ++of) {
     for (std::size_t area = 0; area < world.area_count(); ++area) {
       for (const SteeringShare& share :
-           map.shares(static_cast<SteeringMap::ClassId>(of), static_cast<geo::AreaId>(area)))
+           map.region_shares(static_cast<SteeringMap::ClassId>(of), static_cast<geo::AreaId>(area)))
         sums[share.region] += world.classes()[of].demand[area] * share.parts;
     }
   }
@@ -22,8 +22,8 @@ std::vector<double> loads(const SteeringMap& map, const SteeringModel& world) {
 
 std::string why_not(const Region& region, const SteeringMap::Region& known, double load,
                     std::int64_t now_ms) {
-  if (region.health == RegionState::kDead) return "is dead";
-  if (region.health == RegionState::kIll) return "is ill";
+  if (region.health == RegionHealthState::kDead) return "is dead";
+  if (region.health == RegionHealthState::kIll) return "is ill";
   if (region.draining) return "is draining";
   if (known.back_ms > now_ms) return "has recovered, and gets its clients back soon";
   if (region.weight < SteeringMap::kParts)
@@ -44,7 +44,7 @@ std::vector<SkippedRegion> explain_skipped_regions(const SteeringMap& map, const
   const SteeringModel world(now);
   const std::vector<double> load = loads(map, world);
   std::vector<SkippedRegion> passed;
-  for (const SteeringModel::RegionId each : world.regions_by_cost(area)) {
+  for (const SteeringModel::RegionId each : world.regions_by_rtt(area)) {
     const Region& nearer = *world.regions()[each];
     if (nearer.name == region) break;
     const std::string why = !world.classes()[of].allows[each] ? "may not serve the site, by its `serve_from`"
@@ -59,9 +59,10 @@ std::vector<SkippedRegion> explain_skipped_regions(const SteeringMap& map, const
 std::vector<ClientMove> list_client_moves(const SteeringMap& before, SteeringMap::ClassId of_before,
                                           const SteeringMap& after, SteeringMap::ClassId of_after) {
   std::vector<ClientMove> all;
-  for (std::size_t i = 0; i < geo::areas().size(); ++i) {
+  for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
     const auto area = static_cast<geo::AreaId>(i);
-    std::span<const SteeringShare> old = before.shares(of_before, area), now = after.shares(of_after, area);
+    std::span<const SteeringShare> old = before.region_shares(of_before, area),
+                                   now = after.region_shares(of_after, area);
     unsigned old_end = old.front().parts, now_end = now.front().parts;
     for (unsigned place = 0; place < SteeringMap::kParts;) {
       const unsigned end = std::min(old_end, now_end);

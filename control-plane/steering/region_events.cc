@@ -25,12 +25,12 @@ void apply_health_verdict(const wire::Verdict& verdict, SteeringSnapshot& to) {
   set_faults(verdict.faults, *region);
 }
 
-void set_draining(std::span<const std::string> regions, SteeringSnapshot& to) {
+void mark_draining_regions(std::span<const std::string> regions, SteeringSnapshot& to) {
   for (Region& region : to.regions)
     region.draining = std::find(regions.begin(), regions.end(), region.name) != regions.end();
 }
 
-SteeringSnapshot with_runtime_state_of(const SteeringSnapshot& now, SteeringSnapshot other) {
+SteeringSnapshot copy_health_and_drains(const SteeringSnapshot& now, SteeringSnapshot other) {
   other.now_ms = now.now_ms;
   for (Region& region : other.regions) {
     const auto known = std::find_if(now.regions.begin(), now.regions.end(),

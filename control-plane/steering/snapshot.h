@@ -17,7 +17,7 @@ namespace meridian::control::steering {
 using meridian::steering::RegionConstraint;
 using meridian::steering::SteeringMap;
 using meridian::steering::SteeringShare;
-using wire::RegionState;
+using wire::RegionHealthState;
 
 struct Region {
   std::string name;
@@ -25,10 +25,11 @@ struct Region {
   std::optional<geo::Coordinates> location;  // nullopt if only the country is known
   double capacity = 0;                       // in requests/s; 0 means no limit
   unsigned weight = 100;                     // percentage of the nearest clients that this region accepts
-  std::vector<geo::AreaId> first_for;  // areas that this region serves in preference to any nearer region
+  std::vector<geo::AreaId>
+      preferred_for_areas;  // areas that this region serves in preference to any nearer region
   std::vector<SocketAddress> addresses;
 
-  RegionState health = RegionState::kUp;
+  RegionHealthState health = RegionHealthState::kUp;
   std::uint64_t relapses = 0;  // number of times the region failed again soon after recovering
   // Names of the regions that cannot reach this region, although others can.
   std::vector<std::string> unreachable_from;
@@ -38,7 +39,7 @@ struct Region {
 
 // The sites that share one region constraint.
 struct SiteClass {
-  RegionConstraint fence;
+  RegionConstraint region_constraint;
   std::vector<double> demand;  // requests/s per area; missing entries count as 0
 };
 

@@ -23,7 +23,7 @@ double estimated_ms(const std::optional<geo::Coordinates>& region, const geo::Co
 }
 
 // Returns a cost that falls with capacity, so that clients without a known location go to the largest region.
-double smallness_ms(const Region& region) {
+double capacity_based_cost_ms(const Region& region) {
   return region.capacity <= 0 ? 0 : kNowhereMs / (1 + std::log1p(region.capacity));
 }
 
@@ -32,16 +32,16 @@ double smallness_ms(const Region& region) {
 std::optional<geo::Coordinates> region_coordinates(const Region& region) {
   if (region.location) return region.location;
   if (region.country.is_unknown()) return std::nullopt;
-  return geo::areas()[geo::nearest_area(region.country, std::nullopt)].centre;
+  return geo::all_areas()[geo::nearest_area(region.country, std::nullopt)].centre;
 }
 
-SteeringModel::SteeringModel(const SteeringSnapshot& snapshot) : area_count_(geo::areas().size()) {
+SteeringModel::SteeringModel(const SteeringSnapshot& snapshot) : area_count_(geo::all_areas().size()) {
   for (const Region& region : snapshot.regions) regions_.push_back(&region);
   std::sort(regions_.begin(), regions_.end(),
             [](const Region* a, const Region* b) { return a->name < b->name; });
-  init_classes(snapshot);
-  init_costs(snapshot);
-  init_unreachable();
+  init_site_classes(snapshot);
+  init_rtt_matrix(snapshot);
+  init_reachability_matrix();
 }
 
 std::optional<SteeringModel::RegionId> SteeringModel::find_region(std::string_view name) const {
@@ -52,44 +52,45 @@ std::optional<SteeringModel::RegionId> SteeringModel::find_region(std::string_vi
   return static_cast<RegionId>(found - regions_.begin());
 }
 
-void SteeringModel::init_classes(const SteeringSnapshot& snapshot) {
+void SteeringModel::init_site_classes(const SteeringSnapshot& snapshot) {
   std::vector<SiteClass> classes = snapshot.classes;
   classes.emplace_back();
   for (SiteClass& each : classes) {
-    each.fence.normalize();
+    each.region_constraint.normalize();
     each.demand.resize(area_count_);
   }
   // Sort by demand too, because floating-point sums depend on the order.
   std::sort(classes.begin(), classes.end(), [](const SiteClass& a, const SiteClass& b) {
-    return a.fence != b.fence ? a.fence < b.fence : a.demand < b.demand;
+    return a.region_constraint != b.region_constraint ? a.region_constraint < b.region_constraint
+                                                      : a.demand < b.demand;
   });
   for (const SiteClass& each : classes) {
-    if (classes_.empty() || classes_.back().fence != each.fence) {
+    if (classes_.empty() || classes_.back().region_constraint != each.region_constraint) {
       SiteClassInfo& made =
-          classes_.emplace_back(SiteClassInfo{each.fence, std::vector<double>(area_count_), {}});
+          classes_.emplace_back(SiteClassInfo{each.region_constraint, std::vector<double>(area_count_), {}});
       for (const Region* region : regions_)
-        made.allows.push_back(each.fence.allows(region->name, region->country));
+        made.allows.push_back(each.region_constraint.allows(region->name, region->country));
     }
     for (std::size_t area = 0; area < area_count_; ++area)
       classes_.back().demand[area] += each.demand[area] / SteeringMap::kParts;
   }
   // Drop the classes that no region may serve.
   std::erase_if(classes_, [](const SiteClassInfo& each) {
-    return each.fence != RegionConstraint() &&
+    return each.region_constraint != RegionConstraint() &&
            std::find(each.allows.begin(), each.allows.end(), true) == each.allows.end();
   });
 }
 
-void SteeringModel::init_costs(const SteeringSnapshot& snapshot) {
+void SteeringModel::init_rtt_matrix(const SteeringSnapshot& snapshot) {
   const std::size_t count = regions_.size();
   costs_.resize(area_count_ * count);
   std::vector<std::optional<geo::Coordinates>> places;
   for (const Region* region : regions_) places.push_back(region_coordinates(*region));
   for (std::size_t area = 0; area < area_count_; ++area) {
-    const bool is_somewhere = !geo::areas()[area].country.is_unknown();
+    const bool is_somewhere = !geo::all_areas()[area].country.is_unknown();
     for (std::size_t i = 0; i < count; ++i) {
-      costs_[area * count + i] =
-          is_somewhere ? estimated_ms(places[i], geo::areas()[area].centre) : smallness_ms(*regions_[i]);
+      costs_[area * count + i] = is_somewhere ? estimated_ms(places[i], geo::all_areas()[area].centre)
+                                              : capacity_based_cost_ms(*regions_[i]);
     }
   }
   for (const MeasuredLatency& latency : snapshot.latencies) {
@@ -97,20 +98,20 @@ void SteeringModel::init_costs(const SteeringSnapshot& snapshot) {
     if (region && latency.area < area_count_) costs_[latency.area * count + *region] = latency.ms;
   }
   for (std::size_t i = 0; i < count; ++i) {
-    for (const geo::AreaId area : regions_[i]->first_for) {
+    for (const geo::AreaId area : regions_[i]->preferred_for_areas) {
       if (area < area_count_) costs_[area * count + i] = kFirstMs;
     }
   }
   // Round, because trigonometric results may differ between machines in the last digits.
   for (double& cost : costs_) cost = std::round(cost * 100) / 100;
 
-  regions_by_cost_.resize(area_count_ * count);
+  regions_by_rtt_.resize(area_count_ * count);
   for (std::size_t area = 0; area < area_count_; ++area) {
-    const auto begin = regions_by_cost_.begin() + static_cast<std::ptrdiff_t>(area * count);
+    const auto begin = regions_by_rtt_.begin() + static_cast<std::ptrdiff_t>(area * count);
     const auto end = begin + static_cast<std::ptrdiff_t>(count);
     std::iota(begin, end, RegionId{0});
     // Break ties with a per-area hash, so that regions at the same location share the areas.
-    const std::uint64_t seed = hash_bytes(geo::areas()[area].name);
+    const std::uint64_t seed = hash_bytes(geo::all_areas()[area].name);
     std::vector<std::uint64_t> ties;
     for (const Region* region : regions_) ties.push_back(hash_bytes(region->name, seed));
     const double* const costs = &costs_[area * count];
@@ -120,12 +121,12 @@ void SteeringModel::init_costs(const SteeringSnapshot& snapshot) {
   }
 }
 
-void SteeringModel::init_unreachable() {
+void SteeringModel::init_reachability_matrix() {
   const auto is_cut = [](const Region* region) { return !region->unreachable_from.empty(); };
   if (std::none_of(regions_.begin(), regions_.end(), is_cut)) return;
   unreachable_.resize(area_count_ * regions_.size());
   for (std::size_t area = 0; area < area_count_; ++area) {
-    const std::string& observer = regions_[regions_by_cost(static_cast<geo::AreaId>(area)).front()]->name;
+    const std::string& observer = regions_[regions_by_rtt(static_cast<geo::AreaId>(area)).front()]->name;
     for (std::size_t i = 0; i < regions_.size(); ++i) {
       const std::vector<std::string>& from = regions_[i]->unreachable_from;
       unreachable_[area * regions_.size() + i] = std::find(from.begin(), from.end(), observer) != from.end();

@@ -20,7 +20,7 @@ class SteeringModel {
   using RegionId = std::uint16_t;
 
   struct SiteClassInfo {
-    RegionConstraint fence;
+    RegionConstraint region_constraint;
     std::vector<double> demand;  // requests/s of one part, per area
     std::vector<bool> allows;    // whether each region may serve this class
   };
@@ -37,10 +37,12 @@ class SteeringModel {
 
   // Returns the measured or estimated RTT between a region and an area, in milliseconds. Negative if the
   // region is configured as preferred for the area.
-  double cost_ms(RegionId region, geo::AreaId area) const { return costs_[area * regions_.size() + region]; }
+  double rtt_cost_ms(RegionId region, geo::AreaId area) const {
+    return costs_[area * regions_.size() + region];
+  }
   // Returns all regions, sorted by RTT from `area`, nearest first.
-  std::span<const RegionId> regions_by_cost(geo::AreaId area) const {
-    return std::span(regions_by_cost_).subspan(area * regions_.size(), regions_.size());
+  std::span<const RegionId> regions_by_rtt(geo::AreaId area) const {
+    return std::span(regions_by_rtt_).subspan(area * regions_.size(), regions_.size());
   }
   // Returns false if the region closest to the area cannot reach `region`, in which case the area's clients
   // presumably cannot either.
@@ -49,15 +51,15 @@ class SteeringModel {
   }
 
  private:
-  void init_classes(const SteeringSnapshot& snapshot);
-  void init_costs(const SteeringSnapshot& snapshot);
-  void init_unreachable();
+  void init_site_classes(const SteeringSnapshot& snapshot);
+  void init_rtt_matrix(const SteeringSnapshot& snapshot);
+  void init_reachability_matrix();
 
   std::size_t area_count_;
   std::vector<const Region*> regions_;
   std::vector<SiteClassInfo> classes_;
   std::vector<double> costs_;
-  std::vector<RegionId> regions_by_cost_;
+  std::vector<RegionId> regions_by_rtt_;
   std::vector<bool> unreachable_;  // empty if every region is reachable from everywhere
 };
 

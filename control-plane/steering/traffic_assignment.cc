@@ -30,26 +30,26 @@ unsigned parts_at(const std::vector<SteeringShare>& at, SteeringModel::RegionId 
 
 }  // namespace
 
-TrafficAssignment::TrafficAssignment(const SteeringModel& world, const SteeringMap& before,
+TrafficAssignment::TrafficAssignment(const SteeringModel& model, const SteeringMap& before,
                                      const std::vector<unsigned>& ramps)
-    : world_(world), loads_(world.regions().size()) {
-  for (const SteeringModel::SiteClassInfo& each : world.classes())
+    : model_(model), loads_(model.regions().size()) {
+  for (const SteeringModel::SiteClassInfo& each : model.classes())
     rules_.push_back(make_region_limits(each, ramps));
-  cells_.resize(world.classes().size() * world.area_count());
+  cells_.resize(model.classes().size() * model.area_count());
   import_previous_map(before);
 }
 
 TrafficAssignment::RegionLimits TrafficAssignment::make_region_limits(
     const SteeringModel::SiteClassInfo& of, const std::vector<unsigned>& ramps) const {
-  const std::vector<const Region*>& regions = world_.regions();
+  const std::vector<const Region*>& regions = model_.regions();
   RegionLimits rules{of.allows, std::vector<unsigned>(regions.size()), std::vector<unsigned>(regions.size())};
   for (std::size_t i = 0; i < regions.size(); ++i)
-    rules.is_open[i] = of.allows[i] && regions[i]->health != RegionState::kDead;
+    rules.is_open[i] = of.allows[i] && regions[i]->health != RegionHealthState::kDead;
   rules.all_dead = std::find(rules.is_open.begin(), rules.is_open.end(), true) == rules.is_open.end();
   if (rules.all_dead) rules.is_open = of.allows;
   bool is_any_well = false;
   for (std::size_t i = 0; i < regions.size(); ++i) {
-    if (!rules.is_open[i] || regions[i]->health != RegionState::kUp || regions[i]->draining) continue;
+    if (!rules.is_open[i] || regions[i]->health != RegionHealthState::kUp || regions[i]->draining) continue;
     rules.retain_limit[i] = std::min(regions[i]->weight, SteeringMap::kParts);
     rules.accept_limit[i] = rules.retain_limit[i] * ramps[i] / 100;
     is_any_well = is_any_well || rules.accept_limit[i] > 0;
@@ -63,55 +63,56 @@ TrafficAssignment::RegionLimits TrafficAssignment::make_region_limits(
 void TrafficAssignment::import_previous_map(const SteeringMap& before) {
   std::vector<RegionId> ids;
   for (const SteeringMap::Region& region : before.regions())
-    ids.push_back(world_.find_region(region.name).value_or(kNowhere));
+    ids.push_back(model_.find_region(region.name).value_or(kNowhere));
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     Cell& cell = cells_[i];
     if (!ids.empty()) {
       // Sites with a new region constraint start from the assignment of the unconstrained sites.
       const SteeringMap::ClassId of =
-          before.find_site_class(world_.classes()[i / world_.area_count()].fence).value_or(0);
-      for (const SteeringShare& share : before.shares(of, area_of(i)))
+          before.find_site_class(model_.classes()[i / model_.area_count()].region_constraint).value_or(0);
+      for (const SteeringShare& share : before.region_shares(of, cell_area(i)))
         cell.previous.push_back({ids[share.region], share.parts});
     }
-    if (rules_of(i).all_dead) {
-      serve_from_nearest(i);
+    if (cell_region_limits(i).all_dead) {
+      assign_to_nearest_region(i);
       continue;
     }
     cell.unassigned = SteeringMap::kParts;
     for (const SteeringShare& share : cell.previous) {
-      if (share.region == kNowhere || !may_serve(i, share.region)) continue;
-      assign_parts(i, share.region, share.parts);
+      if (share.region == kNowhere || !can_region_serve_cell(i, share.region)) continue;
+      assign_traffic_parts(i, share.region, share.parts);
       cell.unassigned -= share.parts;
     }
   }
 }
 
-void TrafficAssignment::serve_from_nearest(std::size_t cell) {
-  for (const RegionId region : world_.regions_by_cost(area_of(cell))) {
-    if (rules_of(cell).is_open[region]) return assign_parts(cell, region, SteeringMap::kParts);
+void TrafficAssignment::assign_to_nearest_region(std::size_t cell) {
+  for (const RegionId region : model_.regions_by_rtt(cell_area(cell))) {
+    if (cell_region_limits(cell).is_open[region])
+      return assign_traffic_parts(cell, region, SteeringMap::kParts);
   }
 }
 
-bool TrafficAssignment::may_serve(std::size_t cell, RegionId region) const {
-  const std::vector<bool>& is_open = rules_of(cell).is_open;
+bool TrafficAssignment::can_region_serve_cell(std::size_t cell, RegionId region) const {
+  const std::vector<bool>& is_open = cell_region_limits(cell).is_open;
   if (!is_open[region]) return false;
-  if (world_.is_reachable_from(region, area_of(cell))) return true;
+  if (model_.is_reachable_from(region, cell_area(cell))) return true;
   // If no allowed region appears reachable from the area, moving its clients gains nothing.
   for (std::size_t i = 0; i < is_open.size(); ++i) {
-    if (is_open[i] && world_.is_reachable_from(static_cast<RegionId>(i), area_of(cell))) return false;
+    if (is_open[i] && model_.is_reachable_from(static_cast<RegionId>(i), cell_area(cell))) return false;
   }
   return true;
 }
 
-unsigned TrafficAssignment::acceptable_parts(std::size_t cell, RegionId region,
-                                             const SearchCriteria& search) const {
-  if (!may_serve(cell, region)) return 0;
-  const unsigned takes = rules_of(cell).accept_limit[region];
-  if (search.among == Candidates::kHealthy && takes == 0) return 0;
+unsigned TrafficAssignment::free_capacity_in_parts(std::size_t cell, RegionId region,
+                                                   const SearchCriteria& search) const {
+  if (!can_region_serve_cell(cell, region)) return 0;
+  const unsigned limit = cell_region_limits(cell).accept_limit[region];
+  if (search.among == Candidates::kHealthy && limit == 0) return 0;
   const unsigned here = parts_at(cells_[cell].current, region);
-  const unsigned most = search.among == Candidates::kWithinWeight ? takes : SteeringMap::kParts;
-  const unsigned parts = most - std::min(most, here);
-  const double capacity = world_.regions()[region]->capacity, demand = demand_of(cell);
+  const unsigned max_parts = search.among == Candidates::kWithinWeight ? limit : SteeringMap::kParts;
+  const unsigned parts = max_parts - std::min(max_parts, here);
+  const double capacity = model_.regions()[region]->capacity, demand = cell_demand_per_part(cell);
   if (capacity <= 0 || demand <= 0) return parts;
   constexpr double kRounding = 1e-6;
   const double fitting =
@@ -121,16 +122,16 @@ unsigned TrafficAssignment::acceptable_parts(std::size_t cell, RegionId region,
 
 std::optional<TrafficAssignment::RegionId> TrafficAssignment::nearest_available_region(
     std::size_t cell, RegionId except, const SearchCriteria& search) const {
-  const geo::AreaId area = area_of(cell);
-  for (const RegionId region : world_.regions_by_cost(area)) {
-    if (world_.cost_ms(region, area) >= search.nearer_than) break;
-    if (region != except && acceptable_parts(cell, region, search) > 0) return region;
+  const geo::AreaId area = cell_area(cell);
+  for (const RegionId region : model_.regions_by_rtt(area)) {
+    if (model_.rtt_cost_ms(region, area) >= search.nearer_than) break;
+    if (region != except && free_capacity_in_parts(cell, region, search) > 0) return region;
   }
   return std::nullopt;
 }
 
-void TrafficAssignment::assign_parts(std::size_t cell, RegionId region, unsigned parts) {
-  loads_[region] += demand_of(cell) * parts;
+void TrafficAssignment::assign_traffic_parts(std::size_t cell, RegionId region, unsigned parts) {
+  loads_[region] += cell_demand_per_part(cell) * parts;
   for (SteeringShare& share : cells_[cell].current) {
     if (share.region != region) continue;
     share.parts = static_cast<std::uint16_t>(share.parts + parts);
@@ -139,21 +140,21 @@ void TrafficAssignment::assign_parts(std::size_t cell, RegionId region, unsigned
   cells_[cell].current.push_back({region, static_cast<std::uint16_t>(parts)});
 }
 
-unsigned TrafficAssignment::move_parts(std::size_t cell, RegionId from, unsigned parts,
-                                       const SearchCriteria& search) {
+unsigned TrafficAssignment::move_traffic_parts(std::size_t cell, RegionId from, unsigned parts,
+                                               const SearchCriteria& search) {
   unsigned sent = 0;
   while (sent < parts) {
     const std::optional<RegionId> to = nearest_available_region(cell, from, search);
     if (!to) break;
-    const unsigned now = std::min(parts - sent, acceptable_parts(cell, *to, search));
-    assign_parts(cell, *to, now);
+    const unsigned now = std::min(parts - sent, free_capacity_in_parts(cell, *to, search));
+    assign_traffic_parts(cell, *to, now);
     sent += now;
   }
   if (from == kNowhere) {
     cells_[cell].unassigned -= sent;
     return sent;
   }
-  loads_[from] -= demand_of(cell) * sent;
+  loads_[from] -= cell_demand_per_part(cell) * sent;
   std::vector<SteeringShare>& at = cells_[cell].current;
   const auto old =
       std::find_if(at.begin(), at.end(), [&](const SteeringShare& each) { return each.region == from; });
@@ -164,17 +165,18 @@ unsigned TrafficAssignment::move_parts(std::size_t cell, RegionId from, unsigned
 
 // Returns the cells with unassigned clients, starting with those that would lose most by not getting their
 // nearest region.
-std::vector<std::size_t> TrafficAssignment::unassigned_cells(const SearchCriteria& search) const {
+std::vector<std::size_t> TrafficAssignment::cells_with_unassigned_traffic(
+    const SearchCriteria& search) const {
   std::vector<std::pair<double, std::size_t>> found;
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     if (cells_[i].unassigned == 0) continue;
-    const geo::AreaId area = area_of(i);
+    const geo::AreaId area = cell_area(i);
     const auto first = nearest_available_region(i, kNowhere, search);
     if (!first) continue;
     const auto second = nearest_available_region(i, *first, search);
     // Cells with only one candidate region come first.
-    const double other = second ? world_.cost_ms(*second, area) : std::numeric_limits<double>::infinity();
-    found.emplace_back(world_.cost_ms(*first, area) - other, i);
+    const double other = second ? model_.rtt_cost_ms(*second, area) : std::numeric_limits<double>::infinity();
+    found.emplace_back(model_.rtt_cost_ms(*first, area) - other, i);
   }
   std::sort(found.begin(), found.end());
   std::vector<std::size_t> cells;
@@ -186,8 +188,8 @@ std::vector<std::size_t> TrafficAssignment::unassigned_cells(const SearchCriteri
 void TrafficAssignment::assign_unassigned_clients() {
   for (const Candidates among : {Candidates::kWithinWeight, Candidates::kHealthy, Candidates::kAll}) {
     const SearchCriteria search{.among = among};
-    for (const std::size_t cell : unassigned_cells(search))
-      move_parts(cell, kNowhere, cells_[cell].unassigned, search);
+    for (const std::size_t cell : cells_with_unassigned_traffic(search))
+      move_traffic_parts(cell, kNowhere, cells_[cell].unassigned, search);
   }
   for (std::size_t i = 0; i < cells_.size(); ++i) spread_overload(i);
 }
@@ -196,7 +198,7 @@ void TrafficAssignment::assign_unassigned_clients() {
 // that none fails before the others.
 void TrafficAssignment::spread_overload(std::size_t cell) {
   constexpr unsigned kAtOnce = 10;
-  const std::vector<unsigned>& takes = rules_of(cell).accept_limit;
+  const std::vector<unsigned>& limit = cell_region_limits(cell).accept_limit;
   const bool is_any_well =
       nearest_available_region(
           cell, kNowhere,
@@ -204,19 +206,19 @@ void TrafficAssignment::spread_overload(std::size_t cell) {
           .has_value();
   while (cells_[cell].unassigned > 0) {
     RegionId to = kNowhere;
-    double least = 0;
-    for (const RegionId region : world_.regions_by_cost(area_of(cell))) {
-      if (!may_serve(cell, region) || (is_any_well && takes[region] == 0)) continue;
-      const double use = loads_[region] / world_.regions()[region]->capacity;
-      if (to == kNowhere || use < least) to = region, least = use;
+    double min_utilization = 0;
+    for (const RegionId region : model_.regions_by_rtt(cell_area(cell))) {
+      if (!can_region_serve_cell(cell, region) || (is_any_well && limit[region] == 0)) continue;
+      const double utilization = loads_[region] / model_.regions()[region]->capacity;
+      if (to == kNowhere || utilization < min_utilization) to = region, min_utilization = utilization;
     }
     const unsigned parts = std::min(cells_[cell].unassigned, kAtOnce);
-    assign_parts(cell, to, parts);
+    assign_traffic_parts(cell, to, parts);
     cells_[cell].unassigned -= parts;
   }
 }
 
-bool TrafficAssignment::shift_traffic_once() {
+bool TrafficAssignment::run_rebalancing_step() {
   bool moved = enforce_share_limits();
   for (std::size_t i = 0; i < loads_.size(); ++i) moved = shed_overload(static_cast<RegionId>(i)) || moved;
   return return_to_nearer_regions() || moved;
@@ -226,11 +228,12 @@ void TrafficAssignment::add_candidate_move(std::vector<CandidateMove>& candidate
                                            const SteeringShare& from, const SearchCriteria& search) const {
   const std::optional<RegionId> to = nearest_available_region(cell, from.region, search);
   if (!to) return;
-  const geo::AreaId area = area_of(cell);
-  candidates.push_back({world_.cost_ms(*to, area) - world_.cost_ms(from.region, area), cell, from, search});
+  const geo::AreaId area = cell_area(cell);
+  candidates.push_back(
+      {model_.rtt_cost_ms(*to, area) - model_.rtt_cost_ms(from.region, area), cell, from, search});
 }
 
-bool TrafficAssignment::apply_moves(std::vector<CandidateMove> candidates, double down_to) {
+bool TrafficAssignment::apply_candidate_moves(std::vector<CandidateMove> candidates, double down_to) {
   std::sort(candidates.begin(), candidates.end(), [](const CandidateMove& a, const CandidateMove& b) {
     return a.loss != b.loss   ? a.loss < b.loss
            : a.cell != b.cell ? a.cell < b.cell
@@ -239,11 +242,12 @@ bool TrafficAssignment::apply_moves(std::vector<CandidateMove> candidates, doubl
   bool moved = false;
   for (const CandidateMove& candidate : candidates) {
     Cell& cell = cells_[candidate.cell];
-    const double excess = std::ceil((loads_[candidate.from.region] - down_to) / demand_of(candidate.cell));
+    const double excess =
+        std::ceil((loads_[candidate.from.region] - down_to) / cell_demand_per_part(candidate.cell));
     if (excess <= 0) break;
     unsigned parts = std::min<unsigned>(candidate.from.parts, kMaxPartsPerStep - cell.moved);
     if (excess < parts) parts = static_cast<unsigned>(excess);
-    const unsigned sent = move_parts(candidate.cell, candidate.from.region, parts, candidate.search);
+    const unsigned sent = move_traffic_parts(candidate.cell, candidate.from.region, parts, candidate.search);
     cell.moved += sent;
     moved = moved || sent > 0;
   }
@@ -254,42 +258,42 @@ bool TrafficAssignment::apply_moves(std::vector<CandidateMove> candidates, doubl
 bool TrafficAssignment::enforce_share_limits() {
   std::vector<CandidateMove> candidates;
   for (std::size_t i = 0; i < cells_.size(); ++i) {
-    if (rules_of(i).all_dead) continue;
+    if (cell_region_limits(i).all_dead) continue;
     for (const SteeringShare& share : cells_[i].current) {
-      const unsigned stay = std::min<unsigned>(share.parts, rules_of(i).retain_limit[share.region]);
+      const unsigned stay = std::min<unsigned>(share.parts, cell_region_limits(i).retain_limit[share.region]);
       if (stay < share.parts)
         add_candidate_move(candidates, i, {share.region, static_cast<std::uint16_t>(share.parts - stay)}, {});
     }
   }
-  return apply_moves(std::move(candidates), kAllOfThem);
+  return apply_candidate_moves(std::move(candidates), kAllOfThem);
 }
 
 bool TrafficAssignment::shed_overload(RegionId region) {
-  const double capacity = world_.regions()[region]->capacity;
+  const double capacity = model_.regions()[region]->capacity;
   if (capacity <= 0 || loads_[region] <= capacity * kOverloaded) return false;
   std::vector<CandidateMove> candidates;
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     const unsigned parts = parts_at(cells_[i].current, region);
-    if (parts == 0 || demand_of(i) <= 0 || rules_of(i).all_dead) continue;
+    if (parts == 0 || cell_demand_per_part(i) <= 0 || cell_region_limits(i).all_dead) continue;
     add_candidate_move(candidates, i, {region, static_cast<std::uint16_t>(parts)}, {});
   }
-  return apply_moves(std::move(candidates), capacity);
+  return apply_candidate_moves(std::move(candidates), capacity);
 }
 
 // Moves clients back to a nearer region that was previously full or unavailable.
 bool TrafficAssignment::return_to_nearer_regions() {
   std::vector<CandidateMove> candidates;
   for (std::size_t i = 0; i < cells_.size(); ++i) {
-    if (rules_of(i).all_dead) continue;
+    if (cell_region_limits(i).all_dead) continue;
     for (const SteeringShare& share : cells_[i].current) {
-      const double cost = world_.cost_ms(share.region, area_of(i));
+      const double cost = model_.rtt_cost_ms(share.region, cell_area(i));
       const double gain = std::max(kMinGainMs, std::abs(cost) * kMinGain);
       const auto parts = std::min<std::uint16_t>(share.parts, kReturnStep);
       add_candidate_move(candidates, i, {share.region, parts},
                          {.max_utilization = kRefillUtilization, .nearer_than = cost - gain});
     }
   }
-  return apply_moves(std::move(candidates), kAllOfThem);
+  return apply_candidate_moves(std::move(candidates), kAllOfThem);
 }
 
 double TrafficAssignment::drain_region(RegionId region) {
@@ -297,9 +301,9 @@ double TrafficAssignment::drain_region(RegionId region) {
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     for (const Candidates among : {Candidates::kWithinWeight, Candidates::kHealthy}) {
       const unsigned parts = parts_at(cells_[i].current, region);
-      if (parts > 0) move_parts(i, region, parts, {.among = among});
+      if (parts > 0) move_traffic_parts(i, region, parts, {.among = among});
     }
-    rest += parts_at(cells_[i].current, region) * demand_of(i);
+    rest += parts_at(cells_[i].current, region) * cell_demand_per_part(i);
   }
   return rest;
 }

@@ -19,14 +19,14 @@ class TrafficAssignment {
   // Keeps clients in their previous region if it may still serve them; the others stay unassigned until
   // assign_unassigned_clients(). `ramps` gives each region's slow-start percentage, where 100 means its full
   // share of clients.
-  TrafficAssignment(const SteeringModel& world, const SteeringMap& before,
+  TrafficAssignment(const SteeringModel& model, const SteeringMap& before,
                     const std::vector<unsigned>& ramps);
 
   // Assigns a region to all clients that have none.
   void assign_unassigned_clients();
   // Performs one gradual traffic shift of at most kMaxPartsPerStep parts per area. Returns false if no
   // clients moved.
-  bool shift_traffic_once();
+  bool run_rebalancing_step();
   // Moves a region's clients away, as far as other regions have capacity. Returns the requests/s that remain.
   double drain_region(RegionId region);
 
@@ -70,25 +70,29 @@ class TrafficAssignment {
   RegionLimits make_region_limits(const SteeringModel::SiteClassInfo& of,
                                   const std::vector<unsigned>& ramps) const;
   void import_previous_map(const SteeringMap& before);
-  void serve_from_nearest(std::size_t cell);
+  void assign_to_nearest_region(std::size_t cell);
 
-  geo::AreaId area_of(std::size_t cell) const { return static_cast<geo::AreaId>(cell % world_.area_count()); }
-  const RegionLimits& rules_of(std::size_t cell) const { return rules_[cell / world_.area_count()]; }
-  double demand_of(std::size_t cell) const {
-    return world_.classes()[cell / world_.area_count()].demand[area_of(cell)];
+  geo::AreaId cell_area(std::size_t cell) const {
+    return static_cast<geo::AreaId>(cell % model_.area_count());
   }
-  bool may_serve(std::size_t cell, RegionId region) const;
+  const RegionLimits& cell_region_limits(std::size_t cell) const {
+    return rules_[cell / model_.area_count()];
+  }
+  double cell_demand_per_part(std::size_t cell) const {
+    return model_.classes()[cell / model_.area_count()].demand[cell_area(cell)];
+  }
+  bool can_region_serve_cell(std::size_t cell, RegionId region) const;
   // Returns how many more parts of the cell the region can accept.
-  unsigned acceptable_parts(std::size_t cell, RegionId region, const SearchCriteria& search) const;
+  unsigned free_capacity_in_parts(std::size_t cell, RegionId region, const SearchCriteria& search) const;
   std::optional<RegionId> nearest_available_region(std::size_t cell, RegionId except,
                                                    const SearchCriteria& search) const;
 
-  void assign_parts(std::size_t cell, RegionId region, unsigned parts);
+  void assign_traffic_parts(std::size_t cell, RegionId region, unsigned parts);
   // Moves up to `parts` parts to the nearest regions that accept them. Returns the number of parts moved.
-  unsigned move_parts(std::size_t cell, RegionId from, unsigned parts, const SearchCriteria& search);
+  unsigned move_traffic_parts(std::size_t cell, RegionId from, unsigned parts, const SearchCriteria& search);
   void spread_overload(std::size_t cell);
 
-  std::vector<std::size_t> unassigned_cells(const SearchCriteria& search) const;
+  std::vector<std::size_t> cells_with_unassigned_traffic(const SearchCriteria& search) const;
   bool enforce_share_limits();
   bool shed_overload(RegionId region);
   bool return_to_nearer_regions();
@@ -97,9 +101,9 @@ class TrafficAssignment {
                           const SearchCriteria& search) const;
   // Performs the moves, stopping when the source region's load has fallen to `down_to`. Returns true if any
   // clients moved.
-  bool apply_moves(std::vector<CandidateMove> candidates, double down_to);
+  bool apply_candidate_moves(std::vector<CandidateMove> candidates, double down_to);
 
-  const SteeringModel& world_;
+  const SteeringModel& model_;
   std::vector<RegionLimits> rules_;
   std::vector<Cell> cells_;  // indexed by site class, then by area
   std::vector<double> loads_;

@@ -13,7 +13,7 @@ std::vector<SocketAddress> usable_addresses(const Region& region, int family, st
     bool is_draining = false, is_out = false;
     for (const wire::AddressFault& fault : region.faults) {
       if (fault.address != ip || (!fault.site.empty() && fault.site != site)) continue;
-      (fault.state == wire::AddressState::kDraining ? is_draining : is_out) = true;
+      (fault.state == wire::AddressFaultState::kDraining ? is_draining : is_out) = true;
     }
     if (!is_out) (is_draining ? draining : serving).push_back(address);
   }

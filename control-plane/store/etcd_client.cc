@@ -32,10 +32,10 @@ std::int64_t with_jitter(std::int64_t ms) {
 // An etcd error, and whether another server might succeed.
 struct EtcdError {
   std::string why;
-  bool is_of_server = false;
+  bool is_server_specific = false;
   ErrorCode code = ErrorCode::kIo;
 };
-EtcdError refusal_of(const http::ClientResponse& response) {
+EtcdError parse_etcd_error(const http::ClientResponse& response) {
   const Result<wire::Json> json = wire::Json::parse(response.body);
   const wire::Json* const message = json ? json->find("message") : nullptr;
   const bool has_words = message != nullptr && message->is(wire::Json::Kind::kString);
@@ -61,7 +61,7 @@ class EtcdClient::PendingRequest {
       : owner_(owner),
         request_(request_for(std::move(path), std::move(body))),
         budget_ms_(std::max(owner.options_.budget_ms, attempt_ms)),
-        asked_ms_(owner.loop_.clock().mono_ms()),
+        started_ms_(owner.loop_.clock().mono_ms()),
         done_(std::move(done)),
         pause_(owner.loop_, [this] { attempt(); }) {
     request_.timeout_ms = attempt_ms;
@@ -86,13 +86,14 @@ class EtcdClient::PendingRequest {
       return owner_.finish_request(
           *this, fail(ErrorCode::kIo, ErrorSource::kOperator, "etcd: " + json.error().context));
     }
-    const EtcdError refused = response ? refusal_of(*response) : EtcdError{response.error().context, true};
-    if (!refused.is_of_server)
+    const EtcdError refused =
+        response ? parse_etcd_error(*response) : EtcdError{response.error().context, true};
+    if (!refused.is_server_specific)
       return owner_.finish_request(*this, fail(refused.code, ErrorSource::kOperator, "etcd: " + refused.why));
     // Errors from the HTTP client already name the server.
     errors_[server] = (response ? owner_.clients_[server]->server().authority() + ": " : "") + refused.why;
     owner_.on_server_failed(server);
-    if (owner_.loop_.clock().mono_ms() - asked_ms_ >= budget_ms_)
+    if (owner_.loop_.clock().mono_ms() - started_ms_ >= budget_ms_)
       return owner_.finish_request(
           *this, fail(ErrorCode::kUnavailable, ErrorSource::kOperator, combined_errors(), true));
     // Back off after each full round, so that servers that fail fast are not retried in a tight loop.
@@ -111,7 +112,7 @@ class EtcdClient::PendingRequest {
   EtcdClient& owner_;
   http::ClientRequest request_;
   const std::int64_t budget_ms_;
-  const std::int64_t asked_ms_;
+  const std::int64_t started_ms_;
   Done done_;
   std::size_t attempts_ = 0;
   std::map<std::size_t, std::string> errors_;  // last error per server index

@@ -69,7 +69,7 @@ class EtcdStore::SnapshotWriter {
     const std::string own = store_.prefixed_key("base/") + manifest_.id + "/";
     return etcd::transaction_body(
         {etcd::compare_value_equals(store_.prefixed_key("base"), serialize(manifest_))}, {},
-        {etcd::delete_range_op(own, etcd::prefix_range_end(own))});
+        {etcd::make_delete_range_operation(own, etcd::prefix_range_end(own))});
   }
   // Returns the transaction that deletes all other snapshots' chunks and the entries that this snapshot
   // covers. It applies only while this snapshot is current: after a stall, the other chunks may belong to a
@@ -78,10 +78,10 @@ class EtcdStore::SnapshotWriter {
     const std::string own = store_.prefixed_key("base/") + manifest_.id + "/";
     return etcd::transaction_body(
         {etcd::compare_value_equals(store_.prefixed_key("base"), serialize(manifest_))},
-        {etcd::delete_range_op(store_.prefixed_key("base/"), own),
-         etcd::delete_range_op(etcd::prefix_range_end(own),
-                               etcd::prefix_range_end(store_.prefixed_key("base/"))),
-         etcd::delete_range_op(store_.log_key(0), store_.log_key(manifest_.seq + 1))});
+        {etcd::make_delete_range_operation(store_.prefixed_key("base/"), own),
+         etcd::make_delete_range_operation(etcd::prefix_range_end(own),
+                                           etcd::prefix_range_end(store_.prefixed_key("base/"))),
+         etcd::make_delete_range_operation(store_.log_key(0), store_.log_key(manifest_.seq + 1))});
   }
 
  private:
@@ -91,11 +91,12 @@ class EtcdStore::SnapshotWriter {
   static void put_piece(const std::shared_ptr<SnapshotWriter>& self, std::size_t i) {
     if (i == self->manifest_.pieces) return put_manifest(self);
     const std::string piece = self->base_.state.substr(i * kPieceBytes, kPieceBytes);
-    self->store_.run_transaction(etcd::transaction_body({}, {etcd::put_op(self->piece_key(i), piece)}),
-                                 kLongAttemptMs, [self, i](Result<etcd::TransactionResponse> answer) {
-                                   if (!answer) return self->done_(Failure(answer.error()));
-                                   put_piece(self, i + 1);
-                                 });
+    self->store_.run_transaction(
+        etcd::transaction_body({}, {etcd::make_put_operation(self->piece_key(i), piece)}), kLongAttemptMs,
+        [self, i](Result<etcd::TransactionResponse> answer) {
+          if (!answer) return self->done_(Failure(answer.error()));
+          put_piece(self, i + 1);
+        });
   }
   // Commits the manifest only if every chunk still exists, because another node may have deleted them as
   // leftovers.
@@ -105,15 +106,17 @@ class EtcdStore::SnapshotWriter {
     for (std::size_t i = 0; i < self->manifest_.pieces; ++i)
       compare.push_back(etcd::compare_key_present(self->piece_key(i)));
     std::vector<std::string> changes = self->place_.changes;
-    changes.push_back(etcd::put_op(store.prefixed_key("base"), serialize(self->manifest_)));
-    changes.push_back(etcd::put_op(store.prefixed_key("first"), std::to_string(self->base_.seq + 1)));
+    changes.push_back(etcd::make_put_operation(store.prefixed_key("base"), serialize(self->manifest_)));
+    changes.push_back(
+        etcd::make_put_operation(store.prefixed_key("first"), std::to_string(self->base_.seq + 1)));
     // If an attempt succeeded but its response was lost, the retry finds our own manifest.
     store.run_transaction(
-        etcd::transaction_body(compare, changes, {etcd::get_op(store.prefixed_key("base"))}),
+        etcd::transaction_body(compare, changes, {etcd::make_get_operation(store.prefixed_key("base"))}),
         [self](Result<etcd::TransactionResponse> answer) {
           if (!answer) return self->done_(Failure(answer.error()));
-          const bool is_ours = !answer->succeeded && !answer->found.empty() && !answer->found[0].empty() &&
-                               answer->found[0][0].value == serialize(self->manifest_);
+          const bool is_ours = !answer->succeeded && !answer->results.empty() &&
+                               !answer->results[0].empty() &&
+                               answer->results[0][0].value == serialize(self->manifest_);
           self->done_(answer->succeeded || is_ours);
         });
   }
@@ -126,33 +129,33 @@ class EtcdStore::SnapshotWriter {
 };
 
 void EtcdStore::compact(LogSnapshot base, Done<void> done) {
-  head(ReadConsistency::kLatest,
-       [this, base = std::move(base), done = std::move(done)](Result<LogHead> head) mutable {
-         if (!head) return done(Failure(head.error()));
-         if (base.seq < head->first || base.seq > head->seq) return done({});
-         SnapshotWriter::CommitSpec place;
-         place.compare.push_back(head->first == 1 ? etcd::compare_key_absent(prefixed_key("first"))
-                                                  : etcd::compare_value_equals(prefixed_key("first"),
-                                                                               std::to_string(head->first)));
-         // Pass the cleanup transactions through a separate pointer, because the writer's callback must not
-         // own the writer.
-         struct Remains {
-           std::string when_done, when_not;
-         };
-         auto remains = std::make_shared<Remains>();
-         const auto writing = std::make_shared<SnapshotWriter>(
-             *this, std::move(base), std::move(place), [this, remains, done](const Result<bool>& written) {
-               // Losing to another node's snapshot counts as success, because that snapshot is not older.
-               const bool is_base = written && *written;
-               Result<void> result;
-               if (!written) result = Failure(written.error());
-               // Ignore cleanup failures: leftovers are never read, and the next compaction deletes them.
-               run_transaction(is_base ? remains->when_done : remains->when_not, kLongAttemptMs,
-                               [done, result](const Result<etcd::TransactionResponse>&) { done(result); });
-             });
-         *remains = {writing->cleanup_transaction(), writing->rollback_transaction()};
-         SnapshotWriter::begin(writing);
-       });
+  read_log_head(ReadConsistency::kLatest, [this, base = std::move(base),
+                                           done = std::move(done)](Result<LogHead> head) mutable {
+    if (!head) return done(Failure(head.error()));
+    if (base.seq < head->first || base.seq > head->seq) return done({});
+    SnapshotWriter::CommitSpec place;
+    place.compare.push_back(
+        head->first == 1 ? etcd::compare_key_absent(prefixed_key("first"))
+                         : etcd::compare_value_equals(prefixed_key("first"), std::to_string(head->first)));
+    // Pass the cleanup transactions through a separate pointer, because the writer's callback must not
+    // own the writer.
+    struct Remains {
+      std::string when_done, when_not;
+    };
+    auto remains = std::make_shared<Remains>();
+    const auto writing = std::make_shared<SnapshotWriter>(
+        *this, std::move(base), std::move(place), [this, remains, done](const Result<bool>& written) {
+          // Losing to another node's snapshot counts as success, because that snapshot is not older.
+          const bool is_base = written && *written;
+          Result<void> result;
+          if (!written) result = Failure(written.error());
+          // Ignore cleanup failures: leftovers are never read, and the next compaction deletes them.
+          run_transaction(is_base ? remains->when_done : remains->when_not, kLongAttemptMs,
+                          [done, result](const Result<etcd::TransactionResponse>&) { done(result); });
+        });
+    *remains = {writing->cleanup_transaction(), writing->rollback_transaction()};
+    SnapshotWriter::begin(writing);
+  });
 }
 
 void EtcdStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) {
@@ -168,18 +171,18 @@ void EtcdStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Do
                    etcd::compare_key_absent(prefixed_key("first"))};
   // A log that was never written has no head key; see head_equals_condition().
   if (to != LogHead())
-    place.changes = {etcd::put_op(prefixed_key("head"), format_head_value(to.seq, to.epoch))};
+    place.changes = {etcd::make_put_operation(prefixed_key("head"), format_head_value(to.seq, to.epoch))};
   if (base)
     return SnapshotWriter::begin(std::make_shared<SnapshotWriter>(*this, *std::move(base), place, finish));
-  run_transaction(etcd::transaction_body(place.compare, place.changes, {etcd::get_op(prefixed_key("head"))}),
-                  [finish, to](Result<etcd::TransactionResponse> answer) {
-                    if (!answer) return finish(Failure(answer.error()));
-                    // If an attempt succeeded but its response was lost, the retry finds our own head.
-                    const bool is_ours = !answer->succeeded && !answer->found.empty() &&
-                                         !answer->found[0].empty() &&
-                                         answer->found[0][0].value == format_head_value(to.seq, to.epoch);
-                    finish(answer->succeeded || is_ours);
-                  });
+  run_transaction(
+      etcd::transaction_body(place.compare, place.changes, {etcd::make_get_operation(prefixed_key("head"))}),
+      [finish, to](Result<etcd::TransactionResponse> answer) {
+        if (!answer) return finish(Failure(answer.error()));
+        // If an attempt succeeded but its response was lost, the retry finds our own head.
+        const bool is_ours = !answer->succeeded && !answer->results.empty() && !answer->results[0].empty() &&
+                             answer->results[0][0].value == format_head_value(to.seq, to.epoch);
+        finish(answer->succeeded || is_ours);
+      });
 }
 
 // Reads the snapshot's manifest and then its chunks. A missing chunk means that there is a newer manifest, so
@@ -191,12 +194,13 @@ class EtcdStore::SnapshotReader {
 
   static void begin(const std::shared_ptr<SnapshotReader>& self) {
     self->store_.run_transaction(
-        etcd::transaction_body({}, {etcd::get_op(self->store_.prefixed_key("base"), self->is_local_)}),
+        etcd::transaction_body(
+            {}, {etcd::make_get_operation(self->store_.prefixed_key("base"), self->is_local_)}),
         [self](Result<etcd::TransactionResponse> answer) {
           if (!answer) return self->done_(Failure(answer.error()));
-          if (answer->found.size() != 1 || answer->found[0].empty())
+          if (answer->results.size() != 1 || answer->results[0].empty())
             return self->done_(std::optional<LogSnapshot>());
-          const auto manifest = parse_manifest(answer->found[0][0].value);
+          const auto manifest = parse_manifest(answer->results[0][0].value);
           if (!manifest) return self->fail_with("the description of its base is malformed");
           self->manifest_ = *manifest;
           self->state_.clear();
@@ -211,16 +215,17 @@ class EtcdStore::SnapshotReader {
     if (i == self->manifest_.pieces) return self->finish();
     const std::string piece =
         self->store_.prefixed_key("base/") + self->manifest_.id + "/" + etcd::zero_padded(i);
-    self->store_.run_transaction(etcd::transaction_body({}, {etcd::get_op(piece, self->is_local_)}),
-                                 kLongAttemptMs, [self, i](Result<etcd::TransactionResponse> answer) {
-                                   if (!answer) return self->done_(Failure(answer.error()));
-                                   if (answer->found.size() != 1 || answer->found[0].empty()) {
-                                     if (++self->tries_ < kMaxTries) return begin(self);
-                                     return self->fail_with("a piece of its base is missing");
-                                   }
-                                   self->state_ += answer->found[0][0].value;
-                                   get_piece(self, i + 1);
-                                 });
+    self->store_.run_transaction(
+        etcd::transaction_body({}, {etcd::make_get_operation(piece, self->is_local_)}), kLongAttemptMs,
+        [self, i](Result<etcd::TransactionResponse> answer) {
+          if (!answer) return self->done_(Failure(answer.error()));
+          if (answer->results.size() != 1 || answer->results[0].empty()) {
+            if (++self->tries_ < kMaxTries) return begin(self);
+            return self->fail_with("a piece of its base is missing");
+          }
+          self->state_ += answer->results[0][0].value;
+          get_piece(self, i + 1);
+        });
   }
   void finish() {
     if (sha256_hex(state_) != manifest_.digest) return fail_with("the checksum of its base is wrong");

@@ -9,7 +9,7 @@ namespace meridian::control {
 namespace {
 
 // This many entries of maximum size stay below gRPC's default message limit of 4 MiB.
-constexpr std::size_t kSurelyReadAtOnce = 30;
+constexpr std::size_t kSafeReadBatchSize = 30;
 constexpr std::size_t kWantedAnswerBytes = 1 << 20;
 // Timeout multiplier for reads, because returning many entries takes longer than other requests.
 constexpr std::int64_t kReadAttempts = 4;
@@ -21,7 +21,7 @@ Failure damaged(const std::string& what) {
 }
 
 // Appends a missing trailing slash, so that the prefixes "/a" and "/a/" refer to the same log.
-EtcdOptions with_whole_prefix(EtcdOptions options) {
+EtcdOptions with_trailing_slash(EtcdOptions options) {
   if (!options.prefix.ends_with('/')) options.prefix += '/';
   return options;
 }
@@ -53,7 +53,7 @@ Result<LogHead> parse_head(const Found& head, const Found& first) {
 Result<std::vector<LogEntry>> parse_entries(const Found& found, std::uint64_t after) {
   std::vector<LogEntry> entries;
   for (const etcd::KeyValue& kv : found) {
-    Result<LogEntry> entry = parse_entry(kv.value);
+    Result<LogEntry> entry = parse_log_entry(kv.value);
     if (!entry || entry->seq != after + 1)
       return damaged("entry " + std::to_string(after + 1) + " is missing");
     after = entry->seq;
@@ -65,9 +65,9 @@ Result<std::vector<LogEntry>> parse_entries(const Found& found, std::uint64_t af
 }  // namespace
 
 EtcdStore::EtcdStore(EventLoop& loop, Resolver& resolver, const EtcdOptions& options)
-    : options_(with_whole_prefix(options)),
+    : options_(with_trailing_slash(options)),
       client_(loop, resolver, options_),
-      read_batch_size_(kSurelyReadAtOnce),
+      read_batch_size_(kSafeReadBatchSize),
       quota_timer_(loop, [this] { poll_quota_alarm(); }) {
   quota_timer_.arm(kAlarmsMs);
 }
@@ -104,7 +104,7 @@ void EtcdStore::run_transaction(std::string body, std::int64_t attempt_ms, Trans
   client_.send_request("/v3/kv/txn", std::move(body), attempt_ms,
                        [done = std::move(done)](Result<wire::Json> json) {
                          if (!json) return done(Failure(json.error()));
-                         done(etcd::parse_transaction(*json));
+                         done(etcd::parse_transaction_response(*json));
                        });
 }
 
@@ -114,27 +114,27 @@ void EtcdStore::append(const LogHead& after, std::vector<LogEntry> entries,
   std::string first_line;
   for (const LogEntry& entry : entries) {
     std::string line = serialize(entry);
-    changes.push_back(etcd::put_op(log_key(entry.seq), line));
+    changes.push_back(etcd::make_put_operation(log_key(entry.seq), line));
     if (first_line.empty()) first_line = std::move(line);
   }
   const std::uint64_t last = after.seq + entries.size();
-  changes.push_back(etcd::put_op(prefixed_key("head"), format_head_value(last, after.epoch)));
-  changes.push_back(etcd::get_op(prefixed_key("first")));
-  const std::vector<std::string> what_is_there = {etcd::get_op(prefixed_key("head")),
-                                                  etcd::get_op(prefixed_key("first")),
-                                                  etcd::get_op(log_key(after.seq + 1))};
+  changes.push_back(etcd::make_put_operation(prefixed_key("head"), format_head_value(last, after.epoch)));
+  changes.push_back(etcd::make_get_operation(prefixed_key("first")));
+  const std::vector<std::string> what_is_there = {etcd::make_get_operation(prefixed_key("head")),
+                                                  etcd::make_get_operation(prefixed_key("first")),
+                                                  etcd::make_get_operation(log_key(after.seq + 1))};
   const auto settle = [after, last, first_line](const etcd::TransactionResponse& answer) -> AppendResult {
     const std::size_t least = answer.succeeded ? 1 : 3;
-    if (answer.found.size() < least)
+    if (answer.results.size() < least)
       return {AppendStatus::kUnavailable, {}, "etcd's answer to a transaction is incomplete"};
     if (answer.succeeded) {
-      const Result<LogHead> first = parse_head({}, answer.found.back());
+      const Result<LogHead> first = parse_head({}, answer.results.back());
       return {AppendStatus::kAppended, {last, after.epoch, first ? first->first : after.first}, ""};
     }
-    const Result<LogHead> head = parse_head(answer.found[0], answer.found[1]);
+    const Result<LogHead> head = parse_head(answer.results[0], answer.results[1]);
     if (!head) return {AppendStatus::kUnavailable, {}, head.error().context};
     // An earlier attempt of this same append succeeded, but its response was lost.
-    const Found& there = answer.found[2];
+    const Found& there = answer.results[2];
     if (!there.empty() && there[0].value == first_line)
       return {AppendStatus::kAppended, {last, after.epoch, head->first}, ""};
     return {head->epoch == after.epoch ? AppendStatus::kConflict : AppendStatus::kFenced, *head, ""};
@@ -148,71 +148,73 @@ void EtcdStore::append(const LogHead& after, std::vector<LogEntry> entries,
     return is_unchanged ? AppendResult{AppendStatus::kFull, {}, why} : found;
   };
   run_transaction(etcd::transaction_body({head_equals_condition(after)}, changes, what_is_there),
-                  [this, settle, settle_full, look = etcd::transaction_body({}, what_is_there),
+                  [this, settle, settle_full, lookup_body = etcd::transaction_body({}, what_is_there),
                    done = std::move(done)](const Result<etcd::TransactionResponse>& answer) {
                     if (answer) return done(settle(*answer));
                     const std::string why = answer.error().context;
                     if (answer.error().code != ErrorCode::kTooLarge)
                       return done({AppendStatus::kUnavailable, {}, why});
                     full_ = kNoSpace;
-                    run_transaction(look, [settle_full, why, done](Result<etcd::TransactionResponse> there) {
-                      done(there ? settle_full(*std::move(there), why)
-                                 : AppendResult{AppendStatus::kUnavailable, {}, why});
-                    });
+                    run_transaction(lookup_body,
+                                    [settle_full, why, done](Result<etcd::TransactionResponse> there) {
+                                      done(there ? settle_full(*std::move(there), why)
+                                                 : AppendResult{AppendStatus::kUnavailable, {}, why});
+                                    });
                   });
 }
 
-void EtcdStore::read(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+void EtcdStore::read(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
                      Done<std::vector<LogEntry>> done) {
-  const std::size_t count = std::min(most, read_batch_size_);
-  if (count <= kSurelyReadAtOnce) return read_batch(after, count, freshness, std::move(done));
+  const std::size_t count = std::min(max_entries, read_batch_size_);
+  if (count <= kSafeReadBatchSize) return read_batch(after, count, freshness, std::move(done));
   read_batch(after, count, freshness,
              [this, after, freshness, done = std::move(done)](Result<std::vector<LogEntry>> entries) mutable {
                if (entries || entries.error().code == ErrorCode::kNotFound) return done(std::move(entries));
                // The response may have been too large, so retry with fewer entries.
-               read_batch_size_ = kSurelyReadAtOnce;
-               read_batch(after, kSurelyReadAtOnce, freshness, std::move(done));
+               read_batch_size_ = kSafeReadBatchSize;
+               read_batch(after, kSafeReadBatchSize, freshness, std::move(done));
              });
 }
 
-void EtcdStore::read_batch(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+void EtcdStore::read_batch(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
                            Done<std::vector<LogEntry>> done) {
   const bool is_local = freshness == ReadConsistency::kLocal;
   // Bound the range by a key rather than by the end of the log, because etcd counts the whole range
   // regardless of the limit.
   const std::string begin = after == UINT64_MAX ? log_key(after) : log_key(after + 1);
-  const bool is_near_end = after >= UINT64_MAX - most;
+  const bool is_near_end = after >= UINT64_MAX - max_entries;
   const std::string end =
-      is_near_end ? etcd::prefix_range_end(prefixed_key("log/")) : log_key(after + most + 1);
-  std::string body = etcd::transaction_body(
-      {}, {etcd::get_op(prefixed_key("first"), is_local), etcd::range_op(begin, end, most, is_local)});
+      is_near_end ? etcd::prefix_range_end(prefixed_key("log/")) : log_key(after + max_entries + 1);
+  std::string body =
+      etcd::transaction_body({}, {etcd::make_get_operation(prefixed_key("first"), is_local),
+                                  etcd::make_range_operation(begin, end, max_entries, is_local)});
   run_transaction(
       std::move(body), options_.attempt_ms * kReadAttempts,
       [this, after, done = std::move(done)](Result<etcd::TransactionResponse> answer) {
         if (!answer) return done(Failure(answer.error()));
-        if (answer->found.size() != 2) return done(damaged("etcd's answer is incomplete"));
+        if (answer->results.size() != 2) return done(damaged("etcd's answer is incomplete"));
         std::size_t bytes = 1;
-        for (const etcd::KeyValue& each : answer->found[1]) bytes += each.value.size();
+        for (const etcd::KeyValue& each : answer->results[1]) bytes += each.value.size();
         read_batch_size_ =
-            std::clamp(kWantedAnswerBytes * answer->found[1].size() / bytes, kSurelyReadAtOnce, kMaxRead);
-        const Result<LogHead> first = parse_head({}, answer->found[0]);
+            std::clamp(kWantedAnswerBytes * answer->results[1].size() / bytes, kSafeReadBatchSize, kMaxRead);
+        const Result<LogHead> first = parse_head({}, answer->results[0]);
         if (!first) return done(Failure(first.error()));
         if (after < first->first - 1) {
           return done(fail(ErrorCode::kNotFound, ErrorSource::kClient,
                            "entries up to " + std::to_string(first->first - 1) + " have been compacted"));
         }
-        done(parse_entries(answer->found[1], after));
+        done(parse_entries(answer->results[1], after));
       });
 }
 
-void EtcdStore::head(ReadConsistency freshness, Done<LogHead> done) {
+void EtcdStore::read_log_head(ReadConsistency freshness, Done<LogHead> done) {
   const bool is_local = freshness == ReadConsistency::kLocal;
-  run_transaction(etcd::transaction_body({}, {etcd::get_op(prefixed_key("head"), is_local),
-                                              etcd::get_op(prefixed_key("first"), is_local)}),
+  run_transaction(etcd::transaction_body({}, {etcd::make_get_operation(prefixed_key("head"), is_local),
+                                              etcd::make_get_operation(prefixed_key("first"), is_local)}),
                   [done = std::move(done)](Result<etcd::TransactionResponse> answer) {
                     if (!answer) return done(Failure(answer.error()));
-                    if (answer->found.size() != 2) return done(damaged("etcd's answer is incomplete"));
-                    done(parse_head(answer->found[0], answer->found[1]));
+                    if (answer->results.size() != 2) return done(damaged("etcd's answer is incomplete"));
+                    done(parse_head(answer->results[0], answer->results[1]));
                   });
 }
 
@@ -230,13 +232,14 @@ class EtcdStore::LeaseAcquisition {
   // Checks the current holder first with a cheap local read, because waiting nodes poll repeatedly.
   static void begin(const std::shared_ptr<LeaseAcquisition>& self) {
     EtcdStore& store = self->store_;
-    store.run_transaction(etcd::transaction_body({}, {etcd::get_op(store.prefixed_key("lease"), true)}),
-                          [self](Result<etcd::TransactionResponse> answer) {
-                            if (!answer) return self->done_(Failure(answer.error()));
-                            if (answer->found.size() == 1 && !answer->found[0].empty())
-                              return self->done_(held_by(answer->found[0][0].value));
-                            grant(self);
-                          });
+    store.run_transaction(
+        etcd::transaction_body({}, {etcd::make_get_operation(store.prefixed_key("lease"), true)}),
+        [self](Result<etcd::TransactionResponse> answer) {
+          if (!answer) return self->done_(Failure(answer.error()));
+          if (answer->results.size() == 1 && !answer->results[0].empty())
+            return self->done_(held_by(answer->results[0][0].value));
+          grant(self);
+        });
   }
 
  private:
@@ -258,7 +261,7 @@ class EtcdStore::LeaseAcquisition {
     });
   }
   static void read_head(const std::shared_ptr<LeaseAcquisition>& self) {
-    self->store_.head(ReadConsistency::kLatest, [self](Result<LogHead> head) {
+    self->store_.read_log_head(ReadConsistency::kLatest, [self](Result<LogHead> head) {
       if (!head) return self->give_up(head.error());
       claim_lease_key(self, *head);
     });
@@ -269,21 +272,21 @@ class EtcdStore::LeaseAcquisition {
     self->lease_.node = self->node_;
     std::string body = etcd::transaction_body(
         {etcd::compare_key_absent(store.prefixed_key("lease")), store.head_equals_condition(head)},
-        {etcd::put_op(store.prefixed_key("lease"), self->value(), self->lease_.id),
-         etcd::put_op(store.prefixed_key("head"), format_head_value(head.seq, head.epoch + 1))},
-        {etcd::get_op(store.prefixed_key("lease"))});
+        {etcd::make_put_operation(store.prefixed_key("lease"), self->value(), self->lease_.id),
+         etcd::make_put_operation(store.prefixed_key("head"), format_head_value(head.seq, head.epoch + 1))},
+        {etcd::make_get_operation(store.prefixed_key("lease"))});
     store.run_transaction(std::move(body), [self](Result<etcd::TransactionResponse> answer) {
       if (!answer) return self->give_up(answer.error());
-      const bool is_ours = answer->succeeded || (!answer->found.empty() && !answer->found[0].empty() &&
-                                                 answer->found[0][0].value == self->value());
+      const bool is_ours = answer->succeeded || (!answer->results.empty() && !answer->results[0].empty() &&
+                                                 answer->results[0][0].value == self->value());
       if (is_ours) return self->done_(self->lease_);
-      if (answer->found.empty() || answer->found[0].empty()) {
+      if (answer->results.empty() || answer->results[0].empty()) {
         // The lease is still free, but another node appended meanwhile, so retry with the new head.
         if (++self->tries_ < kMaxTries) return read_head(self);
         return self->give_up({ErrorCode::kUnavailable, ErrorSource::kOperator, true,
                               "the log changes too quickly to take the lease"});
       }
-      self->give_up(held_by(answer->found[0][0].value).error());
+      self->give_up(held_by(answer->results[0][0].value).error());
     });
   }
   // Includes the lease ID, so that a retry recognizes its own earlier attempt if the response was lost.

@@ -26,9 +26,9 @@ class EtcdStore final : public LogStore {
 
   void append(const LogHead& after, std::vector<LogEntry> entries,
               std::function<void(AppendResult)> done) override;
-  void read(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+  void read(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
             Done<std::vector<LogEntry>> done) override;
-  void head(ReadConsistency freshness, Done<LogHead> done) override;
+  void read_log_head(ReadConsistency freshness, Done<LogHead> done) override;
   void watch(std::function<void()> changed) override;
   void compact(LogSnapshot base, Done<void> done) override;
   void load_snapshot(ReadConsistency freshness, Done<std::optional<LogSnapshot>> done) override;
@@ -38,7 +38,7 @@ class EtcdStore final : public LogStore {
   void release_lease(const Lease& lease, Done<void> done) override;
   std::int64_t lease_ttl_ms() const override { return options_.lease_ms; }
   std::string description() const override;
-  std::string full_reason() const override { return full_; }
+  std::string out_of_space_reason() const override { return full_; }
   StoreFullMessage store_full_message() const override {
     return {"etcd has used up its quota (--quota-backend-bytes)",
             "Make room by `etcdctl compact`, `etcdctl defrag` and then `etcdctl alarm disarm`"};
@@ -61,7 +61,7 @@ class EtcdStore final : public LogStore {
   void poll_quota_alarm();
 
   // Reads at most `most` entries in one request.
-  void read_batch(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+  void read_batch(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
                   Done<std::vector<LogEntry>> done);
 
   class SnapshotWriter;

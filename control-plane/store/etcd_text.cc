@@ -11,7 +11,7 @@ using wire::JsonWriter;
 
 std::string in_object(std::string_view name, const std::string& object) {
   std::string text;
-  JsonWriter(text).begin_object().key(name).raw(object).end_object();
+  JsonWriter(text).begin_object().key(name).raw_json(object).end_object();
   return text;
 }
 
@@ -38,7 +38,7 @@ std::string compare(std::string_view key, std::string_view target, std::string_v
 void write_list(JsonWriter& writer, std::string_view name, const std::vector<std::string>& items) {
   if (items.empty()) return;
   writer.key(name).begin_array();
-  for (const std::string& item : items) writer.raw(item);
+  for (const std::string& item : items) writer.raw_json(item);
   writer.end_array();
 }
 
@@ -59,7 +59,7 @@ Result<KeyValue> parse_key_value(const Json& json) {
 
 }  // namespace
 
-std::string put_op(std::string_view key, std::string_view value, std::uint64_t lease) {
+std::string make_put_operation(std::string_view key, std::string_view value, std::uint64_t lease) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("key").string(base64(key)).key("value").string(base64(value));
@@ -68,15 +68,16 @@ std::string put_op(std::string_view key, std::string_view value, std::uint64_t l
   return in_object("request_put", text);
 }
 
-std::string get_op(std::string_view key, bool is_local) {
+std::string make_get_operation(std::string_view key, bool is_local) {
   return in_object("request_range", range_request(key, {}, 0, is_local));
 }
 
-std::string range_op(std::string_view begin, std::string_view end, std::size_t limit, bool is_local) {
+std::string make_range_operation(std::string_view begin, std::string_view end, std::size_t limit,
+                                 bool is_local) {
   return in_object("request_range", range_request(begin, end, limit, is_local));
 }
 
-std::string delete_range_op(std::string_view begin, std::string_view end) {
+std::string make_delete_range_operation(std::string_view begin, std::string_view end) {
   return in_object("request_delete_range", range_request(begin, end, 0, false));
 }
 
@@ -104,14 +105,14 @@ std::string transaction_body(const std::vector<std::string>& compare, const std:
   return text;
 }
 
-Result<TransactionResponse> parse_transaction(const Json& json) {
+Result<TransactionResponse> parse_transaction_response(const Json& json) {
   TransactionResponse answer;
   const Json* const succeeded = json.find("succeeded");
   answer.succeeded = succeeded != nullptr && succeeded->as_bool();
   const Json* const responses = json.find("responses");
   if (responses == nullptr) return answer;
   for (const Json& response : responses->items()) {
-    std::vector<KeyValue>& found = answer.found.emplace_back();
+    std::vector<KeyValue>& found = answer.results.emplace_back();
     const Json* const range = response.find("response_range");
     const Json* const kvs = range == nullptr ? nullptr : range->find("kvs");
     if (kvs == nullptr) continue;

@@ -14,11 +14,12 @@
 namespace meridian::control::etcd {
 
 // Each of these functions returns the JSON of one operation, for use in transaction_body().
-std::string put_op(std::string_view key, std::string_view value, std::uint64_t lease = 0);
-std::string get_op(std::string_view key, bool is_local = false);
+std::string make_put_operation(std::string_view key, std::string_view value, std::uint64_t lease = 0);
+std::string make_get_operation(std::string_view key, bool is_local = false);
 // Returns an operation that reads the keys in [`begin`, `end`), at most `limit` of them; 0 means no limit.
-std::string range_op(std::string_view begin, std::string_view end, std::size_t limit, bool is_local = false);
-std::string delete_range_op(std::string_view begin, std::string_view end);
+std::string make_range_operation(std::string_view begin, std::string_view end, std::size_t limit,
+                                 bool is_local = false);
+std::string make_delete_range_operation(std::string_view begin, std::string_view end);
 
 // Each of these functions returns the JSON of one transaction condition.
 std::string compare_value_equals(std::string_view key, std::string_view value);
@@ -36,9 +37,9 @@ struct KeyValue {
 struct TransactionResponse {
   bool succeeded = false;
   // One list per operation of the executed branch; empty for a put or a delete.
-  std::vector<std::vector<KeyValue>> found;
+  std::vector<std::vector<KeyValue>> results;
 };
-[[nodiscard]] Result<TransactionResponse> parse_transaction(const wire::Json& json);
+[[nodiscard]] Result<TransactionResponse> parse_transaction_response(const wire::Json& json);
 
 // Parses an int64 member in the gateway's string format. Returns 0 if the member is absent.
 [[nodiscard]] Result<std::uint64_t> parse_number(const wire::Json& json, std::string_view name);

@@ -20,7 +20,7 @@ namespace {
 Failure refuse(std::string why) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why)); }
 Failure io_error(const std::string& what) { return refuse(what + ": " + std::strerror(errno)); }
 
-bool is_there(const std::string& path) {
+bool path_exists(const std::string& path) {
   struct stat info {};
   return ::lstat(path.c_str(), &info) == 0;
 }
@@ -103,9 +103,9 @@ Result<void> copy_file(const std::string& from, const std::string& to, const std
 }
 
 // Preserves the log and its write-ahead log under a new name by hard-linking them. Returns that name.
-Result<std::string> keep_old(const std::string& path) {
+Result<std::string> preserve_old_log(const std::string& path) {
   std::string kept;
-  for (int number = 1; kept.empty() || is_there(kept) || is_there(kept + "-wal"); ++number)
+  for (int number = 1; kept.empty() || path_exists(kept) || path_exists(kept + "-wal"); ++number)
     kept = path + ".old-" + std::to_string(number);
   const std::string wal = path + "-wal";
   if (holds_bytes(wal) && ::link(wal.c_str(), (kept + "-wal").c_str()) != 0)
@@ -116,9 +116,9 @@ Result<std::string> keep_old(const std::string& path) {
 
 }  // namespace
 
-Result<std::uint64_t> check_backup(const std::string& path) {
+Result<std::uint64_t> verify_log_backup(const std::string& path) {
   SqliteOptions options;
-  options.is_copy = true;
+  options.is_read_only_backup = true;
   const auto file = SqliteLogFile::open(path, options);
   if (!file) return Failure(file.error());
   const Result<ClusterState> state = read_state(**file);
@@ -142,13 +142,13 @@ Result<RestoredLog> restore_backup(const std::string& backup, const std::string&
   RestoredLog restored;
   const auto prepare = [&]() -> Result<void> {
     if (auto copied = copy_file(backup, copy, folder.empty() ? "." : folder); !copied) return copied;
-    const auto seq = check_backup(copy);
+    const auto seq = verify_log_backup(copy);
     if (!seq) return cannot_restore(backup, copy, seq.error());
     restored.seq = *seq;
     if (auto marked = clear_wal_flag(copy); !marked) return marked;
     if (auto free = refuse_if_used(); !free) return free;
-    if (!is_there(path)) return {};
-    auto kept = keep_old(path);
+    if (!path_exists(path)) return {};
+    auto kept = preserve_old_log(path);
     if (!kept) return Failure(kept.error());
     restored.old_log_path = *std::move(kept);
     return {};

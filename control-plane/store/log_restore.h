@@ -10,7 +10,7 @@ namespace meridian::control {
 
 // Verifies a backup without modifying it: every entry must be present, match its checksum and apply after the
 // previous entry. Returns the sequence number of the last entry.
-[[nodiscard]] Result<std::uint64_t> check_backup(const std::string& path);
+[[nodiscard]] Result<std::uint64_t> verify_log_backup(const std::string& path);
 
 struct RestoredLog {
   std::uint64_t seq = 0;     // sequence number of the last entry

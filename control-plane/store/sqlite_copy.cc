@@ -22,7 +22,7 @@ Failure copy_failure(const std::string& path, std::string_view why) {
               path + ": cannot make a copy of the log: " + std::string(why));
 }
 
-class UnnamedFile final : public LogCopy {
+class UnnamedFile final : public LogBackupFile {
  public:
   UnnamedFile(int fd, std::uint64_t bytes) : fd_(fd), bytes_(bytes) {}
   ~UnnamedFile() override { ::close(fd_); }
@@ -30,8 +30,8 @@ class UnnamedFile final : public LogCopy {
   UnnamedFile& operator=(const UnnamedFile&) = delete;
 
   std::uint64_t bytes() const override { return bytes_; }
-  Result<std::string> read(std::uint64_t at, std::size_t most) const override {
-    std::string piece(most, '\0');
+  Result<std::string> read(std::uint64_t at, std::size_t max_bytes) const override {
+    std::string piece(max_bytes, '\0');
     const ssize_t got = ::pread(fd_, piece.data(), piece.size(), static_cast<off_t>(at));
     if (got <= 0) return copy_failure("the copy", got < 0 ? std::strerror(errno) : "the file ends too early");
     piece.resize(static_cast<std::size_t>(got));
@@ -82,9 +82,9 @@ Result<std::unique_ptr<SqliteCopy>> SqliteCopy::begin(sqlite3* source, const std
   return copy;
 }
 
-Result<std::shared_ptr<const LogCopy>> SqliteCopy::copy_pages(int pages) {
+Result<std::shared_ptr<const LogBackupFile>> SqliteCopy::copy_pages(int pages) {
   const int code = sqlite3_backup_step(handles_->backup, pages);
-  if (code == SQLITE_OK) return std::shared_ptr<const LogCopy>();
+  if (code == SQLITE_OK) return std::shared_ptr<const LogBackupFile>();
   if (code != SQLITE_DONE) return make_error(code);
   handles_->close();
   if (const auto marked = clear_wal_flag(path_); !marked) return Failure(marked.error());

@@ -21,7 +21,7 @@ class SqliteCopy {
 
   // Copies up to `pages` pages. Returns nullptr while more remain, and finally the finished copy, whose file
   // is already unlinked.
-  [[nodiscard]] Result<std::shared_ptr<const LogCopy>> copy_pages(int pages);
+  [[nodiscard]] Result<std::shared_ptr<const LogBackupFile>> copy_pages(int pages);
 
  private:
   struct Handles;

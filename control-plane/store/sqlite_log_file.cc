@@ -27,7 +27,7 @@ constexpr std::string_view kTables =
 
 // Returns true if the last failed write to the database or its write-ahead log had errno EDQUOT. SQLite
 // recognizes a full disk, but reports an exhausted quota as an I/O error.
-bool quota_is_used_up(sqlite3* database) {
+bool is_disk_quota_exceeded(sqlite3* database) {
   bool is_one = false;
   for (const int which : {SQLITE_FCNTL_FILE_POINTER, SQLITE_FCNTL_JOURNAL_POINTER}) {
     sqlite3_file* file = nullptr;
@@ -42,7 +42,7 @@ bool quota_is_used_up(sqlite3* database) {
   return is_one;
 }
 
-std::int64_t sum_of(std::string_view bytes) { return static_cast<std::int64_t>(hash_bytes(bytes)); }
+std::int64_t checksum(std::string_view bytes) { return static_cast<std::int64_t>(hash_bytes(bytes)); }
 
 }  // namespace
 
@@ -112,34 +112,34 @@ Result<std::unique_ptr<SqliteLogFile>> SqliteLogFile::open(const std::string& pa
   if (const auto opened = file->open_database(); !opened) return Failure(opened.error());
   for (const auto step : {&SqliteLogFile::configure_pragmas, &SqliteLogFile::verify_or_create_schema,
                           &SqliteLogFile::load_head}) {
-    if (options.is_copy && step == &SqliteLogFile::configure_pragmas) continue;
+    if (options.is_read_only_backup && step == &SqliteLogFile::configure_pragmas) continue;
     if (const auto done = (*file.*step)(); !done) return Failure(done.error());
   }
   return file;
 }
 
 Result<void> SqliteLogFile::open_database() {
-  const int access = options_.is_copy ? O_RDONLY : O_RDWR | (options_.may_create ? O_CREAT : 0);
+  const int access = options_.is_read_only_backup ? O_RDONLY : O_RDWR | (options_.may_create ? O_CREAT : 0);
   // Create the file first, because SQLite would make it world-readable.
   const int fd = ::open(path_.c_str(), access | O_CLOEXEC, 0600);
   if (fd < 0)
     return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot open " + path_ + ": " + std::strerror(errno));
   ::close(fd);
-  if (!options_.is_copy) {
+  if (!options_.is_read_only_backup) {
     const Result<bool> replaced = detect_replaced_log(path_);
     if (!replaced) return Failure(replaced.error());
-    is_replaced_ = *replaced;
+    has_replaced_another_log_ = *replaced;
   }
   sqlite3* database = nullptr;
-  const int opened =
-      sqlite3_open_v2((options_.is_copy ? immutable_sqlite_uri(path_) : path_).c_str(), &database,
-                      SQLITE_OPEN_NOMUTEX |
-                          (options_.is_copy ? SQLITE_OPEN_READONLY | SQLITE_OPEN_URI : SQLITE_OPEN_READWRITE),
-                      options_.vfs.empty() ? nullptr : options_.vfs.c_str());
+  const int opened = sqlite3_open_v2(
+      (options_.is_read_only_backup ? immutable_sqlite_uri(path_) : path_).c_str(), &database,
+      SQLITE_OPEN_NOMUTEX |
+          (options_.is_read_only_backup ? SQLITE_OPEN_READONLY | SQLITE_OPEN_URI : SQLITE_OPEN_READWRITE),
+      options_.vfs.empty() ? nullptr : options_.vfs.c_str());
   database_.reset(database);
   if (opened != SQLITE_OK) return record_sqlite_error("opening");
   sqlite3_extended_result_codes(database_.get(), 1);
-  if (!options_.is_copy && sqlite3_db_readonly(database_.get(), "main") != 0)
+  if (!options_.is_read_only_backup && sqlite3_db_readonly(database_.get(), "main") != 0)
     return fail(ErrorCode::kIo, ErrorSource::kOperator, path_ + ": the file is read-only");
   return {};
 }
@@ -182,7 +182,7 @@ Result<void> SqliteLogFile::verify_or_create_schema() {
   const Result<std::string> tables =
       format ? query_single_value("SELECT count(*) FROM sqlite_schema") : format;
   if (!tables) return Failure(tables.error());
-  if (*identity == "0" && *tables == "0" && !options_.is_copy) {
+  if (*identity == "0" && *tables == "0" && !options_.is_read_only_backup) {
     Transaction transaction(*this);
     if (auto begun = transaction.begin(); !begun) return begun;
     const std::string sql = std::string(kTables) + "PRAGMA application_id=" + std::to_string(kApplicationId) +
@@ -228,7 +228,7 @@ Result<void> SqliteLogFile::load_head() {
 Failure SqliteLogFile::record_sqlite_error(std::string_view doing) {
   const int extended = sqlite3_extended_errcode(database_.get());
   const int code = extended & 0xFF;
-  const bool is_over_quota = extended == SQLITE_IOERR_WRITE && quota_is_used_up(database_.get());
+  const bool is_over_quota = extended == SQLITE_IOERR_WRITE && is_disk_quota_exceeded(database_.get());
   is_full_ = code == SQLITE_FULL || is_over_quota;
   std::string sentence = path_ + ": " + std::string(doing) + " failed: ";
   if (code == SQLITE_BUSY || code == SQLITE_LOCKED) {
@@ -250,8 +250,9 @@ Failure SqliteLogFile::record_sqlite_error(std::string_view doing) {
 Result<void> SqliteLogFile::check_usable() const {
   if (fatal_error_.empty()) return {};
   return fail(ErrorCode::kUnavailable, ErrorSource::kOperator,
-              options_.is_copy ? fatal_error_
-                               : fatal_error_ + "; the log stays closed until the program starts again");
+              options_.is_read_only_backup
+                  ? fatal_error_
+                  : fatal_error_ + "; the log stays closed until the program starts again");
 }
 
 Result<void> SqliteLogFile::execute_sql(std::string_view sql) {
@@ -285,7 +286,7 @@ AppendResult SqliteLogFile::append(const LogHead& after, const std::vector<LogEn
   Statement insert(database_.get(), "INSERT INTO log VALUES (?, ?, ?)");
   for (const LogEntry& entry : entries) {
     const std::string line = serialize(entry);
-    insert.bind(1, entry.seq).bind(2, line).bind(3, static_cast<std::uint64_t>(sum_of(line)));
+    insert.bind(1, entry.seq).bind(2, line).bind(3, static_cast<std::uint64_t>(checksum(line)));
     if (insert.step() != SQLITE_DONE) return unavailable(record_sqlite_error("appending").error());
     insert.reset();
   }
@@ -296,14 +297,14 @@ AppendResult SqliteLogFile::append(const LogHead& after, const std::vector<LogEn
   return {AppendStatus::kAppended, head_, ""};
 }
 
-Result<std::vector<LogEntry>> SqliteLogFile::read(std::uint64_t after, std::size_t most) {
+Result<std::vector<LogEntry>> SqliteLogFile::read(std::uint64_t after, std::size_t max_entries) {
   if (const auto ok = check_usable(); !ok) return Failure(ok.error());
   if (after >= head_.seq) return std::vector<LogEntry>();
   if (after + 1 < head_.first)
     return fail(ErrorCode::kNotFound, ErrorSource::kClient,
                 "entries up to " + std::to_string(head_.first - 1) + " have been compacted");
   Statement select(database_.get(), "SELECT line, sum, seq FROM log WHERE seq > ? ORDER BY seq LIMIT ?");
-  select.bind(1, after).bind(2, most);
+  select.bind(1, after).bind(2, max_entries);
   std::vector<LogEntry> entries;
   std::size_t bytes = 0;
   while (bytes < LogStore::kMaxAppendBytes) {
@@ -311,8 +312,8 @@ Result<std::vector<LogEntry>> SqliteLogFile::read(std::uint64_t after, std::size
     if (stepped == SQLITE_DONE) break;
     if (stepped != SQLITE_ROW) return record_sqlite_error("reading");
     const std::string_view line = select.bytes(0);
-    Result<LogEntry> entry = parse_entry(line);
-    const bool is_right = sum_of(line) == static_cast<std::int64_t>(select.number(1)) && entry &&
+    Result<LogEntry> entry = parse_log_entry(line);
+    const bool is_right = checksum(line) == static_cast<std::int64_t>(select.number(1)) && entry &&
                           entry->seq == select.number(2);
     if (!is_right) {
       fatal_error_ = path_ + ": the file is damaged: the checksum of entry " +
@@ -332,7 +333,7 @@ Result<LogHead> SqliteLogFile::head() const {
 
 Result<void> SqliteLogFile::store_snapshot(const LogSnapshot& base) {
   Statement replace(database_.get(), "INSERT OR REPLACE INTO base VALUES (1, ?, ?, ?)");
-  replace.bind(1, base.seq).bind(2, base.state).bind(3, static_cast<std::uint64_t>(sum_of(base.state)));
+  replace.bind(1, base.seq).bind(2, base.state).bind(3, static_cast<std::uint64_t>(checksum(base.state)));
   if (replace.step() != SQLITE_DONE) return record_sqlite_error("storing a base");
   return {};
 }
@@ -375,7 +376,7 @@ Result<std::optional<LogSnapshot>> SqliteLogFile::load_snapshot() {
   if (stepped == SQLITE_DONE) return std::optional<LogSnapshot>();
   if (stepped != SQLITE_ROW) return record_sqlite_error("reading the base");
   LogSnapshot base{select.number(0), std::string(select.bytes(1))};
-  if (sum_of(base.state) != static_cast<std::int64_t>(select.number(2))) {
+  if (checksum(base.state) != static_cast<std::int64_t>(select.number(2))) {
     fatal_error_ = path_ + ": the file is damaged: the checksum of its base is wrong";
     return Failure(check_usable().error());
   }
@@ -387,16 +388,16 @@ Result<std::uint64_t> SqliteLogFile::increment_epoch() {
   const LogHead next{head_.seq, head_.epoch + 1, head_.first};
   if (const auto stored = store_head(next); !stored) return Failure(stored.error());
   head_ = next;
-  if (!is_replaced_ && checkpoint()) write_epoch_marker(path_, head_.epoch);
+  if (!has_replaced_another_log_ && checkpoint()) write_epoch_marker(path_, head_.epoch);
   return head_.epoch;
 }
 
 void SqliteLogFile::on_new_era() {
-  is_replaced_ = false;
+  has_replaced_another_log_ = false;
   clear_replacement_marker(path_);
 }
 
-Result<std::unique_ptr<SqliteCopy>> SqliteLogFile::begin_copy(const std::string& path) {
+Result<std::unique_ptr<SqliteCopy>> SqliteLogFile::begin_online_backup(const std::string& path) {
   if (const auto ok = check_usable(); !ok) return Failure(ok.error());
   return SqliteCopy::begin(database_.get(), path);
 }

@@ -18,7 +18,7 @@ struct SqliteOptions {
   bool may_create = true;       // whether to create a missing file
   int checkpoint_pages = 1000;  // write-ahead log size that triggers a checkpoint
   // Opens an unused copy read-only, without modifying it and ignoring any write-ahead log next to it.
-  bool is_copy = false;
+  bool is_read_only_backup = false;
 };
 
 // Stores the log in one SQLite database (WAL, synchronous=FULL). Acknowledged appends survive a crash or
@@ -40,7 +40,7 @@ class SqliteLogFile {
 
   // Blocking equivalents of the functions of LogStore.
   AppendResult append(const LogHead& after, const std::vector<LogEntry>& entries);
-  [[nodiscard]] Result<std::vector<LogEntry>> read(std::uint64_t after, std::size_t most);
+  [[nodiscard]] Result<std::vector<LogEntry>> read(std::uint64_t after, std::size_t max_entries);
   [[nodiscard]] Result<LogHead> head() const;
   [[nodiscard]] Result<void> compact(const LogSnapshot& base);
   [[nodiscard]] Result<std::optional<LogSnapshot>> load_snapshot();
@@ -51,10 +51,10 @@ class SqliteLogFile {
 
   // Returns true if this file replaced another log, whose sequence numbers it would reuse
   // (sqlite_replaced.h), and no new era has started yet.
-  bool is_replaced() const { return is_replaced_; }
+  bool has_replaced_another_log() const { return has_replaced_another_log_; }
   void on_new_era();
   // Starts an online copy to `path`. This object must outlive the copy operation.
-  [[nodiscard]] Result<std::unique_ptr<SqliteCopy>> begin_copy(const std::string& path);
+  [[nodiscard]] Result<std::unique_ptr<SqliteCopy>> begin_online_backup(const std::string& path);
 
  private:
   class Statement;
@@ -84,7 +84,7 @@ class SqliteLogFile {
   int wal_pages_ = 0;  // size of the write-ahead log at the last commit
   std::unique_ptr<sqlite3, Close> database_;
   LogHead head_;
-  bool is_replaced_ = false;
+  bool has_replaced_another_log_ = false;
   bool is_full_ = false;     // the last failure was caused by a full disk
   std::string fatal_error_;  // the fatal error that made the file unusable; otherwise empty
 };

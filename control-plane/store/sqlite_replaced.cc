@@ -22,7 +22,7 @@ constexpr std::string_view kReplaced = "replaced";
 
 std::string epoch_marker_path(const std::string& path) { return path + "-epoch"; }
 
-std::uint64_t bytes_of(const std::string& path) {
+std::uint64_t file_size_or_zero(const std::string& path) {
   std::error_code error;
   const std::uintmax_t bytes = std::filesystem::file_size(path, error);
   return error ? 0 : bytes;
@@ -37,7 +37,7 @@ bool header_has_no_wal(const std::string& path) {
   return is_read && header[19] == 1;
 }
 
-std::optional<std::uint64_t> epoch_of(const std::string& path) {
+std::optional<std::uint64_t> read_stored_epoch(const std::string& path) {
   sqlite3* database = nullptr;
   sqlite3_stmt* select = nullptr;
   std::optional<std::uint64_t> epoch;
@@ -55,10 +55,10 @@ std::optional<std::uint64_t> epoch_of(const std::string& path) {
 // Returns true if the file is an intact log with an older epoch. A file left inconsistent by an interrupted
 // checkpoint is not a replacement: it still needs its write-ahead log.
 bool is_older(const std::string& path, std::uint64_t noted) {
-  const auto epoch = epoch_of(path);
+  const auto epoch = read_stored_epoch(path);
   if (!epoch || *epoch >= noted) return false;
   SqliteOptions options;
-  options.is_copy = true;
+  options.is_read_only_backup = true;
   return SqliteLogFile::open(path, options).has_value();
 }
 
@@ -86,7 +86,7 @@ std::string immutable_sqlite_uri(const std::string& path) {
 Result<bool> detect_replaced_log(const std::string& path) {
   const std::string note = epoch_marker_path(path);
   // The file is new, so remove any epoch marker left by an earlier log.
-  if (bytes_of(path) == 0) {
+  if (file_size_or_zero(path) == 0) {
     if (remove_if_there(note)) return false;
     return cannot("cannot remove " + note);
   }
@@ -97,7 +97,7 @@ Result<bool> detect_replaced_log(const std::string& path) {
   const auto epoch = wire::parse_number(noted);
   const bool is_another = header_has_no_wal(path) || (epoch && is_older(path, *epoch));
   if (!is_another) return noted == kReplaced;
-  if (bytes_of(wal) > 0 && ::rename(wal.c_str(), (wal + ".unused").c_str()) != 0)
+  if (file_size_or_zero(wal) > 0 && ::rename(wal.c_str(), (wal + ".unused").c_str()) != 0)
     return cannot(wal + " belongs to another log, and cannot be renamed");
   // Update the marker before any new write, so that new data is not attributed to the replaced log.
   if (!write_private_file(note, kReplaced) && !remove_if_there(note)) return cannot("cannot remove " + note);

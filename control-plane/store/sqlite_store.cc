@@ -34,10 +34,10 @@ SqliteStore::SqliteStore(EventLoop& loop, std::unique_ptr<SqliteLogFile> file, s
 
 void SqliteStore::poll_free_space() {
   // Once the disk was found full, only a successful test allocation clears that state.
-  const auto look = [path = path_, tries = !full_.empty()] {
+  const auto check_space = [path = path_, tries = !full_.empty()] {
     return std::pair(tries, check_free_space(path, kMinFreeBytes, tries));
   };
-  thread_.submit_job(look, [this](std::pair<bool, std::string> looked) {
+  thread_.submit_job(check_space, [this](std::pair<bool, std::string> looked) {
     if (looked.first || full_.empty()) full_ = std::move(looked.second);
     free_space_timer_.arm(kFreeSpacePollMs);
   });
@@ -54,13 +54,16 @@ void SqliteStore::append(const LogHead& after, std::vector<LogEntry> entries,
                      });
 }
 
-void SqliteStore::read(std::uint64_t after, std::size_t most, ReadConsistency,
+void SqliteStore::read(std::uint64_t after, std::size_t max_entries, ReadConsistency,
                        Done<std::vector<LogEntry>> done) {
-  thread_.submit_job([this, after, most = std::min(most, kMaxRead)] { return file_->read(after, most); },
-                     std::move(done));
+  thread_.submit_job(
+      [this, after, max_entries = std::min(max_entries, kMaxRead)] {
+        return file_->read(after, max_entries);
+      },
+      std::move(done));
 }
 
-void SqliteStore::head(ReadConsistency, Done<LogHead> done) {
+void SqliteStore::read_log_head(ReadConsistency, Done<LogHead> done) {
   thread_.submit_job([this] { return file_->head(); }, std::move(done));
 }
 
@@ -79,12 +82,12 @@ void SqliteStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, 
 
 void SqliteStore::acquire_lease(std::string node, Done<Lease> done) {
   const bool is_held = std::exchange(held_, true);
-  const auto take = [this, is_held]() -> Result<std::uint64_t> {
+  const auto acquire = [this, is_held]() -> Result<std::uint64_t> {
     if (!is_held) return file_->increment_epoch();
     return fail(ErrorCode::kRefused, ErrorSource::kOperator, "the lease is held");
   };
   thread_.submit_job(
-      take, [this, is_held, node = std::move(node), done = std::move(done)](Result<std::uint64_t> epoch) {
+      acquire, [this, is_held, node = std::move(node), done = std::move(done)](Result<std::uint64_t> epoch) {
         if (!epoch) {
           held_ = is_held;
           return done(Failure(epoch.error()));
@@ -110,31 +113,32 @@ void SqliteStore::release_lease(const Lease& lease, Done<void> done) {
   thread_.submit_job(nothing, std::move(done));
 }
 
-void SqliteStore::copy(Copied done) {
+void SqliteStore::create_backup(Copied done) {
   const auto begin = [this]() -> Result<void> {
     if (copy_ != nullptr)
       return fail(ErrorCode::kRefused, ErrorSource::kOperator, "another copy of the log is being made");
-    auto begun = file_->begin_copy(temporary_copy_path(path_));
+    auto begun = file_->begin_online_backup(temporary_copy_path(path_));
     if (!begun) return Failure(begun.error());
     copy_ = *std::move(begun);
     return {};
   };
   thread_.submit_job(begin, [this, done = std::move(done)](const Result<void>& begun) {
     if (!begun) return done(Failure(begun.error()));
-    continue_copy(done);
+    copy_next_backup_pages(done);
   });
 }
 
-void SqliteStore::continue_copy(Copied done) {
+void SqliteStore::copy_next_backup_pages(Copied done) {
   const auto go_on = [this] {
     auto copied = copy_->copy_pages(kPagesAtOnce);
     if (!copied || *copied != nullptr) copy_.reset();
     return copied;
   };
-  thread_.submit_job(go_on, [this, done = std::move(done)](Result<std::shared_ptr<const LogCopy>> copied) {
-    if (copied && *copied == nullptr) return continue_copy(done);
-    done(std::move(copied));
-  });
+  thread_.submit_job(go_on,
+                     [this, done = std::move(done)](Result<std::shared_ptr<const LogBackupFile>> copied) {
+                       if (copied && *copied == nullptr) return copy_next_backup_pages(done);
+                       done(std::move(copied));
+                     });
 }
 
 }  // namespace meridian::control

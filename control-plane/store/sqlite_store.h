@@ -11,15 +11,15 @@
 namespace meridian::control {
 
 // Stores the log of a single-node control plane in a SqliteLogFile, which only this store's thread accesses.
-class SqliteStore final : public LogStore, public LogCopier {
+class SqliteStore final : public LogStore, public LogBackupSource {
  public:
   SqliteStore(EventLoop& loop, std::unique_ptr<SqliteLogFile> file, std::string path);
 
   void append(const LogHead& after, std::vector<LogEntry> entries,
               std::function<void(AppendResult)> done) override;
-  void read(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+  void read(std::uint64_t after, std::size_t max_entries, ReadConsistency freshness,
             Done<std::vector<LogEntry>> done) override;
-  void head(ReadConsistency freshness, Done<LogHead> done) override;
+  void read_log_head(ReadConsistency freshness, Done<LogHead> done) override;
   // Calls `changed` after this store's own appends, since no other process can change the log.
   void watch(std::function<void()> changed) override { changed_ = std::move(changed); }
   void compact(LogSnapshot base, Done<void> done) override;
@@ -30,12 +30,12 @@ class SqliteStore final : public LogStore, public LogCopier {
   void release_lease(const Lease& lease, Done<void> done) override;
   std::int64_t lease_ttl_ms() const override { return kLeaseMs; }
   std::string description() const override { return "sqlite " + path_; }
-  std::string full_reason() const override { return full_; }
-  void copy(Copied done) override;
+  std::string out_of_space_reason() const override { return full_; }
+  void create_backup(Copied done) override;
 
  private:
   void poll_free_space();
-  void continue_copy(Copied done);
+  void copy_next_backup_pages(Copied done);
 
   // The process keeps the file locked, so no other node waits for a lease to expire.
   static constexpr std::int64_t kLeaseMs = 10'000;

@@ -11,11 +11,15 @@ namespace meridian::lab {
 struct AddressFamilyOutage {
   bool v4 = false, v6 = false;
 
-  bool drops_incoming(std::span<char> packet) const { return drops(packet, &TcpSegment::destination_port); }
-  bool drops_outgoing(std::span<char> packet) const { return drops(packet, &TcpSegment::source_port); }
+  bool should_drop_incoming(std::span<char> packet) const {
+    return should_drop(packet, &TcpSegment::destination_port);
+  }
+  bool should_drop_outgoing(std::span<char> packet) const {
+    return should_drop(packet, &TcpSegment::source_port);
+  }
 
  private:
-  bool drops(std::span<char> packet, std::uint16_t (TcpSegment::*port_of)() const) const {
+  bool should_drop(std::span<char> packet, std::uint16_t (TcpSegment::*port_of)() const) const {
     if (!v4 && !v6) return false;
     const std::optional<TcpSegment> segment = TcpSegment::from_packet(packet);
     if (!segment || !(segment->is_v4() ? v4 : v6)) return false;

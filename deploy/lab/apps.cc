@@ -44,7 +44,8 @@ Result<OriginOption> parse_origin_option(std::string_view text) {
   return option;
 }
 
-Result<void> check_origin_options(const std::vector<OriginOption>& apps, const config::WorldConfig& world) {
+Result<void> check_origin_options(const std::vector<OriginOption>& apps,
+                                  const config::LabTopologyConfig& world) {
   if (apps.size() > config::kMaxWorldServers) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 "--origin: allowed at most " + std::to_string(config::kMaxWorldServers) + " times");

@@ -18,7 +18,7 @@ struct OriginOption {
 [[nodiscard]] Result<OriginOption> parse_origin_option(std::string_view text);
 // Validates the --origin options. Fails if there are too many, or if one names an unknown region.
 [[nodiscard]] Result<void> check_origin_options(const std::vector<OriginOption>& apps,
-                                                const config::WorldConfig& world);
+                                                const config::LabTopologyConfig& world);
 // Fills in `app.addresses` with the host's system resolver. Blocks.
 [[nodiscard]] Result<void> resolve_app_addresses(UserApp& app);
 

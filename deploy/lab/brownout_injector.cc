@@ -13,7 +13,7 @@ void BrownoutInjector::divert_client(std::uint64_t client) {
 }
 
 void BrownoutInjector::process_inbound(std::span<char> packet) {
-  if (!is_in_use()) return;
+  if (!has_any_effect()) return;
   std::optional<TcpSegment> segment = TcpSegment::from_packet(packet);
   if (!segment || segment->destination_port() != port_) return;
   const std::uint64_t client = segment->source_hash();
@@ -27,19 +27,19 @@ void BrownoutInjector::process_inbound(std::span<char> packet) {
   if (is_diverted(client)) segment->set_destination_port(kErrorServerPort);
 }
 
-bool BrownoutInjector::process_outbound(std::span<char> packet, std::int64_t now_ns) {
-  if (!is_in_use()) return true;
+bool BrownoutInjector::pass_or_delay_outbound(std::span<char> packet, std::int64_t now_ns) {
+  if (!has_any_effect()) return true;
   std::optional<TcpSegment> segment = TcpSegment::from_packet(packet);
   if (!segment) return true;
   if (segment->source_port() == kErrorServerPort && is_diverted(segment->destination_hash()))
     segment->set_source_port(port_);
   // Do not delay pure ACKs, so that the network RTT looks normal and only responses are slow.
-  if (!is_on_ || segment->source_port() != port_ || !segment->has_data_or_closes()) return true;
+  if (!is_on_ || segment->source_port() != port_ || !segment->has_data_fin_or_rst()) return true;
   delayed_.push_back({now_ns + kResponseDelayNs, std::string(packet.data(), packet.size())});
   return false;
 }
 
-std::int64_t BrownoutInjector::next_due_ns() const {
+std::int64_t BrownoutInjector::next_delayed_packet_due_ns() const {
   return delayed_.empty() ? std::numeric_limits<std::int64_t>::max() : delayed_.front().due_ns;
 }
 

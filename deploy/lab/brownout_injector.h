@@ -27,15 +27,15 @@ class BrownoutInjector {
   void process_inbound(std::span<char> packet);
   // Processes a packet leaving the region. Returns false if the packet is delayed; pop_delayed_packet()
   // returns it later.
-  bool process_outbound(std::span<char> packet, std::int64_t now_ns);
+  bool pass_or_delay_outbound(std::span<char> packet, std::int64_t now_ns);
   // Returns when the next delayed packet is due, or INT64_MAX if there is none.
-  std::int64_t next_due_ns() const;
+  std::int64_t next_delayed_packet_due_ns() const;
   std::string pop_delayed_packet();
 
  private:
   // Size of one generation of diverted connections. When it is full, the older generation is discarded.
   static constexpr std::size_t kMaxClients = 50'000;
-  bool is_in_use() const { return is_on_ || !recent_.empty(); }
+  bool has_any_effect() const { return is_on_ || !recent_.empty(); }
   bool is_diverted(std::uint64_t client) const { return recent_.contains(client) || older_.contains(client); }
   void divert_client(std::uint64_t client);
 

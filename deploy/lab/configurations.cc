@@ -25,11 +25,11 @@ std::string flow_list(const std::vector<std::string>& texts) {
   return list + "]";
 }
 
-std::vector<std::string> urls(const std::vector<const Service*>& services, std::string_view scheme,
+std::vector<std::string> urls(const std::vector<const LabService*>& services, std::string_view scheme,
                               unsigned port) {
   std::vector<std::string> urls;
   urls.reserve(services.size());
-  for (const Service* service : services) urls.push_back(service->url(scheme, port));
+  for (const LabService* service : services) urls.push_back(service->url(scheme, port));
   return urls;
 }
 
@@ -39,7 +39,7 @@ std::string control_servers(const LabLayout& layout) {
 
 // Returns `listen` entries for the service's IPv4 and IPv6 addresses and those in `more`. `keys` is appended
 // to each entry.
-std::string listeners(const Service& service, unsigned port, const std::vector<std::string>& more = {},
+std::string listeners(const LabService& service, unsigned port, const std::vector<std::string>& more = {},
                       const std::string& keys = "") {
   const std::string end = ":" + std::to_string(port);
   std::string text;
@@ -52,7 +52,7 @@ std::string listeners(const Service& service, unsigned port, const std::vector<s
   return text;
 }
 
-std::string of_control(const LabLayout& layout, const Service& service, const LabPaths& folders) {
+std::string control_node_config(const LabLayout& layout, const LabService& service, const LabPaths& folders) {
   std::string text = "node: " + service.name + "\nlisten: " + service.endpoint(kControlPort) +
                      "\ndata: " + yaml_text(folders.service_dir(service)) + "\ntls: { own: true }\n";
   const auto etcd = layout.find_services(ServiceRole::kEtcd);
@@ -61,7 +61,7 @@ std::string of_control(const LabLayout& layout, const Service& service, const La
          "\netcd: { endpoints: " + flow_list(urls(etcd, "http", kEtcdPort)) + " }\n";
 }
 
-std::string of_name_server(const LabLayout& layout, const Service& service, const LabPaths& folders) {
+std::string name_server_config(const LabLayout& layout, const LabService& service, const LabPaths& folders) {
   const std::string geo = layout.geo.empty() ? "" : "geo: { databases: " + flow_list(layout.geo) + " }\n";
   return "listen:\n" + listeners(service, kDnsPort) + geo +
          "admin: " + service.endpoint(kNameServerAdminPort) +
@@ -71,26 +71,27 @@ std::string of_name_server(const LabLayout& layout, const Service& service, cons
          "\n  data: " + yaml_text(folders.service_dir(service)) + "\n";
 }
 
-std::string of_edge(const LabLayout& layout, const Service& service, const LabPaths& folders) {
+std::string edge_config_yaml(const LabLayout& layout, const LabService& service, const LabPaths& folders) {
   const std::string announced = edge_announce_config(layout, service);
   const AnycastAddresses anycast = edge_anycast_addresses(service);
   const auto more = announced.empty() ? std::vector<std::string>() : std::vector{anycast.v4, anycast.v6};
   std::string listen = "listen:\n" + listeners(service, kEdgePort, more);
   if (layout.world.https) {
-    listen += listeners(service, layout.port(), more,
-                        ", tls: { certificate: " +
-                            yaml_text(folders.site_certificate_file(layout.names[service.network_index])) +
-                            ", key: " + yaml_text(folders.site_key_file()) + " }");
+    listen +=
+        listeners(service, layout.port(), more,
+                  ", tls: { certificate: " +
+                      yaml_text(folders.site_certificate_file(layout.network_names[service.network_index])) +
+                      ", key: " + yaml_text(folders.site_key_file()) + " }");
   }
   return listen + announced + "admin: { address: " + service.endpoint(kEdgeAdminPort) +
-         " }\nworkers: 1\nregion: " + layout.names[service.network_index] +
+         " }\nworkers: 1\nregion: " + layout.network_names[service.network_index] +
          "\npeers: { self: " + service.name + " }\ncontrol:\n  servers: " + control_servers(layout) +
          "\n  data: " + yaml_text(folders.service_dir(service)) +
          "\n  join_token: " + yaml_text(folders.join_token_file(service)) + "\ncache: { ram: 32MiB }\n";
 }
 
-std::string of_resolver(const LabLayout& layout, const Service& service, const LabPaths& folders) {
-  const bool tells_subnet = service.kind == "subnet";
+std::string unbound_config(const LabLayout& layout, const LabService& service, const LabPaths& folders) {
+  const bool sends_client_subnet = service.kind == "subnet";
   std::string text =
       "server:\n"
       "  directory: \"\"\n  chroot: \"\"\n  username: \"\"\n  pidfile: \"\"\n"
@@ -108,9 +109,10 @@ std::string of_resolver(const LabLayout& layout, const Service& service, const L
         .append("\n  outgoing-interface: ")
         .append(address)
         .append("\n");
-  text += std::string("  module-config: \"") + (tells_subnet ? "subnetcache iterator" : "iterator") + "\"\n";
-  for (const Service* server : layout.find_services(ServiceRole::kNameServer)) {
-    if (!tells_subnet) break;
+  text += std::string("  module-config: \"") + (sends_client_subnet ? "subnetcache iterator" : "iterator") +
+          "\"\n";
+  for (const LabService* server : layout.find_services(ServiceRole::kNameServer)) {
+    if (!sends_client_subnet) break;
     text += "  send-client-subnet: " + server->ipv4() + "\n  send-client-subnet: " + server->ipv6() + "\n";
   }
   if (service.kind == "late") text += "  cache-min-ttl: " + std::to_string(layout.world.late_s) + "\n";
@@ -119,11 +121,12 @@ std::string of_resolver(const LabLayout& layout, const Service& service, const L
          "\n  for-downstream: no\n  for-upstream: yes\n  fallback-enabled: no\n";
 }
 
-std::vector<std::string> of_etcd(const LabLayout& layout, const Service& service, const LabPaths& folders) {
+std::vector<std::string> etcd_command_line(const LabLayout& layout, const LabService& service,
+                                           const LabPaths& folders) {
   // Set the election timeout to several times the longest RTT between etcd servers.
   std::string cluster;
   std::int64_t longest_ns = 0;
-  for (const Service* each : layout.find_services(ServiceRole::kEtcd)) {
+  for (const LabService* each : layout.find_services(ServiceRole::kEtcd)) {
     cluster += (cluster.empty() ? "" : ",") + each->name + "=" + each->url("http", kEtcdPeerPort);
     if (each->network_index != service.network_index)
       longest_ns = std::max(
@@ -163,22 +166,23 @@ std::string LabPaths::admin_token_file(const LabLayout& layout) const {
   return service_dir(*layout.find_services(ServiceRole::kControl).front()) + "/admin.token";
 }
 
-std::string service_config_text(const LabLayout& layout, const Service& service, const LabPaths& folders) {
+std::string generate_service_config(const LabLayout& layout, const LabService& service,
+                                    const LabPaths& folders) {
   const std::string written(kWritten);
   switch (service.service_role) {
     case ServiceRole::kControl:
-      return written + of_control(layout, service, folders);
+      return written + control_node_config(layout, service, folders);
     case ServiceRole::kNameServer:
-      return written + of_name_server(layout, service, folders);
+      return written + name_server_config(layout, service, folders);
     case ServiceRole::kOrigin:
       return written + "listen: " + service.endpoint(kOriginBackendPort) +
              "\nadmin: " + service.endpoint(kOriginAdminPort) +
              "\nroot: " + yaml_text(folders.site_content_dir()) +
              "\nrules: [ { path: /**, cache_control: \"public, max-age=60\" } ]\n";
     case ServiceRole::kEdge:
-      return written + of_edge(layout, service, folders);
+      return written + edge_config_yaml(layout, service, folders);
     case ServiceRole::kResolver:
-      return written + of_resolver(layout, service, folders);
+      return written + unbound_config(layout, service, folders);
     case ServiceRole::kRouter:
       return written + client_router_bird_config(layout, service);
     case ServiceRole::kErrors:
@@ -192,14 +196,14 @@ std::string service_config_text(const LabLayout& layout, const Service& service,
   return "";
 }
 
-std::vector<std::string> service_command_line(const LabLayout& layout, const Service& service,
+std::vector<std::string> service_command_line(const LabLayout& layout, const LabService& service,
                                               const LabPaths& folders) {
   const auto program = [&](const char* name) -> std::vector<std::string> {
     return {folders.programs + "/" + name, "--config", folders.config_file(service)};
   };
   switch (service.service_role) {
     case ServiceRole::kEtcd:
-      return of_etcd(layout, service, folders);
+      return etcd_command_line(layout, service, folders);
     case ServiceRole::kControl:
       return program("meridian-control");
     case ServiceRole::kNameServer:
@@ -219,12 +223,12 @@ std::vector<std::string> service_command_line(const LabLayout& layout, const Ser
   return {"unbound", "-d", "-c", folders.config_file(service)};
 }
 
-std::string origin_url(const LabLayout& layout, const Service& origin) {
+std::string origin_url(const LabLayout& layout, const LabService& origin) {
   const std::optional<UserApp>& app = layout.origin_role(origin).app;
   return origin.url(app && app->is_tls ? "https" : "http", kOriginPort) + (app ? app->path : "");
 }
 
-std::string fleet_config_text(const LabLayout& layout) {
+std::string generate_fleet_config(const LabLayout& layout) {
   if (!layout.fleet.empty()) return std::string(kWritten) + layout.fleet;
   std::string text(kWritten);
   text += "# Change it, and apply it with `meridian config apply`.\nregions:\n";
@@ -233,27 +237,27 @@ std::string fleet_config_text(const LabLayout& layout) {
     text += "  - { name: " + region.name + where(region) + ", capacity: " + std::to_string(region.capacity) +
             ", addresses: " + flow_list(layout.region_addresses(place)) + " }\n";
   }
-  text += "health: {}\nsteering:\n  zone: " + std::string(kZone) +
+  text += "health: {}\nsteering:\n  zone: " + std::string(kLabDnsZone) +
           "\n  ttl: " + std::to_string(layout.world.ttl_s) + "s\n";
   std::vector<std::string> anycast;
   for (const AnycastAddresses& each : all_anycast_addresses(layout))
     anycast.insert(anycast.end(), {each.v4, each.v6});
   if (!anycast.empty()) text += "  anycast: " + flow_list(anycast) + "\n";
   text += "  name_servers:\n";
-  for (const Service* server : layout.find_services(ServiceRole::kNameServer)) {
-    text += "    - { name: " + server->name + "." + std::string(kZone) +
+  for (const LabService* server : layout.find_services(ServiceRole::kNameServer)) {
+    text += "    - { name: " + server->name + "." + std::string(kLabDnsZone) +
             ", addresses: " + flow_list({server->ipv4(), server->ipv6()}) + " }\n";
   }
   if (!layout.world.places.empty()) text += "places:\n";
   for (std::size_t i = 0; i < layout.world.places.size(); ++i) {
     const std::size_t place = layout.world.regions.size() + i;
-    text += "  - { networks: " + flow_list({v4_network(place), v6_network(place)}) +
+    text += "  - { networks: " + flow_list({lab_ipv4_prefix(place), lab_ipv6_prefix(place)}) +
             where(layout.world.places[i]) + " }\n";
   }
-  text += "sites:\n  - name: " + std::string(kSite) + "\n    hosts: [" + std::string(kSiteHost) + ", " +
-          std::string(kSiteName) + (anycast.empty() ? "" : ", " + std::string(kAnycastHost)) +
+  text += "sites:\n  - name: " + std::string(kDefaultSite) + "\n    hosts: [" + std::string(kSiteHost) +
+          ", " + std::string(kSiteName) + (anycast.empty() ? "" : ", " + std::string(kAnycastHost)) +
           "]\n    origins:\n";
-  for (const Service* origin : layout.find_services(ServiceRole::kOrigin))
+  for (const LabService* origin : layout.find_services(ServiceRole::kOrigin))
     text += "      - { url: " + yaml_text(origin_url(layout, *origin)) + " }\n";
   for (const OriginRole& role : layout.origins) {
     if (role.app && role.app->is_tls)
@@ -262,7 +266,7 @@ std::string fleet_config_text(const LabLayout& layout) {
   return text;
 }
 
-std::string root_zone_text(const LabLayout& layout) {
+std::string generate_root_zone(const LabLayout& layout) {
   std::string text =
       "; Written by meridian-lab.\n"
       ". 3600 IN SOA a.root.lab.test. hostmaster.lab.test. 1 3600 600 86400 60\n"
@@ -275,9 +279,9 @@ std::string root_zone_text(const LabLayout& layout) {
     if (layout.families.front().v6 > 0)
       text.append(kAnycastHost).append(". 300 IN AAAA ").append(each.v6).append("\n");
   }
-  for (const Service* server : layout.find_services(ServiceRole::kNameServer)) {
+  for (const LabService* server : layout.find_services(ServiceRole::kNameServer)) {
     const std::string name = layout.name_server_dns_name(*server) + ". ";
-    text.append(kZone).append(". 3600 IN NS ").append(name).append("\n");
+    text.append(kLabDnsZone).append(". 3600 IN NS ").append(name).append("\n");
     text.append(name).append("3600 IN A ").append(server->ipv4()).append("\n");
     text.append(name).append("3600 IN AAAA ").append(server->ipv6()).append("\n");
   }

@@ -14,9 +14,9 @@ struct LabPaths {
   std::string state;     // absolute path of the lab's state directory
   std::string programs;  // directory that contains meridian-edge and the other programs
 
-  std::string service_dir(const Service& service) const { return state + "/" + service.name; }
-  std::string log_file(const Service& service) const { return service_dir(service) + "/log"; }
-  std::string config_file(const Service& service) const { return service_dir(service) + "/config"; }
+  std::string service_dir(const LabService& service) const { return state + "/" + service.name; }
+  std::string log_file(const LabService& service) const { return service_dir(service) + "/log"; }
+  std::string config_file(const LabService& service) const { return service_dir(service) + "/config"; }
   std::string login_file() const { return state + "/login.json"; }
   std::string fleet_config_file() const { return state + "/fleet.yaml"; }
   std::string root_zone_file() const { return state + "/root.zone"; }
@@ -27,7 +27,7 @@ struct LabPaths {
   std::string site_key_file() const { return state + "/site.key"; }
   std::string site_certificate_file(const std::string& region) const { return state + "/" + region + ".crt"; }
   std::string viewer_token_file() const { return state + "/viewer.token"; }
-  std::string join_token_file(const Service& edge) const { return service_dir(edge) + ".token"; }
+  std::string join_token_file(const LabService& edge) const { return service_dir(edge) + ".token"; }
   // Returns the path of the cluster CA certificate on the first control node, which creates it.
   std::string cluster_ca_file(const LabLayout& layout) const;
   std::string admin_token_file(const LabLayout& layout) const;
@@ -42,17 +42,18 @@ inline constexpr unsigned kOriginBackendPort = 8002;
 
 // Returns the content of the service's configuration file, or "" for programs configured only by command-line
 // options.
-std::string service_config_text(const LabLayout& layout, const Service& service, const LabPaths& folders);
+std::string generate_service_config(const LabLayout& layout, const LabService& service,
+                                    const LabPaths& folders);
 // Returns the command line that starts the service.
-std::vector<std::string> service_command_line(const LabLayout& layout, const Service& service,
+std::vector<std::string> service_command_line(const LabLayout& layout, const LabService& service,
                                               const LabPaths& folders);
 
 // Returns the origin's URL for the fleet configuration.
-std::string origin_url(const LabLayout& layout, const Service& origin);
+std::string origin_url(const LabLayout& layout, const LabService& origin);
 // Returns the lab's fleet configuration as YAML.
-std::string fleet_config_text(const LabLayout& layout);
+std::string generate_fleet_config(const LabLayout& layout);
 // Returns the zone file that the lab's resolvers use as the DNS root: the sites' host names, and the
 // delegation of the fleet's zone.
-std::string root_zone_text(const LabLayout& layout);
+std::string generate_root_zone(const LabLayout& layout);
 
 }  // namespace meridian::lab

@@ -18,7 +18,7 @@ std::optional<std::int64_t> EmulatedLink::reserve_transmit_time(std::size_t byte
 void EmulatedLink::send(std::string_view packet, std::int64_t now_ns) {
   ++packets_sent_;
   // Use 53 random bits, the most that a double represents exactly.
-  const double chance = static_cast<double>(random_.u64() >> 11) / 9007199254740992.0;
+  const double chance = static_cast<double>(random_.next_u64() >> 11) / 9007199254740992.0;
   const bool is_lost = cut_ || chance < shape_.loss || bytes_ + packet.size() > kMaxBytes;
   const std::optional<std::int64_t> sent_ns =
       is_lost ? std::nullopt : reserve_transmit_time(packet.size(), now_ns);
@@ -28,7 +28,8 @@ void EmulatedLink::send(std::string_view packet, std::int64_t now_ns) {
   }
   std::int64_t due_ns = *sent_ns + shape_.delay_ns;
   if (shape_.jitter_ns > 0) {
-    due_ns += static_cast<std::int64_t>(random_.u64() % static_cast<std::uint64_t>(shape_.jitter_ns + 1));
+    due_ns +=
+        static_cast<std::int64_t>(random_.next_u64() % static_cast<std::uint64_t>(shape_.jitter_ns + 1));
   }
   if (!packets_.empty()) due_ns = std::max(due_ns, packets_.back().due_ns);
   packets_.push_back({due_ns, std::string(packet)});

@@ -18,8 +18,8 @@ std::string fault_choices() {
 }
 
 // Returns the error-only servers for a region's brownout, one per address family.
-std::vector<Service> error_servers(const LabLayout& layout, std::size_t region) {
-  const std::string name = layout.names[region] + "-errors";
+std::vector<LabService> error_servers(const LabLayout& layout, std::size_t region) {
+  const std::string name = layout.network_names[region] + "-errors";
   return {{ServiceRole::kErrors, name + "-v4", region, 1, "v4"},
           {ServiceRole::kErrors, name + "-v6", region, 1, "v6"}};
 }
@@ -28,15 +28,16 @@ std::vector<Service> error_servers(const LabLayout& layout, std::size_t region) 
 
 DirectedLinks FaultInjector::region_links(std::size_t region) const {
   DirectedLinks links;
-  for (std::size_t other = 0; other < layout_.names.size(); ++other) {
+  for (std::size_t other = 0; other < layout_.network_names.size(); ++other) {
     if (other != region) links.insert(links.end(), {{region, other}, {other, region}});
   }
   return links;
 }
 
 std::size_t FaultInjector::find_region_index(std::string_view name) const {
-  const auto end = layout_.names.begin() + static_cast<std::ptrdiff_t>(layout_.world.regions.size());
-  return static_cast<std::size_t>(std::find(layout_.names.begin(), end, name) - layout_.names.begin());
+  const auto end = layout_.network_names.begin() + static_cast<std::ptrdiff_t>(layout_.world.regions.size());
+  return static_cast<std::size_t>(std::find(layout_.network_names.begin(), end, name) -
+                                  layout_.network_names.begin());
 }
 
 Result<std::string> FaultInjector::run_command(std::string_view line, int client) {
@@ -96,17 +97,17 @@ Result<void> FaultInjector::set_fault_effect(FaultKind kind, std::size_t region,
     case FaultKind::kKill:
     case FaultKind::kEdgeKill:
     case FaultKind::kControlKill:
-      return update_programs(region);
+      return sync_processes_with_faults(region);
     case FaultKind::kPartition:
-      update_partitions(region);
+      apply_partition_faults(region);
       break;
     case FaultKind::kBrownout:
       return set_brownout(region, on);
     case FaultKind::kEdgeHang:
-      services_.send_signal(first_edge(region), on ? SIGSTOP : SIGCONT);
+      services_.send_signal(first_edge_in_region(region), on ? SIGSTOP : SIGCONT);
       break;
     case FaultKind::kEdgeDrain:
-      return set_drain(region, on);
+      return set_first_edge_drained(region, on);
     case FaultKind::kIpv4Loss:
     case FaultKind::kIpv6Loss:
       router_.set_family_outage(
@@ -117,7 +118,7 @@ Result<void> FaultInjector::set_fault_effect(FaultKind kind, std::size_t region,
     case FaultKind::kOriginCut:
     case FaultKind::kErrors:
     case FaultKind::kOrigin503:
-      update_origins();
+      apply_origin_faults();
       break;
     case FaultKind::kExpiredCertificate:
       return set_certificate_expired(region, on);
@@ -128,10 +129,10 @@ Result<void> FaultInjector::set_fault_effect(FaultKind kind, std::size_t region,
   return {};
 }
 
-Result<void> FaultInjector::update_programs(std::size_t region) {
-  const Service& edge = first_edge(region);
-  std::vector<const Service*> down;
-  for (const Service& service : layout_.services) {
+Result<void> FaultInjector::sync_processes_with_faults(std::size_t region) {
+  const LabService& edge = first_edge_in_region(region);
+  std::vector<const LabService*> down;
+  for (const LabService& service : layout_.services) {
     if (service.network_index != region) continue;
     if (has_fault(FaultKind::kKill, region) ||
         (&service == &edge && has_fault(FaultKind::kEdgeKill, region)) ||
@@ -146,7 +147,7 @@ Result<void> FaultInjector::update_programs(std::size_t region) {
   return {};
 }
 
-void FaultInjector::update_partitions(std::size_t healed) {
+void FaultInjector::apply_partition_faults(std::size_t healed) {
   // The link between two partitioned regions must stay cut while either of them is partitioned.
   DirectedLinks open = region_links(healed);
   std::erase_if(open, [&](const auto& link) {
@@ -156,21 +157,21 @@ void FaultInjector::update_partitions(std::size_t healed) {
   if (has_fault(FaultKind::kPartition, healed)) router_.set_link_cut(region_links(healed), true);
 }
 
-void FaultInjector::update_origins() {
+void FaultInjector::apply_origin_faults() {
   OriginFaults faults;
   for (const Fault& each : faults_) {
     if (each.kind == FaultKind::kOriginCut) faults.cut.insert(each.region);
     if (each.kind == FaultKind::kErrors) faults.errors.insert(each.region);
   }
-  for (const Service* origin : layout_.find_services(ServiceRole::kOrigin)) {
+  for (const LabService* origin : layout_.find_services(ServiceRole::kOrigin)) {
     faults.is_unavailable = has_fault(FaultKind::kOrigin503, origin->network_index);
-    services_.set_faults(*origin, faults);
+    services_.set_origin_faults(*origin, faults);
   }
 }
 
 Result<void> FaultInjector::set_brownout(std::size_t region, bool on) {
   if (!on) router_.set_brownout(region, false);
-  for (const Service& server : error_servers(layout_, region)) {
+  for (const LabService& server : error_servers(layout_, region)) {
     if (!on) {
       services_.kill({&server});
       continue;
@@ -178,7 +179,7 @@ Result<void> FaultInjector::set_brownout(std::size_t region, bool on) {
     if (auto started = services_.start(server); !started) return started;
     const std::string ip = server.kind == "v4" ? server.ipv4() : server.ipv6();
     const auto listens = [&] {
-      return accepts_connections(services_.network_of(server), ip, BrownoutInjector::kErrorServerPort);
+      return accepts_connections(services_.service_network(server), ip, BrownoutInjector::kErrorServerPort);
     };
     if (auto ready = services_.wait_until_ready(server, listens); !ready) return ready;
   }
@@ -186,17 +187,19 @@ Result<void> FaultInjector::set_brownout(std::size_t region, bool on) {
   return {};
 }
 
-Result<void> FaultInjector::set_drain(std::size_t region, bool on) {
-  const std::vector<const Service*> nodes = layout_.find_services(ServiceRole::kControl);
-  const auto node = std::find_if(nodes.begin(), nodes.end(), [&](const Service* each) {
+Result<void> FaultInjector::set_first_edge_drained(std::size_t region, bool on) {
+  const std::vector<const LabService*> nodes = layout_.find_services(ServiceRole::kControl);
+  const auto node = std::find_if(nodes.begin(), nodes.end(), [&](const LabService* each) {
     return services_.is_running(*each) && !has_fault(FaultKind::kPartition, each->network_index);
   });
-  const Service& beside = node == nodes.end() ? *nodes.front() : **node;
+  const LabService& beside = node == nodes.end() ? *nodes.front() : **node;
   if (!services_.is_running(beside)) {
-    return fail(ErrorCode::kUnavailable, ErrorSource::kOperator,
-                "no control node runs, so the drain of " + first_edge(region).name + " cannot be changed");
+    return fail(
+        ErrorCode::kUnavailable, ErrorSource::kOperator,
+        "no control node runs, so the drain of " + first_edge_in_region(region).name + " cannot be changed");
   }
-  const std::vector<std::string> words = {"edge", on ? "drain" : "undrain", first_edge(region).name};
+  const std::vector<std::string> words = {"edge", on ? "drain" : "undrain",
+                                          first_edge_in_region(region).name};
   if (!on) {
     // Retry, because the same `heal_region` may have just restarted the control node.
     return services_.wait_until_ready(
@@ -219,13 +222,13 @@ Result<void> FaultInjector::set_ipv6_unreachable(std::size_t region, bool on) {
 }
 
 Result<void> FaultInjector::set_certificate_expired(std::size_t region, bool on) {
-  if (auto installed = certificates_.install(region, on); !installed) return installed;
-  for (const Service* edge : layout_.find_services(ServiceRole::kEdge, region)) {
+  if (auto installed = certificates_.install_region_certificate(region, on); !installed) return installed;
+  for (const LabService* edge : layout_.find_services(ServiceRole::kEdge, region)) {
     // Wait until the edge is up: SIGHUP would kill an edge that has not installed its signal handler yet.
     const auto listens = [&] {
       return !services_.is_running(*edge) ||
-             accepts_connections(services_.network_of(*edge), edge->ipv4(), kEdgeAdminPort) ||
-             (edge == &first_edge(region) && has_fault(FaultKind::kEdgeHang, region));
+             accepts_connections(services_.service_network(*edge), edge->ipv4(), kEdgeAdminPort) ||
+             (edge == &first_edge_in_region(region) && has_fault(FaultKind::kEdgeHang, region));
     };
     if (auto ready = services_.wait_until_ready(*edge, listens); !ready) return ready;
     services_.send_signal(*edge, SIGHUP);
@@ -234,11 +237,11 @@ Result<void> FaultInjector::set_certificate_expired(std::size_t region, bool on)
 }
 
 Result<void> FaultInjector::restart_name_servers() {
-  std::vector<const Service*> servers = layout_.find_services(ServiceRole::kNameServer);
+  std::vector<const LabService*> servers = layout_.find_services(ServiceRole::kNameServer);
   std::erase_if(servers,
-                [&](const Service* each) { return has_fault(FaultKind::kKill, each->network_index); });
+                [&](const LabService* each) { return has_fault(FaultKind::kKill, each->network_index); });
   services_.kill(servers);
-  for (const Service* server : servers) {
+  for (const LabService* server : servers) {
     if (auto started = services_.start(*server); !started) return started;
   }
   return {};
@@ -263,8 +266,8 @@ Result<void> FaultInjector::end_faults(const std::function<bool(const Fault&)>& 
 Result<void> FaultInjector::heal_region(std::size_t region) {
   // Healing also undoes `cut` and restarts programs that exited on their own.
   Result<void> ended = end_faults([&](const Fault& each) { return each.region == region; });
-  update_partitions(region);
-  if (auto updated = update_programs(region); !updated) return updated;
+  apply_partition_faults(region);
+  if (auto updated = sync_processes_with_faults(region); !updated) return updated;
   if (!ended) return ended;
   return services_.write_world_json();
 }

@@ -40,16 +40,16 @@ class FaultInjector {
   // Turns the effect of a fault on or off, right after it was added to or removed from `faults_`.
   [[nodiscard]] Result<void> set_fault_effect(FaultKind kind, std::size_t region, bool on);
   // Kills the region's programs that an active fault keeps down, and starts all others.
-  [[nodiscard]] Result<void> update_programs(std::size_t region);
-  void update_origins();
-  void update_partitions(std::size_t healed);
+  [[nodiscard]] Result<void> sync_processes_with_faults(std::size_t region);
+  void apply_origin_faults();
+  void apply_partition_faults(std::size_t healed);
   [[nodiscard]] Result<void> set_brownout(std::size_t region, bool on);
-  [[nodiscard]] Result<void> set_drain(std::size_t region, bool on);
+  [[nodiscard]] Result<void> set_first_edge_drained(std::size_t region, bool on);
   [[nodiscard]] Result<void> set_ipv6_unreachable(std::size_t region, bool on);
   [[nodiscard]] Result<void> set_certificate_expired(std::size_t region, bool on);
   [[nodiscard]] Result<void> restart_name_servers();
 
-  const Service& first_edge(std::size_t region) const {
+  const LabService& first_edge_in_region(std::size_t region) const {
     return *layout_.find_services(ServiceRole::kEdge, region).front();
   }
   DirectedLinks region_links(std::size_t region) const;

@@ -29,7 +29,7 @@ std::string_view fault_unavailable_reason(const LabLayout& layout, FaultKind kin
   }
 }
 
-std::vector<std::string_view> possible_faults(const LabLayout& layout, std::size_t region) {
+std::vector<std::string_view> injectable_fault_names(const LabLayout& layout, std::size_t region) {
   std::vector<std::string_view> names;
   for (std::size_t i = 0; i < std::size(kFaultNames); ++i) {
     if (fault_unavailable_reason(layout, static_cast<FaultKind>(i), region).empty())

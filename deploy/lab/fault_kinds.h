@@ -38,6 +38,6 @@ inline constexpr std::string_view kFaultNames[] = {
 std::optional<FaultKind> parse_fault_kind(std::string_view name);
 // Returns why the fault cannot be injected in this region, such as "has no origin", or "" if it can.
 std::string_view fault_unavailable_reason(const LabLayout& layout, FaultKind kind, std::size_t region);
-std::vector<std::string_view> possible_faults(const LabLayout& layout, std::size_t region);
+std::vector<std::string_view> injectable_fault_names(const LabLayout& layout, std::size_t region);
 
 }  // namespace meridian::lab

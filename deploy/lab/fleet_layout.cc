@@ -84,15 +84,15 @@ class FleetAdapter {
     if (auto selected = select_site(); !selected) return Failure(selected.error());
     auto regions = world_regions();
     if (!regions) return Failure(regions.error());
-    auto world = config::load_world_with_regions(*std::move(regions), input_.world, input_.world_name);
+    auto world = config::parse_lab_topology_for_fleet(*std::move(regions), input_.world, input_.world_name);
     if (!world) return Failure(world.error());
     complete_world(*world);
-    const auto origins = place_origins(fleet_.sites, *world, input_.apps, notes_);
+    const auto origins = assign_origin_placements(fleet_.sites, *world, input_.apps, notes_);
     if (!origins) return Failure(origins.error());
     world->origins.clear();
     for (const OriginPlacement& origin : *origins) world->origins.push_back(origin.region);
 
-    layout_ = build_layout(*std::move(world));
+    layout_ = build_lab_layout(*std::move(world));
     layout_.families = families_;
     layout_.notes = std::move(notes_);
     for (std::size_t i = 0; i < origins->size(); ++i) layout_.origins[i] = (*origins)[i].role;
@@ -180,7 +180,7 @@ class FleetAdapter {
   }
 
   geo::Country country_near(const config::FleetRegionConfig& region) {
-    const auto& areas = geo::areas();
+    const auto& areas = geo::all_areas();
     const geo::Coordinates location = region.location.value_or(geo::Coordinates{50, 9});
     geo::Country nearest;
     double min_km = 0;
@@ -195,10 +195,10 @@ class FleetAdapter {
     return nearest;
   }
 
-  void complete_world(config::WorldConfig& world) {
+  void complete_world(config::LabTopologyConfig& world) {
     world.https = world.https || input_.https || fleet_.acme ||
                   std::any_of(fleet_.sites.begin(), fleet_.sites.end(), uses_https);
-    if (world.ttl_s != config::WorldConfig().ttl_s)
+    if (world.ttl_s != config::LabTopologyConfig().ttl_s)
       notes_.emplace_back("`ttl` of the world is ignored: steering.ttl of the fleet applies");
     if (world.places.empty()) {
       for (const config::WorldRegionConfig& region : world.regions) {
@@ -218,7 +218,7 @@ class FleetAdapter {
   }
 
   // Returns the region that has an address in the same /24 or /48 as the server, or "".
-  std::string region_beside(const config::NameServerConfig& server) {
+  std::string region_sharing_network(const config::NameServerConfig& server) {
     for (const SocketAddress& address : server.addresses) {
       const Cidr network = Cidr::containing(address, address.family() == AF_INET ? 24 : 48);
       std::vector<std::string> found;
@@ -234,11 +234,11 @@ class FleetAdapter {
 
   // Places the name servers. Those that share no network with a region go to regions without a name server,
   // and then to client locations.
-  void place_name_servers(config::WorldConfig& world) {
+  void place_name_servers(config::LabTopologyConfig& world) {
     std::vector<std::string>& servers = world.name_servers;
     if (fleet_.steering) {
       for (const config::NameServerConfig& server : fleet_.steering->name_servers)
-        servers.push_back(region_beside(server));
+        servers.push_back(region_sharing_network(server));
     }
     servers.resize(servers.empty() ? std::min<std::size_t>(2, world.regions.size())
                                    : std::min(servers.size(), config::kMaxWorldServers));
@@ -264,7 +264,7 @@ class FleetAdapter {
       if (fleet_.regions[i].country.is_unknown() && !fleet_.regions[i].location)
         regions[i].set("country", YamlTree::scalar(layout_.world.regions[i].country.text()));
       if (regions[i].erase("stand_in"))
-        layout_.notes.push_back(layout_.names[i] +
+        layout_.notes.push_back(layout_.network_names[i] +
                                 ": stand_in is dropped: the lab does not reroute a region's addresses");
     }
   }
@@ -280,9 +280,9 @@ class FleetAdapter {
     }
     if (own != nullptr && own->find("records") != nullptr)
       layout_.notes.emplace_back("steering.records is dropped");
-    steering.set("zone", YamlTree::scalar(std::string(kZone)));
+    steering.set("zone", YamlTree::scalar(std::string(kLabDnsZone)));
     YamlTree servers = YamlTree::list();
-    for (const Service* server : layout_.find_services(ServiceRole::kNameServer)) {
+    for (const LabService* server : layout_.find_services(ServiceRole::kNameServer)) {
       // The control plane identifies name servers by these addresses, so omit them if the user's
       // configuration does.
       const std::size_t i = servers.items.size();
@@ -306,7 +306,7 @@ class FleetAdapter {
   // Gives the site a name in the lab's zone, and makes its hosts CNAME aliases of that name.
   void name_site(const config::SiteConfig& from, YamlTree& keys) {
     Site site{from.name, "", from.shield};
-    const auto is_name_server = [&](const Service& each) {
+    const auto is_name_server = [&](const LabService& each) {
       return each.service_role == ServiceRole::kNameServer && each.name == site.name;
     };
     if (!is_plain_name(site.name) ||
@@ -324,7 +324,8 @@ class FleetAdapter {
       if (!is_exact && below_wildcard.empty()) below_wildcard = "lab." + host.name;
       const std::string tail = config::region_host_suffix(from, host);
       for (std::size_t i = 0; !tail.empty() && i < fleet_.regions.size(); ++i)
-        layout_.aliases.push_back({layout_.names[i] + tail, layout_.names[i] + "." + site.dns_name()});
+        layout_.aliases.push_back(
+            {layout_.network_names[i] + tail, layout_.network_names[i] + "." + site.dns_name()});
     }
     if (site.host.empty()) site.host = below_wildcard;
     if (site.host.empty()) {
@@ -358,7 +359,7 @@ class FleetAdapter {
       const config::WorldPlaceConfig& place = layout_.world.places[i];
       const std::size_t network = layout_.world.regions.size() + i;
       YamlTree& entry = places.emplace_back();
-      entry.set("networks", YamlTree::list({v4_network(network), v6_network(network)}));
+      entry.set("networks", YamlTree::list({lab_ipv4_prefix(network), lab_ipv6_prefix(network)}));
       entry.set("country", YamlTree::scalar(place.country.text()));
       if (!place.location) continue;
       entry.set("location", YamlTree::list({std::to_string(place.location->latitude),

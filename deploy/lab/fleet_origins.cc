@@ -10,7 +10,7 @@ namespace {
 // Places the list's first origin in the shield region, or else the first region, and the other origins in the
 // following regions.
 void collect_origins(const std::vector<config::OriginConfig>& list, const std::string& shield,
-                     const config::WorldConfig& world, std::vector<OriginPlacement>& to) {
+                     const config::LabTopologyConfig& world, std::vector<OriginPlacement>& to) {
   std::vector<std::string> regions;
   for (const config::WorldRegionConfig& region : world.regions) regions.push_back(region.name);
   std::stable_partition(regions.begin(), regions.end(),
@@ -34,10 +34,10 @@ std::string origin_note(const OriginPlacement& origin, bool is_placed) {
 
 }  // namespace
 
-Result<std::vector<OriginPlacement>> place_origins(const std::vector<config::SiteConfig>& sites,
-                                                   const config::WorldConfig& world,
-                                                   const std::vector<OriginOption>& apps,
-                                                   std::vector<std::string>& notes) {
+Result<std::vector<OriginPlacement>> assign_origin_placements(const std::vector<config::SiteConfig>& sites,
+                                                              const config::LabTopologyConfig& world,
+                                                              const std::vector<OriginOption>& apps,
+                                                              std::vector<std::string>& notes) {
   if (auto checked = check_origin_options(apps, world); !checked) return Failure(checked.error());
   std::vector<OriginPlacement> origins;
   std::size_t of_first_site = 0;

@@ -22,9 +22,8 @@ struct OriginPlacement {
 // Returns one entry per distinct origin URL, in the order of the sites and their rules. `apps` and
 // `world.origins` are assigned in that order. The first site never mixes user apps with meridian-origin
 // instances.
-[[nodiscard]] Result<std::vector<OriginPlacement>> place_origins(const std::vector<config::SiteConfig>& sites,
-                                                                 const config::WorldConfig& world,
-                                                                 const std::vector<OriginOption>& apps,
-                                                                 std::vector<std::string>& notes);
+[[nodiscard]] Result<std::vector<OriginPlacement>> assign_origin_placements(
+    const std::vector<config::SiteConfig>& sites, const config::LabTopologyConfig& world,
+    const std::vector<OriginOption>& apps, std::vector<std::string>& notes);
 
 }  // namespace meridian::lab

@@ -47,8 +47,8 @@ class LabStartup {
     const std::pair<std::string, std::string> files[] = {
         {folders_.site_content_dir() + "/index.html",
          "<!DOCTYPE html>\n<title>Shop</title>\n<h1>The shop of meridian-lab</h1>\n"},
-        {folders_.root_zone_file(), root_zone_text(layout_)},
-        {folders_.fleet_config_file(), fleet_config_text(layout_)},
+        {folders_.root_zone_file(), generate_root_zone(layout_)},
+        {folders_.fleet_config_file(), generate_fleet_config(layout_)},
         {folders_.cluster_key_file(), key + "\n"}};
     for (const auto& [path, text] : files) {
       if (auto written = replace_file_atomically(path, text); !written) return written;
@@ -58,10 +58,10 @@ class LabStartup {
 
   // Waits for the origins, because an edge that starts before its origin fails its first requests.
   Result<void> await_origins() {
-    for (const Service* origin : layout_.find_services(ServiceRole::kOrigin)) {
+    for (const LabService* origin : layout_.find_services(ServiceRole::kOrigin)) {
       const auto listens = [&] {
         return layout_.origin_role(*origin).app ||
-               accepts_connections(services_.network_of(*origin), origin->ipv4(), kOriginBackendPort);
+               accepts_connections(services_.service_network(*origin), origin->ipv4(), kOriginBackendPort);
       };
       if (auto ready = services_.wait_until_ready(*origin, listens); !ready) return ready;
     }
@@ -72,7 +72,7 @@ class LabStartup {
   Result<void> start_independent_services() {
     for (const ServiceRole job :
          {ServiceRole::kEtcd, ServiceRole::kOrigin, ServiceRole::kRouter, ServiceRole::kResolver}) {
-      if (auto started = services_.start_all(job); !started) return started;
+      if (auto started = services_.start_all_with_role(job); !started) return started;
     }
     return {};
   }
@@ -80,9 +80,9 @@ class LabStartup {
   Result<void> start_control_plane() {
     const auto etcd = layout_.find_services(ServiceRole::kEtcd);
     if (!etcd.empty()) {
-      const Service& first = *etcd.front();
+      const LabService& first = *etcd.front();
       const auto has_leader = [&] {
-        return read_response_status(send_http_get(services_.network_of(first), first.ipv4(), kEtcdPort,
+        return read_response_status(send_http_get(services_.service_network(first), first.ipv4(), kEtcdPort,
                                                   first.ipv4(), "/health")) == 200;
       };
       if (auto ready = services_.wait_until_ready(first, has_leader); !ready) return ready;
@@ -92,14 +92,14 @@ class LabStartup {
     return services_.wait_until_ready(control_, [&] {
       return std::filesystem::exists(folders_.admin_token_file(layout_)) &&
              std::filesystem::exists(folders_.cluster_ca_file(layout_)) &&
-             accepts_connections(services_.network_of(control_), control_.ipv4(), kControlPort);
+             accepts_connections(services_.service_network(control_), control_.ipv4(), kControlPort);
     });
   }
 
   Result<void> log_in() {
     std::vector<std::string> words = {"login", "--token-file", folders_.admin_token_file(layout_), "--ca",
                                       folders_.cluster_ca_file(layout_)};
-    for (const Service* node : layout_.find_services(ServiceRole::kControl)) {
+    for (const LabService* node : layout_.find_services(ServiceRole::kControl)) {
       words.insert(words.end(), {"--server", node->url("https", kControlPort)});
       if (node == &control_) continue;
       if (auto started = services_.start(*node); !started) return started;
@@ -115,10 +115,10 @@ class LabStartup {
   // Waits until every control node has the cluster CA, because an edge backs off if it contacts a node that
   // lacks it.
   Result<void> await_control_plane() {
-    for (const Service* node : layout_.find_services(ServiceRole::kControl)) {
+    for (const LabService* node : layout_.find_services(ServiceRole::kControl)) {
       const auto is_ready = [&] {
         return std::filesystem::exists(folders_.service_dir(*node) + "/ca.pem") &&
-               accepts_connections(services_.network_of(*node), node->ipv4(), kControlPort);
+               accepts_connections(services_.service_network(*node), node->ipv4(), kControlPort);
       };
       if (auto ready = services_.wait_until_ready(*node, is_ready); !ready) return ready;
     }
@@ -129,8 +129,8 @@ class LabStartup {
     std::vector<std::vector<std::string>> commands = {
         {"token", "make", "--name", "name-servers", "--role", "viewer"}};
     std::vector<std::string> files = {folders_.viewer_token_file()};
-    for (const Service* edge : layout_.find_services(ServiceRole::kEdge)) {
-      commands.push_back({"edge", "add", edge->name, "--region", layout_.names[edge->network_index],
+    for (const LabService* edge : layout_.find_services(ServiceRole::kEdge)) {
+      commands.push_back({"edge", "add", edge->name, "--region", layout_.network_names[edge->network_index],
                           "--address", edge->url(layout_.scheme(), layout_.port()), "--peer",
                           edge->endpoint(kEdgePeerPort)});
       files.push_back(folders_.join_token_file(*edge));
@@ -146,20 +146,20 @@ class LabStartup {
   // Applies the link delays. Until now there were none, so that etcd elects its leader faster. Edges start
   // afterwards, so they measure realistic RTTs from the beginning.
   Result<void> apply_link_delays() {
-    for (std::size_t a = 0; a < layout_.names.size(); ++a) {
+    for (std::size_t a = 0; a < layout_.network_names.size(); ++a) {
       for (std::size_t b = 0; b < a; ++b)
         router_.set_link_shape({{a, b}, {b, a}}, link_shape_between(layout_.world, a, b));
     }
     return {};
   }
 
-  Result<void> start_edges() { return services_.start_all(ServiceRole::kEdge); }
+  Result<void> start_edges() { return services_.start_all_with_role(ServiceRole::kEdge); }
 
   // Starts BIRD with the configuration that `meridian bird` generates for operators.
   Result<void> start_birds() {
-    for (const Service* bird : layout_.find_services(ServiceRole::kBird)) {
+    for (const LabService* bird : layout_.find_services(ServiceRole::kBird)) {
       std::vector<std::string> words = {"bird"};
-      for (const Service* edge : layout_.find_services(ServiceRole::kEdge, bird->network_index))
+      for (const LabService* edge : layout_.find_services(ServiceRole::kEdge, bird->network_index))
         words.push_back(folders_.config_file(*edge));
       auto made = services_.run_cli_commands(control_, {words});
       if (!made) return Failure(made.error());
@@ -175,10 +175,10 @@ class LabStartup {
     return {};
   }
 
-  Result<void> start_name_servers() { return services_.start_all(ServiceRole::kNameServer); }
+  Result<void> start_name_servers() { return services_.start_all_with_role(ServiceRole::kNameServer); }
 
   Result<void> await_edges() {
-    for (const Service* edge : layout_.find_services(ServiceRole::kEdge)) {
+    for (const LabService* edge : layout_.find_services(ServiceRole::kEdge)) {
       const auto is_ready = [&] {
         return read_response_status(request_from_edge(*edge, kEdgeAdminPort, "/readyz")) == 200;
       };
@@ -186,13 +186,14 @@ class LabStartup {
     }
     // Warm all edges' caches in parallel, because the origin may be far away.
     std::vector<int> connections;
-    for (const Service* edge : layout_.find_services(ServiceRole::kEdge))
+    for (const LabService* edge : layout_.find_services(ServiceRole::kEdge))
       connections.push_back(request_from_edge(*edge, kEdgePort, "/"));
     for (const int connection : connections) read_response_status(connection);
     return {};
   }
-  int request_from_edge(const Service& edge, unsigned port, const char* path) const {
-    return send_http_get(services_.network_of(edge), edge.ipv4(), port, layout_.sites.front().host, path);
+  int request_from_edge(const LabService& edge, unsigned port, const char* path) const {
+    return send_http_get(services_.service_network(edge), edge.ipv4(), port, layout_.sites.front().host,
+                         path);
   }
   // Checks that an edge serves. With a user's site or app only the connection is checked, because the site
   // may redirect or reject the request and the app may be slow or down.
@@ -204,21 +205,21 @@ class LabStartup {
 
   Result<void> await_answers() {
     const std::string& host = layout_.sites.front().host;
-    for (const Service& service : layout_.services) {
+    for (const LabService& service : layout_.services) {
       const auto answers = [&] {
-        const LabNetwork& network = services_.network_of(service);
-        const auto says_yes = [&](unsigned port, const char* path) {
+        const LabNetwork& network = services_.service_network(service);
+        const auto returns_ok = [&](unsigned port, const char* path) {
           return read_response_status(send_http_get(network, service.ipv4(), port, host, path)) == 200;
         };
         switch (service.service_role) {
           case ServiceRole::kEdge:
             return edge_serves(network, service.ipv4());
           case ServiceRole::kNameServer:
-            return says_yes(kNameServerAdminPort, "/readyz");
+            return returns_ok(kNameServerAdminPort, "/readyz");
           case ServiceRole::kOrigin:
-            return layout_.origin_role(service).app || says_yes(kOriginPort, "/");
+            return layout_.origin_role(service).app || returns_ok(kOriginPort, "/");
           case ServiceRole::kEtcd:
-            return says_yes(kEtcdPort, "/health");
+            return returns_ok(kEtcdPort, "/health");
           case ServiceRole::kControl:
             return accepts_connections(network, service.ipv4(), kControlPort);
           case ServiceRole::kRouter:
@@ -251,7 +252,7 @@ class LabStartup {
   const LabPaths& folders_;
   PacketRouter& router_;
   ServiceSupervisor& services_;
-  const Service& control_;  // the first node of the control plane
+  const LabService& control_;  // the first node of the control plane
 };
 
 }  // namespace

@@ -17,69 +17,69 @@ constexpr unsigned kFirstNameServerOfPlace = 40;
 
 // Kilometres per millisecond of one-way delay, allowing for cable detours. The minimum delay below covers the
 // access networks.
-constexpr double kKilometresOfMs = 125;
+constexpr double kKilometresPerMs = 125;
 constexpr std::int64_t kMinDelay_ns = 1'000'000;
 
 template <class Where>
 geo::Coordinates coordinates(const Where& where) {
   return where.location ? *where.location
-                        : geo::areas()[geo::nearest_area(where.country, std::nullopt)].centre;
+                        : geo::all_areas()[geo::nearest_area(where.country, std::nullopt)].centre;
 }
 
-geo::Coordinates coordinates_of(const config::WorldConfig& world, std::size_t place) {
+geo::Coordinates network_coordinates(const config::LabTopologyConfig& world, std::size_t place) {
   const std::size_t regions = world.regions.size();
   return place < regions ? coordinates(world.regions[place]) : coordinates(world.places[place - regions]);
 }
 
-const std::string& name_of(const config::WorldConfig& world, std::size_t place) {
+const std::string& name_of(const config::LabTopologyConfig& world, std::size_t place) {
   const std::size_t regions = world.regions.size();
   return place < regions ? world.regions[place].name : world.places[place - regions].name;
 }
 
 }  // namespace
 
-std::string Service::ipv4() const { return v4_address(network_index, host); }
-std::string Service::ipv6() const { return v6_address(network_index, host); }
-std::string Service::endpoint(unsigned port) const { return ipv4() + ":" + std::to_string(port); }
-std::string Service::url(std::string_view scheme, unsigned port) const {
+std::string LabService::ipv4() const { return lab_ipv4_address(network_index, host); }
+std::string LabService::ipv6() const { return lab_ipv6_address(network_index, host); }
+std::string LabService::endpoint(unsigned port) const { return ipv4() + ":" + std::to_string(port); }
+std::string LabService::url(std::string_view scheme, unsigned port) const {
   return std::string(scheme) + "://" + endpoint(port);
 }
 
-std::vector<const Service*> LabLayout::find_services(ServiceRole job) const {
-  std::vector<const Service*> found;
-  for (const Service& service : services) {
+std::vector<const LabService*> LabLayout::find_services(ServiceRole job) const {
+  std::vector<const LabService*> found;
+  for (const LabService& service : services) {
     if (service.service_role == job) found.push_back(&service);
   }
   return found;
 }
 
-std::vector<const Service*> LabLayout::find_services(ServiceRole job, std::size_t place) const {
-  std::vector<const Service*> found = find_services(job);
-  std::erase_if(found, [&](const Service* service) { return service->network_index != place; });
+std::vector<const LabService*> LabLayout::find_services(ServiceRole job, std::size_t place) const {
+  std::vector<const LabService*> found = find_services(job);
+  std::erase_if(found, [&](const LabService* service) { return service->network_index != place; });
   return found;
 }
 
-const OriginRole& LabLayout::origin_role(const Service& origin) const {
+const OriginRole& LabLayout::origin_role(const LabService& origin) const {
   return origins[origin.host - kFirstOrigin];
 }
 
-std::string LabLayout::name_server_dns_name(const Service& name_server) const {
+std::string LabLayout::name_server_dns_name(const LabService& name_server) const {
   return name_server.name + "." +
-         std::string(out_of_zone.contains(name_server.name) ? "dns.lab.test" : kZone);
+         std::string(out_of_zone.contains(name_server.name) ? "dns.lab.test" : kLabDnsZone);
 }
 
 std::vector<std::string> LabLayout::region_addresses(std::size_t region) const {
   std::vector<std::string> addresses;
-  for (const Service* edge : find_services(ServiceRole::kEdge, region)) {
-    if (edge->host - kFirstEdge < families[region].v4) addresses.push_back(edge->ipv4());
-    if (edge->host - kFirstEdge < families[region].v6) addresses.push_back(edge->ipv6());
+  for (const LabService* edge : find_services(ServiceRole::kEdge, region)) {
+    if (edge->host - kFirstEdgeHost < families[region].v4) addresses.push_back(edge->ipv4());
+    if (edge->host - kFirstEdgeHost < families[region].v6) addresses.push_back(edge->ipv6());
   }
   return addresses;
 }
 
-LabLayout build_layout(config::WorldConfig world) {
+LabLayout build_lab_layout(config::LabTopologyConfig world) {
   LabLayout layout;
-  layout.sites = {{std::string(kSite), std::string(kSiteHost), ""}};
+  layout.sites = {{std::string(kDefaultSite), std::string(kSiteHost), ""}};
   layout.aliases = {{std::string(kSiteHost), std::string(kSiteName)}};
   layout.origins.resize(world.origins.size());
   for (const config::WorldRegionConfig& region : world.regions) {
@@ -87,15 +87,15 @@ LabLayout build_layout(config::WorldConfig world) {
     layout.families.push_back({edges, edges});
   }
   for (std::size_t i = 0; i < world.regions.size() + world.places.size(); ++i)
-    layout.names.push_back(name_of(world, i));
+    layout.network_names.push_back(name_of(world, i));
   const auto add = [&](ServiceRole job, const std::string& name, std::size_t place, std::size_t host) {
     layout.services.push_back({job, name, place, static_cast<unsigned>(host), ""});
   };
   const auto add_to_regions = [&](ServiceRole job, const std::string& name,
                                   const std::vector<std::string>& regions, unsigned first_host) {
     for (std::size_t i = 0; i < regions.size(); ++i) {
-      const auto region = std::find(layout.names.begin(), layout.names.end(), regions[i]);
-      const auto place = static_cast<std::size_t>(region - layout.names.begin());
+      const auto region = std::find(layout.network_names.begin(), layout.network_names.end(), regions[i]);
+      const auto place = static_cast<std::size_t>(region - layout.network_names.begin());
       const bool is_beside_resolvers = job == ServiceRole::kNameServer && place >= world.regions.size();
       add(job, name + std::to_string(i + 1), place,
           (is_beside_resolvers ? kFirstNameServerOfPlace : first_host) + i);
@@ -107,8 +107,10 @@ LabLayout build_layout(config::WorldConfig world) {
   add_to_regions(ServiceRole::kNameServer, "ns", world.name_servers, kFirstNameServer);
   for (std::size_t place = 0; place < world.regions.size(); ++place) {
     for (unsigned i = 0; i < world.regions[place].edges; ++i)
-      add(ServiceRole::kEdge, layout.names[place] + "-" + std::to_string(i + 1), place, kFirstEdge + i);
-    if (world.regions[place].bgp) add(ServiceRole::kBird, layout.names[place] + "-bird", place, kBirdHost);
+      add(ServiceRole::kEdge, layout.network_names[place] + "-" + std::to_string(i + 1), place,
+          kFirstEdgeHost + i);
+    if (world.regions[place].bgp)
+      add(ServiceRole::kBird, layout.network_names[place] + "-bird", place, kBirdHost);
   }
   const bool has_bgp = !layout.find_services(ServiceRole::kBird).empty();
   for (std::size_t i = 0; i < world.places.size(); ++i) {
@@ -125,9 +127,9 @@ LabLayout build_layout(config::WorldConfig world) {
   return layout;
 }
 
-LinkShape link_shape_between(const config::WorldConfig& world, std::size_t a, std::size_t b) {
-  const double km = geo::distance_km(coordinates_of(world, a), coordinates_of(world, b));
-  const auto distance_ns = kMinDelay_ns + static_cast<std::int64_t>(km / kKilometresOfMs * 1e6);
+LinkShape link_shape_between(const config::LabTopologyConfig& world, std::size_t a, std::size_t b) {
+  const double km = geo::distance_km(network_coordinates(world, a), network_coordinates(world, b));
+  const auto distance_ns = kMinDelay_ns + static_cast<std::int64_t>(km / kKilometresPerMs * 1e6);
   LinkShape shape{distance_ns};
   const std::string &from = name_of(world, a), &to = name_of(world, b);
   for (const config::WorldLinkConfig& link : world.links) {

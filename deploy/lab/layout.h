@@ -13,8 +13,8 @@
 namespace meridian::lab {
 
 // The lab's DNS zone and its default site: the site's name, its own host name, and its name in that zone.
-inline constexpr std::string_view kZone = "cdn.lab.test";
-inline constexpr std::string_view kSite = "shop";
+inline constexpr std::string_view kLabDnsZone = "cdn.lab.test";
+inline constexpr std::string_view kDefaultSite = "shop";
 inline constexpr std::string_view kSiteHost = "shop.lab.test";
 inline constexpr std::string_view kSiteName = "shop.cdn.lab.test";
 
@@ -37,7 +37,7 @@ enum class ServiceRole : std::uint8_t {
 
 // A program that runs in a region or at a client location. A kErrors service is an origin that returns only
 // errors; it runs only during a brownout and is not part of the layout.
-struct Service {
+struct LabService {
   ServiceRole service_role;
   std::string name;           // unique name, such as "eu-west-1" or "berlin-subnet"
   std::size_t network_index;  // the service's network, as an index into LabLayout::names
@@ -51,14 +51,14 @@ struct Service {
 };
 
 // Host numbers (last address component) of a location's clients and of a region's first edge.
-inline constexpr unsigned kClientHost = 10, kFirstEdge = 100;
+inline constexpr unsigned kClientHost = 10, kFirstEdgeHost = 100;
 
 // A site of the lab's fleet.
 struct Site {
   std::string name;    // site name in the fleet configuration
   std::string host;    // host name that clients request
   std::string shield;  // shield region; empty if there is none
-  std::string dns_name() const { return name + "." + std::string(kZone); }
+  std::string dns_name() const { return name + "." + std::string(kLabDnsZone); }
 };
 
 // A CNAME from a site's host name into the lab's zone. `host` may begin with "*.".
@@ -87,7 +87,7 @@ struct AddressFamilyCounts {
 };
 
 struct LabLayout {
-  config::WorldConfig world;
+  config::LabTopologyConfig world;
   std::vector<Site> sites;
   std::vector<CnameAlias> aliases;
   std::vector<OriginRole> origins;            // one entry per element of `world.origins`
@@ -97,25 +97,25 @@ struct LabLayout {
   std::string fleet;             // the user's fleet configuration, adapted to the lab; empty if there is none
   std::vector<std::string> geo;  // GeoIP database files for the name servers
   std::vector<std::string> notes;  // messages about settings that the lab assumed, replaced or dropped
-  std::vector<std::string> names;  // names of all networks: regions first, then client locations
-  std::vector<Service> services;
+  std::vector<std::string> network_names;  // names of all networks: regions first, then client locations
+  std::vector<LabService> services;
 
-  std::vector<const Service*> find_services(ServiceRole job) const;
-  std::vector<const Service*> find_services(ServiceRole job, std::size_t place) const;
-  const OriginRole& origin_role(const Service& origin) const;
-  std::string name_server_dns_name(const Service& name_server) const;
+  std::vector<const LabService*> find_services(ServiceRole job) const;
+  std::vector<const LabService*> find_services(ServiceRole job, std::size_t place) const;
+  const OriginRole& origin_role(const LabService& origin) const;
+  std::string name_server_dns_name(const LabService& name_server) const;
   // Returns the addresses of a region that the name servers return to clients.
   std::vector<std::string> region_addresses(std::size_t region) const;
   // The scheme and port on which clients and health probes reach the edges.
   std::string_view scheme() const { return world.https ? "https" : "http"; }
   std::uint16_t port() const { return world.https ? 443 : 80; }
-  bool is_region(std::size_t place) const { return place < world.regions.size(); }
+  bool is_region_network(std::size_t place) const { return place < world.regions.size(); }
 };
 // Builds the layout for a world file, with the lab's default site.
-LabLayout build_layout(config::WorldConfig world);
+LabLayout build_lab_layout(config::LabTopologyConfig world);
 
 // Returns the properties of the link between two networks: as configured, or else a delay derived from their
 // distance.
-LinkShape link_shape_between(const config::WorldConfig& world, std::size_t a, std::size_t b);
+LinkShape link_shape_between(const config::LabTopologyConfig& world, std::size_t a, std::size_t b);
 
 }  // namespace meridian::lab

@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t kAnyPlace = std::numeric_limits<std::size_t>::max();
 
 // Converts a raw IPv4 or IPv6 address (4 or 16 bytes, network byte order).
-SocketAddress address_of(std::string_view bytes) {
+SocketAddress address_from_bytes(std::string_view bytes) {
   if (bytes.size() == sizeof(in_addr)) {
     sockaddr_in v4{};
     v4.sin_family = AF_INET;
@@ -34,7 +34,7 @@ SocketAddress address_of(std::string_view bytes) {
 
 }  // namespace
 
-LearnedRoutes::LearnedRoutes(const LabNetwork& network) {
+BgpRouteTable::BgpRouteTable(const LabNetwork& network) {
   const LabNetwork::NamespaceGuard stay(network);
   CHECK(stay.is_entered());
   fd_ = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
@@ -44,9 +44,9 @@ LearnedRoutes::LearnedRoutes(const LabNetwork& network) {
   CHECK(fd_ >= 0 && bind(fd_, reinterpret_cast<const sockaddr*>(&groups), sizeof groups) == 0);
 }
 
-LearnedRoutes::~LearnedRoutes() { close(fd_); }
+BgpRouteTable::~BgpRouteTable() { close(fd_); }
 
-void LearnedRoutes::request_route_dump() {
+void BgpRouteTable::request_route_dump() {
   struct {
     nlmsghdr header;
     rtmsg route;
@@ -58,7 +58,7 @@ void LearnedRoutes::request_route_dump() {
   [[maybe_unused]] const ssize_t sent = ::send(fd_, &request, sizeof request, 0);
 }
 
-void LearnedRoutes::read_changes() {
+void BgpRouteTable::read_route_updates() {
   alignas(nlmsghdr) char messages[32768];
   for (;;) {
     const ssize_t size = recv(fd_, messages, sizeof messages, 0);
@@ -75,7 +75,7 @@ void LearnedRoutes::read_changes() {
   }
 }
 
-void LearnedRoutes::apply_route_change(const nlmsghdr& change) {
+void BgpRouteTable::apply_route_change(const nlmsghdr& change) {
   if (change.nlmsg_type != RTM_NEWROUTE && change.nlmsg_type != RTM_DELROUTE) return;
   const auto* route = static_cast<const rtmsg*>(NLMSG_DATA(&change));
   if (route->rtm_protocol != RTPROT_BIRD) return;
@@ -87,16 +87,16 @@ void LearnedRoutes::apply_route_change(const nlmsghdr& change) {
     if (each->rta_type == RTA_GATEWAY) gateway = value;
   }
   if (to.empty()) return;
-  const Cidr network = Cidr::containing(address_of(to), route->rtm_dst_len);
+  const Cidr network = Cidr::containing(address_from_bytes(to), route->rtm_dst_len);
   std::erase_if(routes_, [&](const Route& known) { return known.network == network; });
   if (change.nlmsg_type == RTM_NEWROUTE)
     routes_.push_back({network, network_index_of_address(gateway, kAnyPlace)});
 }
 
-std::size_t LearnedRoutes::next_hop_network(std::string_view packet, std::size_t network_count) const {
+std::size_t BgpRouteTable::next_hop_network(std::string_view packet, std::size_t network_count) const {
   const std::string_view to = packet_destination(packet);
   if (routes_.empty() || to.empty()) return network_count;
-  const SocketAddress address = address_of(to);
+  const SocketAddress address = address_from_bytes(to);
   const Route* narrowest = nullptr;
   for (const Route& route : routes_) {
     if (route.network.contains(address) &&

@@ -12,16 +12,16 @@ namespace meridian::lab {
 
 // Tracks the routes that BIRD has installed in a network namespace, using rtnetlink(7). Owns the netlink
 // socket. Not thread-safe.
-class LearnedRoutes {
+class BgpRouteTable {
  public:
-  explicit LearnedRoutes(const LabNetwork& network);
-  ~LearnedRoutes();
-  LearnedRoutes(const LearnedRoutes&) = delete;
-  LearnedRoutes& operator=(const LearnedRoutes&) = delete;
+  explicit BgpRouteTable(const LabNetwork& network);
+  ~BgpRouteTable();
+  BgpRouteTable(const BgpRouteTable&) = delete;
+  BgpRouteTable& operator=(const BgpRouteTable&) = delete;
 
   // Returns a descriptor that becomes readable when routes change; then call read_changes().
   int fd() const { return fd_; }
-  void read_changes();
+  void read_route_updates();
   // Returns the index of the network that these routes send the packet to, or `network_count` if no route
   // matches.
   std::size_t next_hop_network(std::string_view packet, std::size_t network_count) const;

@@ -15,7 +15,7 @@ Failure wrong(std::string context) {
 }
 
 // Removes and returns the text before the next `mark`, consuming the mark too.
-std::string_view take_until(char mark, std::string_view& rest) {
+std::string_view consume_until(char mark, std::string_view& rest) {
   const std::size_t end = std::min(rest.find(mark), rest.size());
   const std::string_view part = rest.substr(0, end);
   rest.remove_prefix(std::min(end + 1, rest.size()));
@@ -28,7 +28,7 @@ Result<LinkShape> parse_link_shape(std::string_view text) {
   LinkShape shape;
   std::string_view rest = text;
   do {
-    const std::string_view part = take_until(',', rest);
+    const std::string_view part = consume_until(',', rest);
     const std::size_t equals = part.find('=');
     const std::string_view name = equals == part.npos ? "delay" : part.substr(0, equals);
     const std::string_view value = equals == part.npos ? part : part.substr(equals + 1);

@@ -65,18 +65,19 @@ Result<void> choose_databases(const LabOptions& plan, LabLayout& layout) {
 // Loads a lab without a fleet configuration. Any --origin apps replace all origins of the world file.
 Result<LabLayout> load_plain_world(const LabOptions& plan, const std::vector<OriginOption>& apps) {
   const std::string file = plan.world.value_or("");
-  Result<config::WorldConfig> world =
-      file.empty() ? config::load_world_text(kExampleWorld, "the example world") : config::load_world(file);
+  Result<config::LabTopologyConfig> world =
+      file.empty() ? config::parse_lab_topology(kExampleWorld, "the example world")
+                   : config::load_lab_topology(file);
   if (!world) return Failure(world.error());
   world->https = world->https || plan.https;
-  if (apps.empty()) return build_layout(*std::move(world));
+  if (apps.empty()) return build_lab_layout(*std::move(world));
   if (auto checked = check_origin_options(apps, *world); !checked) return Failure(checked.error());
   const std::vector<std::string> defaults = std::exchange(world->origins, {});
   for (const OriginOption& each : apps) {
     world->origins.push_back(each.region.empty() ? defaults[world->origins.size() % defaults.size()]
                                                  : each.region);
   }
-  LabLayout layout = build_layout(*std::move(world));
+  LabLayout layout = build_lab_layout(*std::move(world));
   for (std::size_t i = 0; i < apps.size(); ++i) layout.origins[i].app = apps[i].app;
   return layout;
 }
@@ -103,7 +104,7 @@ Result<LabLayout> load_fleet_world(const LabOptions& plan, std::vector<OriginOpt
 
 }  // namespace
 
-Result<LabLayout> load_layout(const LabOptions& plan) {
+Result<LabLayout> load_lab_layout(const LabOptions& plan) {
   std::vector<OriginOption> apps;
   for (const std::string& text : plan.origins) {
     Result<OriginOption> option = parse_origin_option(text);

@@ -43,7 +43,7 @@ int run_networks(const lab::LabOptions& plan) {
   }
   for (const lab::LabNetwork& region : *regions) {
     std::printf("region %s: %s, nsenter --net=%s COMMAND\n", region.name().c_str(),
-                lab::v4_network(region.index()).c_str(), region.namespace_path().c_str());
+                lab::lab_ipv4_prefix(region.index()).c_str(), region.namespace_path().c_str());
   }
   std::printf("ready\n");
   std::fflush(stdout);
@@ -60,6 +60,6 @@ int main(int argc, char** argv) {
   const auto line = lab::parse_command_line(argc, argv);
   if (line.config)
     return line.config->regions.empty() ? lab::run_lab(*line.config) : run_networks(*line.config);
-  std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
+  std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);
   return line.exit_status;
 }

@@ -51,14 +51,14 @@ bool end_setup(FILE* ip) { return ip != nullptr && pclose(ip) == 0; }
 // One route makes the whole /24 local. The other lab networks are on-link, so that BIRD can peer with their
 // routers.
 std::string v4_commands(std::size_t network_index) {
-  const std::string own = v4_address(network_index, 1);
+  const std::string own = lab_ipv4_address(network_index, 1);
   return "link set lo up\n"
          "link set wan up mtu 1500 txqueuelen 10000\n"
          "address replace " +
          own +
          "/16 dev wan\n"
          "route replace local " +
-         v4_network(network_index) +
+         lab_ipv4_prefix(network_index) +
          " dev lo\n"
          "route replace default dev wan src " +
          own + "\n";
@@ -70,27 +70,27 @@ constexpr const char* kNoLinkAddress = "link set wan addrgenmode none\n";
 
 // Assigns every host address explicitly, because IPv6 sockets can only bind addresses configured on a device.
 std::string v6_commands(std::size_t network_index) {
-  std::string commands = "address replace " + v6_address(network_index, 1) + "/32 dev wan nodad\n";
+  std::string commands = "address replace " + lab_ipv6_address(network_index, 1) + "/32 dev wan nodad\n";
   for (unsigned host = 2; host <= kMaxHosts; ++host)
-    commands += "address replace " + v6_address(network_index, host) + "/128 dev lo nodad\n";
-  return commands + "route replace default dev wan src " + v6_address(network_index, 1) + "\n";
+    commands += "address replace " + lab_ipv6_address(network_index, host) + "/128 dev lo nodad\n";
+  return commands + "route replace default dev wan src " + lab_ipv6_address(network_index, 1) + "\n";
 }
 
 }  // namespace
 
-std::string v4_address(std::size_t network_index, unsigned host) {
+std::string lab_ipv4_address(std::size_t network_index, unsigned host) {
   return "198.18." + std::to_string(network_index + 1) + "." + std::to_string(host);
 }
 
-std::string v6_address(std::size_t network_index, unsigned host) {
+std::string lab_ipv6_address(std::size_t network_index, unsigned host) {
   return "2001:db8:" + std::to_string(network_index + 1) + "::" + std::to_string(host);
 }
 
-std::string v4_network(std::size_t network_index) {
+std::string lab_ipv4_prefix(std::size_t network_index) {
   return "198.18." + std::to_string(network_index + 1) + ".0/24";
 }
 
-std::string v6_network(std::size_t network_index) {
+std::string lab_ipv6_prefix(std::size_t network_index) {
   return "2001:db8:" + std::to_string(network_index + 1) + "::/48";
 }
 
@@ -135,9 +135,9 @@ Result<std::vector<LabNetwork>> LabNetwork::create_all(const std::vector<std::st
                                   : v4_commands(network_index)));
   }
   for (LabNetwork& network : networks) {
-    network.has_v6_ = end_setup(setups[network.index_]) && knows_v6;
+    network.has_ipv6_ = end_setup(setups[network.index_]) && knows_v6;
     // IPv6 may be disabled although the kernel supports it, so retry with IPv4 only.
-    if (network.has_v6_ || end_setup(begin_setup(network, v4_commands(network.index_)))) continue;
+    if (network.has_ipv6_ || end_setup(begin_setup(network, v4_commands(network.index_)))) continue;
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
                 "`ip` (package iproute2) could not set up " + network.name_);
   }
@@ -149,7 +149,7 @@ LabNetwork::LabNetwork(LabNetwork&& other) noexcept
       index_(other.index_),
       namespace_fd_(std::exchange(other.namespace_fd_, -1)),
       tun_fd_(std::exchange(other.tun_fd_, -1)),
-      has_v6_(other.has_v6_) {}
+      has_ipv6_(other.has_ipv6_) {}
 
 LabNetwork::~LabNetwork() {
   if (tun_fd_ >= 0) close(tun_fd_);

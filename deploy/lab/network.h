@@ -10,10 +10,10 @@ namespace meridian::lab {
 // Lab addresses consist of a network number, starting at 1, and a host number from 1 to 254. Host 10 in
 // network 3 is 198.18.3.10 and 2001:db8:3::10. Both ranges are reserved for tests and documentation (RFC
 // 2544, RFC 3849), so they cannot refer to real hosts.
-std::string v4_address(std::size_t network_index, unsigned host);
-std::string v6_address(std::size_t network_index, unsigned host);
-std::string v4_network(std::size_t network_index);  // for example 198.18.3.0/24
-std::string v6_network(std::size_t network_index);  // for example 2001:db8:3::/48
+std::string lab_ipv4_address(std::size_t network_index, unsigned host);
+std::string lab_ipv6_address(std::size_t network_index, unsigned host);
+std::string lab_ipv4_prefix(std::size_t network_index);  // for example 198.18.3.0/24
+std::string lab_ipv6_prefix(std::size_t network_index);  // for example 2001:db8:3::/48
 
 // An anonymous network namespace for a region or a client location. It exists while the lab or a program in
 // it runs, and leaves nothing behind. All its addresses are local, so any number of programs can listen
@@ -30,7 +30,7 @@ class LabNetwork {
   std::size_t index() const { return index_; }
   int tun_fd() const { return tun_fd_; }
   // Returns true if the network has IPv6 addresses, which requires kernel support.
-  bool has_v6() const { return has_v6_; }
+  bool has_ipv6() const { return has_ipv6_; }
   // Returns the namespace file path, for use with `nsenter --net=FILE COMMAND`.
   std::string namespace_path() const;
 
@@ -58,7 +58,7 @@ class LabNetwork {
   std::size_t index_;
   int namespace_fd_ = -1;
   int tun_fd_ = -1;
-  bool has_v6_ = false;
+  bool has_ipv6_ = false;
 };
 
 }  // namespace meridian::lab

@@ -91,11 +91,11 @@ void add_options(CLI::App& app, Flags& flags) {
 
 }  // namespace
 
-config::CommandLine<LabOptions> parse_command_line(int argc, const char* const* argv) {
+config::CommandLineResult<LabOptions> parse_command_line(int argc, const char* const* argv) {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-lab"};
   add_options(app, flags);
-  if (auto end = config::read_command_line(app, argc, argv)) return *end;
+  if (auto end = config::parse_cli_arguments(app, argc, argv)) return *end;
   if (flags.has_world->count() > 0) flags.plan.world = flags.world;
   if (flags.plan.world || !flags.plan.fleet.empty()) return {std::move(flags.plan), "", 0};
   for (const CLI::Option* option : flags.of_worlds) {

@@ -23,7 +23,7 @@ struct LabOptions {
   bool only_checks = false;
 };
 
-config::CommandLine<LabOptions> parse_command_line(int argc, const char* const* argv);
+config::CommandLineResult<LabOptions> parse_command_line(int argc, const char* const* argv);
 
 config::CommandDescription command_text();
 

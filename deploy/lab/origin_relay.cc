@@ -66,7 +66,8 @@ Result<std::unique_ptr<OriginRelay>> OriginRelay::open(const LabNetwork& network
     enable_option(fd, IPPROTO_TCP, TCP_NODELAY);
     drop_packets_from(fd, faults.cut);
   }
-  if (fd < 0 || bind(fd, address.raw(), address.raw_size()) != 0 || listen(fd, kRelayBacklog) != 0) {
+  if (fd < 0 || bind(fd, address.as_sockaddr(), address.sockaddr_size()) != 0 ||
+      listen(fd, kRelayBacklog) != 0) {
     const std::string why = std::strerror(errno);
     if (fd >= 0) close(fd);
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
@@ -107,7 +108,7 @@ OriginRelay::~OriginRelay() {
   close(wake_fd_);
 }
 
-unsigned OriginRelay::injected_status(std::size_t region) const {
+unsigned OriginRelay::injected_http_status(std::size_t region) const {
   return faults_.errors.contains(region) ? 500 : faults_.is_unavailable ? 503 : 0;
 }
 
@@ -118,7 +119,7 @@ void OriginRelay::set_faults(const OriginFaults& faults) {
   drop_packets_from(listener_, faults.cut);
   for (auto each = connections_.begin(); each != connections_.end();) {
     drop_packets_from(each->client.fd, faults.cut);
-    each = each->status == injected_status(each->region) ? std::next(each) : connections_.erase(each);
+    each = each->status == injected_http_status(each->region) ? std::next(each) : connections_.erase(each);
   }
   eventfd_write(wake_fd_, 1);
 }
@@ -137,7 +138,7 @@ void OriginRelay::accept_clients() {
     connection.client.fd = fd;
     connection.region = network_index_of_address(
         {reinterpret_cast<const char*>(&peer.sin_addr), sizeof peer.sin_addr}, kNoRegion);
-    connection.status = injected_status(connection.region);
+    connection.status = injected_http_status(connection.region);
     if (connection.status == 0 && !connect_next_address(connection)) connections_.pop_back();
   }
 }
@@ -151,7 +152,7 @@ bool OriginRelay::connect_next_address(Connection& connection) const {
     if (fd < 0) continue;
     enable_option(fd, IPPROTO_TCP, TCP_NODELAY);
     connection.is_connecting = true;
-    if (connect(fd, address.raw(), address.raw_size()) == 0 || errno == EINPROGRESS) return true;
+    if (connect(fd, address.as_sockaddr(), address.sockaddr_size()) == 0 || errno == EINPROGRESS) return true;
   }
   return false;
 }

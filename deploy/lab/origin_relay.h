@@ -72,7 +72,7 @@ class OriginRelay {
   void run() EXCLUDES(mutex_);
   std::vector<pollfd> build_poll_set() REQUIRES(mutex_);
   void accept_clients() REQUIRES(mutex_);
-  unsigned injected_status(std::size_t region) const REQUIRES(mutex_);
+  unsigned injected_http_status(std::size_t region) const REQUIRES(mutex_);
   // These return false if the connection is finished.
   bool connect_next_address(Connection& connection) const;
   bool process_connection(Connection& connection) const;

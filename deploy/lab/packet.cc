@@ -14,7 +14,7 @@ constexpr unsigned kFin = 1, kSyn = 2, kRst = 4, kAck = 16;
 
 unsigned byte_at(std::string_view packet, std::size_t at) { return static_cast<unsigned char>(packet[at]); }
 
-unsigned version_of(std::string_view packet) { return packet.empty() ? 0 : byte_at(packet, 0) >> 4; }
+unsigned ip_version(std::string_view packet) { return packet.empty() ? 0 : byte_at(packet, 0) >> 4; }
 
 // Decodes a network number written as decimal digits in an IPv6 group: 2001:db8:12::1 is in network twelve.
 unsigned decimal(unsigned high, unsigned low) { return (high & 15U) * 100 + (low >> 4) * 10 + (low & 15U); }
@@ -22,9 +22,9 @@ unsigned decimal(unsigned high, unsigned low) { return (high & 15U) * 100 + (low
 }  // namespace
 
 std::string_view packet_destination(std::string_view packet) {
-  if (version_of(packet) == 4 && packet.size() >= kV4Header)
+  if (ip_version(packet) == 4 && packet.size() >= kV4Header)
     return packet.substr(kV4Source + kV4Address, kV4Address);
-  if (version_of(packet) == 6 && packet.size() >= kV6Header)
+  if (ip_version(packet) == 6 && packet.size() >= kV6Header)
     return packet.substr(kV6Source + kV6Address, kV6Address);
   return {};
 }
@@ -40,10 +40,10 @@ std::size_t network_index_of_address(std::string_view address, std::size_t netwo
 std::optional<TcpSegment> TcpSegment::from_packet(std::span<char> packet) {
   const std::string_view bytes(packet.data(), packet.size());
   std::size_t tcp = 0;
-  if (version_of(bytes) == 4 && bytes.size() >= kV4Header) {
+  if (ip_version(bytes) == 4 && bytes.size() >= kV4Header) {
     const bool is_whole = (byte_at(bytes, 6) & 0x3FU) == 0 && byte_at(bytes, 7) == 0;
     if (byte_at(bytes, 9) == kTcp && is_whole) tcp = (byte_at(bytes, 0) & 15U) * 4;
-  } else if (version_of(bytes) == 6 && bytes.size() >= kV6Header) {
+  } else if (ip_version(bytes) == 6 && bytes.size() >= kV6Header) {
     if (byte_at(bytes, 6) == kTcp) tcp = kV6Header;
   }
   if (tcp < kV4Header || bytes.size() < tcp + kTcpHeader) return std::nullopt;
@@ -78,14 +78,14 @@ std::uint64_t TcpSegment::endpoint_hash(bool of_receiver) const {
   return hash_bytes(bytes.substr(at, size), read_u16(tcp_ + (of_receiver ? 2 : 0)));
 }
 
-bool TcpSegment::is_v4() const { return version_of({packet_.data(), packet_.size()}) == 4; }
+bool TcpSegment::is_v4() const { return ip_version({packet_.data(), packet_.size()}) == 4; }
 
 bool TcpSegment::is_initial_syn() const {
   const unsigned flags = read_u16(tcp_ + 12) & 0xFFU;
   return (flags & (kSyn | kAck)) == kSyn;
 }
 
-bool TcpSegment::has_data_or_closes() const {
+bool TcpSegment::has_data_fin_or_rst() const {
   const unsigned flags = read_u16(tcp_ + 12) & 0xFFU;
   const std::size_t header = (read_u16(tcp_ + 12) >> 12) * 4U;
   return (flags & (kFin | kRst)) != 0 || packet_.size() > tcp_ + header;

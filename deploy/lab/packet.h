@@ -36,7 +36,7 @@ class TcpSegment {
   // Returns true for a SYN without ACK.
   bool is_initial_syn() const;
   // Returns true if the segment carries data, FIN or RST.
-  bool has_data_or_closes() const;
+  bool has_data_fin_or_rst() const;
 
  private:
   TcpSegment(std::span<char> packet, std::size_t tcp) : packet_(packet), tcp_(tcp) {}

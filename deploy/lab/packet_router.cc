@@ -108,10 +108,11 @@ void PacketRouter::read_packets(std::size_t from, std::int64_t now_ns) {
     if (size <= 0) return;
     const std::span<char> bytes(packet, static_cast<std::size_t>(size));
     const std::size_t to = route_packet(from, {bytes.data(), bytes.size()});
-    if (losses_[from].drops_outgoing(bytes) || (to < networks_.size() && losses_[to].drops_incoming(bytes)))
+    if (losses_[from].should_drop_outgoing(bytes) ||
+        (to < networks_.size() && losses_[to].should_drop_incoming(bytes)))
       continue;
     if (to < networks_.size()) brownouts_[to].process_inbound(bytes);
-    if (brownouts_[from].process_outbound(bytes, now_ns))
+    if (brownouts_[from].pass_or_delay_outbound(bytes, now_ns))
       enqueue_packet(from, {bytes.data(), bytes.size()}, now_ns);
   }
 }
@@ -129,8 +130,9 @@ std::int64_t PacketRouter::release_delayed_packets(std::int64_t now_ns) {
   std::int64_t next_ns = now_ns + kNsOfS;
   for (std::size_t from = 0; from < brownouts_.size(); ++from) {
     BrownoutInjector& brownout = brownouts_[from];
-    while (brownout.next_due_ns() <= now_ns) enqueue_packet(from, brownout.pop_delayed_packet(), now_ns);
-    next_ns = std::min(next_ns, brownout.next_due_ns());
+    while (brownout.next_delayed_packet_due_ns() <= now_ns)
+      enqueue_packet(from, brownout.pop_delayed_packet(), now_ns);
+    next_ns = std::min(next_ns, brownout.next_delayed_packet_due_ns());
   }
   return next_ns;
 }
@@ -156,7 +158,7 @@ std::int64_t PacketRouter::deliver_due_packets(std::int64_t now_ns) {
 void PacketRouter::run() {
   std::vector<pollfd> watched;
   for (const LabNetwork& network : networks_) watched.push_back({network.tun_fd(), POLLIN, 0});
-  for (const LearnedRoutes& routes : learned_) watched.push_back({routes.fd(), POLLIN, 0});
+  for (const BgpRouteTable& routes : learned_) watched.push_back({routes.fd(), POLLIN, 0});
   watched.push_back({end_fd_, POLLIN, 0});
   for (;;) {
     std::int64_t wait_ns = 0;
@@ -169,7 +171,7 @@ void PacketRouter::run() {
     if (ppoll(watched.data(), watched.size(), &wait, nullptr) <= 0) continue;
     if (watched.back().revents != 0) return;
     for (std::size_t i = 0; i < learned_.size(); ++i) {
-      if (watched[networks_.size() + i].revents != 0) learned_[i].read_changes();
+      if (watched[networks_.size() + i].revents != 0) learned_[i].read_route_updates();
     }
     const MutexLock lock(mutex_);
     for (std::size_t i = 0; i < networks_.size(); ++i) {

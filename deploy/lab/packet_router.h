@@ -49,7 +49,7 @@ class PacketRouter {
 
   const std::vector<LabNetwork>& networks_;
   std::vector<std::string> names_;
-  std::deque<LearnedRoutes> learned_;  // one per network; accessed only by the router thread
+  std::deque<BgpRouteTable> learned_;  // one per network; accessed only by the router thread
   // Guards the links that packets pass through. Held for one event loop iteration: up to a few hundred
   // packets per network.
   Mutex mutex_;

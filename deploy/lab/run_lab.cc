@@ -48,9 +48,10 @@ Result<void> run(const LabLayout& layout, const LabPaths& folders) {
   auto programs = ChildProcesses::create();
   if (!programs) return Failure(programs.error());
   if (auto prepared = prepare_state_folder(folders.state); !prepared) return prepared;
-  const Result<std::vector<LabNetwork>> networks = LabNetwork::create_all(layout.names);
+  const Result<std::vector<LabNetwork>> networks = LabNetwork::create_all(layout.network_names);
   if (!networks) return Failure(networks.error());
-  if (!std::all_of(networks->begin(), networks->end(), [](const LabNetwork& each) { return each.has_v6(); }))
+  if (!std::all_of(networks->begin(), networks->end(),
+                   [](const LabNetwork& each) { return each.has_ipv6(); }))
     return fail(ErrorCode::kUnavailable, ErrorSource::kOperator,
                 "a world needs IPv6, which is off on this machine");
   ServiceSupervisor services(layout, folders, *networks, **programs);
@@ -58,8 +59,8 @@ Result<void> run(const LabLayout& layout, const LabPaths& folders) {
     const std::string deaths = services.collect_exit_reports();
     if (deaths.empty()) return;
     std::fprintf(stderr, "meridian-lab: %s\n", deaths.c_str());
-    if (const auto told = services.write_world_json(); !told)
-      std::fprintf(stderr, "meridian-lab: %s\n", told.error().context.c_str());
+    if (const auto written_json = services.write_world_json(); !written_json)
+      std::fprintf(stderr, "meridian-lab: %s\n", written_json.error().context.c_str());
   };
   FaultInjector* running = nullptr;
   CommandConsole console(
@@ -85,7 +86,7 @@ Result<void> run(const LabLayout& layout, const LabPaths& folders) {
 }  // namespace
 
 int run_lab(const LabOptions& plan) {
-  const Result<LabLayout> layout = load_layout(plan);
+  const Result<LabLayout> layout = load_lab_layout(plan);
   if (!layout) {
     std::fprintf(stderr, "%s\n", layout.error().context.c_str());
     return 2;

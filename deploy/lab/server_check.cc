@@ -20,7 +20,7 @@ int connect_to(const LabNetwork& network, const std::string& ip, unsigned port) 
   const timeval second{1, 0};
   setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &second, sizeof second);
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &second, sizeof second);
-  if (connect(fd, address->raw(), address->raw_size()) == 0) return fd;
+  if (connect(fd, address->as_sockaddr(), address->sockaddr_size()) == 0) return fd;
   close(fd);
   return -1;
 }

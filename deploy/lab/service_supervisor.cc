@@ -26,13 +26,13 @@ Failure not_done(std::string why) {
 }
 
 // Returns the Debian package that provides a third-party program.
-std::string package_of(const std::string& program) {
+std::string debian_package_name(const std::string& program) {
   return program == "etcd" ? "etcd-server" : program == "bird" ? "bird2" : program;
 }
 
 }  // namespace
 
-Result<void> ServiceSupervisor::start(const Service& service) {
+Result<void> ServiceSupervisor::start(const LabService& service) {
   if (service.service_role != ServiceRole::kOrigin) return start_process(service);
   if (!layout_.origin_role(service).app) {
     if (auto started = start_process(service); !started) return started;
@@ -40,26 +40,26 @@ Result<void> ServiceSupervisor::start(const Service& service) {
   return start_relay(service);
 }
 
-Result<void> ServiceSupervisor::start_relay(const Service& origin) {
+Result<void> ServiceSupervisor::start_relay(const LabService& origin) {
   const std::optional<UserApp>& app = layout_.origin_role(origin).app;
   OriginRelay::Target target{{*SocketAddress::parse(origin.endpoint(kOriginBackendPort))}, false};
   if (app) target = {app->addresses, true};
-  auto relay = OriginRelay::open(network_of(origin), *SocketAddress::parse(origin.endpoint(kOriginPort)),
+  auto relay = OriginRelay::open(service_network(origin), *SocketAddress::parse(origin.endpoint(kOriginPort)),
                                  std::move(target), origin_faults_[origin.name]);
   if (!relay) return Failure(relay.error());
   relays_[origin.name] = *std::move(relay);
   return {};
 }
 
-void ServiceSupervisor::set_faults(const Service& origin, const OriginFaults& faults) {
+void ServiceSupervisor::set_origin_faults(const LabService& origin, const OriginFaults& faults) {
   origin_faults_[origin.name] = faults;
   if (const auto relay = relays_.find(origin.name); relay != relays_.end()) relay->second->set_faults(faults);
 }
 
-Result<void> ServiceSupervisor::start_process(const Service& service) {
+Result<void> ServiceSupervisor::start_process(const LabService& service) {
   std::error_code ignored;
   std::filesystem::create_directory(folders_.service_dir(service), ignored);
-  if (const std::string text = service_config_text(layout_, service, folders_); !text.empty()) {
+  if (const std::string text = generate_service_config(layout_, service, folders_); !text.empty()) {
     if (auto written = replace_file_atomically(folders_.config_file(service), text); !written) return written;
   }
   std::vector<std::string> words = service_command_line(layout_, service, folders_);
@@ -68,31 +68,31 @@ Result<void> ServiceSupervisor::start_process(const Service& service) {
     words[0] = find_program(name);
     if (words[0].empty())
       return not_done(service.name + " needs the program " + name + "; install the package " +
-                      package_of(name));
+                      debian_package_name(name));
   }
-  const Result<pid_t> pid = programs_.start(network_of(service), words, folders_.log_file(service));
+  const Result<pid_t> pid = programs_.start(service_network(service), words, folders_.log_file(service));
   if (!pid) return Failure(pid.error());
   pids_[service.name] = *pid;
   return {};
 }
 
-Result<void> ServiceSupervisor::start_all(ServiceRole job) {
-  for (const Service* service : layout_.find_services(job)) {
+Result<void> ServiceSupervisor::start_all_with_role(ServiceRole job) {
+  for (const LabService* service : layout_.find_services(job)) {
     if (auto started = start(*service); !started) return started;
   }
   return {};
 }
 
-void ServiceSupervisor::kill(const std::vector<const Service*>& services) {
+void ServiceSupervisor::kill(const std::vector<const LabService*>& services) {
   std::vector<pid_t> pids;
-  for (const Service* service : services) {
+  for (const LabService* service : services) {
     if (const auto running = pids_.extract(service->name)) pids.push_back(running.mapped());
   }
   programs_.kill(pids);
-  for (const Service* service : services) relays_.erase(service->name);
+  for (const LabService* service : services) relays_.erase(service->name);
 }
 
-void ServiceSupervisor::send_signal(const Service& service, int signal) const {
+void ServiceSupervisor::send_signal(const LabService& service, int signal) const {
   if (const auto running = pids_.find(service.name); running != pids_.end()) ::kill(running->second, signal);
 }
 
@@ -100,11 +100,11 @@ Result<void> ServiceSupervisor::run_ip_command(std::size_t place, std::vector<st
   words.insert(words.begin(), find_program("ip"));
   const std::string log = folders_.state + "/ip.log";
   const auto done = programs_.run_commands(networks_[place], {words}, log);
-  if (!done) return not_done(done.error().context + "." + log_tail(log));
+  if (!done) return not_done(done.error().context + "." + read_log_tail(log));
   return {};
 }
 
-Result<void> ServiceSupervisor::wait_until_ready(const Service& service,
+Result<void> ServiceSupervisor::wait_until_ready(const LabService& service,
                                                  const std::function<bool()>& is_ready) {
   const bool loads_database = service.service_role == ServiceRole::kNameServer && !layout_.geo.empty();
   const std::int64_t patience_ms = loads_database ? kGeoIpReadyTimeoutMs : kReadyTimeoutMs;
@@ -113,19 +113,19 @@ Result<void> ServiceSupervisor::wait_until_ready(const Service& service,
     if (const std::string deaths = collect_exit_reports(); !deaths.empty()) return not_done(deaths);
     if (system_clock().mono_ms() > end_ms)
       return not_done(service.name + " does not answer after " + std::to_string(patience_ms / 1000) +
-                      " seconds." + log_tail(folders_.log_file(service)));
+                      " seconds." + read_log_tail(folders_.log_file(service)));
     poll(nullptr, 0, kPause_ms);
   }
   return {};
 }
 
 Result<std::vector<std::string>> ServiceSupervisor::run_cli_commands(
-    const Service& beside, std::vector<std::vector<std::string>> commands) {
+    const LabService& beside, std::vector<std::vector<std::string>> commands) {
   for (std::vector<std::string>& words : commands)
     words.insert(words.begin(), folders_.programs + "/meridian");
   const std::string log = folders_.state + "/meridian.log";
-  auto outputs = programs_.run_commands(network_of(beside), commands, log);
-  if (!outputs) return not_done(outputs.error().context + "." + log_tail(log));
+  auto outputs = programs_.run_commands(service_network(beside), commands, log);
+  if (!outputs) return not_done(outputs.error().context + "." + read_log_tail(log));
   return outputs;
 }
 
@@ -136,14 +136,14 @@ std::string ServiceSupervisor::collect_exit_reports() {
         std::find_if(pids_.begin(), pids_.end(), [&](const auto& each) { return each.second == end.pid; });
     if (service == pids_.end()) continue;
     text += (text.empty() ? "" : "\n") + service->first + " " + end.how + "." +
-            log_tail(folders_.state + "/" + service->first + "/log");
+            read_log_tail(folders_.state + "/" + service->first + "/log");
     relays_.erase(service->first);
     pids_.erase(service);
   }
   return text;
 }
 
-std::string ServiceSupervisor::log_tail(const std::string& log) const {
+std::string ServiceSupervisor::read_log_tail(const std::string& log) const {
   std::ifstream file(log, std::ios::binary);
   std::ostringstream content;
   content << file.rdbuf();
@@ -158,7 +158,7 @@ Result<void> ServiceSupervisor::write_world_json() const {
       folders_.state + "/world.json",
       format_world_json(
           layout_, folders_, [&](std::size_t place) { return networks_[place].namespace_path(); },
-          [&](const Service& service) {
+          [&](const LabService& service) {
             const auto running = pids_.find(service.name);
             return running == pids_.end() ? 0 : running->second;
           }));

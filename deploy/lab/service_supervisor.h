@@ -21,27 +21,28 @@ class ServiceSupervisor {
       : layout_(layout), folders_(folders), networks_(networks), programs_(programs) {}
 
   // Writes the service's configuration file and starts its program.
-  [[nodiscard]] Result<void> start(const Service& service);
-  [[nodiscard]] Result<void> start_all(ServiceRole job);
-  bool is_running(const Service& service) const {
+  [[nodiscard]] Result<void> start(const LabService& service);
+  [[nodiscard]] Result<void> start_all_with_role(ServiceRole job);
+  bool is_running(const LabService& service) const {
     return pids_.contains(service.name) || relays_.contains(service.name);
   }
   // Kills those of the services that are running, all at once.
-  void kill(const std::vector<const Service*>& services);
+  void kill(const std::vector<const LabService*>& services);
   // Does nothing if the service has no process.
-  void send_signal(const Service& service, int signal) const;
+  void send_signal(const LabService& service, int signal) const;
   // Sets an origin's injected faults, which persist across restarts of the origin.
-  void set_faults(const Service& origin, const OriginFaults& faults);
+  void set_origin_faults(const LabService& origin, const OriginFaults& faults);
   // Runs `run_ip_command` with these arguments in a network.
   [[nodiscard]] Result<void> run_ip_command(std::size_t place, std::vector<std::string> words);
 
   // Polls until `is_ready` returns true. Fails if a program exits meanwhile, or after 30 seconds (five
   // minutes for a name server with a GeoIP database).
-  [[nodiscard]] Result<void> wait_until_ready(const Service& service, const std::function<bool()>& is_ready);
+  [[nodiscard]] Result<void> wait_until_ready(const LabService& service,
+                                              const std::function<bool()>& is_ready);
   // Runs `meridian` CLI commands concurrently in the network of service `beside`. Returns each command's
   // output.
   [[nodiscard]] Result<std::vector<std::string>> run_cli_commands(
-      const Service& beside, std::vector<std::vector<std::string>> commands);
+      const LabService& beside, std::vector<std::vector<std::string>> commands);
 
   // Returns a message about the programs that exited unexpectedly since the last call, with the tail of their
   // logs, or "" if there are none.
@@ -49,12 +50,14 @@ class ServiceSupervisor {
   // Writes DIR/world.json.
   [[nodiscard]] Result<void> write_world_json() const;
 
-  const LabNetwork& network_of(const Service& service) const { return networks_[service.network_index]; }
+  const LabNetwork& service_network(const LabService& service) const {
+    return networks_[service.network_index];
+  }
 
  private:
-  [[nodiscard]] Result<void> start_process(const Service& service);
-  [[nodiscard]] Result<void> start_relay(const Service& origin);
-  std::string log_tail(const std::string& log) const;
+  [[nodiscard]] Result<void> start_process(const LabService& service);
+  [[nodiscard]] Result<void> start_relay(const LabService& origin);
+  std::string read_log_tail(const std::string& log) const;
 
   const LabLayout& layout_;
   const LabPaths& folders_;

@@ -15,7 +15,7 @@ constexpr std::size_t kMaxCertificateNameBytes = 40'000;
 
 // Returns the names for the certificate. Each site's main host comes first, in case not all names fit.
 std::vector<std::string> certificate_names(const LabLayout& layout) {
-  std::vector<std::string> names = {std::string(kAnycastHost), "*." + std::string(kZone)};
+  std::vector<std::string> names = {std::string(kAnycastHost), "*." + std::string(kLabDnsZone)};
   std::size_t bytes = 0;
   const auto add = [&](const std::string& name) {
     if (bytes > kMaxCertificateNameBytes || std::find(names.begin(), names.end(), name) != names.end())
@@ -33,21 +33,22 @@ std::vector<std::string> certificate_names(const LabLayout& layout) {
 Result<SiteCertificates> SiteCertificates::create(const LabLayout& layout, const LabPaths& folders) {
   SiteCertificates certificates(layout, folders);
   if (!layout.world.https) return certificates;
-  if (auto issued = certificates.issue(); !issued) return Failure(issued.error());
+  if (auto issued = certificates.issue_ca_and_certificates(); !issued) return Failure(issued.error());
   for (std::size_t region = 0; region < layout.world.regions.size(); ++region) {
-    if (auto installed = certificates.install(region, false); !installed) return Failure(installed.error());
+    if (auto installed = certificates.install_region_certificate(region, false); !installed)
+      return Failure(installed.error());
   }
   return certificates;
 }
 
-Result<void> SiteCertificates::issue() {
+Result<void> SiteCertificates::issue_ca_and_certificates() {
   const std::int64_t now_ms = system_clock().wall_ms();
   const ValidityPeriod valid{now_ms - 10 * kCertificateDay_ms, now_ms + 90 * kCertificateDay_ms};
   const Result<SigningCa> ca = make_self_signed_ca("meridian-lab", valid);
   if (!ca) return Failure(ca.error());
   const Result<std::string> key = make_private_key();
   if (!key) return Failure(key.error());
-  const Result<std::string> request = make_certificate_request(*key, "lab.test");
+  const Result<std::string> request = make_csr(*key, "lab.test");
   if (!request) return Failure(request.error());
   CertificateProfile purpose{"lab.test", certificate_names(layout_), valid, true, false};
   for (std::string* const pem : {&valid_, &expired_}) {
@@ -61,8 +62,8 @@ Result<void> SiteCertificates::issue() {
   return replace_file_atomically(folders_.site_key_file(), *key);
 }
 
-Result<void> SiteCertificates::install(std::size_t region, bool is_expired) const {
-  return replace_file_atomically(folders_.site_certificate_file(layout_.names[region]),
+Result<void> SiteCertificates::install_region_certificate(std::size_t region, bool is_expired) const {
+  return replace_file_atomically(folders_.site_certificate_file(layout_.network_names[region]),
                                  is_expired ? expired_ : valid_);
 }
 

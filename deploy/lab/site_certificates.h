@@ -16,11 +16,11 @@ class SiteCertificates {
 
   // Replaces a region's certificate file with the valid or the expired certificate. Its edges read the file
   // at their next reload.
-  [[nodiscard]] Result<void> install(std::size_t region, bool is_expired) const;
+  [[nodiscard]] Result<void> install_region_certificate(std::size_t region, bool is_expired) const;
 
  private:
   SiteCertificates(const LabLayout& layout, const LabPaths& folders) : layout_(layout), folders_(folders) {}
-  [[nodiscard]] Result<void> issue();
+  [[nodiscard]] Result<void> issue_ca_and_certificates();
 
   const LabLayout& layout_;
   const LabPaths& folders_;

@@ -35,8 +35,8 @@ void SiteConfigAdapter::drop_setting(YamlTree* block, std::string_view key, cons
     layout_.notes.push_back(where + std::string(key) + " is dropped: " + std::string(why));
 }
 
-bool SiteConfigAdapter::names_missing_file(const YamlTree* block,
-                                           std::initializer_list<std::string_view> keys) const {
+bool SiteConfigAdapter::refers_to_missing_file(const YamlTree* block,
+                                               std::initializer_list<std::string_view> keys) const {
   if (block == nullptr) return false;
   if (block->kind == YamlTree::Kind::kScalar) return !exists_(block->text);
   return std::any_of(keys.begin(), keys.end(), [&](std::string_view key) {
@@ -45,7 +45,7 @@ bool SiteConfigAdapter::names_missing_file(const YamlTree* block,
   });
 }
 
-const UserApp* SiteConfigAdapter::first_app(const YamlTree& keys) const {
+const UserApp* SiteConfigAdapter::first_origin_user_app(const YamlTree& keys) const {
   const YamlTree* const list = keys.find("origins");
   if (list == nullptr || list->items.empty()) return nullptr;
   const std::size_t index = origin_index(origins_, list->items.front());
@@ -57,10 +57,10 @@ const UserApp* SiteConfigAdapter::first_app(const YamlTree& keys) const {
 void SiteConfigAdapter::replace_origins(YamlTree& keys, const std::string& where) {
   YamlTree* const list = keys.find("origins");
   if (list == nullptr) return;
-  const std::vector<const Service*> servers = layout_.find_services(ServiceRole::kOrigin);
+  const std::vector<const LabService*> servers = layout_.find_services(ServiceRole::kOrigin);
   std::string tls_host;
   for (YamlTree& entry : list->items) {
-    const Service& server = *servers[std::min(origin_index(origins_, entry), servers.size() - 1)];
+    const LabService& server = *servers[std::min(origin_index(origins_, entry), servers.size() - 1)];
     entry.set("url", YamlTree::scalar(origin_url(layout_, server)));
     const std::optional<UserApp>& app = layout_.origin_role(server).app;
     if (app && app->is_tls && tls_host.empty()) tls_host = app->host;
@@ -82,7 +82,7 @@ void SiteConfigAdapter::adapt_access_rules(YamlTree& keys, const std::string& wh
   if (const YamlTree* const jwt = require->find("jwt"); jwt != nullptr && jwt->find("keys_url") != nullptr)
     drop_setting(require, "jwt", path, "the lab cannot reach its keys_url");
   for (const std::string_view key : {"jwt", "signature", "login"}) {
-    if (names_missing_file(require->find(key), {"keys", "users", "ca"}))
+    if (refers_to_missing_file(require->find(key), {"keys", "users", "ca"}))
       drop_setting(require, key, path, kFileIsAbsent);
   }
   const auto has = [&](std::string_view key) { return require->find(key) != nullptr; };
@@ -91,14 +91,14 @@ void SiteConfigAdapter::adapt_access_rules(YamlTree& keys, const std::string& wh
   if (!has("network") && !has("country")) keys.erase("require");
 }
 
-void SiteConfigAdapter::adapt_keys(YamlTree& keys, const std::string& where, bool has_app) {
+void SiteConfigAdapter::adapt_site_or_rule_settings(YamlTree& keys, const std::string& where, bool has_app) {
   if (YamlTree* const upstream = keys.find("upstream")) {
-    if (names_missing_file(upstream->find("tls"), {"ca", "certificate", "key"}))
+    if (refers_to_missing_file(upstream->find("tls"), {"ca", "certificate", "key"}))
       drop_setting(upstream, "tls", where + "upstream.", kFileIsAbsent);
   }
   replace_origins(keys, where);
   adapt_access_rules(keys, where);
-  if (names_missing_file(keys.find("error_pages"), {"directory"}))
+  if (refers_to_missing_file(keys.find("error_pages"), {"directory"}))
     drop_setting(keys.find("error_pages"), "directory", where + "error_pages.", kFileIsAbsent);
   drop_setting(keys.find("https"), "port", where + "https.", "the lab serves HTTPS on port 443");
   if (has_app) return;
@@ -110,11 +110,11 @@ void SiteConfigAdapter::adapt_keys(YamlTree& keys, const std::string& where, boo
 
 void SiteConfigAdapter::adapt_site(YamlTree& site, const std::string& name, bool is_first) {
   const std::string where = "site " + name + ": ";
-  const bool has_app = first_app(site) != nullptr;
-  const bool lacks_client_ca = names_missing_file(site.find("client_certificate"), {"ca", "crl"});
+  const bool has_app = first_origin_user_app(site) != nullptr;
+  const bool lacks_client_ca = refers_to_missing_file(site.find("client_certificate"), {"ca", "crl"});
   if (lacks_client_ca) drop_setting(&site, "client_certificate", where, kFileIsAbsent);
-  adapt_keys(site, where, has_app);
-  const std::vector<const Service*> servers = layout_.find_services(ServiceRole::kOrigin);
+  adapt_site_or_rule_settings(site, where, has_app);
+  const std::vector<const LabService*> servers = layout_.find_services(ServiceRole::kOrigin);
   for (std::size_t i = 0; is_first && i < origins_.size(); ++i) {
     if (!origins_[i].url.empty()) continue;
     block_at(site, "origins")
@@ -127,7 +127,8 @@ void SiteConfigAdapter::adapt_site(YamlTree& site, const std::string& name, bool
     YamlTree& rule = rules->items[i];
     const std::string path = where + "rules[" + std::to_string(i) + "].";
     if (lacks_client_ca) drop_setting(&rule, "client_certificate", path, kFileIsAbsent);
-    adapt_keys(rule, path, rule.find("origins") != nullptr ? first_app(rule) != nullptr : has_app);
+    adapt_site_or_rule_settings(
+        rule, path, rule.find("origins") != nullptr ? first_origin_user_app(rule) != nullptr : has_app);
   }
   // Remove rules that have no settings left, because validation would reject them.
   std::erase_if(rules->items, [](const YamlTree& rule) {

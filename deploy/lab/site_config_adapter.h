@@ -23,12 +23,13 @@ class SiteConfigAdapter {
 
  private:
   // In these functions, `keys` is the YAML mapping of a site or of one of its rules.
-  void adapt_keys(config::YamlTree& keys, const std::string& where, bool has_app);
+  void adapt_site_or_rule_settings(config::YamlTree& keys, const std::string& where, bool has_app);
   void replace_origins(config::YamlTree& keys, const std::string& where);
   void adapt_access_rules(config::YamlTree& keys, const std::string& where);
   // Returns true if `block` names a missing file, either as a scalar or under one of `keys`.
-  bool names_missing_file(const config::YamlTree* block, std::initializer_list<std::string_view> keys) const;
-  const UserApp* first_app(const config::YamlTree& keys) const;
+  bool refers_to_missing_file(const config::YamlTree* block,
+                              std::initializer_list<std::string_view> keys) const;
+  const UserApp* first_origin_user_app(const config::YamlTree& keys) const;
   void drop_setting(config::YamlTree* block, std::string_view key, const std::string& where,
                     std::string_view why);
 

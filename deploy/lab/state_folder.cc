@@ -15,7 +15,7 @@ Failure unusable(const std::string& folder, const std::string& why) {
   return fail(ErrorCode::kIo, ErrorSource::kOperator, folder + " " + why);
 }
 
-bool somebody_listens(const std::string& path) {
+bool has_listener(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (path.size() >= sizeof address.sun_path) return false;
@@ -34,7 +34,7 @@ Result<void> prepare_state_folder(const std::string& folder) {
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error) return unusable(folder, "cannot be created: " + error.message());
-  if (somebody_listens(control_socket_path(folder)))
+  if (has_listener(control_socket_path(folder)))
     return unusable(folder, "is in use by a running lab; choose another folder with --state");
   if (!std::filesystem::is_empty(folder, error) &&
       !std::filesystem::is_socket(control_socket_path(folder), error))

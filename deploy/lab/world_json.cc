@@ -12,7 +12,7 @@ using wire::JsonWriter;
 
 class WorldWriter {
  public:
-  WorldWriter(const LabLayout& layout, const std::function<pid_t(const Service&)>& pid_of, std::string& to)
+  WorldWriter(const LabLayout& layout, const std::function<pid_t(const LabService&)>& pid_of, std::string& to)
       : layout_(layout), pid_of_(pid_of), json_(to) {}
 
   JsonWriter& json() { return json_; }
@@ -22,10 +22,10 @@ class WorldWriter {
   // addresses.
   void services(std::string_view key, ServiceRole job, unsigned port, unsigned admin_port) {
     json_.key(key).begin_array();
-    for (const Service* service : layout_.find_services(job)) {
+    for (const LabService* service : layout_.find_services(job)) {
       json_.begin_object();
       text("name", service->name);
-      text("region", layout_.names[service->network_index]);
+      text("region", layout_.network_names[service->network_index]);
       if (job == ServiceRole::kControl) {
         text("url", service->url("https", port));
       } else if (job == ServiceRole::kOrigin) {
@@ -38,12 +38,12 @@ class WorldWriter {
     }
     json_.end_array();
   }
-  void end_points(const Service& service, unsigned port, unsigned admin_port) {
+  void end_points(const LabService& service, unsigned port, unsigned admin_port) {
     text("address", service.endpoint(port));
     text("address_v6", "[" + service.ipv6() + "]:" + std::to_string(port));
     if (admin_port != 0) text("admin", service.endpoint(admin_port));
   }
-  void origin(const Service& service) {
+  void origin(const LabService& service) {
     const OriginRole& role = layout_.origin_role(service);
     end_points(service, kOriginPort, role.app ? 0 : kOriginAdminPort);
     json_.key("backup").boolean(role.is_backup).key("user").boolean(role.app.has_value());
@@ -67,7 +67,7 @@ class WorldWriter {
   }
   void edges(std::size_t place) {
     json_.key("edges").begin_array();
-    for (const Service* edge : layout_.find_services(ServiceRole::kEdge, place)) {
+    for (const LabService* edge : layout_.find_services(ServiceRole::kEdge, place)) {
       json_.begin_object();
       text("name", edge->name);
       end_points(*edge, layout_.port(), kEdgeAdminPort);
@@ -84,14 +84,15 @@ class WorldWriter {
     text("country", config.country.text());
     if (config.location) {
       json_.key("location").begin_array();
-      json_.raw(std::to_string(config.location->latitude)).raw(std::to_string(config.location->longitude));
+      json_.raw_json(std::to_string(config.location->latitude))
+          .raw_json(std::to_string(config.location->longitude));
       json_.end_array();
     }
     json_.key("share").number(config.share);
-    text("address", v4_address(place, kClientHost));
-    text("address_v6", v6_address(place, kClientHost));
+    text("address", lab_ipv4_address(place, kClientHost));
+    text("address_v6", lab_ipv6_address(place, kClientHost));
     json_.key("resolvers").begin_array();
-    for (const Service* resolver : layout_.find_services(ServiceRole::kResolver, place)) {
+    for (const LabService* resolver : layout_.find_services(ServiceRole::kResolver, place)) {
       json_.begin_object();
       text("kind", resolver->kind);
       text("address", resolver->ipv4());
@@ -104,12 +105,12 @@ class WorldWriter {
 
  private:
   const LabLayout& layout_;
-  const std::function<pid_t(const Service&)>& pid_of_;
+  const std::function<pid_t(const LabService&)>& pid_of_;
   JsonWriter json_;
 };
 
 // Formats services for the summary, such as "; edges eu-west-1 198.18.1.100, eu-west-2 198.18.1.101".
-std::string listed(std::string_view what, const std::vector<const Service*>& services) {
+std::string listed(std::string_view what, const std::vector<const LabService*>& services) {
   if (services.empty()) return "";
   std::string text = "; " + std::string(what);
   for (std::size_t i = 0; i < services.size(); ++i) {
@@ -122,12 +123,12 @@ std::string listed(std::string_view what, const std::vector<const Service*>& ser
 }  // namespace
 
 std::string format_world_json(const LabLayout& layout, const LabPaths& folders,
-                              const std::function<std::string(std::size_t place)>& entrance_of,
-                              const std::function<pid_t(const Service&)>& pid_of) {
+                              const std::function<std::string(std::size_t place)>& namespace_path_for,
+                              const std::function<pid_t(const LabService&)>& pid_of) {
   std::string text;
   WorldWriter writer(layout, pid_of, text);
   writer.json().begin_object().key("format").number(1);
-  writer.text("zone", kZone);
+  writer.text("zone", kLabDnsZone);
   writer.text("login", folders.login_file());
   writer.text("fleet", folders.fleet_config_file());
   writer.text("scheme", layout.scheme()).key("port").number(layout.port());
@@ -137,20 +138,20 @@ std::string format_world_json(const LabLayout& layout, const LabPaths& folders,
   writer.texts("notes", layout.notes);
   writer.sites();
   const auto network = [&](std::size_t place) {
-    writer.text("name", layout.names[place]);
-    writer.text("network", entrance_of(place));
+    writer.text("name", layout.network_names[place]);
+    writer.text("network", namespace_path_for(place));
   };
   const std::size_t regions = layout.world.regions.size();
   writer.json().key("faults").begin_object();
   for (std::size_t place = 0; place < regions; ++place)
-    writer.texts(layout.names[place], possible_faults(layout, place));
+    writer.texts(layout.network_names[place], injectable_fault_names(layout, place));
   writer.json().end_object().key("regions").begin_array();
   for (std::size_t place = 0; place < regions; ++place) {
     writer.json().begin_object();
     network(place);
     writer.json().key("ipv4").boolean(layout.families[place].v4 > 0);
     writer.json().key("ipv6").boolean(layout.families[place].v6 > 0);
-    writer.texts("faults", possible_faults(layout, place));
+    writer.texts("faults", injectable_fault_names(layout, place));
     writer.edges(place);
     writer.json().end_object();
   }
@@ -159,7 +160,7 @@ std::string format_world_json(const LabLayout& layout, const LabPaths& folders,
   writer.services("name_servers", ServiceRole::kNameServer, kDnsPort, kNameServerAdminPort);
   writer.services("origins", ServiceRole::kOrigin, kOriginPort, kOriginAdminPort);
   writer.json().key("places").begin_array();
-  for (std::size_t place = regions; place < layout.names.size(); ++place) {
+  for (std::size_t place = regions; place < layout.network_names.size(); ++place) {
     writer.json().begin_object();
     network(place);
     writer.place(place, layout.world.places[place - regions]);
@@ -178,9 +179,9 @@ std::string format_layout_notes(const LabLayout& layout) {
 std::string format_lab_summary(const LabLayout& layout) {
   std::string text;
   const std::size_t regions = layout.world.regions.size();
-  for (std::size_t place = 0; place < layout.names.size(); ++place) {
-    text += (place < regions ? "region " : "place ") + layout.names[place] + ": ";
-    if (place >= regions) text += "clients " + v4_address(place, kClientHost);
+  for (std::size_t place = 0; place < layout.network_names.size(); ++place) {
+    text += (place < regions ? "region " : "place ") + layout.network_names[place] + ": ";
+    if (place >= regions) text += "clients " + lab_ipv4_address(place, kClientHost);
     std::string services = listed("edges", layout.find_services(ServiceRole::kEdge, place)) +
                            listed("control plane", layout.find_services(ServiceRole::kControl, place)) +
                            listed("name server", layout.find_services(ServiceRole::kNameServer, place)) +

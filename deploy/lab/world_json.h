@@ -12,8 +12,8 @@ namespace meridian::lab {
 // Returns the contents of DIR/world.json, which describes for other tools what runs where. `entrance_of`
 // returns a network's namespace file for setns(2), and `pid_of` a service's process ID.
 std::string format_world_json(const LabLayout& layout, const LabPaths& folders,
-                              const std::function<std::string(std::size_t place)>& entrance_of,
-                              const std::function<pid_t(const Service&)>& pid_of);
+                              const std::function<std::string(std::size_t place)>& namespace_path_for,
+                              const std::function<pid_t(const LabService&)>& pid_of);
 
 // Returns a human-readable summary of the lab, one line per region and client location.
 std::string format_lab_summary(const LabLayout& layout);

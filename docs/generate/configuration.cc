@@ -83,7 +83,7 @@ class PageVisitor {
     nested<Struct>(key, "a list of " + count + " mappings", least > 0 ? "required" : "none", doc, "[]");
   }
 
-  void settings(const std::shared_ptr<const SiteSettings>&, std::string_view doc) {
+  void settings(const std::shared_ptr<const SiteOverrides>&, std::string_view doc) {
     row("any key of `sites[]`", "as there", "unchanged", doc);
   }
 
@@ -132,7 +132,7 @@ class PageVisitor {
   std::string sections_;  // of nested mappings, written after this one's table
 };
 
-std::string head_of(std::string_view program, std::string_view more) {
+std::string page_header(std::string_view program, std::string_view more) {
   std::string page = "# Configuration of ";
   page.append(program).append(
       "\n\n<!-- Made by meridian-docs from config/params/*.def. Edit those, then run meridian-docs --write. "
@@ -149,9 +149,10 @@ std::string head_of(std::string_view program, std::string_view more) {
 }  // namespace
 
 std::string edge_config_page() {
-  std::string page = head_of("meridian-edge",
-                             "[full.yaml](../../config/examples/full.yaml) has every key with its default "
-                             "value, as a file to start from.");
+  std::string page =
+      page_header("meridian-edge",
+                  "[full.yaml](../../config/examples/full.yaml) has every key with its default "
+                  "value, as a file to start from.");
   PageVisitor::write<EdgeConfig>("", "The keys at the top level.", page);
   return page;
 }
@@ -179,25 +180,25 @@ std::string drill_budget_page() {
       "([operate/drills.md](../operate/drills.md)). Limits count from the moment of the fault. A figure "
       "without a limit is not "
       "judged.\n";
-  PageVisitor::write<DrillBudget>("", "The limits at the top level are for all clients.", page);
+  PageVisitor::write<FailureDrillBudget>("", "The limits at the top level are for all clients.", page);
   return page;
 }
 
 std::string origin_config_page() {
-  std::string page = head_of("meridian-origin", "Most of these keys can be set with flags instead.");
+  std::string page = page_header("meridian-origin", "Most of these keys can be set with flags instead.");
   PageVisitor::write<OriginServerConfig>("", "The keys at the top level.", page);
   return page;
 }
 
 std::string control_config_page() {
   std::string page =
-      head_of("meridian-control", "`--listen`, `--data` and `--node` are enough for one node.");
+      page_header("meridian-control", "`--listen`, `--data` and `--node` are enough for one node.");
   PageVisitor::write<ControlConfig>("", "The keys at the top level.", page);
   return page;
 }
 
 std::string dns_config_page() {
-  std::string page = head_of("meridian-dns", "[operate/dns.md](../operate/dns.md) has an example.");
+  std::string page = page_header("meridian-dns", "[operate/dns.md](../operate/dns.md) has an example.");
   PageVisitor::write<DnsConfig>("", "The keys at the top level.", page);
   return page;
 }
@@ -213,7 +214,7 @@ std::string lab_world_config_page() {
       "[world.yaml](../../config/examples/world.yaml) is the world that the lab starts without a file.\n\n"
       "- Durations: `500ms`, `30s`, `5m`, `2h`, `1d`.\n"
       "- Bandwidths: `9600bit`, `512kbit`, `100mbit`, `1gbit`.\n";
-  PageVisitor::write<WorldConfig>("", "The keys at the top level.", page);
+  PageVisitor::write<LabTopologyConfig>("", "The keys at the top level.", page);
   return page;
 }
 

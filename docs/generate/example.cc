@@ -147,7 +147,7 @@ const std::set<std::string, std::less<>> kShown = {
     "sites",         "peers.members", "places.country",       "sites.require.network"};
 
 template <class Kind>
-std::string yaml_of(Kind kind, const typename Kind::Value& value) {
+std::string format_yaml_value(Kind kind, const typename Kind::Value& value) {
   if constexpr (requires { show(kind, value); }) {
     const std::string text = show(kind, value);
     // Quote TLS versions, because a YAML parser would otherwise read them as numbers.
@@ -170,7 +170,7 @@ class ExampleVisitor {
   void param(std::string_view key, const typename Kind::Value& value, Kind kind,
              const ValueConstraints& allowed, std::string_view doc) {
     comment(doc);
-    std::string shown = yaml_of(kind, value);
+    std::string shown = format_yaml_value(kind, value);
     const bool has_default = !shown.empty() || allowed.required;
     const bool set = has_default || kShown.contains(below(key));
     if (shown.empty()) shown = sample(key);
@@ -218,7 +218,7 @@ class ExampleVisitor {
     members[at + before.size() + 2] = '-';
     text_ += members;
   }
-  void settings(const std::shared_ptr<const SiteSettings>&, std::string_view doc) {
+  void settings(const std::shared_ptr<const SiteOverrides>&, std::string_view doc) {
     comment(doc);
     line("cache:");
     line("  enabled: false");

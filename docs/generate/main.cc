@@ -8,7 +8,7 @@
 // of date.
 namespace {
 
-std::string content_of(const std::string& path) {
+std::string read_whole_file(const std::string& path) {
   constexpr std::size_t kMaxPageBytes = std::size_t{16} * 1024 * 1024;
   const meridian::Result<std::string> text = meridian::read_bounded_file(path, kMaxPageBytes);
   return text ? *text : std::string();
@@ -25,7 +25,7 @@ int main(int argc, char** argv) {
   int differing = 0;
   for (const meridian::docs::GeneratedPage& page : meridian::docs::generate_all_pages()) {
     const std::string path = std::string(argv[2]) + "/" + std::string(page.path);
-    const std::string content = content_of(path);
+    const std::string content = read_whole_file(path);
     const std::string wanted = page.merge_into_file(content);
     if (!wanted.empty() && content == wanted) continue;
     if (mode == "--write" && !wanted.empty() && std::ofstream(path, std::ios::binary) << wanted) {

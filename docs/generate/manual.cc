@@ -94,7 +94,7 @@ void append_options(const CommandDescription& command, bool is_below, std::strin
     page.append(".TP\n\\fB").append(roff(option.names)).append("\\fR");
     if (!option.value.empty() && !option.is_argument)
       page.append(" \\fI").append(roff(option.expects_file_path() ? "FILE" : option.value)).append("\\fR");
-    page.append("\n").append(roff(sentence(option.about)));
+    page.append("\n").append(roff(sentence(option.help_text)));
     if (option.is_required) page += " Required.";
     if (option.may_repeat) page += " May be given several times.";
     page += "\n";
@@ -107,7 +107,7 @@ void append_commands(const CommandDescription& command, const std::string& path,
     // A command with its own options can also run without a subcommand, so it gets its own section.
     const bool is_alone = below.commands.empty() || below.options.size() > 1;
     if (is_alone) {
-      page.append(".SS ").append(roff(name)).append("\n").append(roff(sentence(below.about))).append("\n");
+      page.append(".SS ").append(roff(name)).append("\n").append(roff(sentence(below.summary))).append("\n");
       append_options(below, true, page);
     }
     append_commands(below, name, page);
@@ -116,7 +116,7 @@ void append_commands(const CommandDescription& command, const std::string& path,
 
 std::string command_page(const CommandDescription& program, std::string_view see_also) {
   // Strip the program name, with which the description already begins.
-  std::string_view about = program.about;
+  std::string_view about = program.summary;
   if (about.starts_with(program.name + ": ")) about.remove_prefix(program.name.size() + 2);
   if (about.ends_with('.')) about.remove_suffix(1);
   std::string page = head(program.name, '1', about) + ".SH SYNOPSIS\n\\fB" + roff(program.name) + "\\fR";
@@ -160,7 +160,7 @@ class ManualVisitor {
                    doc, "[]");
   }
 
-  void settings(const std::shared_ptr<const config::SiteSettings>&, std::string_view doc) {
+  void settings(const std::shared_ptr<const config::SiteOverrides>&, std::string_view doc) {
     row("any key of a site", "default: unchanged", doc);
   }
 
@@ -217,11 +217,11 @@ std::vector<GeneratedPage> manual_pages() {
   constexpr std::string_view kTool = ".BR meridian\\-control (1),\n.BR meridian\\-fleet.yaml (5)";
   return {
       {"docs/man/meridian.1", command_page(cli::describe_commands(), kTool)},
-      {"docs/man/meridian-control.1", command_page(control::command_text(), kControl)},
+      {"docs/man/meridian-control.1", command_page(control::describe_command_line(), kControl)},
       {"docs/man/meridian-dns.1", command_page(name_server::command_text(), kDns)},
-      {"docs/man/meridian-edge.1", command_page(edge::command_text(), kEdge)},
+      {"docs/man/meridian-edge.1", command_page(edge::describe_command_line(), kEdge)},
       {"docs/man/meridian-lab.1", command_page(lab::command_text(), kLab)},
-      {"docs/man/meridian-origin.1", command_page(origin::command_text(), kOrigin)},
+      {"docs/man/meridian-origin.1", command_page(origin::describe_command_line(), kOrigin)},
       {"docs/man/meridian-control.yaml.5",
        file_page<config::ControlConfig>("meridian-control.yaml", "configuration of meridian-control",
                                         ".BR meridian\\-control (1)")},
@@ -238,8 +238,8 @@ std::vector<GeneratedPage> manual_pages() {
        file_page<config::OriginServerConfig>("meridian-origin.yaml", "configuration of meridian-origin",
                                              ".BR meridian\\-origin (1)")},
       {"docs/man/meridian-world.yaml.5",
-       file_page<config::WorldConfig>("meridian-world.yaml", "regions, places and links of meridian-lab",
-                                      ".BR meridian\\-lab (1)")},
+       file_page<config::LabTopologyConfig>(
+           "meridian-world.yaml", "regions, places and links of meridian-lab", ".BR meridian\\-lab (1)")},
   };
 }
 

@@ -16,7 +16,7 @@ std::string_view name_of(stats::MetricType type) {
   return "histogram";
 }
 
-std::string labels_of(const stats::MetricDefinition& row) {
+std::string format_label_names(const stats::MetricDefinition& row) {
   std::string labels;
   const auto add = [&](std::string_view name) {
     labels.append(labels.empty() ? "`" : ", `").append(name).append("`");
@@ -50,7 +50,7 @@ void append_program(std::string_view title, stats::Program program, std::string&
   for (const stats::MetricDefinition& row : stats::metric_table()) {
     if (row.program != program) continue;
     page.append("| `").append(row.name).append("` | ").append(name_of(row.type)).append(" | ");
-    page.append(labels_of(row)).append(" | ").append(add_markdown_links(row.help));
+    page.append(format_label_names(row)).append(" | ").append(add_markdown_links(row.help));
     append_values(row, page);
     page += " |\n";
   }

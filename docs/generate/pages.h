@@ -29,9 +29,9 @@ std::string drill_budget_page();      // reference for the drill budget file
 std::string full_example_config();    // commented edge.yaml with every key
 std::string metrics_page();           // generated from lib/stats/metrics.def and labels.def
 // Generated from lib/http/not_stored.def, miss_reason.def and the parser's rejection reasons.
-std::string reasons_page();
+std::string cache_and_error_reasons_page();
 
-std::string request_steps_section();  // generated from edge/request/steps.def
+std::string request_pipeline_section();  // generated from edge/request/steps.def
 
 // Returns the manual pages: docs/man/*.1 for the programs' command lines, and *.5 for their configuration
 // files.

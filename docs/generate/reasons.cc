@@ -17,7 +17,7 @@ std::string code(std::string_view text) { return text.empty() ? "" : "`" + std::
 
 }  // namespace
 
-std::string reasons_page() {
+std::string cache_and_error_reasons_page() {
   std::string page =
       "# Reasons\n\n"
       "<!-- Made by meridian-docs from the *.def tables. Edit those, then run meridian-docs --write. -->\n\n"

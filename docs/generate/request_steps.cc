@@ -5,7 +5,7 @@
 
 namespace meridian::docs {
 
-std::string request_steps_section() {
+std::string request_pipeline_section() {
   using edge::Step;
   constexpr auto kCount = static_cast<std::size_t>(Step::kWait);
   std::string diagram = "```mermaid\nflowchart TD\n";
@@ -17,12 +17,12 @@ std::string request_steps_section() {
     for (std::size_t j = 0; j < kCount; ++j) {
       const auto to = static_cast<Step>(j);
       // Omit arrows to the error page and self-loops, which would obscure the main paths.
-      if (edge::may_follow(from, to) && to != from && to != Step::kRefuse)
+      if (edge::is_valid_step_transition(from, to) && to != from && to != Step::kRefuse)
         targets.append(targets.empty() ? "" : " & ").append(edge::step_info(to).name);
     }
     if (!targets.empty()) diagram.append("  ").append(info.name).append(" --> ").append(targets).append("\n");
     table.append("| `").append(info.name).append("` | ").append(info.description);
-    table.append(edge::may_follow(from, Step::kRefuse) ? " | yes |\n" : " | |\n");
+    table.append(edge::is_valid_step_transition(from, Step::kRefuse) ? " | yes |\n" : " | |\n");
   }
   return diagram + "```\n\n" + table;
 }

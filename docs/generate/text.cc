@@ -12,17 +12,18 @@ std::string GeneratedPage::merge_into_file(std::string_view file) const {
 }
 
 std::vector<GeneratedPage> generate_all_pages() {
-  std::vector<GeneratedPage> pages = {{"docs/reference/configuration.md", edge_config_page()},
-                                      {"docs/reference/origin.md", origin_config_page()},
-                                      {"docs/reference/control.md", control_config_page()},
-                                      {"docs/reference/dns.md", dns_config_page()},
-                                      {"docs/reference/fleet.md", fleet_config_page()},
-                                      {"docs/reference/world.md", lab_world_config_page()},
-                                      {"docs/reference/drill.md", drill_budget_page()},
-                                      {"docs/reference/metrics.md", metrics_page()},
-                                      {"docs/reference/reasons.md", reasons_page()},
-                                      {"config/examples/full.yaml", full_example_config()},
-                                      {"docs/architecture.md", request_steps_section(), "generated steps"}};
+  std::vector<GeneratedPage> pages = {
+      {"docs/reference/configuration.md", edge_config_page()},
+      {"docs/reference/origin.md", origin_config_page()},
+      {"docs/reference/control.md", control_config_page()},
+      {"docs/reference/dns.md", dns_config_page()},
+      {"docs/reference/fleet.md", fleet_config_page()},
+      {"docs/reference/world.md", lab_world_config_page()},
+      {"docs/reference/drill.md", drill_budget_page()},
+      {"docs/reference/metrics.md", metrics_page()},
+      {"docs/reference/reasons.md", cache_and_error_reasons_page()},
+      {"config/examples/full.yaml", full_example_config()},
+      {"docs/architecture.md", request_pipeline_section(), "generated steps"}};
   for (GeneratedPage& page : manual_pages()) pages.push_back(std::move(page));
   return pages;
 }

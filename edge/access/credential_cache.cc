@@ -3,19 +3,19 @@
 namespace meridian::edge {
 namespace {
 
-std::size_t footprint_of(const wire::Json& json) {
+std::size_t estimate_memory_bytes(const wire::Json& json) {
   std::size_t bytes = sizeof(json) + json.text().size();
-  for (const std::string& name : json.names()) bytes += sizeof(std::string) + name.size();
-  for (const wire::Json& item : json.items()) bytes += footprint_of(item);
+  for (const std::string& name : json.member_names()) bytes += sizeof(std::string) + name.size();
+  for (const wire::Json& item : json.items()) bytes += estimate_memory_bytes(item);
   return bytes;
 }
 
 // Estimates an entry's memory use. The URL patterns come from the cache key, so its size bounds theirs.
-std::size_t footprint_of(std::string_view name, const VerifiedCredential& verified) {
+std::size_t estimate_memory_bytes(std::string_view name, const VerifiedCredential& verified) {
   constexpr std::size_t kOfTable = 96;
   const std::size_t patterns = verified.grant.urls.size() * sizeof(signing::UrlPattern);
   return kOfTable + sizeof(VerifiedCredential) + name.size() + (patterns == 0 ? 0 : patterns + name.size()) +
-         (verified.claims ? footprint_of(*verified.claims) : 0);
+         (verified.claims ? estimate_memory_bytes(*verified.claims) : 0);
 }
 
 }  // namespace
@@ -31,7 +31,7 @@ const VerifiedCredential* CredentialCache::find(std::string_view name, std::uint
 
 const VerifiedCredential& CredentialCache::add(std::string_view name, VerifiedCredential verified,
                                                std::uint64_t max_bytes) {
-  const std::size_t bytes = footprint_of(name, verified);
+  const std::size_t bytes = estimate_memory_bytes(name, verified);
   if (young_bytes_ + bytes > max_bytes / 2) {
     if (!old_.empty()) ++overflows_;
     old_.clear();

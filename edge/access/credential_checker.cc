@@ -15,8 +15,8 @@
 namespace meridian::edge {
 namespace {
 
-using Verification = Expected<VerifiedCredential, AccessRefusal>;
-using Denial = Unexpected<AccessRefusal>;
+using Verification = Expected<VerifiedCredential, AccessDenialReason>;
+using Denial = Unexpected<AccessDenialReason>;
 
 // A CloudFront or Akamai signature, as received in the query or cookies.
 struct SentSignature {
@@ -39,7 +39,7 @@ struct SentSignature {
   }
   // Returns false for a signature with URL patterns, which is verified once for all matching URLs.
   bool is_for_one_url() const {
-    return is_cloudfront() ? parts[signing::kPolicy].empty() : !signing::has_acl(token);
+    return is_cloudfront() ? parts[signing::kPolicy].empty() : !signing::has_akamai_acl(token);
   }
   // Appends the cache key. A line feed is a safe separator, because no part of a request can contain it.
   void append_cache_key(const signing::Url& url, std::string& to) const {
@@ -49,11 +49,12 @@ struct SentSignature {
       to.append("\n").append(url.scheme).append("\n").append(url.authority).append("\n").append(url.target);
   }
   Verification verify(const signing::Url& url, const signing::Keys& keys) const {
-    auto grant = is_cloudfront() ? signing::verify_cloudfront(parts, url, keys)
-                                 : signing::verify_akamai(token, url.target, keys);
+    auto grant = is_cloudfront() ? signing::verify_cloudfront_signature(parts, url, keys)
+                                 : signing::verify_akamai_token(token, url.target, keys);
     if (grant) return VerifiedCredential{*std::move(grant)};
-    return Denial(grant.error() == signing::SignatureError::kMismatch ? AccessRefusal::kSignatureWrong
-                                                                      : AccessRefusal::kSignatureMalformed);
+    return Denial(grant.error() == signing::SignatureError::kMismatch
+                      ? AccessDenialReason::kSignatureWrong
+                      : AccessDenialReason::kSignatureMalformed);
   }
 };
 
@@ -65,28 +66,28 @@ Verification verify_token(std::string_view token, KeySource& source, const signi
   }
   switch (read.error()) {
     case signing::JwtError::kMalformed:
-      return Denial(AccessRefusal::kTokenMalformed);
+      return Denial(AccessDenialReason::kTokenMalformed);
     case signing::JwtError::kAlgorithm:
-      return Denial(AccessRefusal::kTokenAlgorithm);
+      return Denial(AccessDenialReason::kTokenAlgorithm);
     case signing::JwtError::kBadSignature:
-      return Denial(AccessRefusal::kTokenWrong);
+      return Denial(AccessDenialReason::kTokenWrong);
     case signing::JwtError::kUnknownKey:
       break;
   }
   source.request_refresh();
-  return Denial(AccessRefusal::kTokenUnknownKey);
+  return Denial(AccessDenialReason::kTokenUnknownKey);
 }
 
 CredentialChecker::Refusal validate_claims(const config::RequireJwtConfig& jwt,
                                            const VerifiedCredential& token, std::int64_t now_s) {
   const wire::Json& claims = *token.claims;
-  if (now_s >= token.grant.expires_s + jwt.leeway_s) return AccessRefusal::kTokenExpired;
-  if (now_s < token.grant.begins_s - jwt.leeway_s) return AccessRefusal::kTokenEarly;
+  if (now_s >= token.grant.expires_s + jwt.leeway_s) return AccessDenialReason::kTokenExpired;
+  if (now_s < token.grant.begins_s - jwt.leeway_s) return AccessDenialReason::kTokenEarly;
   const wire::Json* const issuer = claims.find("iss");
-  if (issuer == nullptr || issuer->text() != jwt.issuer) return AccessRefusal::kTokenIssuer;
-  if (!signing::claim_contains(claims.find("aud"), jwt.audience)) return AccessRefusal::kTokenAudience;
+  if (issuer == nullptr || issuer->text() != jwt.issuer) return AccessDenialReason::kTokenIssuer;
+  if (!signing::claim_contains(claims.find("aud"), jwt.audience)) return AccessDenialReason::kTokenAudience;
   const auto holds = [&](const std::string& condition) { return signing::claims_satisfy(claims, condition); };
-  if (!std::all_of(jwt.claims.begin(), jwt.claims.end(), holds)) return AccessRefusal::kTokenClaim;
+  if (!std::all_of(jwt.claims.begin(), jwt.claims.end(), holds)) return AccessDenialReason::kTokenClaim;
   return std::nullopt;
 }
 
@@ -119,8 +120,8 @@ void CredentialChecker::begin_cache_key(const KeySource& source, char format) {
   cache_key_.assign(reinterpret_cast<const char*>(&version_), sizeof(version_)) += format;
 }
 
-const VerifiedCredential& CredentialChecker::cache_verified(VerifiedCredential verified,
-                                                            const AccessCheckInput& input) {
+const VerifiedCredential& CredentialChecker::cache_verified_credential(VerifiedCredential verified,
+                                                                       const AccessCheckInput& input) {
   const VerifiedCredential& kept = cache_.add(cache_key_, std::move(verified), input.max_cache_bytes);
   counters_.add_n(stats::kLimits, cache_.take_eviction_count(), stats::Limit::kAccessRemember);
   return kept;
@@ -129,61 +130,62 @@ const VerifiedCredential& CredentialChecker::cache_verified(VerifiedCredential v
 // If the keys change between begin_cache_key() and this call, the result is cached under an obsolete version
 // and never used.
 template <class Verify>
-Expected<const VerifiedCredential*, AccessRefusal> CredentialChecker::find_or_verify(
+Expected<const VerifiedCredential*, AccessDenialReason> CredentialChecker::find_or_verify_credential(
     const KeySource& source, stats::Credential credential, const AccessCheckInput& input,
     const Verify& verify) {
-  if (version_ == 0) return Denial(AccessRefusal::kKeysUnavailable);
+  if (version_ == 0) return Denial(AccessDenialReason::kKeysUnavailable);
   if (const VerifiedCredential* const known = cache_.find(cache_key_, input.max_cache_bytes)) {
     counters_.add(stats::kAccessChecks, credential, stats::CredentialCheck::kRemembered);
     return known;
   }
   const std::shared_ptr<const KeySource::Content> content = source.content();
-  if (!content) return Denial(AccessRefusal::kKeysUnavailable);
+  if (!content) return Denial(AccessDenialReason::kKeysUnavailable);
   counters_.add(stats::kAccessChecks, credential, stats::CredentialCheck::kComputed);
   Verification verified = verify(content->keys);
   if (!verified) return Denial(verified.error());
-  return &cache_verified(*std::move(verified), input);
+  return &cache_verified_credential(*std::move(verified), input);
 }
 
-CredentialChecker::Refusal CredentialChecker::check_signature(const AccessRequirement& requirement,
-                                                              const AccessCheckInput& input,
-                                                              std::optional<Cidr>& network) {
+CredentialChecker::Refusal CredentialChecker::check_url_signature(const AccessRequirement& requirement,
+                                                                  const AccessCheckInput& input,
+                                                                  std::optional<Cidr>& network) {
   const std::string_view token_name = requirement.config.signature->token_name;
   signing::Url url{input.scheme, input.authority, input.head.path};
   SentSignature sent;
   for_each_query_parameter(
       url.target, [&](auto name, auto value, auto) { sent.add_parameter(name, value, "", token_name); });
   if (sent.is_present()) {
-    if (sent.has_repetition) return AccessRefusal::kSignatureMalformed;
+    if (sent.has_repetition) return AccessDenialReason::kSignatureMalformed;
     std::vector<std::string_view>& names = admitted_request_.parameters;
     const std::size_t others = names.size();
     if (sent.is_cloudfront())
       names.insert(names.end(), signing::kCloudFrontNames.begin(), signing::kCloudFrontNames.end());
     else
       names.push_back(token_name);
-    write_without_parameters(url.target, std::span(names).subspan(others), target_);
+    copy_without_query_parameters(url.target, std::span(names).subspan(others), target_);
     url.target = target_;
   } else {
     sent = {};
     for_each_cookie(input.head.fields, [&](auto name, auto value, auto) {
       sent.add_parameter(name, value, signing::kCloudFrontCookie, token_name);
     });
-    if (!sent.is_present()) return AccessRefusal::kSignatureMissing;
+    if (!sent.is_present()) return AccessDenialReason::kSignatureMissing;
   }
   admitted_request_.has_cloudfront_cookies = true;
   admitted_request_.cookies.push_back(token_name);
   begin_cache_key(*requirement.signature_keys, 's');
   sent.append_cache_key(url, cache_key_);
-  const auto verified = find_or_verify(*requirement.signature_keys, stats::Credential::kSignature, input,
-                                       [&](const signing::Keys& keys) { return sent.verify(url, keys); });
+  const auto verified =
+      find_or_verify_credential(*requirement.signature_keys, stats::Credential::kSignature, input,
+                                [&](const signing::Keys& keys) { return sent.verify(url, keys); });
   if (!verified) return verified.error();
   const signing::AccessGrant& grant = (*verified)->grant;
-  if (input.now_s >= grant.expires_s) return AccessRefusal::kSignatureExpired;
-  if (input.now_s < grant.begins_s) return AccessRefusal::kSignatureEarly;
+  if (input.now_s >= grant.expires_s) return AccessDenialReason::kSignatureExpired;
+  if (input.now_s < grant.begins_s) return AccessDenialReason::kSignatureEarly;
   const auto has_url = [&](const signing::UrlPattern& pattern) { return pattern.matches(url); };
   if (grant.urls.empty() ? !sent.is_for_one_url()
                          : std::none_of(grant.urls.begin(), grant.urls.end(), has_url))
-    return AccessRefusal::kSignatureOtherUrl;
+    return AccessDenialReason::kSignatureOtherUrl;
   network = grant.network;
   return std::nullopt;
 }
@@ -205,43 +207,43 @@ std::string_view CredentialChecker::extract_token(const config::RequireJwtConfig
   return token;
 }
 
-CredentialChecker::Refusal CredentialChecker::check_token(const AccessRequirement& requirement,
-                                                          const AccessCheckInput& input) {
+CredentialChecker::Refusal CredentialChecker::check_jwt(const AccessRequirement& requirement,
+                                                        const AccessCheckInput& input) {
   const config::RequireJwtConfig& jwt = *requirement.config.jwt;
   // Reject duplicate Authorization headers, because the origin might use a different header than the edge
   // verified.
-  if (input.head.fields.count(http::FieldId::kAuthorization) > 1) return AccessRefusal::kTokenMalformed;
+  if (input.head.fields.count(http::FieldId::kAuthorization) > 1) return AccessDenialReason::kTokenMalformed;
   const std::string_view token = extract_token(jwt, input.head);
-  if (token.empty()) return AccessRefusal::kTokenMissing;
-  if (jwt.passes_token && has_other_token(jwt, input.head, token)) return AccessRefusal::kTokenMalformed;
+  if (token.empty()) return AccessDenialReason::kTokenMissing;
+  if (jwt.passes_token && has_other_token(jwt, input.head, token)) return AccessDenialReason::kTokenMalformed;
   KeySource& source = *requirement.token_keys;
   begin_cache_key(source, 't');
   cache_key_.append(token);
   const auto verified =
-      find_or_verify(source, stats::Credential::kJwt, input,
-                     [&](const signing::Keys& keys) { return verify_token(token, source, keys); });
+      find_or_verify_credential(source, stats::Credential::kJwt, input,
+                                [&](const signing::Keys& keys) { return verify_token(token, source, keys); });
   if (!verified) return verified.error();
   if (const Refusal refusal = validate_claims(jwt, **verified, input.now_s)) return refusal;
   const std::shared_ptr<const wire::Json>& claims = (*verified)->claims;
   if (!admitted_request_.claims) admitted_request_.claims = claims;
   for (const config::HeaderValue& header : jwt.headers)
-    add_header(header.name, signing::find_claim(*claims, header.value));
+    add_claim_header(header.name, signing::find_claim(*claims, header.value));
   admitted_request_.is_personal = admitted_request_.is_personal || jwt.passes_token;
   return std::nullopt;
 }
 
-CredentialChecker::Refusal CredentialChecker::check_login(
+CredentialChecker::Refusal CredentialChecker::check_basic_auth(
     const AccessRequirement& requirement, const AccessCheckInput& input,
     std::optional<PasswordChecker::CheckRequest>& pending_check) {
   constexpr std::string_view kScheme = "Basic ";
   constexpr std::size_t kMaxBytes = 1024;
   const std::string_view field = input.head.fields.value(http::FieldId::kAuthorization);
   if (!http::equals_ignoring_case(field.substr(0, kScheme.size()), kScheme))
-    return AccessRefusal::kLoginMissing;
+    return AccessDenialReason::kLoginMissing;
   // Hash the credentials, so that the cache holds no plaintext password.
   begin_cache_key(*requirement.users, 'l');
   cache_key_.append(sha256(field));
-  if (version_ == 0) return AccessRefusal::kKeysUnavailable;
+  if (version_ == 0) return AccessDenialReason::kKeysUnavailable;
   if (const VerifiedCredential* const known = cache_.find(cache_key_, input.max_cache_bytes)) {
     counters_.add(stats::kAccessChecks, stats::Credential::kLogin, stats::CredentialCheck::kRemembered);
     admit_user(requirement, *known);
@@ -249,15 +251,15 @@ CredentialChecker::Refusal CredentialChecker::check_login(
   }
   const std::string pair = from_base64(http::trim(field.substr(kScheme.size()))).value_or("");
   const std::size_t colon = pair.find(':');
-  if (colon == std::string::npos || pair.size() > kMaxBytes) return AccessRefusal::kLoginWrong;
+  if (colon == std::string::npos || pair.size() > kMaxBytes) return AccessDenialReason::kLoginWrong;
   const std::shared_ptr<const KeySource::Content> content = requirement.users->content();
-  if (!content) return AccessRefusal::kKeysUnavailable;
+  if (!content) return AccessDenialReason::kKeysUnavailable;
   user_ = pair.substr(0, colon);
   const HtpasswdUsers::Entry entry = content->users.find(user_);
-  if (entry.hash.empty()) return AccessRefusal::kLoginWrong;
+  if (entry.hash.empty()) return AccessDenialReason::kLoginWrong;
   counters_.add(stats::kAccessChecks, stats::Credential::kLogin, stats::CredentialCheck::kComputed);
   pending_check = PasswordChecker::CheckRequest{cache_key_, std::string(entry.hash), pair.substr(colon + 1),
-                                                entry.is_user};
+                                                entry.user_exists};
   return std::nullopt;
 }
 
@@ -267,18 +269,18 @@ void CredentialChecker::accept_login(const AccessRequirement& requirement, const
   json.begin_object().key("sub").string(user_).end_object();
   Result<wire::Json> claims = wire::Json::parse(text);
   CHECK(claims.has_value());
-  admit_user(requirement,
-             cache_verified({.claims = std::make_shared<const wire::Json>(*std::move(claims))}, input));
+  admit_user(requirement, cache_verified_credential(
+                              {.claims = std::make_shared<const wire::Json>(*std::move(claims))}, input));
 }
 
 void CredentialChecker::admit_user(const AccessRequirement& requirement, const VerifiedCredential& verified) {
   admitted_request_.has_authorization = true;
   if (!admitted_request_.claims) admitted_request_.claims = verified.claims;
   const std::string& header = requirement.config.login->user_header;
-  if (!header.empty()) add_header(header, verified.claims->find("sub"));
+  if (!header.empty()) add_claim_header(header, verified.claims->find("sub"));
 }
 
-void CredentialChecker::add_header(std::string_view name, const wire::Json* claim) {
+void CredentialChecker::add_claim_header(std::string_view name, const wire::Json* claim) {
   admitted_request_.is_personal = true;
   if (claim == nullptr) return;
   std::erase_if(admitted_request_.headers,

@@ -48,18 +48,18 @@ struct AdmittedRequest {
 // nullopt if the request satisfies the requirement.
 class CredentialChecker {
  public:
-  using Refusal = std::optional<AccessRefusal>;
+  using Refusal = std::optional<AccessDenialReason>;
   CredentialChecker(CredentialCache& memory, stats::ThreadCounters& counters)
       : cache_(memory), counters_(counters) {}
 
   // Verifies a signed URL or cookie. Sets `network` if the signature is restricted to a client network.
-  Refusal check_signature(const AccessRequirement& requirement, const AccessCheckInput& input,
-                          std::optional<Cidr>& network);
-  Refusal check_token(const AccessRequirement& requirement, const AccessCheckInput& input);
+  Refusal check_url_signature(const AccessRequirement& requirement, const AccessCheckInput& input,
+                              std::optional<Cidr>& network);
+  Refusal check_jwt(const AccessRequirement& requirement, const AccessCheckInput& input);
   // Checks Basic credentials. Sets `pending_check` if the password is not cached; call accept_login() once it
   // has been verified.
-  Refusal check_login(const AccessRequirement& requirement, const AccessCheckInput& input,
-                      std::optional<PasswordChecker::CheckRequest>& pending_check);
+  Refusal check_basic_auth(const AccessRequirement& requirement, const AccessCheckInput& input,
+                           std::optional<PasswordChecker::CheckRequest>& pending_check);
   void accept_login(const AccessRequirement& requirement, const AccessCheckInput& input);
 
   AdmittedRequest& admitted_request() { return admitted_request_; }
@@ -70,14 +70,14 @@ class CredentialChecker {
   // Returns the cached result for the current cache key, or calls `verify` with the source's keys and caches
   // the result.
   template <class Verify>
-  Expected<const VerifiedCredential*, AccessRefusal> find_or_verify(const KeySource& source,
-                                                                    stats::Credential credential,
-                                                                    const AccessCheckInput& input,
-                                                                    const Verify& verify);
-  const VerifiedCredential& cache_verified(VerifiedCredential verified, const AccessCheckInput& input);
+  Expected<const VerifiedCredential*, AccessDenialReason> find_or_verify_credential(
+      const KeySource& source, stats::Credential credential, const AccessCheckInput& input,
+      const Verify& verify);
+  const VerifiedCredential& cache_verified_credential(VerifiedCredential verified,
+                                                      const AccessCheckInput& input);
   std::string_view extract_token(const config::RequireJwtConfig& jwt, const http::RequestHead& head);
   void admit_user(const AccessRequirement& requirement, const VerifiedCredential& verified);
-  void add_header(std::string_view name, const wire::Json* claim);
+  void add_claim_header(std::string_view name, const wire::Json* claim);
 
   CredentialCache& cache_;
   stats::ThreadCounters& counters_;

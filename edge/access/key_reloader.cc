@@ -17,10 +17,10 @@ class KeyReloader::WatcherSet {
       : loop_(loop),
         registry_(registry),
         logger_(logger),
-        resolver_(Resolver::create(loop, config::resolver_options(config))),
+        resolver_(Resolver::create(loop, config::to_resolver_options(config))),
         timer_(loop, [this] { poll_sources(); }) {}
 
-  void store_in(std::string folder) {
+  void set_storage_directory(std::string folder) {
     stored_ = StoredKeySets(std::move(folder), KeyFetchSchedule::kMaxKeyAgeMs);
   }
 
@@ -66,15 +66,15 @@ void KeyReloader::apply_config(const config::EdgeConfig& config) {
   std::string folder = config.access.data_folder;
   if (folder.empty() && config.control) folder = config.control->data_folder;
   loop_->post([this, folder = std::move(folder)] {
-    watches_->store_in(folder);
+    watches_->set_storage_directory(folder);
     watches_->poll_sources();
   });
 }
 
-void KeyReloader::await_first_fetches() {
+void KeyReloader::await_initial_key_fetches() {
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(3);
   for (const std::shared_ptr<KeySource>& source : key_registry_.sources_in_use())
-    source->await_first_attempt(end);
+    source->await_first_load_attempt(end);
 }
 
 std::size_t KeyReloader::failing_source_count() {

@@ -28,7 +28,7 @@ class KeyReloader {
   void apply_config(const config::EdgeConfig& config);
   // Blocks until each key set has been fetched once, or for a few seconds, so that a new process does not
   // reject tokens for lack of keys after an upgrade.
-  void await_first_fetches();
+  void await_initial_key_fetches();
   // Returns the number of sources whose last read failed.
   std::size_t failing_source_count();
 

@@ -41,7 +41,7 @@ std::string KeySource::last_error() const {
   return last_error_;
 }
 
-FileStamp KeySource::stamp() const {
+FileStamp KeySource::file_stamp() const {
   const MutexLock lock(mutex_);
   return stamp_;
 }
@@ -55,7 +55,7 @@ void KeySource::apply_fetch_result(const Result<std::string>& text, bool may_kee
   update_content(text, may_keep, {});
 }
 
-bool KeySource::restore(const std::string& text) {
+bool KeySource::restore_stored_key_set(const std::string& text) {
   Result<std::shared_ptr<const Content>> made = parse_content(text);
   if (!made) return false;
   const MutexLock lock(mutex_);
@@ -64,7 +64,7 @@ bool KeySource::restore(const std::string& text) {
   return true;
 }
 
-void KeySource::await_first_attempt(std::chrono::steady_clock::time_point end) const {
+void KeySource::await_first_load_attempt(std::chrono::steady_clock::time_point end) const {
   const MutexLock lock(mutex_);
   while (!was_attempted_ && attempted_.wait_until(mutex_, end) == std::cv_status::no_timeout) {
   }
@@ -79,7 +79,7 @@ Result<std::shared_ptr<const KeySource::Content>> KeySource::parse_content(const
     made.users = *std::move(users);
   } else {
     Result<signing::Keys> keys =
-        location_.kind == Kind::kUrl ? signing::read_published_keys(text) : signing::read_keys(text);
+        location_.kind == Kind::kUrl ? signing::parse_published_jwks(text) : signing::parse_key_file(text);
     if (!keys) return Failure(keys.error());
     made.keys = *std::move(keys);
   }
@@ -108,7 +108,7 @@ Result<std::shared_ptr<KeySource>> KeySourceRegistry::open(const KeySource::Loca
   }
   const bool is_file = place.kind != KeySource::Kind::kUrl;
   if (source) {
-    if (is_file && FileStamp::from_path(place.name) != source->stamp()) source->read_file();
+    if (is_file && FileStamp::from_path(place.name) != source->file_stamp()) source->read_file();
     return source;
   }
   source = std::make_shared<KeySource>(place);

@@ -53,13 +53,13 @@ class KeySource {
   // Reads the file; a missing or invalid file clears the content. Blocks.
   void read_file() EXCLUDES(mutex_);
   // Returns the file's stamp at the time it was last read.
-  FileStamp stamp() const EXCLUDES(mutex_);
+  FileStamp file_stamp() const EXCLUDES(mutex_);
   // Applies the result of a fetch. A failed fetch keeps the old content if `may_keep` is true.
   void apply_fetch_result(const Result<std::string>& text, bool may_keep) EXCLUDES(mutex_);
   // Loads a key set that an earlier process fetched. Returns false if the text is not a valid key set.
-  bool restore(const std::string& text) EXCLUDES(mutex_);
+  bool restore_stored_key_set(const std::string& text) EXCLUDES(mutex_);
   // Blocks until the first read or fetch has finished, successfully or not, or until `end`.
-  void await_first_attempt(std::chrono::steady_clock::time_point end) const EXCLUDES(mutex_);
+  void await_first_load_attempt(std::chrono::steady_clock::time_point end) const EXCLUDES(mutex_);
 
   // Requests a refresh because a token named an unknown key.
   void request_refresh() { refresh_requested_.store(true, std::memory_order_relaxed); }
@@ -91,7 +91,7 @@ class KeySourceRegistry {
   // that has become invalid does not block a reload.
   [[nodiscard]] Result<std::shared_ptr<KeySource>> open(const KeySource::Location& place) EXCLUDES(mutex_);
   // While enabled, open() also accepts a missing or invalid file. Requests that need the file get 503.
-  void accept_bad_files(bool on) { accepts_bad_files_.store(on, std::memory_order_relaxed); }
+  void set_accepts_bad_files(bool on) { accepts_bad_files_.store(on, std::memory_order_relaxed); }
   std::vector<std::shared_ptr<KeySource>> sources_in_use() EXCLUDES(mutex_);
 
  private:

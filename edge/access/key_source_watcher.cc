@@ -12,7 +12,7 @@ namespace {
 // Interval at which an unchanged key set is rewritten to refresh its timestamp.
 constexpr std::int64_t kStoreKeySetAgainMs = 3'600'000;
 
-Result<std::string> key_set_in(Result<http::ClientResponse> response) {
+Result<std::string> key_set_from_response(Result<http::ClientResponse> response) {
   if (!response) return Failure(response.error());
   if (response->status == 200) return std::move(response->body);
   return fail(ErrorCode::kInvalid, ErrorSource::kOrigin,
@@ -40,7 +40,8 @@ void KeySourceWatcher::refresh_if_due(const Logger& logger) {
   if (source->location().kind != KeySource::Kind::kUrl) {
     reload_file_if_changed(*source);
   } else if (!fetch_ && schedule_.should_fetch(loop_.now_ms(), source->consume_refresh_request())) {
-    if (const Result<void> begun = fetch(source->location()); !begun) on_fetch_done(Failure(begun.error()));
+    if (const Result<void> begun = start_key_fetch(source->location()); !begun)
+      on_fetch_done(Failure(begun.error()));
   }
   std::string problem = source->last_error();
   if (!problem.empty())
@@ -59,11 +60,11 @@ void KeySourceWatcher::refresh_if_due(const Logger& logger) {
 // before writing.
 void KeySourceWatcher::reload_file_if_changed(KeySource& source) {
   const FileStamp stamp = FileStamp::from_path(source.location().name);
-  if (std::exchange(seen_, stamp) == stamp && (stamp != source.stamp() || source.version() == 0))
+  if (std::exchange(seen_, stamp) == stamp && (stamp != source.file_stamp() || source.version() == 0))
     source.read_file();
 }
 
-Result<void> KeySourceWatcher::fetch(const KeySource::Location& place) {
+Result<void> KeySourceWatcher::start_key_fetch(const KeySource::Location& place) {
   const std::string& url = place.name;
   const std::size_t path = http::split_url(url, http::AuthorityEnd::kSlashOrQuery).origin.size();
   std::shared_ptr<TlsClientContext> tls;
@@ -85,7 +86,7 @@ Result<void> KeySourceWatcher::fetch(const KeySource::Location& place) {
   http::append_field(request.fields, "Accept", "application/jwk-set+json, application/json");
   http::append_field(request.fields, "User-Agent", user_agent("meridian-edge"));
   fetch_ = client_->send(std::move(request), [this](Result<http::ClientResponse> response) {
-    on_fetch_done(key_set_in(std::move(response)));
+    on_fetch_done(key_set_from_response(std::move(response)));
     fetch_.reset();
   });
   return {};
@@ -96,15 +97,16 @@ void KeySourceWatcher::on_fetch_done(const Result<std::string>& text) {
   if (!source) return;
   source->apply_fetch_result(text, schedule_.may_keep_old_keys(loop_.now_ms()));
   schedule_.record_result(loop_.now_ms(), source->last_error().empty());
-  if (text && source->last_error().empty()) store(*source, *text);
+  if (text && source->last_error().empty()) save_keys_to_disk(*source, *text);
 }
 
-void KeySourceWatcher::restore(KeySource& source) {
+void KeySourceWatcher::restore_keys_from_disk(KeySource& source) {
   const std::optional<StoredKeySets::StoredKeySet> stored = stored_.read(source.location(), loop_.wall_ms());
-  if (stored && source.restore(stored->text)) schedule_.set_key_expiry(loop_.now_ms() + stored->left_ms);
+  if (stored && source.restore_stored_key_set(stored->text))
+    schedule_.set_key_expiry(loop_.now_ms() + stored->left_ms);
 }
 
-void KeySourceWatcher::store(const KeySource& source, const std::string& text) {
+void KeySourceWatcher::save_keys_to_disk(const KeySource& source, const std::string& text) {
   if (source.version() == stored_version_ && loop_.now_ms() < store_again_ms_) return;
   stored_version_ = source.version();
   store_again_ms_ = loop_.now_ms() + kStoreKeySetAgainMs;

@@ -56,7 +56,7 @@ class KeySourceWatcher {
         allowed_(resolver, source->location().allowed_addresses),
         source_(source),
         schedule_(source->location().refresh_ms) {
-    if (source->location().kind == KeySource::Kind::kUrl) restore(*source);
+    if (source->location().kind == KeySource::Kind::kUrl) restore_keys_from_disk(*source);
   }
 
   // Returns false if no site uses the source any more.
@@ -66,10 +66,10 @@ class KeySourceWatcher {
 
  private:
   void reload_file_if_changed(KeySource& source);
-  [[nodiscard]] Result<void> fetch(const KeySource::Location& place);
+  [[nodiscard]] Result<void> start_key_fetch(const KeySource::Location& place);
   void on_fetch_done(const Result<std::string>& text);
-  void restore(KeySource& source);
-  void store(const KeySource& source, const std::string& text);
+  void restore_keys_from_disk(KeySource& source);
+  void save_keys_to_disk(const KeySource& source, const std::string& text);
 
   EventLoop& loop_;
   Resolver& resolver_;

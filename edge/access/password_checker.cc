@@ -30,7 +30,7 @@ PasswordChecker::SubmitResult PasswordChecker::submit_check(CheckRequest request
 
 void PasswordChecker::run_job(Job& job) {
   const CheckRequest& request = job.request;
-  const bool is_right = verify_password(request.hash, request.password) && request.is_user;
+  const bool is_right = verify_password(request.hash, request.password) && request.user_exists;
   std::vector<Waiter> waiters;
   {
     const MutexLock lock(mutex_);

@@ -26,7 +26,7 @@ class PasswordChecker {
     std::string name;  // cache key, as in CredentialCache
     std::string hash;
     std::string password;
-    bool is_user = false;      // if false, the password is still hashed but always rejected
+    bool user_exists = false;  // if false, the password is still hashed but always rejected
     std::uint64_t client = 0;  // client identifier, the same for all addresses of a client
   };
   using Done = std::function<void(bool is_right)>;

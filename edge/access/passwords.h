@@ -19,7 +19,7 @@ class HtpasswdUsers {
 
   struct Entry {
     std::string_view hash;  // empty if the file has no users
-    bool is_user = false;
+    bool user_exists = false;
   };
   // Looks up a user. For an unknown name, returns a deterministic decoy hash of another user, so that timing
   // does not reveal which names exist.

@@ -76,32 +76,33 @@ bool tidy_path(std::string_view text, std::string& to) {
 
 }  // namespace
 
-bool PathInterpretations::add_normalized(std::string_view folded) {
+bool UrlPathInterpretations::add_normalized_path(std::string_view folded) {
   std::string& text = texts_[count_];
   const bool is_clear = tidy_path(folded, text);
   if (text != readings_[0]) readings_[count_++] = text;
   return is_clear;
 }
 
-bool PathInterpretations::interpret(std::string_view path) {
+bool UrlPathInterpretations::compute_for_path(std::string_view path) {
   count_ = 1;
   readings_[0] = path;
   if (is_unambiguous_path(path)) return true;
   fold_path(path, texts_[0]);
   const std::string_view once = readings_[0] = texts_[0];
-  if (!add_normalized(once)) return false;
+  if (!add_normalized_path(once)) return false;
   if (once.find(';') != std::string_view::npos) {
     // Tomcat strips path parameters before percent-decoding; other servers strip them afterwards.
     fold_path(strip_parameters(path, stripped_), folded_);
-    if (!add_normalized(folded_) || !add_normalized(strip_parameters(once, stripped_))) return false;
+    if (!add_normalized_path(folded_) || !add_normalized_path(strip_parameters(once, stripped_)))
+      return false;
   }
   if (once.find('%') == std::string_view::npos) return true;
   // Decode a second time, because a proxy in front of the application may also decode the path.
   fold_path(once, folded_);
-  return add_normalized(folded_) && add_normalized(strip_parameters(folded_, stripped_));
+  return add_normalized_path(folded_) && add_normalized_path(strip_parameters(folded_, stripped_));
 }
 
-std::string_view PathInterpretations::shortest() const {
+std::string_view UrlPathInterpretations::most_normalized_path() const {
   std::string_view shortest = readings_[0];
   for (const std::string_view reading : all()) {
     if (reading.size() < shortest.size()) shortest = reading;
@@ -109,12 +110,12 @@ std::string_view PathInterpretations::shortest() const {
   return shortest;
 }
 
-bool dot_segments_are_unambiguous(std::string_view path) {
+bool has_unambiguous_dot_segments(std::string_view path) {
   return path.find_first_of("%;\\") == std::string_view::npos && path.find("//") == std::string_view::npos &&
          path.find("...") == std::string_view::npos;
 }
 
-std::string_view without_path_info(std::string_view reading, std::span<const std::string> patterns) {
+std::string_view strip_cgi_path_info(std::string_view reading, std::span<const std::string> patterns) {
   // A pattern such as "*.php" also matches path info, so it does not count as a match of the whole path.
   const auto names_whole = [&](const std::string& pattern) {
     return pattern.ends_with('*') ? http::matches_pattern(pattern, reading) : pattern == reading;
@@ -131,7 +132,7 @@ std::string_view without_path_info(std::string_view reading, std::span<const std
   return reading;
 }
 
-std::vector<std::string> normalized_patterns(std::string_view pattern) {
+std::vector<std::string> normalize_path_pattern(std::string_view pattern) {
   std::string folded;
   std::string tidied;
   fold_path(pattern, folded);
@@ -143,7 +144,7 @@ std::vector<std::string> normalized_patterns(std::string_view pattern) {
 }
 
 std::vector<std::string> patterns_with_subpaths(std::string_view pattern) {
-  std::vector<std::string> patterns = normalized_patterns(pattern);
+  std::vector<std::string> patterns = normalize_path_pattern(pattern);
   if (patterns.front() != "/" && !patterns.front().ends_with('*'))
     patterns.push_back(patterns.front() + "/*");
   return patterns;

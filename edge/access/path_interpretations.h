@@ -13,20 +13,20 @@ namespace meridian::edge {
 // differ: some decode "%2F", treat "\" as "/", merge slashes, drop ";parameters", ignore case, or drop
 // trailing dots, spaces and "::$DATA". An access requirement applies if any interpretation matches. Buffers
 // are reused for the next path.
-class PathInterpretations {
+class UrlPathInterpretations {
  public:
   // Computes the interpretations of `path`, which excludes the query and must outlive the use of all().
   // Returns false if any has a "." or ".." segment or a NUL, because applications resolve these in too many
   // ways to enumerate.
-  bool interpret(std::string_view path);
+  bool compute_for_path(std::string_view path);
   std::span<const std::string_view> all() const { return {readings_.data(), count_}; }
   // Returns the most normalized interpretation, which is the same for all spellings of a path.
-  std::string_view shortest() const;
+  std::string_view most_normalized_path() const;
 
  private:
   static constexpr std::size_t kMax = 6;
 
-  bool add_normalized(std::string_view folded);
+  bool add_normalized_path(std::string_view folded);
 
   std::array<std::string_view, kMax> readings_;
   std::array<std::string, kMax> texts_;
@@ -36,15 +36,15 @@ class PathInterpretations {
 };
 
 // Returns true if all servers that resolve the dot segments of this path get the same result.
-bool dot_segments_are_unambiguous(std::string_view path);
+bool has_unambiguous_dot_segments(std::string_view path);
 
 // Returns the prefix of `reading` that matches one of `patterns`, without trailing CGI-style path info.
 // Returns all of `reading` if no prefix matches.
-std::string_view without_path_info(std::string_view reading, std::span<const std::string> patterns);
+std::string_view strip_cgi_path_info(std::string_view reading, std::span<const std::string> patterns);
 
 // Expands `pattern` so that it matches the normalized interpretations of every path that it matches.
 // "/admin/*" also covers "/admin".
-std::vector<std::string> normalized_patterns(std::string_view pattern);
+std::vector<std::string> normalize_path_pattern(std::string_view pattern);
 // Like normalized_patterns(), but also covers subpaths, because many servers route "/admin.php/x" to
 // "/admin.php".
 std::vector<std::string> patterns_with_subpaths(std::string_view pattern);

@@ -4,8 +4,8 @@
 
 namespace meridian::edge {
 
-void write_without_parameters(std::string_view target, std::span<const std::string_view> names,
-                              std::string& to) {
+void copy_without_query_parameters(std::string_view target, std::span<const std::string_view> names,
+                                   std::string& to) {
   to.assign(target.substr(0, target.find('?')));
   char separator = '?';
   for_each_query_parameter(target, [&](std::string_view name, std::string_view, std::string_view whole) {

@@ -13,7 +13,7 @@ namespace meridian::edge {
 
 // Splits `text` at `separator` and calls `callback` with the name, value and whole text of each pair.
 template <class Take>
-void for_each_pair(std::string_view text, char separator, const Take& callback) {
+void for_each_name_value_pair(std::string_view text, char separator, const Take& callback) {
   for (std::size_t at = 0; at <= text.size();) {
     const std::size_t end = std::min(text.find(separator, at), text.size());
     const std::string_view whole = text.substr(at, end - at);
@@ -26,7 +26,7 @@ void for_each_pair(std::string_view text, char separator, const Take& callback) 
 template <class Take>
 void for_each_query_parameter(std::string_view target, const Take& callback) {
   if (const std::size_t mark = target.find('?'); mark != std::string_view::npos)
-    for_each_pair(target.substr(mark + 1), '&', callback);
+    for_each_name_value_pair(target.substr(mark + 1), '&', callback);
 }
 
 template <class Take>
@@ -34,19 +34,19 @@ void for_each_cookie(const http::FieldList& fields, const Take& callback) {
   if (!fields.has(http::FieldId::kCookie)) return;
   for (const http::Field& field : fields) {
     if (field.id != http::FieldId::kCookie) continue;
-    for_each_pair(field.value, ';',
-                  [&](std::string_view name, std::string_view value, std::string_view whole) {
-                    // Strip quotes, which some frameworks add to values that contain "=" or "/".
-                    value = http::trim(value);
-                    if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
-                      value = value.substr(1, value.size() - 2);
-                    callback(http::trim(name), value, http::trim(whole));
-                  });
+    for_each_name_value_pair(field.value, ';',
+                             [&](std::string_view name, std::string_view value, std::string_view whole) {
+                               // Strip quotes, which some frameworks add to values that contain "=" or "/".
+                               value = http::trim(value);
+                               if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
+                                 value = value.substr(1, value.size() - 2);
+                               callback(http::trim(name), value, http::trim(whole));
+                             });
   }
 }
 
 // Copies the request target or URL to `to`, omitting the named query parameters.
-void write_without_parameters(std::string_view target, std::span<const std::string_view> names,
-                              std::string& to);
+void copy_without_query_parameters(std::string_view target, std::span<const std::string_view> names,
+                                   std::string& to);
 
 }  // namespace meridian::edge

@@ -21,13 +21,13 @@ KeySource::Location jwt_key_location(const config::RequireJwtConfig& jwt,
 
 }  // namespace
 
-bool AccessRequirement::is_path_exempt(std::string_view path, const PathInterpretations& readings) const {
+bool AccessRequirement::is_path_exempt(std::string_view path, const UrlPathInterpretations& readings) const {
   return matches_one_of(config.except, path) &&
          std::all_of(readings.all().begin(), readings.all().end(),
-                     [this](std::string_view reading) { return matches_one_of(excepted_readings, reading); });
+                     [this](std::string_view reading) { return matches_one_of(exempt_patterns, reading); });
 }
 
-Result<AccessRequirement> make_requirement(
+Result<AccessRequirement> make_access_requirement(
     const config::RequireConfig& config, const std::shared_ptr<const OutboundAddressRules>& allowed_addresses,
     KeySourceRegistry& registry) {
   AccessRequirement made{config};
@@ -45,8 +45,8 @@ Result<AccessRequirement> make_requirement(
     *to = *std::move(source);
   }
   for (const std::string& pattern : config.except) {
-    for (std::string& reading : normalized_patterns(pattern))
-      made.excepted_readings.push_back(std::move(reading));
+    for (std::string& reading : normalize_path_pattern(pattern))
+      made.exempt_patterns.push_back(std::move(reading));
   }
   return made;
 }

@@ -19,16 +19,16 @@ struct AccessRequirement {
   std::shared_ptr<KeySource> signature_keys = {};
   std::shared_ptr<KeySource> token_keys = {};
   std::shared_ptr<KeySource> users = {};
-  std::vector<std::string> excepted_readings = {};
+  std::vector<std::string> exempt_patterns = {};
 
   // Returns true if the path is exempt, which requires that both the literal path and every interpretation
   // match an exception.
-  bool is_path_exempt(std::string_view path, const PathInterpretations& readings) const;
+  bool is_path_exempt(std::string_view path, const UrlPathInterpretations& readings) const;
 };
 
 // Opens the key sources of a `require` setting. `allowed_addresses` restricts the addresses that keys are
 // fetched from; nullptr allows all.
-[[nodiscard]] Result<AccessRequirement> make_requirement(
+[[nodiscard]] Result<AccessRequirement> make_access_requirement(
     const config::RequireConfig& config, const std::shared_ptr<const OutboundAddressRules>& allowed_addresses,
     KeySourceRegistry& registry);
 

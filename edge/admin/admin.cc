@@ -12,7 +12,7 @@ namespace meridian::edge {
 namespace {
 
 // Returns an error response in the problem details format of RFC 9457.
-http::Page problem(int status, std::string_view title) {
+http::BufferedResponse problem(int status, std::string_view title) {
   std::string text;
   wire::JsonWriter json(text);
   json.begin_object().key("status").integer(status).key("title").string(title).end_object();
@@ -61,12 +61,12 @@ Result<void> AdminApi::reload_token() {
   return {};
 }
 
-bool AdminApi::authorized(const http::FieldList& fields) const {
+bool AdminApi::is_authorized(const http::FieldList& fields) const {
   return !token_.empty() &&
          equals_in_constant_time(http::bearer_token(fields.value(http::FieldId::kAuthorization)), token_);
 }
 
-http::Page AdminApi::handle_request(const http::RequestHead& head) {
+http::BufferedResponse AdminApi::handle_request(const http::RequestHead& head) {
   const std::string_view path = head.path.substr(0, head.path.find('?'));
   const bool reads = head.method == http::Method::kGet || head.method == http::Method::kHead;
   if (path == "/metrics" || path == "/healthz" || path == "/readyz" || path == "/certificates") {
@@ -76,16 +76,16 @@ http::Page AdminApi::handle_request(const http::RequestHead& head) {
     if (path == "/certificates")
       return {200, "application/json", server_.managed_certificates().status_json(system_clock().wall_ms())};
     if (path == "/healthz") return {200, "application/json", "{\"status\":\"alive\"}\n"};
-    const bool is_waiting = server_.fleet().awaits_first_config();
-    const bool ready = !server_.draining() && !is_waiting;
-    const std::string_view status = ready                ? "ready"
-                                    : server_.draining() ? "draining"
-                                                         : "waiting for the fleet's configuration";
+    const bool is_waiting = server_.fleet_config_loader().is_awaiting_first_config();
+    const bool ready = !server_.is_draining() && !is_waiting;
+    const std::string_view status = ready                   ? "ready"
+                                    : server_.is_draining() ? "draining"
+                                                            : "waiting for the fleet's configuration";
     return {ready ? 200 : 503, "application/json", readiness_json(server_, status) + "\n"};
   }
   if (!path.starts_with("/v1/")) return problem(404, "no such path: commands begin with /v1/");
-  if (!authorized(head.fields)) {
-    http::Page refused =
+  if (!is_authorized(head.fields)) {
+    http::BufferedResponse refused =
         problem(401, token_.empty()
                          ? "commands are disabled; to enable them, set admin.token_file in the configuration"
                          : "this command needs the admin token: send Authorization: Bearer TOKEN");
@@ -95,10 +95,10 @@ http::Page AdminApi::handle_request(const http::RequestHead& head) {
   return handle_command(head, path);
 }
 
-http::Page AdminApi::handle_command(const http::RequestHead& head, std::string_view path) {
+http::BufferedResponse AdminApi::handle_command(const http::RequestHead& head, std::string_view path) {
   const auto wants = [&](http::Method method) { return head.method == method; };
   const auto body = [](std::string_view json) {
-    return http::Page{200, "application/json", wire::indented_json(json) + "\n"};
+    return http::BufferedResponse{200, "application/json", wire::pretty_print_json(json) + "\n"};
   };
   const auto wrong_method = [](std::string_view allowed) {
     return http::method_not_allowed(
@@ -107,10 +107,10 @@ http::Page AdminApi::handle_command(const http::RequestHead& head, std::string_v
   };
   if (path == "/v1/origins" || path == "/v1/cache" || path == "/v1/cache/mrc" || path == "/v1/config") {
     if (!wants(http::Method::kGet)) return wrong_method("GET");
-    if (path == "/v1/origins") return body(origins_json(server_.sites()));
-    if (path == "/v1/cache") return body(tiers_json(server_.cache()));
+    if (path == "/v1/origins") return body(origin_status_json(server_.sites()));
+    if (path == "/v1/cache") return body(cache_tier_stats_json(server_.cache()));
     if (path == "/v1/cache/mrc")
-      return body(miss_ratio_json(server_.cache().miss_ratio(), server_.cache().ram().stats()));
+      return body(miss_ratio_curve_json(server_.cache().miss_ratio(), server_.cache().ram().stats()));
     return body(config_version_json(server_.config()));
   }
   if (path == "/v1/reload") {

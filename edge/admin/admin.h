@@ -27,9 +27,9 @@ class AdminApi {
 
  private:
   AdminApi(EventLoop& loop, Server& server, ListenSocket socket);
-  http::Page handle_request(const http::RequestHead& head);
-  http::Page handle_command(const http::RequestHead& head, std::string_view path);
-  bool authorized(const http::FieldList& fields) const;
+  http::BufferedResponse handle_request(const http::RequestHead& head);
+  http::BufferedResponse handle_command(const http::RequestHead& head, std::string_view path);
+  bool is_authorized(const http::FieldList& fields) const;
 
   Server& server_;
   std::string token_;

@@ -12,13 +12,13 @@
 namespace meridian::edge {
 namespace {
 
-std::string_view breaker_name(upstream::TargetState::Breaker breaker) {
+std::string_view breaker_name(upstream::TargetStateSnapshot::Breaker breaker) {
   switch (breaker) {
-    case upstream::TargetState::Breaker::kClosed:
+    case upstream::TargetStateSnapshot::Breaker::kClosed:
       return "closed";
-    case upstream::TargetState::Breaker::kOpen:
+    case upstream::TargetStateSnapshot::Breaker::kOpen:
       return "open";
-    case upstream::TargetState::Breaker::kHalfOpen:
+    case upstream::TargetStateSnapshot::Breaker::kHalfOpen:
       return "half-open";
   }
   return "";
@@ -29,8 +29,9 @@ void write_down_origins(const SiteTable& sites, wire::JsonWriter& json) {
   json.begin_array();
   for (std::size_t i = 0; i < sites.size(); ++i) {
     if (!sites.at(i).config.health_check && !sites.at(i).rules) continue;
-    for (const upstream::TargetState& target : sites.effective_sites().origin_states(sites.at(i))) {
-      if (target.health != upstream::TargetState::Health::kDown) continue;
+    for (const upstream::TargetStateSnapshot& target :
+         sites.effective_sites().origin_states_by_url(sites.at(i))) {
+      if (target.health != upstream::TargetStateSnapshot::Health::kDown) continue;
       json.begin_object();
       json.key("down_s").integer(target.down_ms / 1000);
       json.key("site").string(sites.at(i).config.name);
@@ -57,7 +58,7 @@ void write_certificate_status(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
   const std::int64_t now_ms = system_clock().wall_ms();
   for (const BoundListener& entry : *server.listeners().current()) {
-    const auto [file, validity] = entry.first_expiry();
+    const auto [file, validity] = entry.earliest_certificate_expiry();
     if (validity.not_after_ms == 0) continue;
     json.begin_object();
     json.key("left_s").integer((validity.not_after_ms - now_ms) / 1000);
@@ -66,7 +67,7 @@ void write_certificate_status(const Server& server, wire::JsonWriter& json) {
     if (!warning.empty()) json.key("warning").string(warning);
     json.end_object();
   }
-  for (const auto& [file, validity] : client_certificates(server.sites())) {
+  for (const auto& [file, validity] : client_certificate_validities(server.sites())) {
     json.begin_object();
     json.key("file").string(file);
     json.key("left_s").integer((validity.not_after_ms - now_ms) / 1000);
@@ -107,7 +108,7 @@ void write_link_status(const Server& server, wire::JsonWriter& json) {
   json.key("link").string(!link.has_servers ? "none" : link.is_up ? "up" : "down");
   if (link.has_servers) json.key("server").string(link.server);
   if (link.silent_ms >= 0)
-    json.key("silent_s").raw(wire::json_double(static_cast<double>(link.silent_ms) / 1000));
+    json.key("silent_s").raw_json(wire::format_json_double(static_cast<double>(link.silent_ms) / 1000));
   if (!link.journal_error.empty()) json.key("trouble").string(link.journal_error);
   if (link.has_servers && !link.is_up) json.key("why").string(link.down_reason);
   json.end_object();
@@ -137,7 +138,7 @@ void write_announce_status(const Server& server, wire::JsonWriter& json) {
 void write_geo_status(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
   for (const geo::DatabaseReloader::WatchedFile& file : server.geo().files()) {
-    const bool in_use = file.database.layer != nullptr;
+    const bool in_use = file.database.table != nullptr;
     json.begin_object();
     if (in_use) json.key("built_s").integer(file.database.built_s);
     json.key("file").string(file.path);
@@ -156,7 +157,7 @@ void write_fleet_status(const Server& server, wire::JsonWriter& json) {
     json.null();
     return;
   }
-  const FleetConfigStatus fleet = server.fleet().status();
+  const FleetConfigStatus fleet = server.fleet_config_loader().status();
   json.begin_object();
   json.key("digest").string(fleet.digest);
   if (fleet.refused) {
@@ -184,19 +185,20 @@ std::string readiness_json(const Server& server, std::string_view status) {
   write_failing_names(server, json.key("names"));
   write_down_origins(server.sites(), json.key("origins_down"));
   json.key("status").string(status);
-  json.key("tiers").raw(tiers_json(server.cache()));
+  json.key("tiers").raw_json(cache_tier_stats_json(server.cache()));
   json.key("waits_for_restart").begin_array();
   for (const std::string& setting : server.keys_needing_restart()) json.string(setting);
   json.end_array().end_object();
   return text;
 }
 
-std::string origins_json(const SiteTable& sites) {
+std::string origin_status_json(const SiteTable& sites) {
   std::string text;
   wire::JsonWriter json(text);
   json.begin_array();
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    for (const upstream::TargetState& target : sites.effective_sites().origin_states(sites.at(i))) {
+    for (const upstream::TargetStateSnapshot& target :
+         sites.effective_sites().origin_states_by_url(sites.at(i))) {
       json.begin_object();
       json.key("breaker").string(breaker_name(target.breaker));
       json.key("ejected").boolean(target.ejected);
@@ -204,10 +206,10 @@ std::string origins_json(const SiteTable& sites) {
       json.key("health").string(upstream::name_of(target.health));
       json.key("requests").number(target.requests);
       if (target.max_requests_per_s > 0)
-        json.key("requests_per_s").raw(wire::json_double(target.max_requests_per_s));
+        json.key("requests_per_s").raw_json(wire::format_json_double(target.max_requests_per_s));
       json.key("retries").number(target.retries);
       json.key("running").number(target.running);
-      json.key("share").raw(wire::json_double(std::round(target.share * 100) / 100));
+      json.key("share").raw_json(wire::format_json_double(std::round(target.share * 100) / 100));
       json.key("site").string(sites.at(i).config.name);
       if (!target.why_down.empty()) json.key("trouble").string(target.why_down);
       json.key("url").string(target.url);
@@ -219,7 +221,7 @@ std::string origins_json(const SiteTable& sites) {
   return text;
 }
 
-std::string tiers_json(const CacheStack& cache) {
+std::string cache_tier_stats_json(const CacheStack& cache) {
   std::string text;
   wire::JsonWriter json(text);
   json.begin_array();
@@ -232,17 +234,17 @@ std::string tiers_json(const CacheStack& cache) {
     if (!trouble.empty()) json.key("trouble").string(trouble);
     json.end_object();
   }
-  if (const SsdTierController* keeper = cache.ssd()) {
+  if (const SsdTierController* ssd_controller = cache.ssd()) {
     const SsdTier* ssd = cache.cold_tiers().ssd();
     write_tier_counts(ssd != nullptr ? ssd->stats() : TierStats(), json.begin_object());
-    json.key("state").string(keeper->state());
+    json.key("state").string(ssd_controller->state());
     json.key("tier").string("ssd").end_object();
   }
   json.end_array();
   return text;
 }
 
-std::string miss_ratio_json(const MissRatioCurve& sampled, const TierStats& tier) {
+std::string miss_ratio_curve_json(const MissRatioCurve& sampled, const TierStats& tier) {
   constexpr double kMin = 1.0 / 16, kMax = 64, kStep = 1.4142135623730951;
   std::vector<std::uint64_t> sizes;
   for (double times = kMin; times < kMax * 1.001; times *= kStep) {
@@ -257,13 +259,13 @@ std::string miss_ratio_json(const MissRatioCurve& sampled, const TierStats& tier
   for (const MissRatioCurve::Point& point : curve.points) {
     json.begin_object();
     json.key("bytes").number(point.bytes);
-    json.key("miss_ratio").raw(wire::json_double(point.miss_ratio));
+    json.key("miss_ratio").raw_json(wire::format_json_double(point.miss_ratio));
     json.end_object();
   }
   json.end_array();
-  json.key("requests").raw(wire::json_double(curve.requests));
+  json.key("requests").raw_json(wire::format_json_double(curve.requests));
   json.key("sampled_keys").number(curve.samples);
-  json.key("sampling_rate").raw(wire::json_double(curve.rate));
+  json.key("sampling_rate").raw_json(wire::format_json_double(curve.rate));
   json.key("tier").string("ram");
   json.end_object();
   return text;

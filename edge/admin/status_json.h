@@ -13,11 +13,11 @@ namespace meridian::edge {
 // Returns the body of /readyz. `status` is the readiness state.
 std::string readiness_json(const Server& server, std::string_view status);
 // Returns the body of /v1/origins.
-std::string origins_json(const SiteTable& sites);
+std::string origin_status_json(const SiteTable& sites);
 // Returns the body of /v1/cache.
-std::string tiers_json(const CacheStack& cache);
+std::string cache_tier_stats_json(const CacheStack& cache);
 // Returns the body of /v1/cache/mrc: the estimated miss ratio for RAM sizes from 1/16 to 64 times the current
 // size.
-std::string miss_ratio_json(const MissRatioCurve& sampled, const TierStats& tier);
+std::string miss_ratio_curve_json(const MissRatioCurve& sampled, const TierStats& tier);
 
 }  // namespace meridian::edge

@@ -6,12 +6,13 @@
 
 namespace meridian::edge {
 
-AddressLease::AddressLease(const std::vector<Worker>& workers, Logger logger) : logger_(std::move(logger)) {
+AnnouncedAddressLease::AnnouncedAddressLease(const std::vector<Worker>& workers, Logger logger)
+    : logger_(std::move(logger)) {
   for (const Worker& worker : workers) watched_.push_back({worker});
   thread_ = std::thread([this] { run(); });
 }
 
-AddressLease::~AddressLease() {
+AnnouncedAddressLease::~AnnouncedAddressLease() {
   {
     MutexLock lock(mutex_);
     is_stopping_ = true;
@@ -20,19 +21,20 @@ AddressLease::~AddressLease() {
   thread_.join();
 }
 
-void AddressLease::set_addresses(std::vector<LeasedAddresses> leased) {
+void AnnouncedAddressLease::set_addresses(std::vector<LeasedAddresses> leased) {
   MutexLock lock(mutex_);
   leased_ = std::move(leased);
 }
 
-void AddressLease::make_permanent() {
+void AnnouncedAddressLease::make_permanent() {
   MutexLock lock(mutex_);
-  if (const Result<void> renewed = renew(kPermanent, false); !renewed) logger_.error(renewed.error().context);
+  if (const Result<void> renewed = renew_addresses(kPermanent, false); !renewed)
+    logger_.error(renewed.error().context);
   leased_.clear();
 }
 
 // Returns true if each worker has run since the last call.
-bool AddressLease::poll_workers() {
+bool AnnouncedAddressLease::check_workers_alive() {
   bool all_run = true;
   for (WorkerLiveness& each : watched_) {
     const std::uint64_t progress = each.worker.progress();
@@ -47,7 +49,7 @@ bool AddressLease::poll_workers() {
 
 // Renews the addresses. Unless `restores` is true, skips missing addresses, which the new process or another
 // program has removed.
-Result<void> AddressLease::renew(unsigned lifetime_s, bool restores) {
+Result<void> AnnouncedAddressLease::renew_addresses(unsigned lifetime_s, bool restores) {
   for (const LeasedAddresses& leased : leased_) {
     if (leased.addresses.empty()) continue;
     const Result<std::vector<DeviceAddress>> present =
@@ -56,13 +58,13 @@ Result<void> AddressLease::renew(unsigned lifetime_s, bool restores) {
     if (!present) return Failure(present.error());
     for (const DeviceAddress& address : leased.addresses) {
       if (std::find(present->begin(), present->end(), address) == present->end()) continue;
-      if (Result<void> added = add_address(leased.device, address, lifetime_s); !added) return added;
+      if (Result<void> added = add_device_address(leased.device, address, lifetime_s); !added) return added;
     }
   }
   return {};
 }
 
-void AddressLease::run() {
+void AnnouncedAddressLease::run() {
   constexpr std::int64_t kLifetimeMs = std::int64_t{kLifetimeS} * 1000;
   const Clock& clock = system_clock();
   std::int64_t renewed_ms = clock.mono_ms();
@@ -75,10 +77,10 @@ void AddressLease::run() {
     const std::int64_t age_ms = now_ms - renewed_ms;
     if (age_ms >= kLifetimeMs && !std::exchange(has_lapsed, true))
       logger_.error("the edge or one of its workers has hung, so the announced addresses have expired");
-    if (!poll_workers()) continue;
+    if (!check_workers_alive()) continue;
     // Restore missing addresses near the end of their lifetime, because the kernel may remove them slightly
     // early.
-    const Result<void> renewed = renew(kLifetimeS, age_ms >= kLifetimeMs - 2 * kRenewMs);
+    const Result<void> renewed = renew_addresses(kLifetimeS, age_ms >= kLifetimeMs - 2 * kRenewMs);
     if (!renewed) {
       if (std::exchange(trouble, renewed.error().context) != renewed.error().context) logger_.error(trouble);
       continue;

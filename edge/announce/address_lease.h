@@ -18,7 +18,7 @@ namespace meridian::edge {
 // Renews the kernel lifetime of announced addresses while all workers are responsive. If the process stops or
 // a worker hangs, the addresses expire and BIRD withdraws the routes. Runs on its own thread, because the
 // workers keep serving while the main thread is busy with a reload. Owned by the main thread.
-class AddressLease {
+class AnnouncedAddressLease {
  public:
   // Address lifetime. The kernel counts whole seconds, and may remove an address a quarter of a second late.
   static constexpr unsigned kLifetimeS = 2;
@@ -36,10 +36,10 @@ class AddressLease {
   };
 
   // The workers must outlive this object. `logger` is used on the lease's thread.
-  AddressLease(const std::vector<Worker>& workers, Logger logger);
-  ~AddressLease();
-  AddressLease(const AddressLease&) = delete;
-  AddressLease& operator=(const AddressLease&) = delete;
+  AnnouncedAddressLease(const std::vector<Worker>& workers, Logger logger);
+  ~AnnouncedAddressLease();
+  AnnouncedAddressLease(const AnnouncedAddressLease&) = delete;
+  AnnouncedAddressLease& operator=(const AnnouncedAddressLease&) = delete;
 
   // Replaces the set of addresses to renew. No other address is renewed after this call returns.
   void set_addresses(std::vector<LeasedAddresses> leased) EXCLUDES(mutex_);
@@ -54,8 +54,8 @@ class AddressLease {
     std::shared_ptr<std::atomic<bool>> has_answered = std::make_shared<std::atomic<bool>>(true);
   };
   void run() EXCLUDES(mutex_);
-  bool poll_workers();
-  [[nodiscard]] Result<void> renew(unsigned lifetime_s, bool restores) REQUIRES(mutex_);
+  bool check_workers_alive();
+  [[nodiscard]] Result<void> renew_addresses(unsigned lifetime_s, bool restores) REQUIRES(mutex_);
 
   const Logger logger_;
   std::vector<WorkerLiveness> watched_;  // used only by the renewal thread

@@ -54,7 +54,7 @@ void AnnounceStateTracker::apply_edge_record(const wire::Json& record) {
 void AnnounceStateTracker::apply_verdict(const wire::Json& record) {
   const Result<wire::Verdict> verdict = wire::parse_verdict(record);
   if (!verdict) return;
-  if (verdict->state == wire::RegionState::kDead) {
+  if (verdict->state == wire::RegionHealthState::kDead) {
     dead_.insert(verdict->region);
   } else {
     dead_.erase(verdict->region);

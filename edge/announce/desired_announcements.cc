@@ -28,7 +28,7 @@ std::string takeover_refusal_reason(const config::EdgeConfig& config, const Flee
                    [&](const Cidr& each) { return each.contains(address); }))
     return ip + " is in none of `announce.networks`";
   const bool has_listener = std::any_of(config.listen.begin(), config.listen.end(), [&](const auto& listen) {
-    return listen.address.is_any() && listen.address.family() == address.family();
+    return listen.address.is_unspecified() && listen.address.family() == address.family();
   });
   if (!has_listener)
     return "this edge has no listener for " + ip + "; `listen` needs an address such as " +
@@ -45,9 +45,9 @@ std::string takeover_refusal_reason(const config::EdgeConfig& config, const Flee
 
 }  // namespace
 
-DesiredAnnouncements compute_announcements(const config::EdgeConfig& config,
-                                           const FleetAnnounceState& fleet) {
-  DesiredAnnouncements desired;
+DesiredBgpAnnouncements compute_bgp_announcements(const config::EdgeConfig& config,
+                                                  const FleetAnnounceState& fleet) {
+  DesiredBgpAnnouncements desired;
   if (!config.announce) return desired;
   const RoutePreference own =
       fleet.is_drained || fleet.region_drains ? RoutePreference::kLow : RoutePreference::kNormal;
@@ -58,7 +58,7 @@ DesiredAnnouncements compute_announcements(const config::EdgeConfig& config,
   for (const auto& [region, addresses] : config.stands_in_for) {
     if (!fleet.dead.contains(region)) continue;
     for (const SocketAddress& address : addresses) {
-      const auto is_it = [&](const DesiredAnnouncement& entry) { return entry.address == address; };
+      const auto is_it = [&](const DesiredBgpAnnouncement& entry) { return entry.address == address; };
       if (std::any_of(desired.all.begin(), desired.all.end(), is_it)) continue;
       if (const std::string why = takeover_refusal_reason(config, fleet, region, address); !why.empty()) {
         desired.refused.emplace_back("cannot stand in for region ").append(region).append(": ").append(why);

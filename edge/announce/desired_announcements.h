@@ -20,18 +20,19 @@ struct FleetAnnounceState {
   bool operator==(const FleetAnnounceState&) const = default;
 };
 
-struct DesiredAnnouncement {
+struct DesiredBgpAnnouncement {
   SocketAddress address;
   config::RoutePreference preference = config::RoutePreference::kNormal;
-  bool operator==(const DesiredAnnouncement&) const = default;
+  bool operator==(const DesiredBgpAnnouncement&) const = default;
 };
 
 // The addresses that an edge should announce while serving, and the reasons for any dead region's addresses
 // that it cannot take over.
-struct DesiredAnnouncements {
-  std::vector<DesiredAnnouncement> all;
+struct DesiredBgpAnnouncements {
+  std::vector<DesiredBgpAnnouncement> all;
   std::vector<std::string> refused;
 };
-DesiredAnnouncements compute_announcements(const config::EdgeConfig& config, const FleetAnnounceState& fleet);
+DesiredBgpAnnouncements compute_bgp_announcements(const config::EdgeConfig& config,
+                                                  const FleetAnnounceState& fleet);
 
 }  // namespace meridian::edge

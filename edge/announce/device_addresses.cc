@@ -49,7 +49,7 @@ class NetlinkSocket {
   NetlinkSocket& operator=(const NetlinkSocket&) = delete;
 
   // Sends a request and calls `take` for each reply message. Returns the errno value, or 0 on success.
-  int send_request(const NetlinkRequest& request, const std::function<void(const nlmsghdr&)>& take) {
+  int send_request(const NetlinkRequest& request, const std::function<void(const nlmsghdr&)>& on_message) {
     if (fd_ < 0) return errno;
     if (::send(fd_, &request, request.header.nlmsg_len, 0) < 0) return errno;
     for (;;) {
@@ -63,7 +63,7 @@ class NetlinkSocket {
         if (message->nlmsg_type == NLMSG_DONE) return 0;
         if (message->nlmsg_type == NLMSG_ERROR)
           return -static_cast<const nlmsgerr*>(NLMSG_DATA(message))->error;
-        take(*message);
+        on_message(*message);
       }
     }
   }
@@ -72,10 +72,12 @@ class NetlinkSocket {
   const int fd_;
 };
 
-const void* bytes_of(const SocketAddress& address) {
+const void* raw_ip_bytes(const SocketAddress& address) {
   return address.family() == AF_INET6
-             ? static_cast<const void*>(&reinterpret_cast<const sockaddr_in6*>(address.raw())->sin6_addr)
-             : static_cast<const void*>(&reinterpret_cast<const sockaddr_in*>(address.raw())->sin_addr);
+             ? static_cast<const void*>(
+                   &reinterpret_cast<const sockaddr_in6*>(address.as_sockaddr())->sin6_addr)
+             : static_cast<const void*>(
+                   &reinterpret_cast<const sockaddr_in*>(address.as_sockaddr())->sin_addr);
 }
 
 SocketAddress address_from(int family, const void* bytes) {
@@ -91,14 +93,14 @@ SocketAddress address_from(int family, const void* bytes) {
   return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
 }
 
-int change(unsigned short type, unsigned short flags, unsigned device, const DeviceAddress& changed,
-           unsigned lifetime_s) {
+int send_address_change(unsigned short type, unsigned short flags, unsigned device,
+                        const DeviceAddress& changed, unsigned lifetime_s) {
   NetlinkRequest request(type, static_cast<unsigned short>(NLM_F_ACK | flags));
   request.about.ifa_family = static_cast<unsigned char>(changed.address.family());
   request.about.ifa_prefixlen = static_cast<unsigned char>(changed.bits);
   request.about.ifa_index = device;
   const std::uint32_t more_flags = IFA_F_NOPREFIXROUTE | IFA_F_NODAD;
-  request.add(IFA_LOCAL, bytes_of(changed.address), changed.address.family() == AF_INET6 ? 16 : 4);
+  request.add(IFA_LOCAL, raw_ip_bytes(changed.address), changed.address.family() == AF_INET6 ? 16 : 4);
   request.add(IFA_FLAGS, &more_flags, sizeof more_flags);
   if (lifetime_s != kPermanent) {
     ifa_cacheinfo lifetimes{};
@@ -130,8 +132,8 @@ Result<std::vector<DeviceAddress>> list_device_addresses(unsigned device) {
   return found;
 }
 
-Result<void> add_address(unsigned device, const DeviceAddress& added, unsigned lifetime_s) {
-  const int error = change(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, device, added, lifetime_s);
+Result<void> add_device_address(unsigned device, const DeviceAddress& added, unsigned lifetime_s) {
+  const int error = send_address_change(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, device, added, lifetime_s);
   if (error == 0) return {};
   const bool is_v6_off = added.address.family() == AF_INET6 && (error == EACCES || error == EOPNOTSUPP);
   if (is_v6_off)
@@ -142,8 +144,8 @@ Result<void> add_address(unsigned device, const DeviceAddress& added, unsigned l
                     ErrorSource::kOperator);
 }
 
-Result<void> remove_address(unsigned device, const DeviceAddress& removed) {
-  const int error = change(RTM_DELADDR, 0, device, removed, kPermanent);
+Result<void> remove_device_address(unsigned device, const DeviceAddress& removed) {
+  const int error = send_address_change(RTM_DELADDR, 0, device, removed, kPermanent);
   if (error == 0 || error == EADDRNOTAVAIL) return {};
   return io_failure("cannot remove the address " + removed.address.ip(), error);
 }

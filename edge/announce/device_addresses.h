@@ -23,8 +23,9 @@ inline constexpr unsigned kPermanent = 0xffff'ffff;
 [[nodiscard]] Result<std::vector<DeviceAddress>> list_device_addresses(unsigned device);
 // Adds an address without a prefix route, which would divert the machine's own traffic from other devices.
 // Adding an existing address renews its lifetime.
-[[nodiscard]] Result<void> add_address(unsigned device, const DeviceAddress& added, unsigned lifetime_s);
+[[nodiscard]] Result<void> add_device_address(unsigned device, const DeviceAddress& added,
+                                              unsigned lifetime_s);
 // Removes an address. Succeeds if the address is already absent.
-[[nodiscard]] Result<void> remove_address(unsigned device, const DeviceAddress& removed);
+[[nodiscard]] Result<void> remove_device_address(unsigned device, const DeviceAddress& removed);
 
 }  // namespace meridian::edge

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::array kPreferences = {RoutePreference::kNone, RoutePreference::kLow, RoutePreference::kNormal};
 
-std::size_t index_of(RoutePreference preference) { return static_cast<std::size_t>(preference); }
+std::size_t preference_index(RoutePreference preference) { return static_cast<std::size_t>(preference); }
 
 }  // namespace
 
@@ -39,7 +39,7 @@ Result<void> RouteAnnouncer::add_local_addresses(const std::optional<config::Ann
 }
 
 Result<void> RouteAnnouncer::announce(const std::optional<config::AnnounceConfig>& config,
-                                      DesiredAnnouncements desired) {
+                                      DesiredBgpAnnouncements desired) {
   if (is_ending_ || (!config && address_states_.empty())) return {};
   if (config) {
     const std::string device = devices_[0] ? config_.device : config->device;
@@ -59,7 +59,7 @@ Result<void> RouteAnnouncer::announce(const std::optional<config::AnnounceConfig
 Result<void> RouteAnnouncer::reconcile_addresses() {
   const std::int64_t now_ms = loop_.clock().mono_ms();
   std::vector<AddressState> next;
-  for (const DesiredAnnouncement& entry : desired_.all)
+  for (const DesiredBgpAnnouncement& entry : desired_.all)
     next.push_back({entry.address, std::min(entry.preference, max_preference_), 0});
   for (const AddressState& old : address_states_) {
     if (find_address_state(old.address, next) != nullptr) continue;
@@ -71,7 +71,7 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
   auto done = open_devices();
   if (done) done = sync_device_addresses(true);
   last_error_ = done ? "" : done.error().context;
-  if (done) log_changes(before);
+  if (done) log_announcement_changes(before);
 
   std::int64_t wake_ms = on_withdrawn_ ? changed_ms_ + config_.settle_ms : INT64_MAX;
   for (const AddressState& state : address_states_) {
@@ -86,7 +86,7 @@ Result<void> RouteAnnouncer::reconcile_addresses() {
 // is not serving yet does not open the announced devices, so that they disappear if the old process dies.
 Result<void> RouteAnnouncer::open_devices() {
   for (const RoutePreference preference : kPreferences) {
-    std::optional<TunDevice>& device = devices_[index_of(preference)];
+    std::optional<TunDevice>& device = devices_[preference_index(preference)];
     if (device || preference > max_preference_) continue;
     auto opened = TunDevice::open(config::device_for_preference(config_, preference), sharing_);
     if (!opened) return Failure(opened.error());
@@ -99,12 +99,13 @@ Result<void> RouteAnnouncer::sync_device_addresses(bool removes_others) {
   std::array<std::vector<DeviceAddress>, kPreferences.size()> wanted;
   for (const AddressState& state : address_states_) {
     const DeviceAddress address{state.address,
-                                config::announced_network(config_, state.address).prefix_length()};
+                                config::bgp_prefix_for_address(config_, state.address).prefix_length()};
     // The unannounced device holds every address permanently, so that connections survive an expired lease.
-    wanted[index_of(RoutePreference::kNone)].push_back(address);
-    if (state.preference != RoutePreference::kNone) wanted[index_of(state.preference)].push_back(address);
+    wanted[preference_index(RoutePreference::kNone)].push_back(address);
+    if (state.preference != RoutePreference::kNone)
+      wanted[preference_index(state.preference)].push_back(address);
   }
-  update_lease(wanted);
+  update_address_lease(wanted);
   for (std::size_t i = 0; i < devices_.size(); ++i) {
     if (!devices_[i]) continue;
     if (auto added = devices_[i]->add_addresses(wanted[i]); !added) return added;
@@ -116,34 +117,35 @@ Result<void> RouteAnnouncer::sync_device_addresses(bool removes_others) {
   return {};
 }
 
-void RouteAnnouncer::update_lease(std::span<const std::vector<DeviceAddress>> by_preference) {
+void RouteAnnouncer::update_address_lease(std::span<const std::vector<DeviceAddress>> by_preference) {
   if (workers_.empty()) return;
-  std::vector<AddressLease::LeasedAddresses> leased;
+  std::vector<AnnouncedAddressLease::LeasedAddresses> leased;
   for (const RoutePreference preference : {RoutePreference::kLow, RoutePreference::kNormal}) {
-    std::optional<TunDevice>& device = devices_[index_of(preference)];
+    std::optional<TunDevice>& device = devices_[preference_index(preference)];
     if (!device) continue;
-    device->set_lifetime(AddressLease::kLifetimeS);
-    leased.push_back({device->index(), by_preference[index_of(preference)]});
+    device->set_lifetime(AnnouncedAddressLease::kLifetimeS);
+    leased.push_back({device->index(), by_preference[preference_index(preference)]});
   }
-  if (lease_ == nullptr && !leased.empty()) lease_ = std::make_unique<AddressLease>(workers_, logger_);
+  if (lease_ == nullptr && !leased.empty())
+    lease_ = std::make_unique<AnnouncedAddressLease>(workers_, logger_);
   if (lease_ != nullptr) lease_->set_addresses(std::move(leased));
 }
 
-void RouteAnnouncer::stop_watching() {
+void RouteAnnouncer::stop_renewing_addresses() {
   lease_.reset();
   workers_.clear();
 }
 
-void RouteAnnouncer::log_changes(const std::vector<AddressState>& before) {
+void RouteAnnouncer::log_announcement_changes(const std::vector<AddressState>& before) {
   std::array<std::string, kPreferences.size()> changed;
-  const auto note = [&](const SocketAddress& address, RoutePreference preference) {
-    std::string& list = changed[index_of(preference)];
+  const auto record_change = [&](const SocketAddress& address, RoutePreference preference) {
+    std::string& list = changed[preference_index(preference)];
     list += (list.empty() ? "" : ", ") + address.ip();
   };
   for (const AddressState& state : address_states_) {
     const AddressState* const old = find_address_state(state.address, before);
     const RoutePreference was = old == nullptr ? RoutePreference::kNone : old->preference;
-    if (state.preference != was) note(state.address, state.preference);
+    if (state.preference != was) record_change(state.address, state.preference);
   }
   if (!changed[0].empty()) logger_.info("no longer announces " + changed[0]);
   if (!changed[1].empty()) logger_.info("announces with a lower preference: " + changed[1]);
@@ -176,7 +178,7 @@ void RouteAnnouncer::hand_over_devices() {
   is_ending_ = true;
   timer_.cancel();
   if (lease_ != nullptr) lease_->make_permanent();
-  stop_watching();
+  stop_renewing_addresses();
   address_states_.clear();
   for (std::optional<TunDevice>& device : devices_) device.reset();
   // The addresses now lead to the new process, so there is no need to wait for routers to converge.
@@ -192,9 +194,9 @@ std::vector<RouteAnnouncer::AnnouncedAddress> RouteAnnouncer::announced_addresse
   for (const AddressState& state : address_states_) {
     if (state.until_ms != 0) continue;
     AnnouncedAddress& result = all.emplace_back(AnnouncedAddress{
-        state.address, config::announced_network(config_, state.address), RoutePreference::kNone});
+        state.address, config::bgp_prefix_for_address(config_, state.address), RoutePreference::kNone});
     for (const RoutePreference preference : kPreferences) {
-      const auto& there = held[index_of(preference)];
+      const auto& there = held[preference_index(preference)];
       const auto is_it = [&](const DeviceAddress& each) { return each.address == state.address; };
       if (std::any_of(there.begin(), there.end(), is_it)) result.preference = preference;
     }
@@ -205,8 +207,9 @@ std::vector<RouteAnnouncer::AnnouncedAddress> RouteAnnouncer::announced_addresse
 void RouteAnnouncer::report_metrics(stats::MetricSink& to) const {
   for (const AnnouncedAddress& each : announced_addresses()) {
     for (const RoutePreference preference : kPreferences)
-      to.set(stats::SourcedMetric::kAnnounced, each.preference == preference ? 1 : 0,
-             {each.address.ip(), each.network.to_string(), names_of(preference)[index_of(preference)]});
+      to.set(
+          stats::SourcedMetric::kAnnounced, each.preference == preference ? 1 : 0,
+          {each.address.ip(), each.network.to_string(), names_of(preference)[preference_index(preference)]});
   }
 }
 

@@ -31,18 +31,18 @@ class RouteAnnouncer {
   RouteAnnouncer& operator=(const RouteAnnouncer&) = delete;
 
   // Shares the devices with the old process, which serves until this process is ready.
-  void share_with_predecessor() { sharing_ = TunDevice::Sharing::kWithPredecessor; }
+  void share_devices_with_old_process() { sharing_ = TunDevice::Sharing::kWithPredecessor; }
   // Sets the workers whose liveness keeps the announced addresses from expiring (see AddressLease). Call
   // before announce().
-  void watch_workers(std::vector<AddressLease::Worker> workers) { workers_ = std::move(workers); }
+  void watch_workers(std::vector<AnnouncedAddressLease::Worker> workers) { workers_ = std::move(workers); }
   // Stops renewing the addresses. Call before the workers stop.
-  void stop_watching();
+  void stop_renewing_addresses();
   // Makes the addresses local, so that listeners can bind to them, without announcing any new address.
   [[nodiscard]] Result<void> add_local_addresses(const std::optional<config::AnnounceConfig>& next);
   // Announces the addresses. Call when the edge starts serving and after every change. Undoes changes that
   // other programs made to the devices. The device name cannot change after the first call.
   [[nodiscard]] Result<void> announce(const std::optional<config::AnnounceConfig>& config,
-                                      DesiredAnnouncements desired);
+                                      DesiredBgpAnnouncements desired);
   // Lowers the route preference, then withdraws the routes, and calls `done` once routers have had time to
   // converge, or immediately if nothing is announced. Call before closing listeners.
   void withdraw_gracefully(std::function<void()> done);
@@ -70,22 +70,22 @@ class RouteAnnouncer {
   [[nodiscard]] Result<void> reconcile_addresses();
   [[nodiscard]] Result<void> open_devices();
   [[nodiscard]] Result<void> sync_device_addresses(bool removes_others);
-  void update_lease(std::span<const std::vector<DeviceAddress>> by_preference);
+  void update_address_lease(std::span<const std::vector<DeviceAddress>> by_preference);
   void on_timer();
-  void log_changes(const std::vector<AddressState>& before);
+  void log_announcement_changes(const std::vector<AddressState>& before);
 
   EventLoop& loop_;
   const Logger logger_;
   TunDevice::Sharing sharing_ = TunDevice::Sharing::kAlone;
   config::AnnounceConfig config_;  // the most recent announce configuration
-  DesiredAnnouncements desired_;
+  DesiredBgpAnnouncements desired_;
   // Highest preference currently allowed for any address.
   config::RoutePreference max_preference_ = config::RoutePreference::kNone;
   std::vector<AddressState> address_states_;
   std::array<std::optional<TunDevice>, 3> devices_;  // indexed by preference
   std::int64_t changed_ms_ = 0;                      // time of the last change to the announcements
-  std::vector<AddressLease::Worker> workers_;
-  std::unique_ptr<AddressLease> lease_;  // nullptr until something is announced
+  std::vector<AnnouncedAddressLease::Worker> workers_;
+  std::unique_ptr<AnnouncedAddressLease> lease_;  // nullptr until something is announced
   std::string last_error_;
   bool is_ending_ = false;
   std::function<void()> on_withdrawn_;

@@ -132,9 +132,9 @@ Result<void> TunDevice::add_addresses(const std::vector<DeviceAddress>& wanted) 
     // IPv6 rejects a duplicate address even with a different prefix length, so remove the old entry first.
     for (const DeviceAddress& old : *found) {
       if (!(old.address == each.address)) continue;
-      if (auto removed = remove_address(index_, old); !removed) return removed;
+      if (auto removed = remove_device_address(index_, old); !removed) return removed;
     }
-    if (auto added = add_address(index_, each, lifetime_s_); !added) return added;
+    if (auto added = add_device_address(index_, each, lifetime_s_); !added) return added;
   }
   return {};
 }
@@ -145,7 +145,7 @@ Result<void> TunDevice::remove_other_addresses(const std::vector<DeviceAddress>&
   bool has_removed = false;
   for (const DeviceAddress& each : *found) {
     if (std::find(wanted.begin(), wanted.end(), each) != wanted.end()) continue;
-    if (auto removed = remove_address(index_, each); !removed) return removed;
+    if (auto removed = remove_device_address(index_, each); !removed) return removed;
     has_removed = true;
   }
   // Add the addresses again, because removing a primary IPv4 address also removes the others in its subnet.

@@ -19,11 +19,11 @@ std::string describe_representation(const http::FieldList& fields) {
   return text;
 }
 
-PrefixDigest digest_of_prefix(const Object& object, std::uint64_t bytes) {
+PrefixDigest compute_prefix_digest(const Object& object, std::uint64_t bytes) {
   IncrementalHash hash;
   std::uint64_t hashed = 0;
-  for (std::size_t i = 0; i < object.piece_count() && hashed < bytes; ++i) {
-    const SharedBytes piece = object.piece(i);
+  for (std::size_t i = 0; i < object.body_piece_count() && hashed < bytes; ++i) {
+    const SharedBytes piece = object.body_piece(i);
     const std::string_view part = piece.view().substr(0, bytes - hashed);
     hash.add(part);
     hashed += part.size();
@@ -42,15 +42,15 @@ std::optional<BodyIdentity> BodyIdentity::from_response(int status, std::string_
   identity.status_ = status;
   identity.validator_ = strong_validator(fields, now_s);
   identity.description_ = describe_representation(fields);
-  identity.length_ = identity.part_length_ = length;
+  identity.length_ = identity.range_length_ = length;
   if (status != 206) return identity;
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
   if (!range || !range->has_range || !range->complete_length || identity.validator_.empty())
     return std::nullopt;
   identity.status_ = 200;
   identity.length_ = range->complete_length;
-  identity.part_offset_ = range->range.first;
-  identity.part_length_ = range->range.size();
+  identity.range_offset_ = range->range.first;
+  identity.range_length_ = range->range.size();
   return identity;
 }
 
@@ -73,10 +73,10 @@ void BodyIdentity::add_digest(const PrefixDigest& digest) {
 }
 
 void BodyIdentity::add_prefix_digest(const Object& object, std::uint64_t bytes) {
-  if (validator_.empty()) add_digest(digest_of_prefix(object, bytes));
+  if (validator_.empty()) add_digest(compute_prefix_digest(object, bytes));
 }
 
-bool BodyIdentity::has_same_fields(const http::FieldList& fields, std::int64_t now_s) const {
+bool BodyIdentity::has_matching_headers(const http::FieldList& fields, std::int64_t now_s) const {
   if (!validator_.empty()) return strong_validator(fields, now_s) == validator_;
   return !digests_.empty() && describe_representation(fields) == description_;
 }
@@ -88,19 +88,20 @@ bool BodyIdentity::matches(const Object& object, std::string_view via_name, std:
   std::string text;
   http::FieldList fields;
   http::parse_header_block(restore_full_head(object, via_name, text), fields);
-  if (!has_same_fields(fields, now_s)) return false;
+  if (!has_matching_headers(fields, now_s)) return false;
   if (!validator_.empty()) return true;
   return object.detached_body() == nullptr &&
          std::all_of(digests_.begin(), digests_.end(), [&](const PrefixDigest& digest) {
-           return digest_of_prefix(object, digest.bytes) == digest;
+           return compute_prefix_digest(object, digest.bytes) == digest;
          });
 }
 
-std::optional<std::uint64_t> BodyIdentity::match_refetched_head(const FillHead& head, std::uint64_t offset,
-                                                                std::int64_t now_s) const {
+std::optional<std::uint64_t> BodyIdentity::refetched_body_start_offset(const FillHead& head,
+                                                                       std::uint64_t offset,
+                                                                       std::int64_t now_s) const {
   http::FieldList fields;
   http::parse_header_block(head.block, fields);
-  if (!has_same_fields(fields, now_s)) return std::nullopt;
+  if (!has_matching_headers(fields, now_s)) return std::nullopt;
   if (head.status == 206) {
     const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
     const bool is_rest = allows_ranges() && range && range->has_range && range->complete_length &&

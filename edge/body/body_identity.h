@@ -26,9 +26,9 @@ class BodyIdentity {
   const std::string& validator() const { return validator_; }
   bool allows_ranges() const { return !validator_.empty() && status_ == 200; }
   // Returns the offset of the response's body within the whole representation. Nonzero only for a 206.
-  std::uint64_t part_offset() const { return part_offset_; }
+  std::uint64_t range_offset() const { return range_offset_; }
   // Returns the length of the response's body, if known.
-  std::optional<std::uint64_t> part_length() const { return part_length_; }
+  std::optional<std::uint64_t> range_length() const { return range_length_; }
 
   // Adds a prefix digest that any replacement source must match.
   void add_digest(const PrefixDigest& digest);
@@ -42,20 +42,20 @@ class BodyIdentity {
   bool matches(const Object& object, std::string_view via_name, std::int64_t now_s) const;
   // Checks the response to a request for the bytes from `offset` on. Returns the offset at which its body
   // starts, or nullopt if it is a different representation. The caller must still verify digests().
-  std::optional<std::uint64_t> match_refetched_head(const FillHead& head, std::uint64_t offset,
-                                                    std::int64_t now_s) const;
+  std::optional<std::uint64_t> refetched_body_start_offset(const FillHead& head, std::uint64_t offset,
+                                                           std::int64_t now_s) const;
 
  private:
   static std::optional<BodyIdentity> from_response(int status, std::string_view block,
                                                    std::optional<std::uint64_t> length, std::int64_t now_s);
-  bool has_same_fields(const http::FieldList& fields, std::int64_t now_s) const;
+  bool has_matching_headers(const http::FieldList& fields, std::int64_t now_s) const;
 
   int status_ = 0;  // response status, with 206 recorded as 200
   std::string validator_;
   std::string description_;              // the header values that must match if there is no validator
   std::optional<std::uint64_t> length_;  // length of the whole representation
-  std::uint64_t part_offset_ = 0;
-  std::optional<std::uint64_t> part_length_;
+  std::uint64_t range_offset_ = 0;
+  std::optional<std::uint64_t> range_length_;
   std::vector<PrefixDigest> digests_;
 };
 

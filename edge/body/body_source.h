@@ -12,7 +12,7 @@
 namespace meridian::edge {
 
 // The range of body bytes that a reader needs next.
-struct ReadRequest {
+struct BodyReadRequest {
   std::uint64_t offset = 0;
   std::uint64_t end = UINT64_MAX;  // end offset of the current range
   // The preferred piece size. 0 makes the read a poll, which reports the end or a failure but returns no data
@@ -23,7 +23,7 @@ struct ReadRequest {
   bool is_poll() const { return max_bytes == 0; }
 };
 
-struct BodyRead {
+struct BodyReadResult {
   enum class Status : std::uint8_t {
     kData,
     kPending,  // except after a poll, the source wakes its listener when a new read may succeed
@@ -39,11 +39,12 @@ struct BodyRead {
   // The next read would return kPending, and the listener will be woken as if it had.
   bool is_caught_up = false;
 
-  static BodyRead pending() { return {}; }
-  static BodyRead end(std::uint64_t length) { return {Status::kEnd, false, length}; }
-  static BodyRead failed() { return {Status::kFailed}; }
+  static BodyReadResult pending() { return {}; }
+  static BodyReadResult end(std::uint64_t length) { return {Status::kEnd, false, length}; }
+  static BodyReadResult failed() { return {Status::kFailed}; }
   // Returns the requested part of `block`, which starts at body offset `block_offset`.
-  static BodyRead from_block(SharedBytes block, std::uint64_t block_offset, const ReadRequest& wanted) {
+  static BodyReadResult from_block(SharedBytes block, std::uint64_t block_offset,
+                                   const BodyReadRequest& wanted) {
     const std::uint64_t skip =
         std::min<std::uint64_t>(wanted.offset - std::min(wanted.offset, block_offset), block.size);
     block.data += skip;
@@ -56,7 +57,7 @@ struct BodyRead {
 };
 
 // Limits on the bytes that may be queued for the client. They depend on the memory that those bytes pin.
-struct QueueLimits {
+struct ClientQueueLimits {
   // Queue limit for memory that is shared with other clients.
   static constexpr std::size_t kSharedBytes = std::size_t{256} << 10U;
   // Queue limit for memory that is held for one client only.
@@ -79,11 +80,11 @@ struct ClientStall {
   std::uint64_t resume_offset = 0;  // body offset at which the reader continues after ReleaseAction::kRewind
 
   // Data that may have to be fetched again is released only after a long stall.
-  bool is_long() const { return duration_ms >= 8000; }
+  bool is_long_stall() const { return duration_ms >= 8000; }
 };
 
 // The result of BodySource::release(), as an instruction for the reader.
-enum class ReleaseAction : std::uint8_t {
+enum class StallReleaseAction : std::uint8_t {
   kKeep,    // the source keeps its memory; the queue stays as it is
   kRewind,  // the reader discards the queued bytes and rereads them later
   kCopy,    // the source cannot repeat bytes, so the reader copies the queued bytes
@@ -109,10 +110,10 @@ class BodySource {
 
   // Returns a non-empty piece that starts at `wanted.offset`. A source that cannot split its pieces may
   // return more than requested.
-  virtual BodyRead read(const ReadRequest& wanted) = 0;
-  virtual QueueLimits limits() const = 0;
+  virtual BodyReadResult read(const BodyReadRequest& wanted) = 0;
+  virtual ClientQueueLimits limits() const = 0;
   // Frees the memory that is held for a stalled client, if its bytes can be obtained again.
-  virtual ReleaseAction release(const ClientStall& stall) = 0;
+  virtual StallReleaseAction release_for_stalled_client(const ClientStall& stall) = 0;
   // Returns the trailer lines. They are valid from the end of the body until the next call.
   virtual std::string_view trailers() const { return {}; }
   // Returns the cause of a failure, for the access log.

@@ -37,7 +37,7 @@ class BodyWriter {
   Progress write();
   // Releases memory for a client that has read nothing for `duration_ms`. This may discard queued bytes, even
   // after kComplete; write() resends them after on_drained(). Returns false if the response was aborted.
-  bool on_stalled(std::int64_t duration_ms);
+  bool on_client_stalled(std::int64_t duration_ms);
   // Call when the client's queue has drained. Returns true if write() must be called next.
   bool on_drained();
 
@@ -50,11 +50,11 @@ class BodyWriter {
 
  private:
   enum class State : std::uint8_t { kIdle, kWriting, kComplete, kAborted };
-  bool write_piece(BodyRead&& piece);
+  bool write_piece(BodyReadResult&& piece);
   bool handle_end_of_body();
-  Progress wait_for_queue(std::size_t limit_bytes);
+  Progress wait_for_queue_to_drain(std::size_t limit_bytes);
   [[gnu::cold]] bool abort(std::string_view error);
-  [[gnu::cold]] bool abort_misplaced(const BodyRead& piece);
+  [[gnu::cold]] bool abort_on_wrong_offset(const BodyReadResult& piece);
 
   stats::ThreadCounters& counters_;
   http::Exchange* exchange_ = nullptr;

@@ -19,36 +19,36 @@ namespace meridian::edge {
 // Compresses the body of another source while it streams. All input received by the end of an event loop
 // iteration is compressed and flushed, so the encoder adds no delay. Reads must be sequential, because
 // compressed bytes cannot be regenerated.
-class EncodingSource final : public BodySource {
+class CompressingBodySource final : public BodySource {
  public:
   // Maximum input bytes per compressed piece. Compressing this much delays other responses by a millisecond
   // or two.
   static constexpr std::size_t kPieceBytes = std::size_t{32} << 10U;
 
   // The encoded variant `variant` may be shared with other requests.
-  EncodingSource(LoopContext& context, BodyListener& listener, BodySource& input,
-                 std::shared_ptr<StreamingVariant> variant)
+  CompressingBodySource(LoopContext& context, BodyListener& listener, BodySource& input,
+                        std::shared_ptr<StreamingCompressor> variant)
       : context_(context), listener_(listener), input_(input), variant_(std::move(variant)) {}
 
-  BodyRead read(const ReadRequest& wanted) override;
-  QueueLimits limits() const override { return {QueueLimits::kChunkedBytes}; }
-  ReleaseAction release(const ClientStall& stall) override;
+  BodyReadResult read(const BodyReadRequest& wanted) override;
+  ClientQueueLimits limits() const override { return {ClientQueueLimits::kChunkedBytes}; }
+  StallReleaseAction release_for_stalled_client(const ClientStall& stall) override;
   std::string_view trailers() const override { return trailers_; }
   std::string error() const override { return error_.empty() ? input_.error() : error_; }
 
  private:
   bool read_input(bool is_poll);
-  BodyRead take_output();
+  BodyReadResult next_compressed_piece();
   bool has_input_to_encode() const { return !pending_.empty() || has_all_input_; }
-  void encode();
+  void compress_pending_input();
   void discard_encoded_input();
-  std::function<void()> guarded_callback(void (EncodingSource::*function)());
-  void wake();
+  std::function<void()> make_weak_callback(void (CompressingBodySource::*function)());
+  void wake_listener();
 
   LoopContext& context_;
   BodyListener& listener_;
   BodySource& input_;
-  const std::shared_ptr<StreamingVariant> variant_;
+  const std::shared_ptr<StreamingCompressor> variant_;
   CancellationSource cancellation_;
   std::vector<SharedBytes> pending_;  // input that has not been compressed yet
   std::uint64_t pending_offset_ = 0;

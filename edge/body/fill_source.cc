@@ -4,8 +4,8 @@
 
 namespace meridian::edge {
 
-BodyRead FillSource::read(const ReadRequest& wanted) {
-  if (failure_ != Failure::kNone) return BodyRead::failed();
+BodyReadResult FillBodySource::read(const BodyReadRequest& wanted) {
+  if (failure_ != Failure::kNone) return BodyReadResult::failed();
   if (wanted.offset < base_) return fail(Failure::kDropped);
   fill_.seek(wanted.offset - base_);
   SharedBytes piece;
@@ -14,55 +14,56 @@ BodyRead FillSource::read(const ReadRequest& wanted) {
   chunks_.clear();
   if (progress.pieces > 0) {
     const std::uint64_t offset = base_ + fill_.offset() - piece.size;
-    return {BodyRead::Status::kData, progress.state == BodyState::kComplete, offset, std::move(piece),
+    return {BodyReadResult::Status::kData, progress.state == BodyState::kComplete, offset, std::move(piece),
             progress.state == BodyState::kStreaming && !progress.has_more};
   }
-  if (progress.state == BodyState::kComplete) return BodyRead::end(base_ + fill_.fill().body().size());
-  if (progress.state == BodyState::kStreaming) return BodyRead::pending();
+  if (progress.state == BodyState::kComplete) return BodyReadResult::end(base_ + fill_.fill().body().size());
+  if (progress.state == BodyState::kStreaming) return BodyReadResult::pending();
   return fail(progress.is_dropped ? Failure::kDropped : Failure::kBroken);
 }
 
-BodyRead FillSource::read_from_ssd(const ReadRequest& wanted) {
-  const Ref<const RefCounted> backing = fill_.fill().body().backing();
+BodyReadResult FillBodySource::read_from_ssd(const BodyReadRequest& wanted) {
+  const Ref<const RefCounted> backing = fill_.fill().body().backing_store();
   // The producer, on another thread, may have just stopped writing to SSD.
   if (!backing) return read(wanted);
-  ReadRequest in_fill = wanted;
+  BodyReadRequest in_fill = wanted;
   in_fill.offset -= base_;
   in_fill.end -= base_;
-  BodyRead piece = chunks_.read(static_cast<const DetachedBody&>(*backing).ssd_object(), in_fill);
+  BodyReadResult piece = chunks_.read(static_cast<const DetachedBody&>(*backing).ssd_object(), in_fill);
   piece.offset += base_;
-  return piece.status == BodyRead::Status::kFailed ? fail(Failure::kDisk) : piece;
+  return piece.status == BodyReadResult::Status::kFailed ? fail(Failure::kDisk) : piece;
 }
 
-BodyRead FillSource::fail(Failure failure) {
+BodyReadResult FillBodySource::fail(Failure failure) {
   failure_ = failure;
-  return BodyRead::failed();
+  return BodyReadResult::failed();
 }
 
-QueueLimits FillSource::limits() const {
+ClientQueueLimits FillBodySource::limits() const {
   const FillHead& head = fill_.fill().head();
-  if (head.stored) return {QueueLimits::kSharedBytes, head.length ? QueueLimits::kCopyBytes : SIZE_MAX};
-  const bool is_small = head.length.value_or(UINT64_MAX) <= QueueLimits::kCopyBytes;
-  return {is_small ? QueueLimits::kCopyBytes : QueueLimits::kPrivateBytes};
+  if (head.stored)
+    return {ClientQueueLimits::kSharedBytes, head.length ? ClientQueueLimits::kCopyBytes : SIZE_MAX};
+  const bool is_small = head.length.value_or(UINT64_MAX) <= ClientQueueLimits::kCopyBytes;
+  return {is_small ? ClientQueueLimits::kCopyBytes : ClientQueueLimits::kPrivateBytes};
 }
 
-ReleaseAction FillSource::release(const ClientStall& stall) {
-  if (fill_.fill().body().backing()) {
+StallReleaseAction FillBodySource::release_for_stalled_client(const ClientStall& stall) {
+  if (fill_.fill().body().backing_store()) {
     // Also cancel a running read, which may be waiting for the buffers that this client's queue pins.
     chunks_.clear();
-    return ReleaseAction::kRewind;
+    return StallReleaseAction::kRewind;
   }
-  if (!fill_.drop_if_blocking(stall.is_long())) return ReleaseAction::kKeep;
+  if (!fill_.drop_if_blocking(stall.is_long_stall())) return StallReleaseAction::kKeep;
   failure_ = Failure::kDropped;
-  return ReleaseAction::kRewind;
+  return StallReleaseAction::kRewind;
 }
 
-std::string_view FillSource::trailers() const {
+std::string_view FillBodySource::trailers() const {
   const Fill& fill = fill_.fill();
-  return fill.view().body == BodyState::kComplete ? fill.head().trailer_block : std::string_view();
+  return fill.current_status().body == BodyState::kComplete ? fill.head().trailer_block : std::string_view();
 }
 
-std::string FillSource::error() const {
+std::string FillBodySource::error() const {
   if (failure_ == Failure::kBroken) return fill_.fill().error().context;
   if (failure_ == Failure::kDisk) return std::string(SsdChunkReader::kError);
   return "the client was too slow for a shared fetch, and the edge cannot identify the response to fetch the "

@@ -12,16 +12,16 @@ namespace meridian::edge {
 
 // Reads the body of a running fill from its buffer, or from SSD for bytes that have left the buffer. Buffer
 // pieces are not split, because the fill can give a dropped reader a digest only at a piece boundary.
-class FillSource final : public BodySource {
+class FillBodySource final : public BodySource {
  public:
   // The fill's response head must be published, and `fill` must stay subscribed while this source is used.
   // `base` is the body offset of the fill's first byte.
-  FillSource(Store& store, BodyListener& listener, FillSubscription& fill, std::uint64_t base = 0)
+  FillBodySource(Store& store, BodyListener& listener, FillSubscription& fill, std::uint64_t base = 0)
       : fill_(fill), base_(base), chunks_(store, listener) {}
 
-  BodyRead read(const ReadRequest& wanted) override;
-  QueueLimits limits() const override;
-  ReleaseAction release(const ClientStall& stall) override;
+  BodyReadResult read(const BodyReadRequest& wanted) override;
+  ClientQueueLimits limits() const override;
+  StallReleaseAction release_for_stalled_client(const ClientStall& stall) override;
   std::string_view trailers() const override;
   std::string error() const override;
 
@@ -34,8 +34,8 @@ class FillSource final : public BodySource {
   Failure failure() const { return failure_; }
 
  private:
-  BodyRead read_from_ssd(const ReadRequest& wanted);
-  BodyRead fail(Failure failure);
+  BodyReadResult read_from_ssd(const BodyReadRequest& wanted);
+  BodyReadResult fail(Failure failure);
 
   FillSubscription& fill_;
   const std::uint64_t base_;

@@ -2,19 +2,19 @@
 
 namespace meridian::edge {
 
-BodyRead MemorySource::read(const ReadRequest& wanted) {
-  if (wanted.offset >= end()) return BodyRead::end(end());
-  if (wanted.is_poll()) return BodyRead::pending();
+BodyReadResult MemoryBodySource::read(const BodyReadRequest& wanted) {
+  if (wanted.offset >= end()) return BodyReadResult::end(end());
+  if (wanted.is_poll()) return BodyReadResult::pending();
   if (wanted.offset < piece_offset_) {
     piece_ = 0;
     piece_offset_ = base_;
   }
-  SharedBytes piece = object_->piece(piece_);
+  SharedBytes piece = object_->body_piece(piece_);
   while (piece_offset_ + piece.size <= wanted.offset) {
     piece_offset_ += piece.size;
-    piece = object_->piece(++piece_);
+    piece = object_->body_piece(++piece_);
   }
-  BodyRead read = BodyRead::from_block(std::move(piece), piece_offset_, wanted);
+  BodyReadResult read = BodyReadResult::from_block(std::move(piece), piece_offset_, wanted);
   read.is_last = read.end_offset() == end();
   return read;
 }

@@ -10,16 +10,18 @@
 namespace meridian::edge {
 
 // The body of an object in memory. Reads never wait and never allocate.
-class MemorySource final : public BodySource {
+class MemoryBodySource final : public BodySource {
  public:
   // `base` is the body offset of the object's first byte; nonzero only for a slice of a large body.
-  explicit MemorySource(Ref<const Object>&& object, std::uint64_t base = 0)
+  explicit MemoryBodySource(Ref<const Object>&& object, std::uint64_t base = 0)
       : object_(std::move(object)), base_(base), piece_offset_(base) {}
 
-  BodyRead read(const ReadRequest& wanted) override;
+  BodyReadResult read(const BodyReadRequest& wanted) override;
   // The queue only references the object, so a long queue costs no memory and saves system calls.
-  QueueLimits limits() const override { return {std::size_t{1} << 20U}; }
-  ReleaseAction release(const ClientStall&) override { return ReleaseAction::kKeep; }
+  ClientQueueLimits limits() const override { return {std::size_t{1} << 20U}; }
+  StallReleaseAction release_for_stalled_client(const ClientStall&) override {
+    return StallReleaseAction::kKeep;
+  }
 
   const Ref<const Object>& object() const { return object_; }
   bool contains(std::uint64_t offset) const { return offset >= base_ && offset < end(); }

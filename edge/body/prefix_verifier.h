@@ -13,26 +13,26 @@ namespace meridian::edge {
 
 // Reads a body that was fetched again from its start, and compares it with the digests of the first copy. The
 // last piece of a range is held back until all digests match, so a different body never completes a response.
-class PrefixVerifier {
+class BodyPrefixVerifier {
  public:
   // `digests` must be in ascending order of length.
-  explicit PrefixVerifier(std::vector<PrefixDigest> digests) : digests_(std::move(digests)) {}
+  explicit BodyPrefixVerifier(std::vector<PrefixDigest> digests) : digests_(std::move(digests)) {}
 
   // Reads like BodySource::read(). Until the digests are verified, offsets must not decrease.
-  BodyRead read(BodySource& source, const ReadRequest& wanted);
+  BodyReadResult read(BodySource& source, const BodyReadRequest& wanted);
   // Returns true if a read has failed because the body differs.
   bool has_mismatch() const { return has_mismatch_; }
   bool is_verified() const { return next_digest_ == digests_.size(); }
 
  private:
-  bool add(std::string_view bytes);
-  BodyRead mismatch();
+  bool hash_and_compare(std::string_view bytes);
+  BodyReadResult fail_with_mismatch();
 
   const std::vector<PrefixDigest> digests_;
   std::size_t next_digest_ = 0;
   IncrementalHash hash_;
   std::uint64_t hashed_bytes_ = 0;
-  BodyRead held_;
+  BodyReadResult held_;
   bool has_mismatch_ = false;
 };
 

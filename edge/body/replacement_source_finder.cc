@@ -15,31 +15,31 @@ ReplacementSourceFinder::ReplacementSourceFinder(const BodySourceContext& contex
     : context_(context), retry_timer_(context.loop.loop(), [this] { context_.listener.on_body_ready(); }) {}
 
 ReplacementSourceFinder::FindResult ReplacementSourceFinder::find(const BodyIdentity& identity,
-                                                                  const ReadRequest& wanted) {
+                                                                  const BodyReadRequest& wanted) {
   if (phase_ == Phase::kIdle) {
     if (wanted.is_poll() || retry_timer_.armed()) return {};
     context_.rest.restart_lookup();
     phase_ = Phase::kLookup;
   }
   if (phase_ == Phase::kLookup) {
-    std::optional<Ref<const Object>> stored = context_.rest.find_stored();
+    std::optional<Ref<const Object>> stored = context_.rest.find_cached_response();
     if (!stored) return {};
     bool is_partial = false;
     if (*stored && identity.matches(**stored, context_.loop.name(), context_.loop.now_s()) &&
-        is_readable(**stored, is_partial)) {
+        is_body_readable(**stored, is_partial)) {
       phase_ = Phase::kIdle;
       return {FindResult::Kind::kObject, *std::move(stored), is_partial};
     }
     fetch(identity, wanted.offset);
   }
-  return check_fetch(identity, wanted.offset);
+  return check_fetch_result(identity, wanted.offset);
 }
 
-bool ReplacementSourceFinder::is_readable(const Object& object, bool& is_partial) const {
+bool ReplacementSourceFinder::is_body_readable(const Object& object, bool& is_partial) const {
   if (object.detached_body() == nullptr) return true;
   const Store& store = context_.loop.store();
-  is_partial = !store.has_body(object);
-  return is_partial ? context_.slices.can_fetch(object) : !store.is_disk_stalled();
+  is_partial = !store.has_whole_body_on_ssd(object);
+  return is_partial ? context_.slices.can_fetch_missing_slices(object) : !store.is_disk_stalled();
 }
 
 void ReplacementSourceFinder::fetch(const BodyIdentity& identity, std::uint64_t offset) {
@@ -47,7 +47,7 @@ void ReplacementSourceFinder::fetch(const BodyIdentity& identity, std::uint64_t 
     const std::optional<config::SsdConfig>& ssd = context_.rest.config().cache.ssd;
     retry_until_ms_ = context_.loop.loop().now_ms() + (ssd ? *ssd : config::SsdConfig()).stall_timeout_ms;
   }
-  RemainderSupplier::FetchParams fetch;
+  RemainingBodySupplier::FetchParams fetch;
   fetch.validator = identity.validator();
   fetch.is_range = identity.allows_ranges();
   fetch.is_shared = !must_fetch_alone_ && context_.rest.may_share_fetch();
@@ -57,24 +57,25 @@ void ReplacementSourceFinder::fetch(const BodyIdentity& identity, std::uint64_t 
   }
   fetch_begin_ = fetch.begin;
   phase_ = Phase::kFetch;
-  context_.rest.subscribe(fetch);
+  context_.rest.subscribe_to_fetch(fetch);
 }
 
-ReplacementSourceFinder::FindResult ReplacementSourceFinder::check_fetch(const BodyIdentity& identity,
-                                                                         std::uint64_t offset) {
+ReplacementSourceFinder::FindResult ReplacementSourceFinder::check_fetch_result(const BodyIdentity& identity,
+                                                                                std::uint64_t offset) {
   FillSubscription& fill = context_.fill;
-  const Fill::Result result = fill.view().result;
+  const Fill::Result result = fill.fill_status().result;
   if (result == Fill::Result::kPending) return {};
   if (result == Fill::Result::kPrivate && !fill.is_leader()) {
     fill.leave();
     must_fetch_alone_ = true;
     fetch(identity, offset);
-    return check_fetch(identity, offset);
+    return check_fetch_result(identity, offset);
   }
   phase_ = Phase::kIdle;
   if (result == Fill::Result::kFailed)
     return {schedule_retry() ? FindResult::Kind::kPending : FindResult::Kind::kFailed};
-  const auto base = identity.match_refetched_head(fill.fill().head(), fetch_begin_, context_.loop.now_s());
+  const auto base =
+      identity.refetched_body_start_offset(fill.fill().head(), fetch_begin_, context_.loop.now_s());
   if (!base) return {FindResult::Kind::kFailed};
   retry_until_ms_ = 0;
   return {FindResult::Kind::kFill, {}, false, *base};
@@ -93,7 +94,8 @@ bool ReplacementSourceFinder::schedule_retry() {
 
 std::string ReplacementSourceFinder::error() const {
   const Fill& fill = context_.fill.fill();
-  return fill.view().result == Fill::Result::kFailed ? fill.error().context : std::string(kMismatch);
+  return fill.current_status().result == Fill::Result::kFailed ? fill.error().context
+                                                               : std::string(kMismatch);
 }
 
 }  // namespace meridian::edge

@@ -16,17 +16,17 @@
 namespace meridian::edge {
 
 // Repeats the lookup and the fetch of a request whose response has already started.
-class RemainderSupplier {
+class RemainingBodySupplier {
  public:
   virtual const config::EdgeConfig& config() const = 0;
   // Returns the cache key of the response, assuming that it has no variants.
-  virtual std::string entry_key() const = 0;
+  virtual std::string primary_cache_key() const = 0;
 
   // Resets the cache lookup, so that each cold tier can be queried again.
   virtual void restart_lookup() = 0;
   // Returns the stored response, fresh or stale, or an empty Ref on a miss. Returns nullopt while a cold-tier
   // lookup is pending; the body's listener is woken afterwards.
-  virtual std::optional<Ref<const Object>> find_stored() = 0;
+  virtual std::optional<Ref<const Object>> find_cached_response() = 0;
 
   // Returns true if the fetch of the remaining body may be shared with other requests.
   virtual bool may_share_fetch() const = 0;
@@ -38,10 +38,10 @@ class RemainderSupplier {
     bool is_shared = false;
   };
   // Subscribes the request to a running or new fetch.
-  virtual void subscribe(const FetchParams& fetch) = 0;
+  virtual void subscribe_to_fetch(const FetchParams& fetch) = 0;
 
  protected:
-  ~RemainderSupplier() = default;
+  ~RemainingBodySupplier() = default;
 };
 
 // The objects that the body sources of one request use. All of them outlive the sources.
@@ -50,7 +50,7 @@ struct BodySourceContext {
   BodyListener& listener;
   FillSubscription& fill;  // progress of the subscribed fill must wake `listener`
   SliceSupplier& slices;
-  RemainderSupplier& rest;
+  RemainingBodySupplier& rest;
 };
 
 // Finds a replacement source for a partly sent body whose source was lost: a stored copy, or else a new
@@ -67,16 +67,16 @@ class ReplacementSourceFinder {
     std::uint64_t base = 0;         // for kFill: the offset at which the subscribed fill starts
   };
   // Continues the search for the bytes from `wanted.offset` on. A poll does not start a search.
-  FindResult find(const BodyIdentity& identity, const ReadRequest& wanted);
+  FindResult find(const BodyIdentity& identity, const BodyReadRequest& wanted);
   // Returns the error message after find() has returned kFailed.
   std::string error() const;
   static constexpr std::string_view kMismatch = "the origin's second response does not match the first";
 
  private:
   enum class Phase : std::uint8_t { kIdle, kLookup, kFetch };
-  bool is_readable(const Object& object, bool& is_partial) const;
+  bool is_body_readable(const Object& object, bool& is_partial) const;
   void fetch(const BodyIdentity& identity, std::uint64_t offset);
-  FindResult check_fetch(const BodyIdentity& identity, std::uint64_t offset);
+  FindResult check_fetch_result(const BodyIdentity& identity, std::uint64_t offset);
   bool schedule_retry();
 
   const BodySourceContext context_;

@@ -22,9 +22,9 @@ namespace meridian::edge {
 // Reads a body from one source, and replaces that source when it fails or is released for a stalled client.
 // A replacement is used only if it provably has the same body. The object is reused for the next response
 // after reset(), and allocates nothing until a source is replaced.
-class ResumingSource final : public BodySource {
+class ResumingBodySource final : public BodySource {
  public:
-  explicit ResumingSource(const BodySourceContext& context) : context_(context) {}
+  explicit ResumingBodySource(const BodySourceContext& context) : context_(context) {}
 
   enum class Kind : std::uint8_t {
     kComplete,
@@ -35,18 +35,18 @@ class ResumingSource final : public BodySource {
   // Opens the body of the subscribed fill.
   void open_fill();
 
-  BodyRead read(const ReadRequest& wanted) override;
-  QueueLimits limits() const override {
-    return current_ != nullptr ? current_->limits() : QueueLimits{QueueLimits::kPrivateBytes};
+  BodyReadResult read(const BodyReadRequest& wanted) override;
+  ClientQueueLimits limits() const override {
+    return current_ != nullptr ? current_->limits() : ClientQueueLimits{ClientQueueLimits::kPrivateBytes};
   }
-  ReleaseAction release(const ClientStall& stall) override;
+  StallReleaseAction release_for_stalled_client(const ClientStall& stall) override;
   std::string_view trailers() const override;
   std::string error() const override;
 
   // Call when the whole body is queued. An object in memory stays open, so that a later stall can still
   // release it.
   void finish() {
-    if (!std::holds_alternative<MemorySource>(source_)) close();
+    if (!std::holds_alternative<MemoryBodySource>(source_)) close();
   }
   // Destroys the current source and unsubscribes from its fill.
   void close();
@@ -54,35 +54,35 @@ class ResumingSource final : public BodySource {
 
  private:
   // The state needed to resume a body after its first source is lost.
-  struct Resumption {
-    Resumption(const BodySourceContext& context, BodyIdentity first)
+  struct ResumeState {
+    ResumeState(const BodySourceContext& context, BodyIdentity first)
         : identity(std::move(first)), finder(context) {}
     BodyIdentity identity;
     // The response's body is `length` bytes at offset `shift` of the whole representation, which replacement
     // sources hold.
-    const std::uint64_t shift = identity.part_offset();
-    const std::uint64_t length = identity.part_length().value_or(UINT64_MAX);
+    const std::uint64_t shift = identity.range_offset();
+    const std::uint64_t length = identity.range_length().value_or(UINT64_MAX);
     ReplacementSourceFinder finder;
-    std::optional<PrefixVerifier> verifier;
+    std::optional<BodyPrefixVerifier> verifier;
   };
 
-  BodyRead read_resumed(const ReadRequest& wanted);
-  BodyRead read_replacement(const ReadRequest& wanted);
+  BodyReadResult read_resumed_body(const BodyReadRequest& wanted);
+  BodyReadResult read_from_replacement(const BodyReadRequest& wanted);
   bool replace_failed_source(std::uint64_t offset);
-  bool leave_dropped_fill();
+  bool try_resume_after_drop();
   bool switch_to_partial_object();
   bool replace_lost_chunk(Ref<const Object> object, std::uint64_t offset);
-  void switch_to_fill_result();
-  ReleaseAction release_object(const Object& object, const ClientStall& stall);
-  bool can_read_again(const Object& object, const BodyIdentity& identity, const ClientStall& stall);
-  bool charge_to_budget(const Object& object);
-  BodyRead fail_resumed(std::string_view cause);
+  void switch_to_completed_object();
+  StallReleaseAction release_object(const Object& object, const ClientStall& stall);
+  bool can_release_and_reread(const Object& object, const BodyIdentity& identity, const ClientStall& stall);
+  bool try_charge_slow_reader_budget(const Object& object);
+  BodyReadResult fail_resumed_read(std::string_view cause);
 
   const BodySourceContext context_;
-  std::variant<std::monostate, MemorySource, SsdSource, FillSource, SliceSource> source_;
+  std::variant<std::monostate, MemoryBodySource, SsdBodySource, FillBodySource, SlicedBodySource> source_;
   BodySource* current_ = nullptr;  // points to the active alternative of `source_`
   bool is_edge_made_ = false;
-  std::unique_ptr<Resumption> resumption_;
+  std::unique_ptr<ResumeState> resumption_;
   std::optional<SlowReaderBudget> budget_;  // accounts for an object that only this reader keeps alive
   std::string trailers_;                    // trailers of a fill that was replaced by its completed object
   std::string error_;

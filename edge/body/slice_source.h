@@ -19,16 +19,16 @@ namespace meridian::edge {
 class SliceSupplier {
  public:
   // Returns true if the missing parts of this object's separately stored body can be fetched as slices.
-  virtual bool can_fetch(const Object& object) const = 0;
+  virtual bool can_fetch_missing_slices(const Object& object) const = 0;
   virtual SliceGrid slice_grid(const Object& object) const = 0;
   // Returns true if a slice that this request fetches is expected to be stored.
-  virtual bool will_store(const Object& object) const = 0;
+  virtual bool will_cache_fetched_slices(const Object& object) const = 0;
   // Subscribes the request to a fetch that includes the first byte of `wanted`.
-  virtual void subscribe(const Ref<const Object>& object, const ByteSpan& wanted) = 0;
+  virtual void subscribe_to_fetch(const Ref<const Object>& object, const ByteSpan& wanted) = 0;
   // Returns the byte range covered by the fetch of the last subscribe().
   virtual ByteSpan subscribed_range() const = 0;
   // Unsubscribes from the fetch. The next subscribe() for the same slice starts an unshared fetch.
-  virtual void leave_shared_fetch() = 0;
+  virtual void unsubscribe_from_shared_fetch() = 0;
   // Starts a fetch of the slice without a subscription, if its result can be shared.
   virtual void prefetch(const Ref<const Object>& object, const ByteSpan& slice) = 0;
 
@@ -37,16 +37,16 @@ class SliceSupplier {
 };
 
 // Returns true if the subscriber cannot use the fetch of a slice that another request has started.
-bool needs_own_fetch(const FillSubscription& fill);
+bool needs_unshared_fetch(const FillSubscription& fill);
 
 // Reads a stored body with missing slices. Stored slices come from RAM and SSD. Missing slices are fetched in
 // the order in which the client reads them, at most one slice ahead.
-class SliceSource final : public BodySource {
+class SlicedBodySource final : public BodySource {
  public:
   // `fill` may already be subscribed through `supplier`. The chunk that contains `lost_offset` is not read
   // from disk.
-  SliceSource(LoopContext& context, BodyListener& listener, SliceSupplier& supplier, FillSubscription& fill,
-              Ref<const Object> object, std::uint64_t lost_offset = UINT64_MAX)
+  SlicedBodySource(LoopContext& context, BodyListener& listener, SliceSupplier& supplier,
+                   FillSubscription& fill, Ref<const Object> object, std::uint64_t lost_offset = UINT64_MAX)
       : context_(context),
         supplier_(supplier),
         fill_(fill),
@@ -54,23 +54,23 @@ class SliceSource final : public BodySource {
         chunks_(context.store(), listener),
         lost_offset_(lost_offset) {}
 
-  BodyRead read(const ReadRequest& wanted) override;
-  QueueLimits limits() const override;
-  ReleaseAction release(const ClientStall& stall) override;
+  BodyReadResult read(const BodyReadRequest& wanted) override;
+  ClientQueueLimits limits() const override;
+  StallReleaseAction release_for_stalled_client(const ClientStall& stall) override;
   std::string error() const override { return error_; }
 
  private:
   // These functions return nullopt if the bytes must come from another source.
-  std::optional<BodyRead> read_fetched(const ReadRequest& wanted);
-  std::optional<BodyRead> read_stored(const ReadRequest& wanted);
-  void prefetch_after(const ByteSpan& slice, const ReadRequest& wanted);
-  BodyRead fail();
+  std::optional<BodyReadResult> read_from_slice_fetch(const BodyReadRequest& wanted);
+  std::optional<BodyReadResult> read_from_cached_slice(const BodyReadRequest& wanted);
+  void prefetch_next_slice(const ByteSpan& slice, const BodyReadRequest& wanted);
+  BodyReadResult fail();
 
   LoopContext& context_;
   SliceSupplier& supplier_;
   FillSubscription& fill_;
   const Ref<const Object> object_;
-  std::optional<MemorySource> ram_slice_;
+  std::optional<MemoryBodySource> ram_slice_;
   SsdChunkReader chunks_;
   std::uint64_t lost_offset_;
   std::uint64_t prefetched_offset_ = UINT64_MAX;

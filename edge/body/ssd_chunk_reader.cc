@@ -4,16 +4,16 @@
 
 namespace meridian::edge {
 
-BodyRead SsdChunkReader::read(const SsdChunkedObject& body, const ReadRequest& wanted) {
-  if (wanted.is_poll()) return BodyRead::pending();
+BodyReadResult SsdChunkReader::read(const SsdChunkedObject& body, const BodyReadRequest& wanted) {
+  if (wanted.is_poll()) return BodyReadResult::pending();
   if (!has_chunk_at(body, wanted.offset)) start(body, wanted.offset / body.chunk_bytes);
-  if (state_ != State::kDone) return BodyRead::pending();
+  if (state_ != State::kDone) return BodyReadResult::pending();
   if (chunk_.data == nullptr) {
     clear();
-    return BodyRead::failed();
+    return BodyReadResult::failed();
   }
   const std::uint64_t chunk_offset = index_ * body.chunk_bytes;
-  BodyRead read = BodyRead::from_block(chunk_, chunk_offset, wanted);
+  BodyReadResult read = BodyReadResult::from_block(chunk_, chunk_offset, wanted);
   // Copy small pieces, so that they do not pin an SSD read buffer that other reads are waiting for.
   if (read.bytes.size <= chunk_.size / 4) read.bytes = SharedBytes::copy_of(read.bytes.view());
   const bool is_final = wanted.is_last_range && read.end_offset() == wanted.end;
@@ -26,7 +26,7 @@ void SsdChunkReader::start(const SsdChunkedObject& body, std::uint64_t index) {
   index_ = index;
   state_ = State::kStarting;
   // The callback runs synchronously if the chunk is still in the write buffer.
-  SsdReadHandle read = store_.read_body(body, index, [this](SharedBytes chunk) {
+  SsdReadHandle read = store_.read_body_chunk(body, index, [this](SharedBytes chunk) {
     chunk_ = std::move(chunk);
     if (std::exchange(state_, State::kDone) == State::kReading) listener_.on_body_ready();
   });

@@ -19,7 +19,7 @@ class SsdChunkReader {
   SsdChunkReader& operator=(const SsdChunkReader&) = delete;
 
   // Returns kFailed if the tier has lost the chunk or is too busy to read it.
-  BodyRead read(const SsdChunkedObject& body, const ReadRequest& wanted);
+  BodyReadResult read(const SsdChunkedObject& body, const BodyReadRequest& wanted);
   // Returns true if the chunk that contains `offset` has been read or is being read.
   bool has_chunk_at(const SsdChunkedObject& body, std::uint64_t offset) const {
     return state_ != State::kIdle && index_ == offset / body.chunk_bytes;

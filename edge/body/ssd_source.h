@@ -9,22 +9,22 @@
 namespace meridian::edge {
 
 // Reads the body of an object that is stored completely on SSD; see Object::detached_body().
-class SsdSource final : public BodySource {
+class SsdBodySource final : public BodySource {
  public:
-  SsdSource(Store& store, BodyListener& listener, Ref<const Object> object)
+  SsdBodySource(Store& store, BodyListener& listener, Ref<const Object> object)
       : object_(std::move(object)), chunks_(store, listener) {}
 
-  BodyRead read(const ReadRequest& wanted) override {
-    if (wanted.offset >= object_->body_size()) return BodyRead::end(object_->body_size());
-    BodyRead read = chunks_.read(Store::ssd_object_of(*object_), wanted);
+  BodyReadResult read(const BodyReadRequest& wanted) override {
+    if (wanted.offset >= object_->body_size()) return BodyReadResult::end(object_->body_size());
+    BodyReadResult read = chunks_.read(Store::get_ssd_object(*object_), wanted);
     read.is_last = read.has_data() && read.end_offset() == object_->body_size();
     return read;
   }
   // The response stays open until the queue is empty, so that a stall can still free the tier's buffers.
-  QueueLimits limits() const override { return {QueueLimits::kSharedBytes, 0}; }
-  ReleaseAction release(const ClientStall&) override {
+  ClientQueueLimits limits() const override { return {ClientQueueLimits::kSharedBytes, 0}; }
+  StallReleaseAction release_for_stalled_client(const ClientStall&) override {
     chunks_.clear();
-    return ReleaseAction::kRewind;
+    return StallReleaseAction::kRewind;
   }
   std::string error() const override { return std::string(SsdChunkReader::kError); }
 

@@ -12,7 +12,7 @@
 namespace meridian::edge {
 namespace {
 
-std::string file_of_host(std::string_view name) {
+std::string host_file_name(std::string_view name) {
   std::string file(name);
   std::replace(file.begin(), file.end(), '*', '_');
   return file + ".json";
@@ -78,12 +78,12 @@ std::vector<acme::Record> CertificateFolder::read_all(const Logger& logger) {
 }
 
 Result<void> CertificateFolder::write(const acme::Record& record) {
-  return write_file(file_of_host(record.name), wire::to_json_object(record) + "\n");
+  return write_file(host_file_name(record.name), wire::to_json_object(record) + "\n");
 }
 
 void CertificateFolder::remove(std::string_view name) {
   std::error_code error;
-  if (holds_lock_) std::filesystem::remove(path_ / file_of_host(name), error);
+  if (holds_lock_) std::filesystem::remove(path_ / host_file_name(name), error);
 }
 
 Result<std::optional<std::string>> CertificateFolder::read_file(std::string_view file) const {

@@ -26,10 +26,10 @@ CertificateProgressReporter::CertificateProgressReporter(Dependencies parts)
 
 bool CertificateProgressReporter::nodes_support_acme() const {
   return !deps_.holding.thumbprint.empty() ||
-         std::all_of(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.understands; });
+         std::all_of(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.supports_acme; });
 }
 
-std::string CertificateProgressReporter::blocking_reason() const {
+std::string CertificateProgressReporter::acme_unsupported_reason() const {
   if (nodes_support_acme()) return {};
   const auto found =
       std::find_if(nodes_.begin(), nodes_.end(), [](const Node& node) { return !node.obstacle.empty(); });
@@ -51,35 +51,36 @@ void CertificateProgressReporter::send_report(std::size_t index) {
   writer.begin_object().key("has").begin_object().key("era").number(holding.era);
   writer.key("revision").number(holding.revision).key("thumbprint").string(holding.thumbprint);
   writer.key("waits_for")
-      .string(blocking_reason())
+      .string(acme_unsupported_reason())
       .key("again_ms")
       .integer(again_ms_)
       .end_object()
       .end_object();
   node.running = deps_.servers.client_at(index).send(
       std::move(request),
-      [this, index](const Result<http::ClientResponse>& answer) { on_response(index, answer); });
+      [this, index](const Result<http::ClientResponse>& response) { on_response(index, response); });
 }
 
 // An unreachable node keeps its last known state.
-void CertificateProgressReporter::on_response(std::size_t index, const Result<http::ClientResponse>& answer) {
-  const std::string before = blocking_reason();
+void CertificateProgressReporter::on_response(std::size_t index,
+                                              const Result<http::ClientResponse>& response) {
+  const std::string before = acme_unsupported_reason();
   const bool could_ask = nodes_support_acme();
   Node& node = nodes_[index];
   node.running.reset();
   const std::string name = "the control node " + deps_.servers.url(index);
-  if (answer && answer->status == 200) {
-    node.understands = true;
+  if (response && response->status == 200) {
+    node.supports_acme = true;
     node.obstacle.clear();
-  } else if (answer && answer->status == 404) {
-    node.understands = false;
+  } else if (response && response->status == 404) {
+    node.supports_acme = false;
     node.obstacle = name + " runs a release that does not support `acme`; upgrade it";
-  } else if (!node.understands && node.obstacle.empty()) {
+  } else if (!node.supports_acme && node.obstacle.empty()) {
     node.obstacle = name +
                     " has not confirmed that it supports `acme`; start it with the cluster key, or remove it "
                     "from `control.servers`";
   }
-  if (const std::string now = blocking_reason(); now != before) {
+  if (const std::string now = acme_unsupported_reason(); now != before) {
     if (!now.empty()) deps_.logger.warning("the fleet orders no certificates yet: " + now);
     schedule_report();
   }

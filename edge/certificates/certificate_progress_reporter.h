@@ -46,12 +46,12 @@ class CertificateProgressReporter {
   struct Node {
     std::unique_ptr<Operation> running;
     bool wants_more = false;
-    bool understands = false;
+    bool supports_acme = false;
     std::string obstacle;  // error message if the node has not confirmed support
   };
   void send_report(std::size_t index);
-  void on_response(std::size_t index, const Result<http::ClientResponse>& answer);
-  std::string blocking_reason() const;
+  void on_response(std::size_t index, const Result<http::ClientResponse>& response);
+  std::string acme_unsupported_reason() const;
 
   const Dependencies deps_;
   const std::int64_t again_ms_;

@@ -16,11 +16,11 @@ namespace meridian::edge {
 class CertificateSource {
  public:
   // Dependencies of the source, all of which must outlive it.
-  struct Parts {
+  struct Dependencies {
     EventLoop& loop;
     Resolver& resolver;
     CertificateFolder& folder;
-    ManagedCertificates& held;
+    ManagedCertificates& certificates;
     Logger logger;
   };
   // Interval at which a process polls for the directory lock.
@@ -34,7 +34,7 @@ class CertificateSource {
   // synchronously, if no certificate will be issued.
   virtual void order_on_demand(const std::string& host, std::function<void()> refused) = 0;
   // Releases the certificate directory to another process.
-  virtual void release_folder() = 0;
+  virtual void release_directory_lock() = 0;
 };
 
 }  // namespace meridian::edge

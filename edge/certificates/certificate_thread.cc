@@ -19,8 +19,8 @@ bool has_listener(const config::EdgeConfig& config, bool with_tls) {
 }
 
 // Returns the ACME settings, excluding hosts that certificate files already cover.
-std::shared_ptr<const acme::Settings> settings_of(const config::EdgeConfig& config,
-                                                  const CertificateStore& store) {
+std::shared_ptr<const acme::Settings> make_acme_settings(const config::EdgeConfig& config,
+                                                         const CertificateStore& store) {
   if (!config.acme) return nullptr;
   std::vector<std::string> regions;
   regions.reserve(config.fleet_regions.size());
@@ -40,8 +40,9 @@ CertificateThread::~CertificateThread() {
   thread_.join();
 }
 
-Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const ControlThread* control) {
-  const bool is_of_fleet = control != nullptr && control->has_servers();
+Result<void> CertificateThread::start_if_needed(const config::EdgeConfig& config,
+                                                const ControlThread* control) {
+  const bool is_of_fleet = control != nullptr && control->has_control_nodes();
   std::shared_ptr<TlsClientContext> nodes = is_of_fleet ? control->identity_tls() : nullptr;
   const bool is_needed = is_of_fleet ? nodes != nullptr && config.control : config.acme.has_value();
   if (running_ != nullptr || !is_needed || !has_listener(config, true)) return {};
@@ -67,11 +68,12 @@ Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const 
     folder.error().context += "; set `acme.data` to a folder that the edge may write";
   if (!folder) return Failure(folder.error());
   running->folder = *std::move(folder);
-  const CertificateSource::Parts parts{*running->loop, is_of_fleet ? *running->allowed : *running->resolver,
-                                       *running->folder, certificates_, logger_};
+  const CertificateSource::Dependencies parts{*running->loop,
+                                              is_of_fleet ? *running->allowed : *running->resolver,
+                                              *running->folder, certificates_, logger_};
   if (is_of_fleet) {
     auto servers = ControlServers::create(*running->loop, *running->resolver, config.control->servers,
-                                          std::to_string(system_random().u64()), std::move(nodes));
+                                          std::to_string(system_random().next_u64()), std::move(nodes));
     if (!servers) return Failure(servers.error());
     running->source = std::make_unique<FleetCertificateSource>(parts, *config.control, *std::move(servers));
   } else {
@@ -80,7 +82,7 @@ Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const 
     running->source = *std::move(orders);
     own_folder_ = path;
   }
-  running->gate = std::make_unique<OnDemandAuthorizer>(parts, *running->source);
+  running->gate = std::make_unique<OnDemandCertificateAuthorizer>(parts, *running->source);
   running_ = std::move(running);
   thread_ = std::thread([&own = *running_->loop] { own.run(); });
   return {};
@@ -96,7 +98,7 @@ void CertificateThread::apply_config(const config::EdgeConfig& config) {
         "`control.join_token`");
   if (running_ == nullptr) return;
   const std::shared_ptr<const acme::Settings> settings =
-      has_acme_ ? settings_of(config, certificates_.store()) : nullptr;
+      has_acme_ ? make_acme_settings(config, certificates_.store()) : nullptr;
   certificates_.set_settings(settings);
   ThreadState* const running = running_.get();
   running->loop->post([running, settings, prefers_tls = !has_listener(config, false)] {
@@ -104,18 +106,19 @@ void CertificateThread::apply_config(const config::EdgeConfig& config) {
   });
   if (settings == nullptr) return certificates_.store().set_on_demand_hook(nullptr);
   certificates_.store().set_on_demand_hook([running, settings](const std::string& host) {
-    if (!OnDemandAuthorizer::may_get_certificate(host, *settings)) return false;
+    if (!OnDemandCertificateAuthorizer::may_get_certificate(host, *settings)) return false;
     running->loop->post(
         [running, settings, host] { running->gate->handle_waiting_handshake(host, *settings); });
     return true;
   });
 }
 
-void CertificateThread::release_folder() {
-  if (running_ != nullptr) running_->loop->post([&source = *running_->source] { source.release_folder(); });
+void CertificateThread::release_directory_lock() {
+  if (running_ != nullptr)
+    running_->loop->post([&source = *running_->source] { source.release_directory_lock(); });
 }
 
-bool CertificateThread::folder_has_changed(const config::EdgeConfig& config) const {
+bool CertificateThread::has_directory_changed(const config::EdgeConfig& config) const {
   return config.acme && !own_folder_.empty() && config.acme->data_folder != own_folder_;
 }
 
@@ -125,9 +128,9 @@ void CertificateThread::report_metrics(stats::MetricSink& to) const {
   certificates_.report_metrics(to, system_clock().wall_ms());
   to.set(stats::SourcedMetric::kAcmeOrders, static_cast<double>(counts_.issued.load()), {"issued"});
   to.set(stats::SourcedMetric::kAcmeOrders, static_cast<double>(counts_.failed.load()), {"failed"});
-  for (std::size_t i = 0; i < OnDemandAuthorizer::kOutcomeLabels.size(); ++i)
+  for (std::size_t i = 0; i < OnDemandCertificateAuthorizer::kOutcomeLabels.size(); ++i)
     to.set(stats::SourcedMetric::kAcmeDemands, static_cast<double>(running_->gate->outcome_count(i)),
-           {OnDemandAuthorizer::kOutcomeLabels[i]});
+           {OnDemandCertificateAuthorizer::kOutcomeLabels[i]});
 }
 
 }  // namespace meridian::edge

@@ -25,16 +25,16 @@ class CertificateThread {
 
   // Performs the fallible part of applying a configuration: opens the certificate directory and serves its
   // certificates. `control` may be nullptr.
-  [[nodiscard]] Result<void> prepare(const config::EdgeConfig& config, const ControlThread* control);
+  [[nodiscard]] Result<void> start_if_needed(const config::EdgeConfig& config, const ControlThread* control);
   // Applies the configuration, once the certificate store has loaded its files. Warns about CRLs that expire
   // soon.
   void apply_config(const config::EdgeConfig& config);
   // Releases the certificate directory to the process that takes over.
-  void release_folder();
+  void release_directory_lock();
 
   ManagedCertificates& certificates() { return certificates_; }
   // Returns true if the configuration names a different directory than the directory in use.
-  bool folder_has_changed(const config::EdgeConfig& config) const;
+  bool has_directory_changed(const config::EdgeConfig& config) const;
   void report_metrics(stats::MetricSink& to) const;
 
  private:
@@ -46,7 +46,7 @@ class CertificateThread {
     std::unique_ptr<Resolver> allowed;
     std::unique_ptr<CertificateFolder> folder;
     std::unique_ptr<CertificateSource> source;
-    std::unique_ptr<OnDemandAuthorizer> gate;
+    std::unique_ptr<OnDemandCertificateAuthorizer> gate;
   };
 
   const Logger logger_;

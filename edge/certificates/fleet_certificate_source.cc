@@ -18,17 +18,17 @@ constexpr std::int64_t kSweepMs = 60'000;
 
 }  // namespace
 
-FleetCertificateSource::FleetCertificateSource(Parts parts, config::ControlLinkConfig link,
+FleetCertificateSource::FleetCertificateSource(Dependencies parts, config::ControlLinkConfig link,
                                                std::unique_ptr<ControlServers> servers)
     : deps_(std::move(parts)),
       link_(std::move(link)),
       servers_(std::move(servers)),
       forgotten_gate_(deps_, *this),
       follow_(deps_.loop, [this] { open_stream(); }),
-      request_timer_(deps_.loop, [this] { send_pending_hosts(); }),
-      store_(deps_.loop, [this] { persist_pending(); }),
+      request_timer_(deps_.loop, [this] { request_pending_certificates(); }),
+      store_(deps_.loop, [this] { save_pending_records(); }),
       sweep_(deps_.loop, [this] { drop_obsolete_records(); }) {
-  for (acme::Record& record : deps_.folder.read_all(deps_.logger)) deps_.held.put(std::move(record));
+  for (acme::Record& record : deps_.folder.read_all(deps_.logger)) deps_.certificates.put(std::move(record));
   const Result<std::optional<std::string>> kept = deps_.folder.read_file(kSecretsFile);
   if (kept && *kept) {
     const Result<wire::Json> json = wire::Json::parse(**kept);
@@ -42,7 +42,7 @@ void FleetCertificateSource::apply_settings(std::shared_ptr<const acme::Settings
                                             bool prefers_tls) {
   settings_ = std::move(settings);
   prefers_tls_ = prefers_tls;
-  pending_hosts_ = settings_ == nullptr ? acme::Names() : settings_->names;
+  pending_hosts_ = settings_ == nullptr ? acme::HostNameSet() : settings_->names;
   request_timer_.arm(0);
   if (settings_ == nullptr) {
     progress_reporter_.reset();
@@ -72,14 +72,14 @@ void FleetCertificateSource::open_stream() {
              if (head.status != 200)
                on_stream_lost("the node answers with status " + std::to_string(head.status));
            },
-       .on_bytes = [this](std::string_view bytes) { on_bytes(bytes); },
+       .on_bytes = [this](std::string_view bytes) { on_stream_bytes(bytes); },
        .on_end =
            [this](const Result<void>& ended) {
              on_stream_lost(ended ? "the node ended the stream" : ended.error().context);
            }});
 }
 
-void FleetCertificateSource::on_bytes(std::string_view bytes) {
+void FleetCertificateSource::on_stream_bytes(std::string_view bytes) {
   rest_.append(bytes);
   for (std::size_t end = rest_.find('\n'); end != std::string::npos; end = rest_.find('\n')) {
     if (const auto taken = handle_stream_line(std::string_view(rest_).substr(0, end)); !taken)
@@ -94,10 +94,10 @@ Result<void> FleetCertificateSource::handle_stream_line(std::string_view line) {
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
-  const std::string event = fields.text("event", 1, wire::kMaxAcmeTextBytes);
+  const std::string event = fields.read_string("event", 1, wire::kMaxAcmeTextBytes);
   if (event == "certificate") {
-    const std::uint64_t revision = fields.number("revision");
-    const wire::Json* const object = fields.object("certificate");
+    const std::uint64_t revision = fields.read_number("revision");
+    const wire::Json* const object = fields.read_object("certificate");
     if (object == nullptr) return fields.finish();
     Result<acme::Record> record = wire::parse_managed_certificate(*object, true);
     if (!record) return Failure(record.error());
@@ -109,7 +109,7 @@ Result<void> FleetCertificateSource::handle_stream_line(std::string_view line) {
     tries_ = 0;
   } else if (event == "fleet") {
     if (auto taken = apply_secrets(*json); !taken) return taken;
-    const std::uint64_t era = fields.number("era");
+    const std::uint64_t era = fields.read_number("era");
     const bool is_other_log = std::exchange(position_.era, era) != era;
     if (is_other_log) {
       position_.revision = 0;
@@ -131,8 +131,8 @@ Result<void> FleetCertificateSource::handle_stream_line(std::string_view line) {
 Result<void> FleetCertificateSource::apply_secrets(const wire::Json& json) {
   wire::JsonObjectReader fields(json, "");
   fields.allow_unknown();
-  const std::string thumbprint = fields.text("thumbprint", 0, wire::kMaxAcmeTextBytes);
-  const std::string tickets = fields.text("ticket_secret", 32, wire::kMaxAcmeTextBytes);
+  const std::string thumbprint = fields.read_string("thumbprint", 0, wire::kMaxAcmeTextBytes);
+  const std::string tickets = fields.read_string("ticket_secret", 32, wire::kMaxAcmeTextBytes);
   if (auto finished = fields.finish(); !finished) return finished;
   std::string text;
   wire::JsonWriter writer(text);
@@ -144,8 +144,8 @@ Result<void> FleetCertificateSource::apply_secrets(const wire::Json& json) {
       .end_object();
   if (text == secrets_) return {};
   secrets_ = std::move(text);
-  deps_.held.set_thumbprint(thumbprint);
-  deps_.held.store().set_ticket_secret(tickets);
+  deps_.certificates.set_account_thumbprint(thumbprint);
+  deps_.certificates.store().set_ticket_secret(tickets);
   are_secrets_stored_ = false;
   store_.arm(0);
   return {};
@@ -154,16 +154,16 @@ Result<void> FleetCertificateSource::apply_secrets(const wire::Json& json) {
 void FleetCertificateSource::apply_record(acme::Record record) {
   // Keep this edge's certificate if the record has none or an expired one, as after the log was restored from
   // a backup.
-  const std::shared_ptr<const acme::Record> held = deps_.held.find(record.name);
+  const std::shared_ptr<const acme::Record> held = deps_.certificates.find(record.name);
   if (held != nullptr && record.not_after_ms < std::min(deps_.loop.wall_ms(), held->not_after_ms)) {
     record.chain = held->chain;
     record.key = held->key;
-    record.authority = held->authority;
+    record.ca_url = held->ca_url;
     record.not_before_ms = held->not_before_ms;
     record.not_after_ms = held->not_after_ms;
   }
   const std::string name = record.name;
-  if (!deps_.held.put(std::move(record))) return;
+  if (!deps_.certificates.put(std::move(record))) return;
   unstored_.insert(name);
   if (!store_.armed()) store_.arm(0);
 }
@@ -177,7 +177,7 @@ void FleetCertificateSource::on_stream_lost(const std::string& why) {
     deps_.logger.warning(
         "cannot get certificates from any control node, so the edge keeps using its current ones: " + why);
   ++server_;
-  follow_.arm(reconnect_backoff_ms(tries_, servers_->size(), link_.retry_ms, deps_.loop.random().u64()));
+  follow_.arm(reconnect_backoff_ms(tries_, servers_->size(), link_.retry_ms, deps_.loop.random().next_u64()));
 }
 
 // --- Certificate requests
@@ -199,7 +199,7 @@ std::unique_ptr<Operation> FleetCertificateSource::request_certificates(const st
   return servers_->client_at(server_).send(
       std::move(request), [on_accepted = std::move(on_accepted)](const Result<http::ClientResponse>& answer) {
         const auto json = wire::Json::parse(answer && answer->status == 200 ? answer->body : "{}");
-        acme::Names taken;
+        acme::HostNameSet taken;
         if (const wire::Json* const list = json ? json->find("taken") : nullptr) {
           for (const wire::Json& host : list->items()) taken.insert(host.text());
         }
@@ -209,13 +209,13 @@ std::unique_ptr<Operation> FleetCertificateSource::request_certificates(const st
 
 // Sends the pending hosts. A node accepts a host once the configuration version that names it is active on
 // all edges.
-void FleetCertificateSource::send_pending_hosts() {
+void FleetCertificateSource::request_pending_certificates() {
   if (!can_request_certificates() || pending_hosts_request_ != nullptr || pending_hosts_.empty()) return;
   std::vector<std::string> hosts;
   for (auto each = pending_hosts_.begin(); each != pending_hosts_.end() && hosts.size() < kMaxHostsPerRequest;
        ++each)
     hosts.push_back(*each);
-  pending_hosts_request_ = request_certificates(hosts, false, [this](const acme::Names& taken) {
+  pending_hosts_request_ = request_certificates(hosts, false, [this](const acme::HostNameSet& taken) {
     std::size_t done = 0;
     for (const std::string& host : taken) done += pending_hosts_.erase(host);
     request_timer_.arm(done == 0 ? link_.report_interval_ms : 0);
@@ -226,22 +226,23 @@ void FleetCertificateSource::send_pending_hosts() {
 void FleetCertificateSource::order_on_demand(const std::string& host, std::function<void()> refused) {
   if (demands_.contains(host)) return;
   if (!can_request_certificates() || demands_.size() == kMaxFleetDemands) return refused();
-  demands_[host] = request_certificates({host}, true,
-                                        [this, host, refused = std::move(refused)](const acme::Names& taken) {
-                                          if (taken.empty()) refused();
-                                          demands_.erase(host);
-                                        });
+  demands_[host] = request_certificates(
+      {host}, true, [this, host, refused = std::move(refused)](const acme::HostNameSet& taken) {
+        if (taken.empty()) refused();
+        demands_.erase(host);
+      });
 }
 
 // --- Persistence
 
-void FleetCertificateSource::persist_pending() {
+void FleetCertificateSource::save_pending_records() {
   if (!deps_.folder.try_lock()) return store_.arm(kLockPollMs);
   Result<void> written;
   if (!are_secrets_stored_) written = deps_.folder.write_file(kSecretsFile, secrets_);
   are_secrets_stored_ = written.has_value();
   for (std::size_t i = 0; written && i < kStoredAtOnce && !unstored_.empty(); ++i) {
-    if (const auto record = deps_.held.find(*unstored_.begin())) written = deps_.folder.write(*record);
+    if (const auto record = deps_.certificates.find(*unstored_.begin()))
+      written = deps_.folder.write(*record);
     if (written) unstored_.erase(unstored_.begin());
   }
   if (!written && std::exchange(logged_error_, written.error().context) != written.error().context)
@@ -261,31 +262,31 @@ void FleetCertificateSource::drop_obsolete_records() {
     position_.revision = 0;
     open_stream();
   }
-  const ManagedCertificates::Records all = deps_.held.all();
+  const ManagedCertificates::Records all = deps_.certificates.all_records();
   for (const auto& [name, record] : all) {
-    if (!grace_.may_drop(*record, *settings_, now_ms, deps_.loop.now_ms())) continue;
+    if (!grace_.can_remove_record(*record, *settings_, now_ms, deps_.loop.now_ms())) continue;
     deps_.folder.remove(name);
-    deps_.held.remove(name);
+    deps_.certificates.remove(name);
     logged_.erase(name);
     dropped_ms_ = now_ms;
   }
-  if (can_request_certificates()) reorder_missing_from_log(all);
+  if (can_request_certificates()) order_certs_missing_from_log(all);
 }
 
 // Reorders on-demand certificates that a restored or lost log lacks, which nobody would renew otherwise. Goes
 // round-robin, so that hosts denied by the application do not starve the others.
-void FleetCertificateSource::reorder_missing_from_log(const ManagedCertificates::Records& all) {
+void FleetCertificateSource::order_certs_missing_from_log(const ManagedCertificates::Records& all) {
   if (!settings_->on_demand) return;
   const std::int64_t now_ms = deps_.loop.wall_ms();
   std::size_t asked = 0;
-  for (auto each = all.upper_bound(std::exchange(asked_last_, "")); each != all.end(); ++each) {
+  for (auto each = all.upper_bound(std::exchange(last_reordered_host_, "")); each != all.end(); ++each) {
     const auto& [name, record] = *each;
     if (logged_.contains(name) || settings_->names.contains(name) || record->chain.empty() ||
         record->renew_ms > now_ms || !acme::needs_certificate(*record, *settings_))
       continue;
     forgotten_gate_.request_approval(name, *settings_->on_demand);
     if (++asked < kForgottenAtOnce) continue;
-    asked_last_ = name;
+    last_reordered_host_ = name;
     return;
   }
 }

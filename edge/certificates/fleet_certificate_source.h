@@ -22,33 +22,33 @@ namespace meridian::edge {
 class FleetCertificateSource final : public CertificateSource {
  public:
   // Loads and serves the certificates in the directory.
-  FleetCertificateSource(Parts parts, config::ControlLinkConfig link,
+  FleetCertificateSource(Dependencies parts, config::ControlLinkConfig link,
                          std::unique_ptr<ControlServers> servers);
 
   void apply_settings(std::shared_ptr<const acme::Settings> settings, bool prefers_tls) override;
   void order_on_demand(const std::string& host, std::function<void()> refused) override;
-  void release_folder() override { deps_.folder.release_lock(); }
+  void release_directory_lock() override { deps_.folder.release_lock(); }
 
  private:
   void open_stream();
-  void on_bytes(std::string_view bytes);
+  void on_stream_bytes(std::string_view bytes);
   [[nodiscard]] Result<void> handle_stream_line(std::string_view line);
   [[nodiscard]] Result<void> apply_secrets(const wire::Json& json);
   void apply_record(acme::Record record);
   void on_stream_lost(const std::string& why);
-  void send_pending_hosts();
-  using AcceptedCallback = std::function<void(const acme::Names& taken)>;
+  void request_pending_certificates();
+  using AcceptedCallback = std::function<void(const acme::HostNameSet& taken)>;
   [[nodiscard]] std::unique_ptr<Operation> request_certificates(const std::vector<std::string>& hosts,
                                                                 bool is_on_demand,
                                                                 AcceptedCallback on_accepted);
-  void persist_pending();
+  void save_pending_records();
   void drop_obsolete_records();
-  void reorder_missing_from_log(const ManagedCertificates::Records& all);
+  void order_certs_missing_from_log(const ManagedCertificates::Records& all);
   bool can_request_certificates() const {
     return is_up_ && progress_reporter_ != nullptr && progress_reporter_->nodes_support_acme();
   }
 
-  const Parts deps_;
+  const Dependencies deps_;
   const config::ControlLinkConfig link_;
   const std::unique_ptr<ControlServers> servers_;
   std::shared_ptr<const acme::Settings> settings_;
@@ -64,19 +64,19 @@ class FleetCertificateSource final : public CertificateSource {
       progress_reporter_;     // nullptr if the configuration has no `acme`
   std::string logged_error_;  // last logged error, to suppress repeats
 
-  acme::Names pending_hosts_;  // hosts that the control node has not accepted yet
+  acme::HostNameSet pending_hosts_;  // hosts that the control node has not accepted yet
   std::unique_ptr<Operation> pending_hosts_request_;
   std::map<std::string, std::unique_ptr<Operation>> demands_;
 
   std::string secrets_;  // serialized content of the secrets file
   bool are_secrets_stored_ = true;
-  acme::Names unstored_;
+  acme::HostNameSet unstored_;
 
   acme::ExpiryGracePeriod grace_;
   std::int64_t dropped_ms_ = 0;  // time at which the edge last dropped a record
-  acme::Names logged_;           // names of the records received from the log of the current era
-  OnDemandAuthorizer forgotten_gate_;
-  std::string asked_last_;  // cursor: the last host reordered because the log lacked it
+  acme::HostNameSet logged_;     // names of the records received from the log of the current era
+  OnDemandCertificateAuthorizer forgotten_gate_;
+  std::string last_reordered_host_;  // cursor: the last host reordered because the log lacked it
 
   Timer follow_;
   Timer request_timer_;

@@ -12,7 +12,7 @@ void ManagedCertificates::set_settings(std::shared_ptr<const acme::Settings> set
   settings_.swap(settings);
 }
 
-void ManagedCertificates::set_thumbprint(std::string thumbprint) {
+void ManagedCertificates::set_account_thumbprint(std::string thumbprint) {
   const MutexLock lock(mutex_);
   thumbprint_ = std::move(thumbprint);
 }
@@ -35,17 +35,17 @@ bool ManagedCertificates::put(acme::Record record) {
 // Installs the TLS-ALPN-01 challenge certificate. Errors are ignored, because the CA then reports the
 // challenge as failed.
 void ManagedCertificates::install_alpn_challenge(const acme::Record& record) {
-  store_->remove_challenge(record.name);
+  store_->remove_challenge_certificate(record.name);
   if (record.order.challenge.empty()) return;
   const Result<std::string> key = make_private_key();
   if (!key) return;
   if (const auto made = acme::make_challenge_certificate(*key, record.name, record.order.challenge))
-    store_->put_challenge(record.name, *made, *key);
+    store_->put_challenge_certificate(record.name, *made, *key);
 }
 
 void ManagedCertificates::remove(const std::string& name) {
   store_->remove_certificate(name);
-  store_->remove_challenge(name);
+  store_->remove_challenge_certificate(name);
   const MutexLock lock(mutex_);
   records_.erase(name);
 }
@@ -56,7 +56,7 @@ std::shared_ptr<const acme::Record> ManagedCertificates::find(std::string_view n
   return found == records_.end() ? nullptr : found->second;
 }
 
-ManagedCertificates::Records ManagedCertificates::all() const {
+ManagedCertificates::Records ManagedCertificates::all_records() const {
   const MutexLock lock(mutex_);
   return records_;
 }
@@ -71,14 +71,15 @@ std::optional<std::string> ManagedCertificates::http01_response(std::string_view
   for (char& c : host) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   if (store_->has_file_certificate_for(host)) return std::nullopt;
   const MutexLock lock(mutex_);
-  if (settings_ == nullptr || thumbprint_.empty() || settings_->forwards_challenge(host) ||
+  if (settings_ == nullptr || thumbprint_.empty() || settings_->should_forward_challenge(host) ||
       settings_->excepted.contains(host))
     return std::nullopt;
   answered_.fetch_add(1, std::memory_order_relaxed);
   return std::string(token) + "." + thumbprint_;
 }
 
-std::vector<ManagedCertificates::WantedHost> ManagedCertificates::wanted_hosts(std::int64_t now_ms) const {
+std::vector<ManagedCertificates::WantedHost> ManagedCertificates::hosts_needing_certificates(
+    std::int64_t now_ms) const {
   std::shared_ptr<const acme::Settings> settings;
   {
     const MutexLock lock(mutex_);
@@ -86,15 +87,16 @@ std::vector<ManagedCertificates::WantedHost> ManagedCertificates::wanted_hosts(s
   }
   std::vector<WantedHost> list;
   if (settings == nullptr) return list;
-  Records records = all();
+  Records records = all_records();
   for (const std::string& name : settings->names) {
     if (!records.contains(name))
-      records[name] = std::make_shared<const acme::Record>(acme::new_record(name, false, false, 0));
+      records[name] =
+          std::make_shared<const acme::Record>(acme::new_certificate_record(name, false, false, 0));
   }
   for (const auto& [name, record] : records) {
     if (acme::needs_certificate(*record, *settings))
-      list.push_back(
-          {record, settings->names.contains(name), acme::next_attempt(*record, *settings, now_ms).at_ms});
+      list.push_back({record, settings->names.contains(name),
+                      acme::plan_next_order_attempt(*record, *settings, now_ms).at_ms});
   }
   return list;
 }
@@ -103,14 +105,14 @@ std::string ManagedCertificates::status_json(std::int64_t now_ms) const {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("certificates").begin_array();
-  for (const WantedHost& each : wanted_hosts(now_ms))
+  for (const WantedHost& each : hosts_needing_certificates(now_ms))
     wire::write_certificate_status(*each.record, each.next_ms, now_ms, writer);
   writer.end_array().end_object();
   return text + "\n";
 }
 
 void ManagedCertificates::report_metrics(stats::MetricSink& to, std::int64_t now_ms) const {
-  const std::vector<WantedHost> list = wanted_hosts(now_ms);
+  const std::vector<WantedHost> list = hosts_needing_certificates(now_ms);
   for (const bool is_configured : {true, false}) {
     for (const std::string_view state : {"valid", "failing", "ending", "missing"}) {
       const auto count = std::count_if(list.begin(), list.end(), [&](const WantedHost& each) {

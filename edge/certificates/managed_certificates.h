@@ -28,12 +28,12 @@ class ManagedCertificates {
   CertificateStore& store() const { return *store_; }
   // `settings` is nullptr if the configuration has no `acme`.
   void set_settings(std::shared_ptr<const acme::Settings> settings) EXCLUDES(mutex_);
-  void set_thumbprint(std::string thumbprint) EXCLUDES(mutex_);
+  void set_account_thumbprint(std::string thumbprint) EXCLUDES(mutex_);
   // Stores a record. Returns true if it differs from the previous record.
   bool put(acme::Record record) EXCLUDES(mutex_);
   void remove(const std::string& name) EXCLUDES(mutex_);
   std::shared_ptr<const acme::Record> find(std::string_view name) const EXCLUDES(mutex_);
-  Records all() const EXCLUDES(mutex_);
+  Records all_records() const EXCLUDES(mutex_);
 
   // Returns the HTTP-01 response body for a request under kChallengePath (RFC 8555 section 8.3), or nullopt
   // if the request must go to the origin.
@@ -51,7 +51,7 @@ class ManagedCertificates {
     bool is_configured = false;
     std::int64_t next_ms = 0;  // time of the next order attempt
   };
-  std::vector<WantedHost> wanted_hosts(std::int64_t now_ms) const EXCLUDES(mutex_);
+  std::vector<WantedHost> hosts_needing_certificates(std::int64_t now_ms) const EXCLUDES(mutex_);
   void install_alpn_challenge(const acme::Record& record);
 
   const std::shared_ptr<CertificateStore> store_;

@@ -9,20 +9,22 @@ constexpr std::int64_t kComplainAgainMs = 60'000;
 
 }  // namespace
 
-bool OnDemandAuthorizer::may_get_certificate(const std::string& host, const acme::Settings& settings) {
+bool OnDemandCertificateAuthorizer::may_get_certificate(const std::string& host,
+                                                        const acme::Settings& settings) {
   // Health probes use the "meridian-probe." label under wildcard hosts (config/probed_sites.cc).
   if (host.starts_with('*') || host.starts_with("meridian-probe.")) return false;
   return settings.names.contains(host) ||
          (settings.on_demand && wire::is_publicly_certifiable(host) && !settings.excepted.contains(host));
 }
 
-void OnDemandAuthorizer::handle_waiting_handshake(const std::string& host, const acme::Settings& settings) {
-  CertificateStore& store = deps_.held.store();
+void OnDemandCertificateAuthorizer::handle_waiting_handshake(const std::string& host,
+                                                             const acme::Settings& settings) {
+  CertificateStore& store = deps_.certificates.store();
   if (!may_get_certificate(host, settings)) return store.release_waiting_handshakes(host);
-  if (const std::shared_ptr<const acme::Record> record = deps_.held.find(host)) {
+  if (const std::shared_ptr<const acme::Record> record = deps_.certificates.find(host)) {
     const std::int64_t now_ms = deps_.loop.wall_ms();
     const bool comes_now = record->chain.empty() && acme::needs_certificate(*record, settings) &&
-                           acme::next_attempt(*record, settings, now_ms).at_ms <= now_ms;
+                           acme::plan_next_order_attempt(*record, settings, now_ms).at_ms <= now_ms;
     if (!comes_now) store.release_waiting_handshakes(host);
     return;
   }
@@ -30,7 +32,8 @@ void OnDemandAuthorizer::handle_waiting_handshake(const std::string& host, const
   if (settings.on_demand) request_approval(host, *settings.on_demand);
 }
 
-void OnDemandAuthorizer::request_approval(const std::string& host, const acme::OnDemandSettings& on_demand) {
+void OnDemandCertificateAuthorizer::request_approval(const std::string& host,
+                                                     const acme::OnDemandSettings& on_demand) {
   if (pending_approvals_.contains(host)) return;
   while (!refusals_.empty() &&
          (refusals_.front().first <= deps_.loop.now_ms() || refusals_.size() >= kMaxRefusals)) {
@@ -40,20 +43,21 @@ void OnDemandAuthorizer::request_approval(const std::string& host, const acme::O
   if (refused_.contains(host)) return refuse(host, Outcome::kRemembered);
   if (!is_within_rate_limit()) return refuse(host, Outcome::kBusy);
   pending_approvals_[host] =
-      app_.send("GET", on_demand.ask + "?domain=" + host, "",
+      app_.send("GET", on_demand.permission_url + "?domain=" + host, "",
                 [this, host, remember_ms = on_demand.remember_ms](const acme::HttpResult& answer) {
                   on_approval_response(host, answer, remember_ms);
                 });
 }
 
-bool OnDemandAuthorizer::is_within_rate_limit() {
+bool OnDemandCertificateAuthorizer::is_within_rate_limit() {
   const std::int64_t second = deps_.loop.now_ms() / 1000;
   if (std::exchange(second_, second) != second) asked_in_second_ = 0;
   return pending_approvals_.size() < kMaxPendingApprovals && ++asked_in_second_ <= kApprovalsPerSecond;
 }
 
-void OnDemandAuthorizer::on_approval_response(const std::string& host, const acme::HttpResult& answer,
-                                              std::int64_t remember_ms) {
+void OnDemandCertificateAuthorizer::on_approval_response(const std::string& host,
+                                                         const acme::HttpResult& answer,
+                                                         std::int64_t remember_ms) {
   pending_approvals_.erase(host);
   const std::int64_t now_ms = deps_.loop.now_ms();
   if (answer.status == 200) {
@@ -73,9 +77,9 @@ void OnDemandAuthorizer::on_approval_response(const std::string& host, const acm
   refuse(host, Outcome::kUnanswered);
 }
 
-void OnDemandAuthorizer::refuse(const std::string& host, Outcome why) {
+void OnDemandCertificateAuthorizer::refuse(const std::string& host, Outcome why) {
   ++counts_[static_cast<std::size_t>(why)];
-  deps_.held.store().release_waiting_handshakes(host);
+  deps_.certificates.store().release_waiting_handshakes(host);
 }
 
 }  // namespace meridian::edge

@@ -17,7 +17,7 @@ namespace meridian::edge {
 // Decides whether to order an on-demand certificate for a host whose TLS handshake is waiting. Any client can
 // name any host, so the application must approve it first. Approval requests are rate-limited and denials are
 // cached. Used on one event loop.
-class OnDemandAuthorizer {
+class OnDemandCertificateAuthorizer {
  public:
   static constexpr std::size_t kMaxPendingApprovals = 32;  // maximum concurrent approval requests
   static constexpr std::size_t kApprovalsPerSecond = 50;
@@ -28,7 +28,7 @@ class OnDemandAuthorizer {
   static constexpr std::array<std::string_view, 6> kOutcomeLabels = {"allowed",    "refused", "remembered",
                                                                      "unanswered", "busy",    "not-ordered"};
 
-  OnDemandAuthorizer(CertificateSource::Parts parts, CertificateSource& source)
+  OnDemandCertificateAuthorizer(CertificateSource::Dependencies parts, CertificateSource& source)
       : deps_(std::move(parts)), source_(source), app_(deps_.loop, deps_.resolver, "", kApprovalTimeoutMs) {}
 
   // Returns true if a certificate may be issued for this host, so that a handshake should wait. Has no side
@@ -47,7 +47,7 @@ class OnDemandAuthorizer {
                             std::int64_t remember_ms);
   void refuse(const std::string& host, Outcome why);
 
-  const CertificateSource::Parts deps_;
+  const CertificateSource::Dependencies deps_;
   CertificateSource& source_;
   acme::UrlClient app_;
   std::map<std::string, std::unique_ptr<Operation>> pending_approvals_;

@@ -5,14 +5,14 @@
 namespace meridian::edge {
 namespace {
 
-ApplicablePurge everything(std::string why) {
+ApplicablePurge purge_everything(std::string why) {
   ApplicablePurge all;
   all.purge.targets.push_back({wire::PurgeScope::kAll, {}, {}});
   all.widened = {"all", std::move(why)};
   return all;
 }
 
-wire::PurgeTarget wider(const wire::Json& target) {
+wire::PurgeTarget widen_target(const wire::Json& target) {
   const wire::Json* const site = target.find("site");
   const bool names_site = site != nullptr && site->is(wire::Json::Kind::kString) && !site->text().empty() &&
                           site->text().size() <= wire::kMaxSiteBytes;
@@ -29,10 +29,10 @@ ApplicablePurge parse_or_widen_purge(const wire::Json& payload) {
   // Purge everything if there are unknown JSON members, because they may change the meaning of the known
   // members.
   const std::size_t known = payload.find("challenge") == nullptr ? 2 : 3;
-  const bool is_plain = payload.names().size() == known && payload.find("mode") != nullptr &&
+  const bool is_plain = payload.member_names().size() == known && payload.find("mode") != nullptr &&
                         targets != nullptr && targets->is(wire::Json::Kind::kArray) &&
                         !targets->items().empty();
-  if (!is_plain) return everything(purge.error().context);
+  if (!is_plain) return purge_everything(purge.error().context);
   ApplicablePurge read;
   const wire::Json& mode = *payload.find("mode");
   const bool is_soft = mode.is(wire::Json::Kind::kString) && mode.text() == "soft";
@@ -41,9 +41,9 @@ ApplicablePurge parse_or_widen_purge(const wire::Json& payload) {
   for (const wire::Json& item : targets->items()) {
     Result<wire::PurgeTarget> target = wire::parse_purge_target(item, "target");
     if (!target) {
-      target = wider(item);
+      target = widen_target(item);
       // A target widened to everything makes the other targets irrelevant.
-      if (target->scope == wire::PurgeScope::kAll) return everything(purge.error().context);
+      if (target->scope == wire::PurgeScope::kAll) return purge_everything(purge.error().context);
       read.widened->to = "site " + target->value;
     }
     read.purge.targets.push_back(*std::move(target));
@@ -55,7 +55,7 @@ ApplicablePurge parse_or_widen_purge(std::string_view payload) {
   wire::JsonLimits limits;
   limits.bytes = wire::kMaxEventBytes;
   const Result<wire::Json> json = wire::Json::parse(payload, limits);
-  return json ? parse_or_widen_purge(*json) : everything(json.error().context);
+  return json ? parse_or_widen_purge(*json) : purge_everything(json.error().context);
 }
 
 }  // namespace meridian::edge

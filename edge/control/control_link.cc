@@ -9,8 +9,8 @@ namespace {
 // Interval for polling the journal lock while another process holds it.
 constexpr std::int64_t kLockPauseMs = 10;
 constexpr const char* kTakenOver = "another process of this edge is taking over; repeat the request";
-constexpr std::int64_t kFirstMendPauseMs = 500;
-constexpr std::int64_t kMaxMendPauseMs = 30'000;
+constexpr std::int64_t kFirstRecoveryBackoffMs = 500;
+constexpr std::int64_t kMaxRecoveryBackoffMs = 30'000;
 // Eras of a local history are Unix milliseconds and lie below this value; control plane eras are
 // microseconds.
 constexpr std::uint64_t kMinControlEra = 100'000'000'000'000;
@@ -20,7 +20,7 @@ constexpr std::uint64_t kMinControlEra = 100'000'000'000'000;
 ControlLink::ControlLink(Dependencies parts, const config::ControlLinkConfig& config)
     : deps_(std::move(parts)),
       config_(config),
-      recovery_backoff_ms_(kFirstMendPauseMs),
+      recovery_backoff_ms_(kFirstRecoveryBackoffMs),
       recovery_timer_(deps_.loop, [this] { recover_journal(); }) {}
 
 ControlLink::~ControlLink() = default;
@@ -62,7 +62,7 @@ Result<std::unique_ptr<ControlLink>> ControlLink::create(Dependencies parts,
         PurgeForwarder::Options{config.purge_wait_ms, std::max<std::int64_t>(config.purge_wait_ms / 3, 50),
                                 config.purge_queue});
   }
-  link->neighbours_ = std::make_unique<NeighbourEventFetcher>(
+  link->neighbour_fetcher_ = std::make_unique<NeighbourEventFetcher>(
       loop, *link->resolver_, state,
       NeighbourEventFetcher::Options{config.neighbours_after_ms, config.timeout_ms},
       [self] { return self->stream_ == nullptr || self->stream_->is_up(); },
@@ -81,16 +81,16 @@ void ControlLink::reconnect() {
 void ControlLink::start(bool has_credentials) {
   if (has_credentials) reconnect();
   if (!stream_) {
-    begin_local_history();
-    if (has_left_control_plane())
-      deps_.logger.warning("PURGE requests are refused: " + left_control_plane_message());
+    begin_local_purge_history();
+    if (was_control_plane_removed())
+      deps_.logger.warning("PURGE requests are refused: " + control_plane_removed_message());
   }
   recover_journal();
 }
 
-void ControlLink::release_journal() {
+void ControlLink::release_journal_lock() {
   has_released_journal_ = true;
-  deps_.state.release_journal();
+  deps_.state.release_journal_lock();
   if (forwarder_) forwarder_->fail_all_pending(kTakenOver);
 }
 
@@ -110,11 +110,11 @@ void ControlLink::recover_journal() {
   const bool was_owner = state.owns_journal();
   const bool is_better = was_owner ? state.retry_journal_write() : state.try_lock_journal();
   if (is_better) {
-    recovery_backoff_ms_ = kFirstMendPauseMs;
+    recovery_backoff_ms_ = kFirstRecoveryBackoffMs;
     deps_.logger.info(was_owner ? "the edge can write to its journal again"
                                 : "this process now writes the journal");
     if (has_credentials_) stream_->reopen_stream();
-    if (!stream_) begin_local_history();
+    if (!stream_) begin_local_purge_history();
     on_events_applied();
   }
   if (state.journal_error() != logged_journal_error_) {
@@ -127,21 +127,21 @@ void ControlLink::recover_journal() {
   if (state.owns_journal() && !state.has_unsaved_events()) return;
   const bool is_waiting = state.is_journal_locked_elsewhere();
   recovery_timer_.arm(is_waiting ? kLockPauseMs : recovery_backoff_ms_);
-  if (!is_waiting) recovery_backoff_ms_ = std::min(recovery_backoff_ms_ * 2, kMaxMendPauseMs);
+  if (!is_waiting) recovery_backoff_ms_ = std::min(recovery_backoff_ms_ * 2, kMaxRecoveryBackoffMs);
 }
 
 void ControlLink::purge(ForwardedPurge request, PurgeForwarder::Done done) {
   if (!forwarder_) return purge_locally(request.purge, done);
   if (has_released_journal_) return done({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, kTakenOver});
-  forwarder_->purge(std::move(request), std::move(done));
+  forwarder_->forward_purge(std::move(request), std::move(done));
 }
 
 // Starts a new local history if the journal of an edge without a control plane is damaged or missing. The era
 // is in milliseconds, so that the era of any future control plane is higher.
-void ControlLink::begin_local_history() {
+void ControlLink::begin_local_purge_history() {
   ControlState& state = deps_.state;
-  if (!state.owns_journal() || has_left_control_plane() ||
-      (state.resume_position() && !state.distrusts_cache()))
+  if (!state.owns_journal() || was_control_plane_removed() ||
+      (state.resume_position() && !state.must_revalidate_cache()))
     return;
   wire::Event event;
   event.type = wire::Event::Type::kSnapshot;
@@ -150,18 +150,18 @@ void ControlLink::begin_local_history() {
   event.time_ms = deps_.loop.wall_ms();
   // The era must also exceed the numbers of all objects stored under an earlier history.
   const std::uint64_t era =
-      std::max(static_cast<std::uint64_t>(event.time_ms), state.follower().max_global_seq() + 1);
+      std::max(static_cast<std::uint64_t>(event.time_ms), state.log_cursor().max_global_seq() + 1);
   event.body = R"({"purges":{"era":)" + std::to_string(era) + R"(,"floor":0,"kept":[]}})";
   state.apply_events({&event, 1}, true);
 }
 
 // Returns true if the edge once followed a control plane and is now configured without one. Local purges
 // would reuse sequence numbers of the old log, which would conflict if that control plane returned.
-bool ControlLink::has_left_control_plane() const {
-  return !stream_ && deps_.state.follower().era() >= kMinControlEra;
+bool ControlLink::was_control_plane_removed() const {
+  return !stream_ && deps_.state.log_cursor().era() >= kMinControlEra;
 }
 
-std::string ControlLink::left_control_plane_message() const {
+std::string ControlLink::control_plane_removed_message() const {
   return "this edge used to follow a control plane. To purge without one, it must start with an empty cache: "
          "stop the edge, and remove " +
          config_.data_folder + " and the files of cache.ssd";
@@ -169,26 +169,26 @@ std::string ControlLink::left_control_plane_message() const {
 
 // Returns the milliseconds since the era began, so that a restarted process never reuses the number of an
 // applied but unsaved purge, which stored objects may carry.
-std::uint64_t ControlLink::next_local_seq() {
+std::uint64_t ControlLink::next_local_purge_seq() {
   const auto now_ms = static_cast<std::uint64_t>(deps_.loop.wall_ms());
-  const std::uint64_t era = deps_.state.follower().era();
-  const std::uint64_t last = std::max(own_seq_, deps_.state.follower().position().seq);
+  const std::uint64_t era = deps_.state.log_cursor().era();
+  const std::uint64_t last = std::max(own_seq_, deps_.state.log_cursor().position().seq);
   own_seq_ = std::max(last + 1, now_ms > era ? now_ms - era : 0);
   return own_seq_;
 }
 
 void ControlLink::purge_locally(const wire::Purge& purge, const PurgeForwarder::Done& done) {
   ControlState& state = deps_.state;
-  const LogPosition before = state.follower().position();
-  if (has_left_control_plane())
-    return done({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, left_control_plane_message()});
+  const LogPosition before = state.log_cursor().position();
+  if (was_control_plane_removed())
+    return done({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, control_plane_removed_message()});
   if (!state.owns_journal() || state.has_unsaved_events())
     return done({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, state.journal_error()});
   wire::Event event;
   event.type = wire::Event::Type::kDelta;
   event.epoch = std::max<std::uint64_t>(state.epoch(), 1);
   event.prev = before.seq;
-  event.seq = next_local_seq();
+  event.seq = next_local_purge_seq();
   event.kind = "purge";
   event.body = serialize(purge);
   event.time_ms = deps_.loop.wall_ms();
@@ -202,21 +202,21 @@ void ControlLink::purge_locally(const wire::Purge& purge, const PurgeForwarder::
 }
 
 std::optional<std::string> ControlLink::events_after(const LogPosition& from) const {
-  return deps_.state.recent_events().lines_after(from, NeighbourEventFetcher::kMaxAnswerBytes);
+  return deps_.state.recent_events().serialized_events_after(from, NeighbourEventFetcher::kMaxAnswerBytes);
 }
 
 ControlLinkStatus ControlLink::status() const {
   ControlLinkStatus status;
   const ControlState& state = deps_.state;
   status.owns_journal = state.owns_journal();
-  status.distrusts_cache = state.distrusts_cache();
+  status.distrusts_cache = state.must_revalidate_cache();
   status.journal_error = state.journal_error();
   status.durable = state.durable_position();
   status.epoch = state.epoch();
-  status.era = state.follower().era();
+  status.era = state.log_cursor().era();
   status.state = state.counts();
-  status.seen = state.follower().position().seq;
-  status.neighbours = neighbours_->counts();
+  status.seen = state.log_cursor().position().seq;
+  status.neighbours = neighbour_fetcher_->counts();
   if (!stream_) return status;
   status.has_servers = true;
   status.is_up = stream_->is_up();

@@ -58,7 +58,8 @@ class ControlLink {
     std::function<void()> on_refused = nullptr;
     // Source of the live requests that operators may query; nullptr disables queries.
     live::LiveRequestSource* requests = nullptr;
-    PendingSiteCounts::CountFunction count_sites = nullptr;  // supplies per-site request counts for reports
+    UnreportedSiteCounts::CountFunction count_sites =
+        nullptr;  // supplies per-site request counts for reports
   };
   // `tls` is used for https servers. `token` may be empty.
   [[nodiscard]] static Result<std::unique_ptr<ControlLink>> create(Dependencies parts,
@@ -74,9 +75,9 @@ class ControlLink {
   // connects only after reconnect().
   void start(bool has_credentials);
   // Releases the journal to another process. This process keeps following the nodes but writes nothing.
-  void release_journal();
+  void release_journal_lock();
   // Schedules a report, because its content has changed.
-  void report_soon() {
+  void schedule_status_report() {
     if (reporter_) reporter_->schedule_report();
   }
   // Uses this token for all further requests.
@@ -86,7 +87,7 @@ class ControlLink {
   // Reconnects to the nodes. Call when the edge has a new certificate, because a stream opened with the old
   // certificate ends when that expires.
   void reconnect();
-  NeighbourEventFetcher& neighbours() { return *neighbours_; }
+  NeighbourEventFetcher& neighbour_fetcher() { return *neighbour_fetcher_; }
   // Purges the whole fleet, or only this edge if no node is configured.
   void purge(ForwardedPurge request, PurgeForwarder::Done done);
   // Returns the events after `from` for a neighboring edge, or nullopt if they are no longer buffered.
@@ -98,10 +99,10 @@ class ControlLink {
   void on_events_applied();
   void recover_journal();
   void purge_locally(const wire::Purge& purge, const PurgeForwarder::Done& done);
-  void begin_local_history();
-  bool has_left_control_plane() const;
-  std::string left_control_plane_message() const;
-  std::uint64_t next_local_seq();
+  void begin_local_purge_history();
+  bool was_control_plane_removed() const;
+  std::string control_plane_removed_message() const;
+  std::uint64_t next_local_purge_seq();
 
   Dependencies deps_;
   const config::ControlLinkConfig config_;
@@ -111,7 +112,7 @@ class ControlLink {
   std::unique_ptr<LiveQueryResponder> live_queries_;  // nullptr if live-request queries are disabled
   std::unique_ptr<EdgeStatusReporter> reporter_;
   std::unique_ptr<PurgeForwarder> forwarder_;
-  std::unique_ptr<NeighbourEventFetcher> neighbours_;
+  std::unique_ptr<NeighbourEventFetcher> neighbour_fetcher_;
   std::uint64_t own_seq_ = 0;  // last sequence number of the edge's local history
   bool has_credentials_ = false;
   bool has_released_journal_ = false;

@@ -12,7 +12,7 @@ namespace {
 constexpr std::int64_t kFirstPauseMs = 100;
 constexpr std::uint64_t kMaxDoublings = 20;
 // Maximum response body size. All responses except the event stream are small.
-constexpr std::size_t kMaxAnswerBytes = 1024 * 1024;
+constexpr std::size_t kMaxResponseBytes = 1024 * 1024;
 
 }  // namespace
 
@@ -28,7 +28,7 @@ Result<std::unique_ptr<ControlServers>> ControlServers::create(EventLoop& loop, 
     return hash_bytes(name + " " + a) < hash_bytes(name + " " + b);
   });
   http::Client::Limits limits;
-  limits.body_bytes = kMaxAnswerBytes;
+  limits.body_bytes = kMaxResponseBytes;
   for (const std::string& url : servers->urls_) {
     auto server = http::parse_server_url(url, url.starts_with("https://") ? tls : nullptr);
     if (!server) return Failure(server.error());
@@ -38,7 +38,7 @@ Result<std::unique_ptr<ControlServers>> ControlServers::create(EventLoop& loop, 
 }
 
 void ControlServers::reset_connections() {
-  for (const auto& client : clients_) client->discard_connections();
+  for (const auto& client : clients_) client->discard_pooled_connections();
 }
 
 std::string ControlServers::request_headers() const {

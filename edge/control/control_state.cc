@@ -24,22 +24,22 @@ ControlState::~ControlState() = default;
 
 std::optional<LogPosition> ControlState::resume_position() const {
   if (is_fresh_ || may_lack_purges_) return std::nullopt;
-  return follower_.position();
+  return log_cursor_.position();
 }
 
-std::string ControlState::stream_query(bool wants_snapshot) const {
+std::string ControlState::event_stream_query_string(bool wants_snapshot) const {
   if (is_fresh_) return {};
-  const LogPosition& at = follower_.position();
+  const LogPosition& at = log_cursor_.position();
   std::string query = "?after=" + std::to_string(at.seq) + "&chain=" + wire::format_chain_checksum(at.chain) +
-                      "&epoch=" + std::to_string(epoch()) + "&era=" + std::to_string(follower_.era());
+                      "&epoch=" + std::to_string(epoch()) + "&era=" + std::to_string(log_cursor_.era());
   if (wants_snapshot || may_lack_purges_) query += "&snapshot=true";
   return query;
 }
 
-void ControlState::update_cache_distrust() {
+void ControlState::update_revalidation_flag() {
   const bool is_unknown = may_lack_purges_ || (is_fresh_ && options_.has_persistent_tiers);
-  distrusts_cache_ = is_locked_elsewhere_ || is_unknown;
-  sink_.set_revalidate_all(distrusts_cache_);
+  must_revalidate_cache_ = is_locked_elsewhere_ || is_unknown;
+  sink_.set_revalidate_all(must_revalidate_cache_);
 }
 
 void ControlState::parse_and_add_purge(std::uint64_t seq, std::int64_t time_ms, std::string_view payload,
@@ -63,7 +63,7 @@ void ControlState::erase_widened_purges(std::uint64_t up_to_seq) {
 
 void ControlState::open() {
   try_lock_journal();
-  if (!owns_journal()) load();
+  if (!owns_journal()) load_journal();
 }
 
 bool ControlState::try_lock_journal() {
@@ -72,18 +72,18 @@ bool ControlState::try_lock_journal() {
   is_locked_elsewhere_ = !lock && lock.error().retryable;
   if (!lock) {
     record_write_result(Failure(lock.error()));
-    update_cache_distrust();
+    update_revalidation_flag();
     return false;
   }
   lock_ = *std::move(lock);
   journal_error_.clear();
-  load();
+  load_journal();
   return true;
 }
 
-void ControlState::release_journal() {
+void ControlState::release_journal_lock() {
   is_locked_elsewhere_ = true;
-  update_cache_distrust();
+  update_revalidation_flag();
   if (!owns_journal()) return;
   journal_.close();
   lock_.reset();
@@ -127,12 +127,12 @@ bool ControlState::JournalReplay::replay_record(ControlState& state, Journal::Ki
                                                 std::string_view text) {
   switch (kind) {
     case Journal::Kind::kFloor: {
-      const auto floor = parse_floor_record(text);
-      if (floor) follower.restore_floor(floor->era, floor->floor, floor->forgotten);
+      const auto floor = parse_purge_floor_record(text);
+      if (floor) follower.restore_purge_floor(floor->era, floor->floor, floor->forgotten);
       return floor.has_value();
     }
     case Journal::Kind::kMember: {
-      auto member = parse_member_record(text);
+      auto member = parse_snapshot_section(text);
       if (!member) return false;
       members.push_back(*std::move(member));
       return true;
@@ -155,7 +155,7 @@ bool ControlState::JournalReplay::replay_record(ControlState& state, Journal::Ki
   return false;
 }
 
-void ControlState::load() {
+void ControlState::load_journal() {
   JournalReplay loading;
   recent_.reset_to({});
   salvaged_.clear();
@@ -171,18 +171,19 @@ void ControlState::load() {
   may_lack_purges_ = loading.is_suspect || is_damaged;
   is_fresh_ = loading.follower.position().seq == 0;
   has_unsaved_events_ = !condition.has_value();
-  follower_ = std::move(loading.follower);
-  durable_ = follower_.position();
-  durable_epoch_ = follower_.epoch();
-  if (is_damaged) salvage_journal(loading.taken);
+  log_cursor_ = std::move(loading.follower);
+  durable_ = log_cursor_.position();
+  durable_epoch_ = log_cursor_.epoch();
+  if (is_damaged) salvage_damaged_journal(loading.taken);
   // Rewrite the journal, so that only events really on disk are acknowledged, not events in the page cache.
-  is_durability_unknown_ = owns_journal() && !is_fresh_ &&
-                           !(is_damaged ? save({}) : record_write_result(journal_.rewrite_to_disk()));
+  is_durability_unknown_ =
+      owns_journal() && !is_fresh_ &&
+      !(is_damaged ? append_to_journal({}) : record_write_result(journal_.rewrite_to_disk()));
   // Apply the purges before trusting the cache again, because the edge is already serving when it takes over
   // a journal.
-  sink_.raise_floor(follower_.purge_floor());
+  sink_.revalidate_objects_before(log_cursor_.purge_floor());
   apply_purges(std::move(loading.purges), durable_.seq);
-  update_cache_distrust();
+  update_revalidation_flag();
   if (is_fresh_) return;
   for (ControlSubscriber* const subscriber : subscribers_) {
     subscriber->on_snapshot(durable_.seq, loading.members, false);
@@ -192,7 +193,7 @@ void ControlState::load() {
 
 // Saves the first `count` records plus a marker for missing purges. They replace the journal at the next
 // write.
-void ControlState::salvage_journal(std::size_t count) {
+void ControlState::salvage_damaged_journal(std::size_t count) {
   ++counts_.damaged;
   salvaged_.push_back({Journal::Kind::kSuspect, "{}"});
   if (!journal_.is_open()) return;
@@ -214,47 +215,48 @@ ControlState::ApplyResult ControlState::apply_events(std::span<const wire::Event
     if (event.type == wire::Event::Type::kSnapshot) {
       if (Result<StreamSnapshot> read = parse_snapshot(event.seq, event.body)) snapshot = *std::move(read);
     }
-    taken.follows = follower_.classify_event(event, snapshot ? &*snapshot : nullptr, is_answer && i == 0);
-    switch (taken.follows) {
+    taken.last_relation =
+        log_cursor_.classify_event(event, snapshot ? &*snapshot : nullptr, is_answer && i == 0);
+    switch (taken.last_relation) {
       case EventRelation::kNext:
-        follower_.apply_delta(event);
+        log_cursor_.apply_delta(event);
         batch.records.push_back({Journal::Kind::kDelta, serialize(event)});
         batch.deltas.push_back(&event);
         break;
       case EventRelation::kKnown:
-        if (event.type != wire::Event::Type::kHeartbeat || event.epoch <= follower_.epoch()) break;
-        follower_.apply_heartbeat(event);
+        if (event.type != wire::Event::Type::kHeartbeat || event.epoch <= log_cursor_.epoch()) break;
+        log_cursor_.apply_heartbeat(event);
         batch.records.push_back({Journal::Kind::kPosition, serialize(event)});
         break;
       case EventRelation::kSnapshot:
       case EventRelation::kOtherHistory:
-        commit(batch, taken);
-        apply_snapshot(event, *snapshot, taken.follows == EventRelation::kOtherHistory, taken);
+        commit_batch(batch, taken);
+        apply_snapshot(event, *snapshot, taken.last_relation == EventRelation::kOtherHistory, taken);
         break;
       default:
         taken.all_applied = false;
     }
   }
-  commit(batch, taken);
+  commit_batch(batch, taken);
   return taken;
 }
 
-void ControlState::commit(Batch& batch, ApplyResult& taken) {
+void ControlState::commit_batch(Batch& batch, ApplyResult& taken) {
   if (batch.records.empty()) return;
-  const bool is_durable = save(batch.records);
+  const bool is_durable = append_to_journal(batch.records);
   apply_deltas(batch.deltas);
   if (is_durable) mark_durable();
   if (!batch.deltas.empty()) is_fresh_ = false;
   taken.applied += batch.deltas.size();
   batch = {};
-  update_cache_distrust();
+  update_revalidation_flag();
   if (is_durable && journal_.bytes() > options_.journal_bytes &&
       journal_.appended_bytes() > options_.journal_bytes / 2)
     compact_journal();
 }
 
 // Appends records only if all earlier records were saved, so that the journal has no gaps.
-bool ControlState::save(const std::vector<Journal::Record>& records) {
+bool ControlState::append_to_journal(const std::vector<Journal::Record>& records) {
   if (!owns_journal() || has_unsaved_events_) {
     has_unsaved_events_ = true;
     return false;
@@ -280,14 +282,14 @@ bool ControlState::record_write_result(const Result<void>& written) {
 
 void ControlState::mark_durable() {
   is_durability_unknown_ = false;
-  durable_ = follower_.position();
-  durable_epoch_ = follower_.epoch();
+  durable_ = log_cursor_.position();
+  durable_epoch_ = log_cursor_.epoch();
 }
 
 bool ControlState::retry_journal_write() {
   if (!has_unsaved_events_ || !owns_journal()) return false;
   if (!journal_.is_open()) {
-    load();
+    load_journal();
     return !has_unsaved_events_;
   }
   wire::Event position;
@@ -295,16 +297,16 @@ bool ControlState::retry_journal_write() {
   position.chain = durable_.chain;
   position.epoch = durable_epoch_;
   has_unsaved_events_ = false;
-  if (!save({{Journal::Kind::kPosition, serialize(position)}})) return false;
-  load();
+  if (!append_to_journal({{Journal::Kind::kPosition, serialize(position)}})) return false;
+  load_journal();
   return !has_unsaved_events_;
 }
 
 // Applies purges, converting their sequence numbers to the era-based numbers that cached objects carry.
 void ControlState::apply_purges(std::vector<SequencedPurge> purges, std::uint64_t up_to_seq) {
-  for (SequencedPurge& purge : purges) purge.seq = follower_.to_global_seq(purge.seq);
+  for (SequencedPurge& purge : purges) purge.seq = log_cursor_.to_global_seq(purge.seq);
   if (!purges.empty()) sink_.apply(purges);
-  sink_.record_applied(follower_.to_global_seq(up_to_seq));
+  sink_.record_applied_seq(log_cursor_.to_global_seq(up_to_seq));
 }
 
 void ControlState::apply_deltas(std::span<const wire::Event* const> deltas) {
@@ -320,11 +322,11 @@ void ControlState::apply_deltas(std::span<const wire::Event* const> deltas) {
   }
 }
 
-std::vector<Journal::Record> ControlState::snapshot_records(const wire::Event& event,
-                                                            const StreamSnapshot& snapshot,
-                                                            bool is_other_history) const {
+std::vector<Journal::Record> ControlState::journal_records_for_snapshot(const wire::Event& event,
+                                                                        const StreamSnapshot& snapshot,
+                                                                        bool is_other_history) const {
   JournalCompactor kept(kMaxPurges, kMaxPurgeBytes);
-  kept.floor = {follower_.era(), follower_.purge_floor(), follower_.dropped_up_to_seq()};
+  kept.floor = {log_cursor_.era(), log_cursor_.purge_floor(), log_cursor_.dropped_up_to_seq()};
   kept.members = snapshot.members;
   kept.position = event;
   // Keep purges that the control plane has dropped but this edge still has, because they still identify
@@ -339,7 +341,7 @@ std::vector<Journal::Record> ControlState::snapshot_records(const wire::Event& e
       has_all = has_all && was_read && *was_read != Journal::Integrity::kDamaged;
     }
     if (!has_all) {
-      kept.floor.floor = std::max(kept.floor.floor, follower_.to_global_seq(snapshot.floor));
+      kept.floor.floor = std::max(kept.floor.floor, log_cursor_.to_global_seq(snapshot.floor));
       kept.floor.forgotten = std::max(kept.floor.forgotten, snapshot.floor);
     }
   }
@@ -353,28 +355,28 @@ void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot
   // If the era changes, all purges must be reapplied, because the existing entries carry numbers of the old
   // era.
   const bool has_all =
-      !is_other_history && !may_lack_purges_ && !is_fresh_ && snapshot.era == follower_.era();
-  const std::uint64_t before = follower_.position().seq;
-  follower_.apply_snapshot(event, snapshot, is_other_history);
+      !is_other_history && !may_lack_purges_ && !is_fresh_ && snapshot.era == log_cursor_.era();
+  const std::uint64_t before = log_cursor_.position().seq;
+  log_cursor_.apply_snapshot(event, snapshot, is_other_history);
   // Objects that were stored under another history, or without one, may still exist, and it is unknown which
   // purges apply to them.
   if ((is_fresh_ || may_lack_purges_) && options_.has_persistent_tiers)
-    follower_.raise_floor(follower_.era());
+    log_cursor_.raise_purge_floor(log_cursor_.era());
   // A snapshot is complete, so it can replace a journal with missing events.
   const bool is_durable =
       owns_journal() &&
-      record_write_result(journal_.replace(snapshot_records(event, snapshot, is_other_history)));
+      record_write_result(journal_.replace(journal_records_for_snapshot(event, snapshot, is_other_history)));
   std::vector<SequencedPurge> purges;
   for (const StreamSnapshot::RetainedPurge& purge : snapshot.kept) {
     if (!has_all || purge.seq > before) parse_and_add_purge(purge.seq, purge.time_ms, purge.payload, purges);
   }
-  sink_.raise_floor(follower_.purge_floor());
+  sink_.revalidate_objects_before(log_cursor_.purge_floor());
   apply_purges(std::move(purges), event.seq);
   ++counts_.snapshots;
   if (is_other_history) ++counts_.other_histories;
   ++taken.applied;
   recent_.reset_to({event.seq, event.chain});
-  is_fresh_ = may_lack_purges_ = wants_snapshot_ = false;
+  is_fresh_ = may_lack_purges_ = should_request_snapshot_ = false;
   if (is_durable) {
     salvaged_.clear();
     has_unsaved_events_ = false;
@@ -384,7 +386,7 @@ void ControlState::apply_snapshot(const wire::Event& event, const StreamSnapshot
     // The journal's position is meaningless in the new history.
     is_durability_unknown_ = is_durability_unknown_ || is_other_history;
   }
-  update_cache_distrust();
+  update_revalidation_flag();
   for (ControlSubscriber* const subscriber : subscribers_)
     subscriber->on_snapshot(event.seq, snapshot.members, is_other_history);
 }
@@ -394,7 +396,7 @@ void ControlState::compact_journal() {
   const auto was_read =
       journal_.read([&](Journal::Kind kind, std::string_view text) { kept.add_record(kind, text); });
   if (!was_read || *was_read != Journal::Integrity::kIntact) return;
-  wants_snapshot_ = kept.change_bytes() > options_.journal_bytes / 2;
+  should_request_snapshot_ = kept.non_purge_delta_bytes() > options_.journal_bytes / 2;
   kept.position.seq = durable_.seq;
   kept.position.chain = durable_.chain;
   kept.position.epoch = durable_epoch_;

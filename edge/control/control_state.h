@@ -81,7 +81,7 @@ class ControlState {
   // Retries writing the journal. Returns true on success; resume_position() is then the end of the journal.
   bool retry_journal_write();
   // Releases the journal lock to another process. This process keeps following events without writing.
-  void release_journal();
+  void release_journal_lock();
 
   // Returns the position up to which all events are durable and applied, and may be acknowledged. Empty until
   // the data read at startup has been rewritten to disk.
@@ -90,17 +90,17 @@ class ControlState {
   std::optional<LogPosition> resume_position() const;
   // Returns the query string for a stream request. It includes the edge's position, if there is any, so that
   // the first event shows whether that position is in the node's history. `wants_snapshot` forces a snapshot.
-  std::string stream_query(bool wants_snapshot) const;
+  std::string event_stream_query_string(bool wants_snapshot) const;
   // Returns true if a snapshot would shrink the journal.
-  bool wants_snapshot() const { return wants_snapshot_; }
-  const EventLogCursor& follower() const { return follower_; }
-  std::uint64_t epoch() const { return follower_.epoch(); }
+  bool should_request_snapshot() const { return should_request_snapshot_; }
+  const EventLogCursor& log_cursor() const { return log_cursor_; }
+  std::uint64_t epoch() const { return log_cursor_.epoch(); }
   const RecentEvents& recent_events() const { return recent_; }
 
   struct ApplyResult {
     // The classification of the last event examined. Processing stops at the first event that cannot be
     // applied.
-    EventRelation follows = EventRelation::kKnown;
+    EventRelation last_relation = EventRelation::kKnown;
     bool all_applied = true;  // every event was applied or already known
     std::size_t applied = 0;  // number of deltas and snapshots applied
   };
@@ -111,7 +111,7 @@ class ControlState {
   // Returns the reason why the journal cannot be written, or "" if it can.
   const std::string& journal_error() const { return journal_error_; }
   // Returns true if every cached object must be revalidated.
-  bool distrusts_cache() const { return distrusts_cache_; }
+  bool must_revalidate_cache() const { return must_revalidate_cache_; }
   struct Counts {
     std::uint64_t snapshots = 0;
     std::uint64_t other_histories = 0;
@@ -131,14 +131,15 @@ class ControlState {
     std::vector<const wire::Event*> deltas;
   };
   struct JournalReplay;
-  void load();
-  void salvage_journal(std::size_t count);
-  void commit(Batch& batch, ApplyResult& taken);
+  void load_journal();
+  void salvage_damaged_journal(std::size_t count);
+  void commit_batch(Batch& batch, ApplyResult& taken);
   void apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot, bool is_other_history,
                       ApplyResult& taken);
-  std::vector<Journal::Record> snapshot_records(const wire::Event& event, const StreamSnapshot& snapshot,
-                                                bool is_other_history) const;
-  bool save(const std::vector<Journal::Record>& records);
+  std::vector<Journal::Record> journal_records_for_snapshot(const wire::Event& event,
+                                                            const StreamSnapshot& snapshot,
+                                                            bool is_other_history) const;
+  bool append_to_journal(const std::vector<Journal::Record>& records);
   bool record_write_result(const Result<void>& written);
   void mark_durable();
   void compact_journal();
@@ -146,7 +147,7 @@ class ControlState {
                            std::vector<SequencedPurge>& to);
   void apply_purges(std::vector<SequencedPurge> purges, std::uint64_t up_to_seq);
   void apply_deltas(std::span<const wire::Event* const> deltas);
-  void update_cache_distrust();
+  void update_revalidation_flag();
 
   ssd::Disk& disk_;
   const Options options_;
@@ -157,15 +158,15 @@ class ControlState {
   Journal journal_;
   // The readable records of a damaged journal. They replace the journal at the next write.
   std::vector<Journal::Record> salvaged_;
-  EventLogCursor follower_;
+  EventLogCursor log_cursor_;
   LogPosition durable_;
   bool is_durability_unknown_ = false;  // the journal data read at startup may exist only in the page cache
   std::uint64_t durable_epoch_ = 0;
   bool has_unsaved_events_ = false;  // events were applied that the journal lacks
   bool is_fresh_ = true;             // no event was ever applied
   bool may_lack_purges_ = false;     // purges may be missing until a snapshot arrives
-  bool wants_snapshot_ = false;
-  bool distrusts_cache_ = false;
+  bool should_request_snapshot_ = false;
+  bool must_revalidate_cache_ = false;
   RecentEvents recent_;
   std::string journal_error_;
   std::vector<wire::WidenedPurge> widened_purges_;

@@ -49,7 +49,7 @@ Result<void> ControlThread::prepare() {
   kept.folder = config.data_folder;
   kept.journal_bytes = config.journal_bytes;
   kept.recent_bytes = config.recent_bytes;
-  kept.has_persistent_tiers = deps_.has_lasting_tiers;
+  kept.has_persistent_tiers = deps_.has_persistent_tiers;
   state_ = std::make_unique<ControlState>(ssd::system_disk(), std::move(kept), sink_);
   for (ControlSubscriber* const subscriber : deps_.subscribers) state_->subscribe(*subscriber);
   if (trust_) state_->subscribe(*trust_);
@@ -57,7 +57,7 @@ Result<void> ControlThread::prepare() {
   state_->open();
   const auto fill_report = [this](wire::EdgeStatusReport& report) {
     deps_.fill_report(report, link_->status());
-    add_purge_hits(report);
+    add_purge_match_counts(report);
   };
   const auto on_refused = [this] {
     if (identity_) identity_->on_certificate_rejected();
@@ -109,9 +109,9 @@ void ControlThread::warn_on_name_mismatch() const {
                      ". Set `peers: { self: " + name + " }` and restart the edge");
 }
 
-void ControlThread::add_purge_hits(wire::EdgeStatusReport& report) const {
-  const std::uint64_t era = state_->follower().era();
-  for (const PurgeIndex::PurgeHitCount& hits : deps_.index.hits()) {
+void ControlThread::add_purge_match_counts(wire::EdgeStatusReport& report) const {
+  const std::uint64_t era = state_->log_cursor().era();
+  for (const PurgeIndex::PurgeHitCount& hits : deps_.index.recent_purge_hit_counts()) {
     if (hits.seq > era) report.purge_hits.push_back({hits.seq - era, hits.objects});
   }
   // Sort by sequence number, so that the newest are reported if there are too many.
@@ -175,7 +175,7 @@ void ControlThread::release_journal() {
   loop_->post([this] {
     // Set the flag before the other process can acknowledge any purge.
     is_locked_elsewhere_.store(true, std::memory_order_release);
-    link_->release_journal();
+    link_->release_journal_lock();
   });
 }
 
@@ -186,18 +186,19 @@ Result<void> ControlThread::reload_token() {
   return {};
 }
 
-void ControlThread::report_soon() {
-  loop_->post([this] { link_->report_soon(); });
+void ControlThread::schedule_status_report() {
+  loop_->post([this] { link_->schedule_status_report(); });
 }
 
 void ControlThread::set_neighbours(std::vector<Neighbour> neighbours, const SocketAddress& self,
                                    std::string peer_header, std::shared_ptr<TlsClientContext> tls) {
-  loop_->post(
-      [this, neighbours = std::move(neighbours), self, peer_header = std::move(peer_header),
-       tls = std::move(tls)] { link_->neighbours().set_neighbours(neighbours, self, peer_header, tls); });
+  loop_->post([this, neighbours = std::move(neighbours), self, peer_header = std::move(peer_header),
+               tls = std::move(tls)] {
+    link_->neighbour_fetcher().set_neighbours(neighbours, self, peer_header, tls);
+  });
 }
 
-void ControlThread::purge(ForwardedPurge request, EventLoop& loop, PurgeForwarder::Done done) {
+void ControlThread::submit_purge(ForwardedPurge request, EventLoop& loop, PurgeForwarder::Done done) {
   loop_->post([this, request = std::move(request), &loop, done = std::move(done)] {
     link_->purge(request, [&loop, done](const PurgeForwarder::PurgeResult& answer) {
       loop.post([done, answer] { done(answer); });
@@ -205,7 +206,7 @@ void ControlThread::purge(ForwardedPurge request, EventLoop& loop, PurgeForwarde
   });
 }
 
-void ControlThread::events_after(const LogPosition& from, EventLoop& loop, EventsDone done) {
+void ControlThread::fetch_events_after(const LogPosition& from, EventLoop& loop, EventsDone done) {
   loop_->post([this, from, &loop, done = std::move(done)] {
     loop.post([done, events = link_->events_after(from)] { done(events); });
   });

@@ -31,7 +31,7 @@ class ControlThread {
     config::ControlLinkConfig config;
     std::string edge_name;
     PurgeIndex& index;
-    bool has_lasting_tiers = false;
+    bool has_persistent_tiers = false;
     // Called on the control thread, possibly while this object is being destroyed.
     std::function<void(wire::EdgeStatusReport&, const ControlLinkStatus&)> fill_report;
     Logger logger;
@@ -47,7 +47,7 @@ class ControlThread {
     // thread.
     live::LiveRequestSource* requests = nullptr;
     // Supplies per-site request counts for reports; may be nullptr. Called on the control thread.
-    PendingSiteCounts::CountFunction count_sites = nullptr;
+    UnreportedSiteCounts::CountFunction count_sites = nullptr;
   };
   // Reads the stored state and applies its purges. Call start() next.
   [[nodiscard]] static Result<std::unique_ptr<ControlThread>> open(Dependencies parts);
@@ -58,22 +58,22 @@ class ControlThread {
   void start();
   // Releases the journal to another process. This process keeps following the nodes but writes nothing.
   void release_journal();
-  void report_soon();
+  void schedule_status_report();
   // Rereads the token file. On failure, the old token stays in use.
   [[nodiscard]] Result<void> reload_token();
   void set_neighbours(std::vector<Neighbour> neighbours, const SocketAddress& self, std::string peer_header,
                       std::shared_ptr<TlsClientContext> tls);
 
   // Submits a purge. `done` is called on `loop`, which must outlive the control thread.
-  void purge(ForwardedPurge request, EventLoop& loop, PurgeForwarder::Done done);
+  void submit_purge(ForwardedPurge request, EventLoop& loop, PurgeForwarder::Done done);
   using EventsDone = std::function<void(std::optional<std::string>)>;
-  void events_after(const LogPosition& from, EventLoop& loop, EventsDone done);
+  void fetch_events_after(const LogPosition& from, EventLoop& loop, EventsDone done);
 
   // Returns the TLS context with the edge's certificate, for other connections to the control nodes; nullptr
   // if the edge has no identity.
   std::shared_ptr<TlsClientContext> identity_tls() const { return identity_ ? identity_->tls() : nullptr; }
   // Returns true if this edge follows a control plane rather than a local history.
-  bool has_servers() const { return !deps_.config.servers.empty(); }
+  bool has_control_nodes() const { return !deps_.config.servers.empty(); }
   // Returns true if another process of this edge holds the journal, and may acknowledge purges that this
   // process has not received yet.
   bool is_journal_locked_elsewhere() const { return is_locked_elsewhere_.load(std::memory_order_acquire); }
@@ -91,7 +91,7 @@ class ControlThread {
   // Logs a message if the name in the certificate differs from the configured name.
   void warn_on_name_mismatch() const;
   // Adds to the report how many objects each recent purge has matched at this edge.
-  void add_purge_hits(wire::EdgeStatusReport& report) const;
+  void add_purge_match_counts(wire::EdgeStatusReport& report) const;
   void update_peer_credentials();
   void publish_status() EXCLUDES(mutex_);
 

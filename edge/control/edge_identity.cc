@@ -16,21 +16,21 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::int64_t kAnswerMs = 15'000;
+constexpr std::int64_t kResponseTimeoutMs = 15'000;
 
-Failure wrong(std::string message) {
+Failure operator_error(std::string message) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(message));
 }
 
 // Returns the file's modification time in Unix milliseconds, or 0 if it does not exist.
-std::int64_t written_ms(const std::string& path) {
+std::int64_t file_mtime_ms(const std::string& path) {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) return 0;
   return static_cast<std::int64_t>(info.st_mtim.tv_sec) * 1000 + info.st_mtim.tv_nsec / 1'000'000;
 }
 
 // Returns the error description from a node's response.
-std::string sentence_of(const http::ClientResponse& response) {
+std::string error_detail(const http::ClientResponse& response) {
   const Result<wire::Json> json = wire::Json::parse(response.body);
   const wire::Json* const detail = json ? json->find("detail") : nullptr;
   return detail != nullptr && detail->is(wire::Json::Kind::kString)
@@ -50,7 +50,7 @@ EdgeIdentity::EdgeIdentity(EventLoop& loop, Resolver& resolver, Options options,
 
 Result<std::unique_ptr<EdgeIdentity>> EdgeIdentity::open(EventLoop& loop, Resolver& resolver, Options options,
                                                          Callbacks listener) {
-  if (options.servers.empty()) return wrong("control.servers is empty, so the edge cannot join");
+  if (options.servers.empty()) return operator_error("control.servers is empty, so the edge cannot join");
   std::unique_ptr<EdgeIdentity> identity(
       new EdgeIdentity(loop, resolver, std::move(options), std::move(listener)));
   if (const auto read = identity->load_files(); !read) return Failure(read.error());
@@ -60,16 +60,16 @@ Result<std::unique_ptr<EdgeIdentity>> EdgeIdentity::open(EventLoop& loop, Resolv
 Result<void> EdgeIdentity::load_files() {
   const auto identity = read_private_file(paths_.identity);
   if (!identity) return Failure(identity.error());
-  const auto authority = read_private_file(paths_.authority);
+  const auto authority = read_private_file(paths_.ca_bundle);
   if (!authority) return Failure(authority.error());
   identity_ = peer_identity_pem_ = identity->value_or("");
   trusted_cas_pem_ = authority->value_or("");
-  since_ms_ = written_ms(paths_.identity);
+  obtained_at_ms_ = file_mtime_ms(paths_.identity);
   if (!identity_.empty()) {
     const auto info = read_certificate(identity_);
-    if (!info) return wrong(paths_.identity + ": " + info.error().context);
+    if (!info) return operator_error(paths_.identity + ": " + info.error().context);
     name_ = info->common_name;
-    until_ms_ = info->not_after_ms;
+    expires_at_ms_ = info->not_after_ms;
   }
   was_joined_ = has_joined();
   return update_tls_context();
@@ -91,11 +91,11 @@ Result<void> EdgeIdentity::update_tls_context() {
   return {};
 }
 
-Result<void> EdgeIdentity::set_trusted_cas(const std::string& authorities) {
-  if (authorities == trusted_cas_pem_) return {};
-  if (const auto split = split_certificates(authorities); !split) return Failure(split.error());
-  if (auto written = write_private_file(paths_.authority, authorities); !written) return written;
-  trusted_cas_pem_ = authorities;
+Result<void> EdgeIdentity::set_trusted_cas(const std::string& ca_bundle_pem) {
+  if (ca_bundle_pem == trusted_cas_pem_) return {};
+  if (const auto split = split_certificates(ca_bundle_pem); !split) return Failure(split.error());
+  if (auto written = write_private_file(paths_.ca_bundle, ca_bundle_pem); !written) return written;
+  trusted_cas_pem_ = ca_bundle_pem;
   if (auto used = update_tls_context(); !used) return used;
   listener_.peer_identity_changed();
   return {};
@@ -103,15 +103,15 @@ Result<void> EdgeIdentity::set_trusted_cas(const std::string& authorities) {
 
 // --- Scheduling
 
-void EdgeIdentity::start() { arm_timer(has_joined() ? renew_in_ms() : 0); }
+void EdgeIdentity::start() { arm_timer(has_joined() ? ms_until_renewal() : 0); }
 
-std::int64_t EdgeIdentity::renew_in_ms() const {
+std::int64_t EdgeIdentity::ms_until_renewal() const {
   // A start time in the future means that the clock has been set back since.
-  const std::int64_t since_ms = std::min(since_ms_, loop_.wall_ms());
-  return std::max<std::int64_t>(since_ms + (until_ms_ - since_ms) * 2 / 3 - loop_.wall_ms(), 0);
+  const std::int64_t since_ms = std::min(obtained_at_ms_, loop_.wall_ms());
+  return std::max<std::int64_t>(since_ms + (expires_at_ms_ - since_ms) * 2 / 3 - loop_.wall_ms(), 0);
 }
 
-std::int64_t EdgeIdentity::peer_rollover_in_ms() const {
+std::int64_t EdgeIdentity::ms_until_peer_cert_rollover() const {
   return peer_identity_pem_ == identity_ ? INT64_MAX
                                          : std::max<std::int64_t>(peer_rollover_ms_ - loop_.wall_ms(), 0);
 }
@@ -133,34 +133,35 @@ void EdgeIdentity::on_certificate_rejected() {
 void EdgeIdentity::arm_timer(std::int64_t pause_ms) { timer_.arm(std::min<std::int64_t>(pause_ms, 60'000)); }
 
 void EdgeIdentity::on_timer() {
-  if (peer_rollover_in_ms() == 0) {
+  if (ms_until_peer_cert_rollover() == 0) {
     peer_identity_pem_ = identity_;
     listener_.peer_identity_changed();
   }
   // The certificate has expired, or a wrong clock has been corrected.
   if (was_joined_ != has_joined()) {
     was_joined_ = has_joined();
-    if (const auto used = update_tls_context(); !used) return report_and_retry(used.error().context);
+    if (const auto used = update_tls_context(); !used) return report_error_and_retry(used.error().context);
     if (was_joined_) listener_.changed();
   }
-  report_expiry();
+  report_certificate_expiry();
   const bool renews = has_joined() && !std::exchange(is_refused_, false);
-  if (renews && renew_in_ms() > 0) return arm_timer(std::min(renew_in_ms(), peer_rollover_in_ms()));
-  if (const auto asked = request_certificate(renews); !asked) report_and_retry(asked.error().context);
+  if (renews && ms_until_renewal() > 0)
+    return arm_timer(std::min(ms_until_renewal(), ms_until_peer_cert_rollover()));
+  if (const auto asked = request_certificate(renews); !asked) report_error_and_retry(asked.error().context);
 }
 
-void EdgeIdentity::report_expiry() {
+void EdgeIdentity::report_certificate_expiry() {
   const bool is_expired = !name_.empty() && !has_joined();
   if (std::exchange(has_reported_expiry_, is_expired) || !is_expired) return;
   std::string date(http::kHttpDateBytes, '\0');
-  http::format_http_date(until_ms_ / 1000, date.data());
+  http::format_http_date(expires_at_ms_ / 1000, date.data());
   listener_.on_error("the certificate of this edge has expired, on " + date +
                      ", as no node renewed it in time. The edge keeps serving, but gets no purges and "
                      "configurations any more. Run `meridian edge token " +
                      name_ + "` and put the new token into the file control.join_token");
 }
 
-void EdgeIdentity::report_and_retry(const std::string& message) {
+void EdgeIdentity::report_error_and_retry(const std::string& message) {
   ++failures_;
   // Stop trusting the CA fingerprint of a token that failed.
   if (has_joined() && !pin_.empty()) {
@@ -170,7 +171,7 @@ void EdgeIdentity::report_and_retry(const std::string& message) {
   const std::int64_t most = std::min(kMaxPauseMs, kMinPauseMs << std::min<std::size_t>(failures_ - 1, 5));
   // Limit the backoff to a quarter of the certificate's remaining lifetime.
   const std::int64_t left_ms =
-      has_joined() ? std::max<std::int64_t>((until_ms_ - loop_.wall_ms()) / 4, 100) : most;
+      has_joined() ? std::max<std::int64_t>((expires_at_ms_ - loop_.wall_ms()) / 4, 100) : most;
   const std::int64_t pause_ms = std::min(most, left_ms);
   arm_timer(pause_ms / 2 + static_cast<std::int64_t>(random_u64() % static_cast<std::uint64_t>(pause_ms)));
   // Report each distinct error once, not on every retry.
@@ -185,7 +186,7 @@ std::string EdgeIdentity::join_token() const {
   return token ? *token : std::string();
 }
 
-Result<std::string> EdgeIdentity::joining_key() {
+Result<std::string> EdgeIdentity::load_or_create_private_key() {
   auto kept = read_private_file(paths_.joining);
   if (!kept) return Failure(kept.error());
   if (*kept) return **std::move(kept);
@@ -201,18 +202,18 @@ Result<void> EdgeIdentity::request_certificate(bool renews) {
   std::string name = name_;
   if (!renews) {
     if (options_.token_file.empty())
-      return wrong("the edge has no valid certificate and no join token; set control.join_token");
+      return operator_error("the edge has no valid certificate and no join token; set control.join_token");
     request.token = join_token();
     const auto token = wire::parse_join_token(request.token);
-    if (!token) return wrong(options_.token_file + ": " + token.error().context);
+    if (!token) return operator_error(options_.token_file + ": " + token.error().context);
     name = token->edge;
     pin_ = token->fingerprint;
     if (auto used = update_tls_context(); !used) return used;
   }
   // Reuse this private key on retries, also for renewals, until a certificate arrives.
-  const Result<std::string> key = joining_key();
+  const Result<std::string> key = load_or_create_private_key();
   if (!key) return Failure(key.error());
-  Result<std::string> asked = make_certificate_request(*key, name);
+  Result<std::string> asked = make_csr(*key, name);
   if (!asked) return Failure(asked.error());
   request.request = *std::move(asked);
   const std::string& url = options_.servers[next_server_++ % options_.servers.size()];
@@ -226,11 +227,11 @@ Result<void> EdgeIdentity::request_certificate(bool renews) {
   post.target = renews ? "/v1/edges/self/certificate" : "/v1/join";
   http::append_field(post.fields, "Content-Type", "application/json");
   post.body = serialize(request);
-  post.timeout_ms = kAnswerMs;
+  post.timeout_ms = kResponseTimeoutMs;
   operation_ = client_->send(std::move(post), [this, token = request.token, key = *key,
                                                url](const Result<http::ClientResponse>& response) {
     operation_.reset();
-    if (!response) return report_and_retry(url + ": " + response.error().context);
+    if (!response) return report_error_and_retry(url + ": " + response.error().context);
     on_response(token, key, *response);
   });
   return {};
@@ -240,17 +241,17 @@ void EdgeIdentity::on_response(const std::string& token, const std::string& key,
                                const http::ClientResponse& response) {
   const bool renews = token.empty();
   if (response.status != 200 && response.status != 201) {
-    return report_and_retry(std::string(renews ? "cannot renew the certificate: " : "cannot join: ") +
-                            sentence_of(response));
+    return report_error_and_retry(std::string(renews ? "cannot renew the certificate: " : "cannot join: ") +
+                                  error_detail(response));
   }
   const auto answer = wire::parse_join_response(response.body);
-  if (!answer) return report_and_retry("cannot read the node's answer: " + answer.error().context);
+  if (!answer) return report_error_and_retry("cannot read the node's answer: " + answer.error().context);
   if (const auto taken = install_certificate(key, *answer, renews); !taken)
-    return report_and_retry(taken.error().context);
+    return report_error_and_retry(taken.error().context);
   if (!renews) used_token_ = token, used_ms_ = loop_.clock().mono_ms();
   failures_ = 0;
   reported_error_.clear();
-  arm_timer(std::min(renew_in_ms(), peer_rollover_in_ms()));
+  arm_timer(std::min(ms_until_renewal(), ms_until_peer_cert_rollover()));
   listener_.changed();
   listener_.peer_identity_changed();
 }
@@ -262,23 +263,23 @@ Result<void> EdgeIdentity::install_certificate(const std::string& key, const wir
   const std::string identity = key + answer.certificate;
   // Verify that the certificate is usable before storing it.
   TlsClientOptions trial;
-  trial.ca_pem = answer.authority;
+  trial.ca_pem = answer.ca_bundle;
   trial.certificate_pem = trial.key_pem = identity;
   if (const auto made = TlsClientContext::create(trial); !made) return Failure(made.error());
-  if (info->common_name != answer.edge) return wrong("the certificate belongs to another edge");
-  if (auto written = write_private_file(paths_.authority, answer.authority); !written) return written;
+  if (info->common_name != answer.edge) return operator_error("the certificate belongs to another edge");
+  if (auto written = write_private_file(paths_.ca_bundle, answer.ca_bundle); !written) return written;
   if (auto written = write_private_file(paths_.identity, identity); !written) return written;
   ::remove(paths_.joining.c_str());
   // Keep presenting the old certificate to peers for half of its remaining lifetime; it stays accepted until
   // the next renewal.
-  const std::int64_t left_ms = renews ? std::max<std::int64_t>(until_ms_ - loop_.wall_ms(), 0) : 0;
+  const std::int64_t left_ms = renews ? std::max<std::int64_t>(expires_at_ms_ - loop_.wall_ms(), 0) : 0;
   peer_rollover_ms_ = loop_.wall_ms() + left_ms / 2;
   identity_ = identity;
   if (left_ms == 0) peer_identity_pem_ = identity;
-  trusted_cas_pem_ = answer.authority;
+  trusted_cas_pem_ = answer.ca_bundle;
   name_ = info->common_name;
-  since_ms_ = loop_.wall_ms();
-  until_ms_ = info->not_after_ms;
+  obtained_at_ms_ = loop_.wall_ms();
+  expires_at_ms_ = info->not_after_ms;
   was_joined_ = has_joined();
   // From here on the edge trusts the received CAs instead of the join token's fingerprint.
   pin_.clear();

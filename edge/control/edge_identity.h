@@ -25,9 +25,9 @@ namespace meridian::edge {
 struct IdentityPaths {
   explicit IdentityPaths(const std::string& folder)
       : identity((folder + "/").append(config::kIdentityFile)),
-        authority(folder + "/authority.pem"),
+        ca_bundle(folder + "/authority.pem"),
         joining(folder + "/joining.key") {}
-  std::string identity, authority, joining;
+  std::string identity, ca_bundle, joining;
 };
 
 // This edge's TLS identity towards the control plane and other edges: a private key that never leaves its
@@ -63,7 +63,7 @@ class EdgeIdentity {
   void start();
 
   // Returns true if the edge has a valid certificate.
-  bool has_joined() const { return !name_.empty() && until_ms_ > loop_.wall_ms(); }
+  bool has_joined() const { return !name_.empty() && expires_at_ms_ > loop_.wall_ms(); }
   // The certificate's common name; "" before the edge has joined.
   const std::string& name() const { return name_; }
   // Returns the TLS context for control plane connections. The object stays the same and is updated with new
@@ -76,7 +76,7 @@ class EdgeIdentity {
   // Returns the PEM certificates of the CAs that sign edge certificates.
   const std::string& trusted_cas_pem() const { return trusted_cas_pem_; }
   // Stores and trusts a new set of cluster CAs received from the event stream.
-  [[nodiscard]] Result<void> set_trusted_cas(const std::string& authorities);
+  [[nodiscard]] Result<void> set_trusted_cas(const std::string& ca_bundle_pem);
   // Call when a node has rejected the edge's certificate, or the edge has rejected the node's. The node may
   // be lagging, or the edge may have been revoked or moved to another cluster with a new join token. Tries
   // the join token, and keeps the old identity until that succeeds.
@@ -86,7 +86,7 @@ class EdgeIdentity {
   EdgeIdentity(EventLoop& loop, Resolver& resolver, Options options, Callbacks listener);
   [[nodiscard]] Result<void> load_files();
   [[nodiscard]] Result<void> update_tls_context();
-  [[nodiscard]] Result<std::string> joining_key();
+  [[nodiscard]] Result<std::string> load_or_create_private_key();
   std::string join_token() const;
   void arm_timer(std::int64_t pause_ms);
   void on_timer();
@@ -95,10 +95,10 @@ class EdgeIdentity {
   void on_response(const std::string& token, const std::string& key, const http::ClientResponse& response);
   [[nodiscard]] Result<void> install_certificate(const std::string& key, const wire::JoinResponse& answer,
                                                  bool renews);
-  void report_and_retry(const std::string& message);
-  void report_expiry();
-  std::int64_t renew_in_ms() const;
-  std::int64_t peer_rollover_in_ms() const;
+  void report_error_and_retry(const std::string& message);
+  void report_certificate_expiry();
+  std::int64_t ms_until_renewal() const;
+  std::int64_t ms_until_peer_cert_rollover() const;
 
   EventLoop& loop_;
   Resolver& resolver_;
@@ -114,8 +114,8 @@ class EdgeIdentity {
   std::int64_t used_ms_ = 0;  // time at which `used_token_` was last tried
   std::string pin_;           // CA fingerprint from the join token in use
   std::string name_;
-  std::int64_t since_ms_ = 0;  // when the certificate was obtained
-  std::int64_t until_ms_ = 0;
+  std::int64_t obtained_at_ms_ = 0;  // when the certificate was obtained
+  std::int64_t expires_at_ms_ = 0;
   bool was_joined_ = false;  // has_joined() at the last check; whether the certificate is presented to nodes
   bool is_refused_ = false;
   bool has_reported_expiry_ = false;

@@ -22,13 +22,13 @@ EdgeStatusReporter::EdgeStatusReporter(EventLoop& loop, ControlServers& servers,
       reached_(std::move(reached)),
       on_accepted_(std::move(on_accepted)),
       nodes_(servers.size()),
-      site_counts_(servers.size(), PendingSiteCounts(loop.now_ms())),
+      site_counts_(servers.size(), UnreportedSiteCounts(loop.now_ms())),
       regular_(loop,
                [this] {
-                 send_all();
+                 send_report_to_all_nodes();
                  regular_.arm(options_.interval_ms);
                }),
-      coalesce_timer_(loop, [this] { send_all(); }) {}
+      coalesce_timer_(loop, [this] { send_report_to_all_nodes(); }) {}
 
 EdgeStatusReporter::~EdgeStatusReporter() = default;
 
@@ -43,11 +43,11 @@ void EdgeStatusReporter::schedule_report() {
   if (is_started_ && !coalesce_timer_.armed()) coalesce_timer_.arm(kCoalesceMs);
 }
 
-void EdgeStatusReporter::send_all() {
+void EdgeStatusReporter::send_report_to_all_nodes() {
   // Only the process that writes the journal reports. During an upgrade, the other process may not have
   // applied the same events.
   if (!state_.owns_journal()) return;
-  for (std::size_t i = 0; i < nodes_.size(); ++i) send(i);
+  for (std::size_t i = 0; i < nodes_.size(); ++i) send_report(i);
 }
 
 std::string EdgeStatusReporter::build_report_json(std::size_t index) {
@@ -56,7 +56,7 @@ std::string EdgeStatusReporter::build_report_json(std::size_t index) {
   report.applied_seq = state_.durable_position().seq;
   report.chain = state_.durable_position().chain;
   report.epoch = state_.epoch();
-  report.era = state_.follower().era();
+  report.era = state_.log_cursor().era();
   report.widened = state_.widened_purges();
   if (report.health_view) {
     report.health_view->next_report_within_ms = static_cast<std::uint64_t>(options_.interval_ms);
@@ -64,11 +64,12 @@ std::string EdgeStatusReporter::build_report_json(std::size_t index) {
         std::count_if(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.accepted_last; }));
   }
   site_counts_[index].add_to_report(report, options_.count_sites, loop_.now_ms());
-  report.older_node = older_node(index);
+  report.older_node = find_outdated_control_node(index);
   return serialize(report);
 }
 
-std::optional<wire::OutdatedControlNode> EdgeStatusReporter::older_node(std::size_t reader) const {
+std::optional<wire::OutdatedControlNode> EdgeStatusReporter::find_outdated_control_node(
+    std::size_t reader) const {
   std::optional<wire::OutdatedControlNode> oldest;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     const std::uint64_t format = nodes_[i].log_format.value_or(wire::kLogFormat);
@@ -78,7 +79,7 @@ std::optional<wire::OutdatedControlNode> EdgeStatusReporter::older_node(std::siz
   return oldest;
 }
 
-void EdgeStatusReporter::send(std::size_t index) {
+void EdgeStatusReporter::send_report(std::size_t index) {
   Node& node = nodes_[index];
   node.wants_more = node.running != nullptr;
   if (node.wants_more || loop_.now_ms() < node.not_before_ms) return;

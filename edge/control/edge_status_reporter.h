@@ -25,7 +25,7 @@ class EdgeStatusReporter {
   struct Options {
     std::int64_t interval_ms = 1000;
     std::int64_t timeout_ms = 5000;
-    PendingSiteCounts::CountFunction count_sites = nullptr;
+    UnreportedSiteCounts::CountFunction count_sites = nullptr;
   };
   struct Counts {
     std::uint64_t sent = 0;
@@ -65,11 +65,11 @@ class EdgeStatusReporter {
     // The node's log format; see wire::OutdatedControlNode. Unset while the first report is in flight.
     std::optional<std::uint64_t> log_format;
   };
-  void send_all();
-  void send(std::size_t index);
+  void send_report_to_all_nodes();
+  void send_report(std::size_t index);
   void on_response(std::size_t index, const Result<http::ClientResponse>& answer);
   std::string build_report_json(std::size_t index);
-  std::optional<wire::OutdatedControlNode> older_node(std::size_t reader) const;
+  std::optional<wire::OutdatedControlNode> find_outdated_control_node(std::size_t reader) const;
   void log_rejection(const http::ClientResponse& answer);
 
   EventLoop& loop_;
@@ -82,7 +82,7 @@ class EdgeStatusReporter {
   const AcceptedCallback on_accepted_;
   std::string logged_rejection_;
   std::vector<Node> nodes_;
-  std::vector<PendingSiteCounts> site_counts_;  // unreported site counts, indexed by node
+  std::vector<UnreportedSiteCounts> site_counts_;  // unreported site counts, indexed by node
   bool is_started_ = false;
   Counts counts_;
   Timer regular_;

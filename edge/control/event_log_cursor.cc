@@ -89,7 +89,7 @@ void EventLogCursor::apply_snapshot(const wire::Event& event, const StreamSnapsh
     dropped_up_to_seq_ = snapshot.floor;
   } else {
     if (position_.seq < snapshot.floor) {
-      raise_floor(to_global_seq(snapshot.floor));
+      raise_purge_floor(to_global_seq(snapshot.floor));
       dropped_up_to_seq_ = std::max(dropped_up_to_seq_, snapshot.floor);
     }
     while (!purges_.empty() && purges_.back().seq > snapshot.floor) purges_.pop_back();
@@ -109,7 +109,7 @@ void EventLogCursor::restore(std::uint64_t epoch, const LogPosition& position) {
   position_ = position;
 }
 
-void EventLogCursor::restore_floor(std::uint64_t era, std::uint64_t floor, std::uint64_t forgotten) {
+void EventLogCursor::restore_purge_floor(std::uint64_t era, std::uint64_t floor, std::uint64_t forgotten) {
   era_ = era;
   purge_floor_ = floor;
   dropped_up_to_seq_ = forgotten;

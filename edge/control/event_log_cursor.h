@@ -51,7 +51,7 @@ class EventLogCursor {
   std::uint64_t era() const { return era_; }
   // Returns the purge floor. Some purges up to this number are unknown, so older objects must be revalidated.
   std::uint64_t purge_floor() const { return purge_floor_; }
-  void raise_floor(std::uint64_t number) { purge_floor_ = std::max(purge_floor_, number); }
+  void raise_purge_floor(std::uint64_t number) { purge_floor_ = std::max(purge_floor_, number); }
   // Returns the sequence number up to which purges are no longer retained for comparing histories.
   std::uint64_t dropped_up_to_seq() const { return dropped_up_to_seq_; }
   // Returns the largest purge number that any cached object can carry, from this history or an earlier
@@ -72,7 +72,7 @@ class EventLogCursor {
 
   // These functions restore the state from the journal at startup.
   void restore(std::uint64_t epoch, const LogPosition& position);
-  void restore_floor(std::uint64_t era, std::uint64_t floor, std::uint64_t forgotten);
+  void restore_purge_floor(std::uint64_t era, std::uint64_t floor, std::uint64_t forgotten);
   void restore_purge(std::uint64_t seq, std::string_view payload);
 
  private:

@@ -8,10 +8,10 @@ namespace meridian::edge {
 namespace {
 
 // A stream that stays up this long resets the reconnect backoff.
-constexpr std::int64_t kLastingMs = 5000;
+constexpr std::int64_t kStableStreamMs = 5000;
 // Snapshot requests for shrinking the journal are jittered over this period, because all edges need the large
 // snapshot at the same time.
-constexpr std::uint64_t kShortenWithinMs = 10 * 60 * 1000;
+constexpr std::uint64_t kSnapshotJitterMs = 10 * 60 * 1000;
 
 bool is_stream(const http::ResponseHead& head) {
   return head.status == 200 &&
@@ -34,7 +34,7 @@ EventStreamClient::EventStreamClient(EventLoop& loop, ControlServers& servers, C
       retry_(loop, [this] { connect(); }),
       stable_timer_(loop, [this] { tries_ = 0; }),
       snapshot_timer_(loop, [this] {
-        if (!is_up_ || !state_.wants_snapshot()) return;
+        if (!is_up_ || !state_.should_request_snapshot()) return;
         // Request the snapshot only once. If neighbors deliver newer events first, the stream continues
         // without it.
         wants_snapshot_ = true;
@@ -45,7 +45,7 @@ EventStreamClient::~EventStreamClient() = default;
 
 void EventStreamClient::connect() {
   http::ClientRequest request;
-  const std::string query = state_.stream_query(std::exchange(wants_snapshot_, false));
+  const std::string query = state_.event_stream_query_string(std::exchange(wants_snapshot_, false));
   request.target = "/v1/stream" + query;
   request.fields = servers_.request_headers();
   request.timeout_ms = options_.timeout_ms;
@@ -53,7 +53,7 @@ void EventStreamClient::connect() {
   lines_ = std::make_unique<wire::EventStreamParser>();
   pending_.clear();
   is_answered_ = false;
-  asked_from_ = query.empty() ? std::nullopt : std::optional(state_.follower().position());
+  asked_from_ = query.empty() ? std::nullopt : std::optional(state_.log_cursor().position());
   http::Client::StreamHandlers handlers;
   handlers.on_head = [this](const http::ResponseHead& head) { on_head(head); };
   handlers.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); };
@@ -92,7 +92,7 @@ void EventStreamClient::apply_pending_events() {
   for (const wire::Event& event : events) highest_seq_seen_ = std::max(highest_seq_seen_, event.seq);
   // If neighbors advanced the position in the meantime, an older event does not indicate a different history.
   const std::optional<LogPosition> asked_from = std::exchange(asked_from_, std::nullopt);
-  const bool is_answer = asked_from == state_.follower().position();
+  const bool is_answer = asked_from == state_.log_cursor().position();
   // Skip an outdated initial heartbeat, so that the node is not considered to be behind.
   if (asked_from && !is_answer && events.front().type == wire::Event::Type::kHeartbeat)
     events = events.subspan(1);
@@ -101,16 +101,16 @@ void EventStreamClient::apply_pending_events() {
   counts_.events += taken.applied;
   // The stream is up only once it reaches this edge's position, which verifies the events received from
   // neighbors.
-  if (taken.all_applied && !is_up_ && events.back().seq == state_.follower().position().seq) {
+  if (taken.all_applied && !is_up_ && events.back().seq == state_.log_cursor().position().seq) {
     is_up_ = true;
     down_reason_.clear();
     logged_reason_.clear();
     logger_.info("following the log of " + server() + " from entry " +
-                 std::to_string(state_.follower().position().seq));
-    stable_timer_.arm(kLastingMs);
+                 std::to_string(state_.log_cursor().position().seq));
+    stable_timer_.arm(kStableStreamMs);
   }
   if (!taken.all_applied) {
-    switch (taken.follows) {
+    switch (taken.last_relation) {
       case EventRelation::kGap:
         ++counts_.gaps;
         close_and_reconnect(server() + " skipped an event", false);
@@ -129,8 +129,8 @@ void EventStreamClient::apply_pending_events() {
     }
   }
   on_events_applied_();
-  if (state_.wants_snapshot() && !snapshot_timer_.armed())
-    snapshot_timer_.arm(static_cast<std::int64_t>(loop_.random().u64() % kShortenWithinMs));
+  if (state_.should_request_snapshot() && !snapshot_timer_.armed())
+    snapshot_timer_.arm(static_cast<std::int64_t>(loop_.random().next_u64() % kSnapshotJitterMs));
 }
 
 void EventStreamClient::reopen_stream() {
@@ -166,7 +166,7 @@ void EventStreamClient::close_and_reconnect(std::string why, bool for_next) {
   // After a gap, try the same node once more before moving to the next node.
   if (for_next || tries_ > 1) ++server_;
   retry_.arm(std::max<std::int64_t>(
-      1, reconnect_backoff_ms(tries_, servers_.size(), options_.max_backoff_ms, loop_.random().u64())));
+      1, reconnect_backoff_ms(tries_, servers_.size(), options_.max_backoff_ms, loop_.random().next_u64())));
 }
 
 }  // namespace meridian::edge

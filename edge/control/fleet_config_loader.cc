@@ -15,14 +15,14 @@ namespace {
 constexpr std::size_t kMaxFileBytes = 64 * 1024 * 1024;
 
 std::string name_of_version(const FleetConfigOverlay& overlay) {
-  return "version " + std::to_string(overlay.document.version);
+  return "version " + std::to_string(overlay.fleet_config.version);
 }
 
-std::string text_of(const FleetConfigOverlay& overlay) {
+std::string serialize_overlay(const FleetConfigOverlay& overlay) {
   std::string text;
   wire::JsonWriter writer(text);
-  writer.begin_object().key("version").number(overlay.document.version);
-  writer.key("digest").string(overlay.document.digest).key("self").string(overlay.self);
+  writer.begin_object().key("version").number(overlay.fleet_config.version);
+  writer.key("digest").string(overlay.fleet_config.digest).key("self").string(overlay.self);
   writer.key("region").string(overlay.region).key("members").begin_array();
   for (const config::FleetMember& member : overlay.members) {
     // Omit departing members; recent joins and departures are restored from the journal at each start.
@@ -31,7 +31,7 @@ std::string text_of(const FleetConfigOverlay& overlay) {
     writer.key("address").string(member.address.valid() ? member.address.to_string() : "");
     writer.key("weight").number(member.weight).key("joined").boolean(member.has_joined).end_object();
   }
-  writer.end_array().key("document").string(*overlay.document.text).end_object();
+  writer.end_array().key("document").string(*overlay.fleet_config.text).end_object();
   return text;
 }
 
@@ -42,24 +42,24 @@ Result<FleetConfigOverlay> parse_overlay(std::string_view text) {
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   FleetConfigOverlay overlay;
-  overlay.document.version = fields.number("version");
-  overlay.document.digest = fields.text("digest", 1, 128);
-  overlay.document.text =
-      std::make_shared<const std::string>(fields.text("document", 1, wire::kMaxDocumentBytes));
-  overlay.self = fields.text("self", 0, wire::kMaxEdgeNameBytes);
-  overlay.region = fields.text("region", 0, wire::kMaxRegionBytes);
-  const wire::Json* const members = fields.array("members", 100'000);
+  overlay.fleet_config.version = fields.read_number("version");
+  overlay.fleet_config.digest = fields.read_string("digest", 1, 128);
+  overlay.fleet_config.text =
+      std::make_shared<const std::string>(fields.read_string("document", 1, wire::kMaxFleetConfigBytes));
+  overlay.self = fields.read_string("self", 0, wire::kMaxEdgeNameBytes);
+  overlay.region = fields.read_string("region", 0, wire::kMaxRegionBytes);
+  const wire::Json* const members = fields.read_array("members", 100'000);
   for (std::size_t i = 0; members != nullptr && i < members->items().size(); ++i) {
     wire::JsonObjectReader inner(members->items()[i], "members[" + std::to_string(i) + "]");
     config::FleetMember& member = overlay.members.emplace_back();
-    member.name = inner.text("name", 1, wire::kMaxEdgeNameBytes);
-    member.region = inner.text("region", 0, wire::kMaxRegionBytes);
-    if (auto address = SocketAddress::parse(inner.text("address", 0, 255))) member.address = *address;
-    member.weight = static_cast<unsigned>(inner.number("weight", 1000));
-    member.has_joined = inner.boolean("joined");
+    member.name = inner.read_string("name", 1, wire::kMaxEdgeNameBytes);
+    member.region = inner.read_string("region", 0, wire::kMaxRegionBytes);
+    if (auto address = SocketAddress::parse(inner.read_string("address", 0, 255))) member.address = *address;
+    member.weight = static_cast<unsigned>(inner.read_number("weight", 1000));
+    member.has_joined = inner.read_bool("joined");
     if (const auto finished = inner.finish(); !finished) return Failure(finished.error());
   }
-  if (fields.ok() && sha256_hex(*overlay.document.text) != overlay.document.digest)
+  if (fields.ok() && sha256_hex(*overlay.fleet_config.text) != overlay.fleet_config.digest)
     fields.report_invalid("document", "does not match its digest");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return overlay;
@@ -69,7 +69,7 @@ Failure io_error(const std::string& path, int error) {
   return fail(ErrorCode::kIo, ErrorSource::kOperator, path + ": " + std::strerror(error));
 }
 
-std::optional<std::string> content_of(ssd::Disk& disk, const std::string& path) {
+std::optional<std::string> read_whole_file(ssd::Disk& disk, const std::string& path) {
   const auto file = disk.open(path, {});
   if (!file) return std::nullopt;
   std::string text;
@@ -84,14 +84,14 @@ std::optional<std::string> content_of(ssd::Disk& disk, const std::string& path) 
 
 }  // namespace
 
-Result<config::EdgeConfig> FleetConfigLoader::merge_with_local(const config::EdgeConfig& own,
-                                                               const FleetConfigOverlay& overlay,
-                                                               std::vector<std::string>* warnings) const {
+Result<config::EdgeConfig> FleetConfigLoader::merge_with_local_config(
+    const config::EdgeConfig& own, const FleetConfigOverlay& overlay,
+    std::vector<std::string>* warnings) const {
   config::EdgeConfig local = own;
   local.region = overlay.region;
-  Result<config::EdgeConfig> config = config::effective_config(
-      local, *overlay.document.text, name_of_version(overlay), overlay.self, overlay.members, warnings);
-  if (config) config->version = own.version + "+" + std::to_string(overlay.document.version);
+  Result<config::EdgeConfig> config = config::build_effective_edge_config(
+      local, *overlay.fleet_config.text, name_of_version(overlay), overlay.self, overlay.members, warnings);
+  if (config) config->version = own.version + "+" + std::to_string(overlay.fleet_config.version);
   return config;
 }
 
@@ -99,22 +99,22 @@ Result<config::EdgeConfig> FleetConfigLoader::load() {
   Result<config::EdgeConfig> own = load_local_();
   if (!own || !config::has_control_plane(*own)) return own;
   if (!was_read_) restore_from_disk(*own);
-  awaits_first_config_ = current_ == nullptr && own->sites.empty();
+  is_awaiting_first_config_ = current_ == nullptr && own->sites.empty();
   if (current_ != nullptr)
-    own = merge_with_local(*own, *current_);
+    own = merge_with_local_config(*own, *current_);
   else if (own->peers && own->peers->members.empty())
     config::remove_peer_config(*own);
-  if (own) add_refused_requirements(*own);
+  if (own) add_rejected_access_rules(*own);
   return own;
 }
 
-bool FleetConfigLoader::add_refused_requirements(config::EdgeConfig& to) const {
-  return refused_ != nullptr && config::add_access_requirements(*refused_->document.text, to);
+bool FleetConfigLoader::add_rejected_access_rules(config::EdgeConfig& to) const {
+  return refused_ != nullptr && config::add_access_requirements(*refused_->fleet_config.text, to);
 }
 
 // Returns nullptr if the file is missing, empty or damaged.
 std::shared_ptr<const FleetConfigOverlay> FleetConfigLoader::read_overlay_file(const std::string& path) {
-  const auto text = content_of(disk_, path);
+  const auto text = read_whole_file(disk_, path);
   if (!text || text->empty()) return nullptr;
   Result<FleetConfigOverlay> overlay = parse_overlay(*text);
   return overlay ? std::make_shared<const FleetConfigOverlay>(*std::move(overlay)) : nullptr;
@@ -129,7 +129,7 @@ void FleetConfigLoader::restore_from_disk(const config::EdgeConfig& own) {
   // Ignore a stored version that is damaged or conflicts with the local file; the control plane will send a
   // new version.
   if (stored == nullptr) return;
-  if (merge_with_local(own, *stored)) {
+  if (merge_with_local_config(own, *stored)) {
     current_ = std::move(stored);
     publish_status(std::nullopt);
   } else if (refused_ == nullptr) {
@@ -139,7 +139,7 @@ void FleetConfigLoader::restore_from_disk(const config::EdgeConfig& own) {
 
 Result<void> FleetConfigLoader::write_overlay_file(const std::string& path,
                                                    const FleetConfigOverlay* overlay) {
-  const std::string text = overlay == nullptr ? "" : text_of(*overlay);
+  const std::string text = overlay == nullptr ? "" : serialize_overlay(*overlay);
   const std::string fresh = path + ".new";
   const auto file = disk_.open(fresh, {.truncate = true});
   if (!file) return Failure(file.error());
@@ -150,17 +150,18 @@ Result<void> FleetConfigLoader::write_overlay_file(const std::string& path,
   return {};
 }
 
-Result<void> FleetConfigLoader::try_version(const std::shared_ptr<const FleetConfigOverlay>& overlay,
-                                            const std::function<Result<void>()>& swap) {
+Result<void> FleetConfigLoader::try_activate_version(const std::shared_ptr<const FleetConfigOverlay>& overlay,
+                                                     const std::function<Result<void>()>& swap) {
   const Result<config::EdgeConfig> own = load_local_();
   if (!own) return Failure(own.error());
   config::Warnings warnings;
   const Result<config::EdgeConfig> checked =
-      merge_with_local(*own, *overlay, is_trying_ ? &warnings : nullptr);
+      merge_with_local_config(*own, *overlay, is_trying_ ? &warnings : nullptr);
   if (!checked) return Failure(checked.error());
   for (const std::string& warning : warnings) process_logger().warning(warning);
   if (is_trying_) {
-    if (auto found = config::check_access_files(*checked, *overlay->document.text, name_of_version(*overlay));
+    if (auto found =
+            config::check_access_files(*checked, *overlay->fleet_config.text, name_of_version(*overlay));
         !found)
       return found;
   }
@@ -177,14 +178,14 @@ Result<void> FleetConfigLoader::try_version(const std::shared_ptr<const FleetCon
 Result<void> FleetConfigLoader::apply(const std::shared_ptr<const FleetConfigOverlay>& overlay,
                                       const std::function<Result<void>()>& swap) {
   const std::shared_ptr<const FleetConfigOverlay> refused_before = refused_;
-  const std::uint64_t version = overlay->document.version;
-  is_trying_ = current_ == nullptr || current_->document.digest != overlay->document.digest;
+  const std::uint64_t version = overlay->fleet_config.version;
+  is_trying_ = current_ == nullptr || current_->fleet_config.digest != overlay->fleet_config.digest;
   // Keep a newer rejected version, which the journal may lack after a crash. A rollback would have a new
   // version number.
-  const bool is_behind = !is_trying_ && current_->document.version == version && refused_ != nullptr &&
-                         refused_->document.version > version;
+  const bool is_behind = !is_trying_ && current_->fleet_config.version == version && refused_ != nullptr &&
+                         refused_->fleet_config.version > version;
   if (!is_behind) refused_ = nullptr;
-  Result<void> tried = try_version(overlay, swap);
+  Result<void> tried = try_activate_version(overlay, swap);
   is_trying_ = false;
   if (!tried && !is_behind) refused_ = overlay;
   // Ignore a write error: the next start then has wrong access requirements only until it has read the
@@ -200,8 +201,8 @@ Result<void> FleetConfigLoader::apply(const std::shared_ptr<const FleetConfigOve
 
 void FleetConfigLoader::publish_status(std::optional<wire::RefusedConfig> refused) {
   MutexLock lock(mutex_);
-  status_.version = current_ == nullptr ? 0 : current_->document.version;
-  status_.digest = current_ == nullptr ? "" : current_->document.digest;
+  status_.version = current_ == nullptr ? 0 : current_->fleet_config.version;
+  status_.digest = current_ == nullptr ? "" : current_->fleet_config.digest;
   status_.refused = std::move(refused);
 }
 

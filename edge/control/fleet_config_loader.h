@@ -38,22 +38,22 @@ class FleetConfigLoader {
                                    const std::function<Result<void>()>& swap) EXCLUDES(mutex_);
   // Adds the rejected version's access requirements to a loaded configuration. Returns true if any were
   // missing.
-  bool add_refused_requirements(config::EdgeConfig& to) const;
+  bool add_rejected_access_rules(config::EdgeConfig& to) const;
   // Returns true if the result of load() must be applied even if its key or user files are unreadable,
   // because there is no safe fallback.
   bool must_apply_config() const { return (current_ != nullptr || refused_ != nullptr) && !is_trying_; }
   // Returns true if the edge follows a control plane that has not sent any configuration yet.
-  bool awaits_first_config() const { return awaits_first_config_; }
+  bool is_awaiting_first_config() const { return is_awaiting_first_config_; }
   // Returns the active and rejected versions. Thread-safe.
   FleetConfigStatus status() const EXCLUDES(mutex_);
 
  private:
-  [[nodiscard]] Result<config::EdgeConfig> merge_with_local(
+  [[nodiscard]] Result<config::EdgeConfig> merge_with_local_config(
       const config::EdgeConfig& own, const FleetConfigOverlay& overlay,
       std::vector<std::string>* warnings = nullptr) const;
   void restore_from_disk(const config::EdgeConfig& own);
-  [[nodiscard]] Result<void> try_version(const std::shared_ptr<const FleetConfigOverlay>& overlay,
-                                         const std::function<Result<void>()>& swap);
+  [[nodiscard]] Result<void> try_activate_version(const std::shared_ptr<const FleetConfigOverlay>& overlay,
+                                                  const std::function<Result<void>()>& swap);
   std::shared_ptr<const FleetConfigOverlay> read_overlay_file(const std::string& path);
   [[nodiscard]] Result<void> write_overlay_file(const std::string& path, const FleetConfigOverlay* overlay);
   void publish_status(std::optional<wire::RefusedConfig> refused) EXCLUDES(mutex_);
@@ -64,7 +64,7 @@ class FleetConfigLoader {
   std::string refused_path_;
   bool was_read_ = false;
   bool is_trying_ = false;  // a new version is being validated
-  bool awaits_first_config_ = false;
+  bool is_awaiting_first_config_ = false;
   std::shared_ptr<const FleetConfigOverlay> current_;
   // The version rejected since the last successful apply, if any.
   std::shared_ptr<const FleetConfigOverlay> refused_;

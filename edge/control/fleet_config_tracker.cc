@@ -7,7 +7,7 @@
 namespace meridian::edge {
 
 bool is_same_overlay(const FleetConfigOverlay& a, const FleetConfigOverlay& b) {
-  return a.document.version == b.document.version && a.document.digest == b.document.digest &&
+  return a.fleet_config.version == b.fleet_config.version && a.fleet_config.digest == b.fleet_config.digest &&
          a.self == b.self && a.region == b.region && a.members == b.members;
 }
 
@@ -74,7 +74,7 @@ void FleetConfigTracker::recompute_overlay() {
   const std::vector<wire::Label> labels =
       self == edges_.end() ? std::vector<wire::Label>() : self->second.labels;
   if (const wire::FleetConfigVersion* const wanted = fleet_.version_for_edge(overlay->region, labels))
-    overlay->document = *wanted;
+    overlay->fleet_config = *wanted;
   const bool is_leaving = self != edges_.end() && self->second.draining;
   for (const auto& [name, edge] : edges_) {
     config::FleetMember member = edge.member;
@@ -85,8 +85,8 @@ void FleetConfigTracker::recompute_overlay() {
     overlay->members.push_back(std::move(member));
   }
   // Never go back to an older version, which happens when events are replayed from the start.
-  if (last_overlay_ != nullptr && overlay->document.version < last_overlay_->document.version)
-    overlay->document = last_overlay_->document;
+  if (last_overlay_ != nullptr && overlay->fleet_config.version < last_overlay_->fleet_config.version)
+    overlay->fleet_config = last_overlay_->fleet_config;
   if (last_overlay_ != nullptr && is_same_overlay(*last_overlay_, *overlay)) return;
   last_overlay_ = overlay;
   changed_(std::move(overlay));

@@ -16,12 +16,12 @@ namespace meridian::edge {
 // The configuration that the control plane wants this edge to run: a version of the fleet configuration, and
 // the list of edges. Immutable.
 struct FleetConfigOverlay {
-  wire::FleetConfigVersion document;  // version 0 means that no fleet configuration exists yet
+  wire::FleetConfigVersion fleet_config;  // version 0 means that no fleet configuration exists yet
   std::string self;
   std::string region;  // this edge's region
   std::vector<config::FleetMember> members;
 
-  bool has_document() const { return document.version != 0; }
+  bool has_fleet_config() const { return fleet_config.version != 0; }
 };
 // Returns true if both overlays result in the same configuration.
 bool is_same_overlay(const FleetConfigOverlay& a, const FleetConfigOverlay& b);

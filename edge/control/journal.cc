@@ -27,7 +27,7 @@ std::uint64_t checksum_of(const Header& header, std::string_view text) {
   return hash_bytes({reinterpret_cast<const char*>(&header), offsetof(Header, checksum)}, hash_bytes(text));
 }
 
-std::string bytes_of(std::span<const Journal::Record> records) {
+std::string serialize_records(std::span<const Journal::Record> records) {
   std::size_t size = 0;
   for (const Journal::Record& record : records) size += sizeof(Header) + record.text.size();
   std::string bytes;
@@ -114,7 +114,7 @@ Result<Journal::Integrity> Journal::read(const RecordCallback& on_record) const 
 
 Result<void> Journal::append(std::span<const Record> records) {
   if (file_ == nullptr) return failure("cannot write to " + path_, EBADF);
-  const std::string bytes = bytes_of(records);
+  const std::string bytes = serialize_records(records);
   if (needs_rewrite_) {
     Result<std::string> whole = read_all();
     if (!whole) return Failure(whole.error());
@@ -130,7 +130,9 @@ Result<void> Journal::append(std::span<const Record> records) {
   return {};
 }
 
-Result<void> Journal::replace(std::span<const Record> records) { return replace_file(bytes_of(records)); }
+Result<void> Journal::replace(std::span<const Record> records) {
+  return replace_file(serialize_records(records));
+}
 
 Result<void> Journal::replace_file(std::string_view bytes) {
   const std::string next = path_ + ".next";

@@ -16,7 +16,7 @@ Result<wire::Json> parse_large(std::string_view text) {
 
 }  // namespace
 
-std::string serialize_floor_record(const FloorRecord& floor) {
+std::string serialize_purge_floor_record(const PurgeFloorRecord& floor) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("era").number(floor.era).key("floor").number(floor.floor);
@@ -28,21 +28,22 @@ std::string serialize_purge_record(const PurgeRecord& purge) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("seq").number(purge.seq).key("time_ms").integer(purge.time_ms);
-  writer.key("purge").raw(purge.payload).end_object();
+  writer.key("purge").raw_json(purge.payload).end_object();
   return text;
 }
 
-std::string serialize_member_record(std::string_view name, std::string_view value) {
+std::string serialize_snapshot_section(std::string_view name, std::string_view value) {
   std::string text;
-  wire::JsonWriter(text).begin_object().key("name").string(name).key("value").raw(value).end_object();
+  wire::JsonWriter(text).begin_object().key("name").string(name).key("value").raw_json(value).end_object();
   return text;
 }
 
-Result<FloorRecord> parse_floor_record(std::string_view text) {
+Result<PurgeFloorRecord> parse_purge_floor_record(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
-  const FloorRecord floor{fields.number("era"), fields.number("floor"), fields.number("forgotten")};
+  const PurgeFloorRecord floor{fields.read_number("era"), fields.read_number("floor"),
+                               fields.read_number("forgotten")};
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return floor;
 }
@@ -52,15 +53,15 @@ Result<PurgeRecord> parse_purge_record(std::string_view text) {
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   PurgeRecord record;
-  record.seq = fields.number("seq");
-  record.time_ms = static_cast<std::int64_t>(fields.number("time_ms", INT64_MAX));
-  const wire::Json* const purge = fields.object("purge");
+  record.seq = fields.read_number("seq");
+  record.time_ms = static_cast<std::int64_t>(fields.read_number("time_ms", INT64_MAX));
+  const wire::Json* const purge = fields.read_object("purge");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   record.payload = purge->to_text();
   return record;
 }
 
-Result<std::pair<std::string, std::string>> parse_member_record(std::string_view text) {
+Result<std::pair<std::string, std::string>> parse_snapshot_section(std::string_view text) {
   const Result<wire::Json> json = parse_large(text);
   if (!json) return Failure(json.error());
   const wire::Json* const name = json->find("name");
@@ -73,13 +74,13 @@ Result<std::pair<std::string, std::string>> parse_member_record(std::string_view
 void JournalCompactor::add_record(Journal::Kind kind, std::string_view text) {
   switch (kind) {
     case Journal::Kind::kFloor:
-      if (const auto read = parse_floor_record(text)) floor = *read;
+      if (const auto read = parse_purge_floor_record(text)) floor = *read;
       return;
     case Journal::Kind::kMember:
-      if (auto read = parse_member_record(text)) members.push_back(*std::move(read));
+      if (auto read = parse_snapshot_section(text)) members.push_back(*std::move(read));
       return;
     case Journal::Kind::kChange:
-      add_change(text);
+      add_non_purge_delta(text);
       return;
     case Journal::Kind::kSuspect:
       is_suspect_ = true;
@@ -92,7 +93,7 @@ void JournalCompactor::add_record(Journal::Kind kind, std::string_view text) {
   }
   const auto event = kind == Journal::Kind::kDelta ? wire::parse_event(text) : wire::Event();
   if (event && kind == Journal::Kind::kDelta && event->kind != "purge") {
-    add_change(text);
+    add_non_purge_delta(text);
     return;
   }
   add_purge_record_up_to(kind, text, UINT64_MAX);
@@ -101,7 +102,7 @@ void JournalCompactor::add_record(Journal::Kind kind, std::string_view text) {
 void JournalCompactor::add_purge_record_up_to(Journal::Kind kind, std::string_view text,
                                               std::uint64_t up_to) {
   if (kind == Journal::Kind::kFloor) {
-    const auto old = parse_floor_record(text);
+    const auto old = parse_purge_floor_record(text);
     if (!old || old->era != floor.era) return;
     floor.floor = std::max(floor.floor, old->floor);
     floor.forgotten = std::max(floor.forgotten, old->forgotten);
@@ -115,9 +116,9 @@ void JournalCompactor::add_purge_record_up_to(Journal::Kind kind, std::string_vi
   }
 }
 
-void JournalCompactor::add_change(std::string_view text) {
+void JournalCompactor::add_non_purge_delta(std::string_view text) {
   changes_.emplace_back(text);
-  change_bytes_ += text.size();
+  non_purge_delta_bytes_ += text.size();
 }
 
 void JournalCompactor::add_purge(PurgeRecord purge) {
@@ -134,9 +135,9 @@ std::vector<Journal::Record> JournalCompactor::build_records() {
   using Kind = Journal::Kind;
   std::vector<Journal::Record> made;
   if (is_suspect_) made.push_back({Kind::kSuspect, "{}"});
-  made.push_back({Kind::kFloor, serialize_floor_record(floor)});
+  made.push_back({Kind::kFloor, serialize_purge_floor_record(floor)});
   for (const auto& [name, value] : members)
-    made.push_back({Kind::kMember, serialize_member_record(name, value)});
+    made.push_back({Kind::kMember, serialize_snapshot_section(name, value)});
   for (std::string& change : changes_) made.push_back({Kind::kChange, std::move(change)});
   for (const auto& purge : purges_)
     made.push_back({Kind::kPurge, serialize_purge_record({purge->seq, purge->time_ms, purge->payload})});

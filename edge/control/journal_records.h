@@ -17,13 +17,13 @@ namespace meridian::edge {
 
 // The payload of a journal's floor record, which states which purges are missing. The functions in this file
 // serialize and parse record payloads and do no I/O.
-struct FloorRecord {
+struct PurgeFloorRecord {
   std::uint64_t era = 0;        // start of the history; see StreamSnapshot
   std::uint64_t floor = 0;      // era plus sequence number up to which purges may be missing
   std::uint64_t forgotten = 0;  // purges up to this sequence number need not be present
 };
-std::string serialize_floor_record(const FloorRecord& floor);
-std::string serialize_member_record(std::string_view name, std::string_view value);
+std::string serialize_purge_floor_record(const PurgeFloorRecord& floor);
+std::string serialize_snapshot_section(std::string_view name, std::string_view value);
 
 struct PurgeRecord {
   std::uint64_t seq = 0;
@@ -31,9 +31,9 @@ struct PurgeRecord {
   std::string payload;
 };
 std::string serialize_purge_record(const PurgeRecord& purge);
-[[nodiscard]] Result<FloorRecord> parse_floor_record(std::string_view text);
+[[nodiscard]] Result<PurgeFloorRecord> parse_purge_floor_record(std::string_view text);
 [[nodiscard]] Result<PurgeRecord> parse_purge_record(std::string_view text);
-[[nodiscard]] Result<std::pair<std::string, std::string>> parse_member_record(std::string_view text);
+[[nodiscard]] Result<std::pair<std::string, std::string>> parse_snapshot_section(std::string_view text);
 
 // Builds the records of a compacted journal from an old journal or a snapshot. Keeps the newest purges up to
 // a count and size limit, using wire::PurgeRetention.
@@ -50,22 +50,22 @@ class JournalCompactor {
 
   // Returns the size of all non-purge changes since the last snapshot. They are retained until the next
   // snapshot replaces them.
-  std::size_t change_bytes() const { return change_bytes_; }
+  std::size_t non_purge_delta_bytes() const { return non_purge_delta_bytes_; }
 
   // Returns the records and leaves this object empty.
   std::vector<Journal::Record> build_records();
 
-  FloorRecord floor;
+  PurgeFloorRecord floor;
   std::vector<std::pair<std::string, std::string>> members;
   wire::Event position;  // only seq, chain, epoch and time are used
 
  private:
-  void add_change(std::string_view text);
+  void add_non_purge_delta(std::string_view text);
 
   wire::PurgeRetention retention_;
   std::deque<wire::PurgeRetention::Item> purges_;
   std::vector<std::string> changes_;
-  std::size_t change_bytes_ = 0;
+  std::size_t non_purge_delta_bytes_ = 0;
   bool is_suspect_ = false;
 };
 

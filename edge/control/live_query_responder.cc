@@ -11,11 +11,11 @@ namespace {
 // A query expires after this time without a refresh from its node, or after kReportsOfLife report intervals
 // if that is longer.
 constexpr std::int64_t kMinLifeMs = 10'000;
-constexpr std::int64_t kReportsOfLife = 3;
+constexpr std::int64_t kExpiryReportIntervals = 3;
 // Interval between two results of one query; shorter if the results have few lines.
 constexpr std::int64_t kPauseMs = 1000;
 
-live::QueryResult answer_of(const live::PartialQueryResult& part, bool is_top) {
+live::QueryResult to_query_result(const live::PartialQueryResult& part, bool is_top) {
   live::QueryResult answer;
   answer.requests = is_top ? part.requests : part.lines.requests();
   answer.lines = part.lines.weighted_lines();
@@ -40,20 +40,19 @@ void LiveQueryResponder::update_queries(std::size_t server, std::string_view bod
   if (!body.empty()) questions = live::parse_live_queries(body).value_or(std::vector<live::ReceivedQuery>());
   std::erase_if(queries_, [&](const auto& each) {
     return each.second.server == server &&
-           std::none_of(questions.begin(), questions.end(), [&](const live::ReceivedQuery& question) {
-             return question.question.id == each.first;
-           });
+           std::none_of(questions.begin(), questions.end(),
+                        [&](const live::ReceivedQuery& question) { return question.query.id == each.first; });
   });
-  const std::int64_t life_ms = std::max(kMinLifeMs, kReportsOfLife * options_.report_interval_ms);
+  const std::int64_t life_ms = std::max(kMinLifeMs, kExpiryReportIntervals * options_.report_interval_ms);
   for (live::ReceivedQuery& received : questions) {
-    const std::string id = received.question.id;
+    const std::string id = received.query.id;
     const auto known = queries_.find(id);
     QueryState& query = known != queries_.end()
                             ? known->second
                             : queries_.emplace(id, start_query(server, std::move(received))).first->second;
     query.until_ms = loop_.now_ms() + life_ms;
   }
-  sync_source_queries();
+  publish_active_queries();
   if (!queries_.empty() && !collect_timer_.armed()) collect_timer_.arm(1);
 }
 
@@ -68,15 +67,15 @@ LiveQueryResponder::QueryState LiveQueryResponder::start_query(std::size_t serve
     query.problem = "this edge already answers " + std::to_string(options_.max_queries) + " questions";
     ++rejected_queries_;
   }
-  auto filter = live::RequestFilter::compile(received.question.filter);
+  auto filter = live::RequestFilter::compile(received.query.filter);
   if (query.problem.empty() && filter) {
     query.question = std::make_shared<const live::ActiveQuery>(
-        live::ActiveQuery{std::move(received.question), *std::move(filter)});
+        live::ActiveQuery{std::move(received.query), *std::move(filter)});
   }
   return query;
 }
 
-void LiveQueryResponder::sync_source_queries() {
+void LiveQueryResponder::publish_active_queries() {
   live::ActiveQueries open;
   for (const auto& [id, query] : queries_) {
     if (query.question != nullptr) open.push_back(query.question);
@@ -88,7 +87,7 @@ void LiveQueryResponder::sync_source_queries() {
 
 void LiveQueryResponder::collect_results() {
   std::erase_if(queries_, [&](const auto& each) { return each.second.until_ms <= loop_.now_ms(); });
-  sync_source_queries();
+  publish_active_queries();
   if (queries_.empty()) return;
   collect_timer_.arm(kCollectMs);
   // Only one collection runs at a time, so that calls do not pile up at a busy worker.
@@ -120,8 +119,8 @@ void LiveQueryResponder::send_result(const std::string& id, QueryState& query) {
   answer.problem = query.problem;
   query.next_ms = loop_.now_ms() + kPauseMs;
   if (query.question != nullptr) {
-    const live::LiveQuery& question = query.question->question;
-    answer = answer_of(*query.ready, question.top.has_value());
+    const live::LiveQuery& question = query.question->query;
+    answer = to_query_result(*query.ready, question.top.has_value());
     if (query.has_answered && answer.requests == 0) return;
     if (!question.top && question.limit > 0) {
       query.next_ms = loop_.now_ms() + kPauseMs * static_cast<std::int64_t>(answer.lines.size()) /
@@ -155,7 +154,7 @@ void LiveQueryResponder::on_response(const std::string& id, const Result<http::C
   } else if (answer && answer->status == 404) {
     // The requester has disconnected, so end the query.
     queries_.erase(found);
-    sync_source_queries();
+    publish_active_queries();
   } else if (sent) {
     // Merge the lost result into the next result.
     query.next_ms = loop_.now_ms() + kPauseMs;

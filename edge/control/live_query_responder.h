@@ -54,7 +54,7 @@ class LiveQueryResponder {
 
   QueryState start_query(std::size_t server, live::ReceivedQuery received);
   // Passes the set of open queries to the source, if it has changed.
-  void sync_source_queries();
+  void publish_active_queries();
   void collect_results();
   void on_partial_results(std::vector<live::PartialQueryResult> parts);
   void send_result(const std::string& id, QueryState& query);

@@ -8,19 +8,19 @@
 namespace meridian::edge {
 namespace {
 
-TlsClientOptions client_options(const std::string& identity, const std::string& authorities) {
+TlsClientOptions client_options(const std::string& identity, const std::string& ca_bundle_pem) {
   TlsClientOptions options;
-  options.ca_pem = authorities;
+  options.ca_pem = ca_bundle_pem;
   // Without a CA, the system CAs would be trusted, so pin a digest that no certificate has.
-  if (authorities.empty()) options.pin = std::string(64, '0');
+  if (ca_bundle_pem.empty()) options.pin = std::string(64, '0');
   options.certificate_pem = options.key_pem = identity;
   return options;
 }
 
-TlsServerOptions server_options(const std::string& identity, const std::string& authorities) {
+TlsServerOptions server_options(const std::string& identity, const std::string& ca_bundle_pem) {
   TlsServerOptions options;
   options.min_version = "1.3";
-  options.client_ca_pem = authorities;
+  options.client_ca_pem = ca_bundle_pem;
   options.certificate_pem = options.key_pem = identity;
   return options;
 }
@@ -61,13 +61,13 @@ bool PeerCredentials::is_edge_certificate(const TlsInfo& tls_info, std::int64_t 
          std::find(edge->second.begin(), edge->second.end(), tls_info.client_serial) != edge->second.end();
 }
 
-Result<bool> PeerCredentials::set_identity(const std::string& identity, const std::string& authorities) {
+Result<bool> PeerCredentials::set_identity(const std::string& identity, const std::string& ca_bundle_pem) {
   // Without a CA, the listener would accept clients that have no certificate.
-  if (identity.empty() || authorities.empty()) return false;
-  if (auto served = server_->replace_options(server_options(identity, authorities)); !served)
+  if (identity.empty() || ca_bundle_pem.empty()) return false;
+  if (auto served = server_->replace_options(server_options(identity, ca_bundle_pem)); !served)
     return Failure(served.error());
   if (auto served = admin_->replace_options(admin_options(identity)); !served) return Failure(served.error());
-  const TlsClientOptions options = client_options(identity, authorities);
+  const TlsClientOptions options = client_options(identity, ca_bundle_pem);
   const bool is_other = !identity_.empty() && identity != identity_;
   if (is_other) {
     auto fresh = TlsClientContext::create(options);

@@ -39,7 +39,7 @@ class PeerCredentials final : public ControlSubscriber {
 
   // Installs the PEM key and certificate `identity`, and the PEM CAs `authorities`. Returns true if
   // client_tls() has changed.
-  [[nodiscard]] Result<bool> set_identity(const std::string& identity, const std::string& authorities);
+  [[nodiscard]] Result<bool> set_identity(const std::string& identity, const std::string& ca_bundle_pem);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
   void on_delta(const wire::Event& delta) override;

@@ -14,7 +14,7 @@ constexpr std::size_t kMaxRemovedSites = 1024;
 
 }  // namespace
 
-void PendingSiteCounts::sample_totals(const std::vector<wire::SiteTraffic>& totals, std::int64_t now_ms) {
+void UnreportedSiteCounts::sample_totals(const std::vector<wire::SiteTraffic>& totals, std::int64_t now_ms) {
   for (const wire::SiteTraffic& total : totals) {
     wire::SiteCounts& before = seen_[total.site];
     wire::SiteCounts delta = total.counts;
@@ -33,8 +33,8 @@ void PendingSiteCounts::sample_totals(const std::vector<wire::SiteTraffic>& tota
   sampled_ms_ = now_ms;
 }
 
-void PendingSiteCounts::add_to_report(wire::EdgeStatusReport& report, const CountFunction& count,
-                                      std::int64_t now_ms) {
+void UnreportedSiteCounts::add_to_report(wire::EdgeStatusReport& report, const CountFunction& count,
+                                         std::int64_t now_ms) {
   sent_.clear();
   if (count == nullptr) return;
   if (now_ms - sampled_ms_ >= kSampleIntervalMs) sample_totals(count(), now_ms);
@@ -50,7 +50,7 @@ void PendingSiteCounts::add_to_report(wire::EdgeStatusReport& report, const Coun
   if (!sent_.empty()) last_ = sent_.back();
 }
 
-void PendingSiteCounts::on_report_accepted() {
+void UnreportedSiteCounts::on_report_accepted() {
   for (const std::string& site : std::exchange(sent_, {})) unreported_.erase(site);
 }
 

@@ -12,14 +12,14 @@ namespace meridian::edge {
 
 // Per-site request counts that a control node has not received yet. The counts of a lost report are resent
 // with the next report. Used on the reporter's event loop.
-class PendingSiteCounts {
+class UnreportedSiteCounts {
  public:
   // Interval at which the sites' counters are sampled.
   static constexpr std::int64_t kSampleIntervalMs = 10'000;
   // Returns the cumulative counts of each site since the process started.
   using CountFunction = std::function<std::vector<wire::SiteTraffic>()>;
 
-  explicit PendingSiteCounts(std::int64_t now_ms) : sampled_ms_(now_ms) {}
+  explicit UnreportedSiteCounts(std::int64_t now_ms) : sampled_ms_(now_ms) {}
 
   // Adds pending counts to a report, up to the report's limit. `count` may be nullptr.
   void add_to_report(wire::EdgeStatusReport& report, const CountFunction& count, std::int64_t now_ms);

@@ -8,14 +8,14 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::int64_t kAgainMs = 100;
+constexpr std::int64_t kRetryDelayMs = 100;
 
 // The parsed response to POST /v1/purges.
-struct Logged {
+struct PurgeResponse {
   std::uint64_t seq = 0;  // 0 if the response has no sequence number
   bool repeated = false;
 };
-Logged parse_logged(const std::string& body) {
+PurgeResponse parse_purge_response(const std::string& body) {
   const Result<wire::Json> json = wire::Json::parse(body);
   const wire::Json* const seq = json ? json->find("seq") : nullptr;
   if (seq == nullptr) return {};
@@ -24,7 +24,7 @@ Logged parse_logged(const std::string& body) {
 }
 
 // Returns the `detail` of a problem document (RFC 9457).
-std::string detail_of(const std::string& body) {
+std::string problem_detail(const std::string& body) {
   const Result<wire::Json> json = wire::Json::parse(body);
   const wire::Json* const detail = json ? json->find("detail") : nullptr;
   return detail == nullptr ? "the control plane gave no reason" : detail->text();
@@ -38,7 +38,7 @@ PurgeForwarder::PurgeForwarder(EventLoop& loop, ControlServers& servers, EventSt
 
 PurgeForwarder::~PurgeForwarder() = default;
 
-void PurgeForwarder::purge(ForwardedPurge forwarded, Done done) {
+void PurgeForwarder::forward_purge(ForwardedPurge forwarded, Done done) {
   if (pending_.size() >= options_.max_pending)
     return done({PurgeResult::Kind::kTooMany, 0, 0, "too many purges are waiting; try again later"});
   const PendingIterator pending = pending_.emplace(pending_.end());
@@ -47,9 +47,10 @@ void PurgeForwarder::purge(ForwardedPurge forwarded, Done done) {
   pending->first_server = link_.server_index();
   pending->deadline = std::make_unique<Timer>(loop_, [this, pending] {
     if (pending->seq != 0)
-      return finish(pending, {PurgeResult::Kind::kLogged, pending->seq, 0,
-                              "the purge is logged but not in force at this edge yet"});
-    finish(pending, {PurgeResult::Kind::kUnknown, 0, 0, "no node of the control plane answered in time"});
+      return complete_purge(pending, {PurgeResult::Kind::kLogged, pending->seq, 0,
+                                      "the purge is logged but not in force at this edge yet"});
+    complete_purge(pending,
+                   {PurgeResult::Kind::kUnknown, 0, 0, "no node of the control plane answered in time"});
   });
   pending->deadline->arm(options_.wait_ms);
   send_attempt(pending);
@@ -61,11 +62,11 @@ void PurgeForwarder::send_attempt(PendingIterator pending) {
   request.target = "/v1/purges";
   request.fields = servers_.request_headers();
   http::append_field(request.fields, "Content-Type", "application/json");
-  http::append_field(request.fields, "Idempotency-Key", "\"" + pending->request.key + "\"");
+  http::append_field(request.fields, "Idempotency-Key", "\"" + pending->request.idempotency_key + "\"");
   http::append_field(request.fields, wire::kPurgeClientField, pending->request.client);
   request.body = serialize(pending->request.purge);
   request.timeout_ms = options_.attempt_ms;
-  pending->seq_at_attempt = state_.follower().position().seq;
+  pending->seq_at_attempt = state_.log_cursor().position().seq;
   pending->running =
       servers_.client_at(pending->first_server + pending->tries++)
           .send(std::move(request), [this, pending](const Result<http::ClientResponse>& answer) {
@@ -78,14 +79,16 @@ void PurgeForwarder::on_response(PendingIterator pending, const Result<http::Cli
   // Retry 5xx and 429 at another node or later, because they may be specific to this node.
   if (!answer || answer->status >= 500 || answer->status == 429) {
     pending->again = std::make_unique<Timer>(loop_, [this, pending] { send_attempt(pending); });
-    return pending->again->arm(pending->tries < servers_.size() ? 1 : kAgainMs);
+    return pending->again->arm(pending->tries < servers_.size() ? 1 : kRetryDelayMs);
   }
-  const Logged logged = answer->status / 100 == 2 ? parse_logged(answer->body) : Logged();
+  const PurgeResponse logged =
+      answer->status / 100 == 2 ? parse_purge_response(answer->body) : PurgeResponse();
   pending->seq = logged.seq;
   // On a retry, "repeated" may only refer to this request's own earlier attempt.
   pending->repeated = logged.repeated && pending->tries == 1;
   if (pending->seq == 0)
-    return finish(pending, {PurgeResult::Kind::kRefused, 0, answer->status, detail_of(answer->body)});
+    return complete_purge(pending,
+                          {PurgeResult::Kind::kRefused, 0, answer->status, problem_detail(answer->body)});
   // A sequence number that this edge has already passed means that the purge was logged earlier, or that the
   // node has a different log. Reopen the stream at that node, because a stream of the old log may still
   // appear open, or come from a node that does not know the new log yet.
@@ -100,17 +103,17 @@ void PurgeForwarder::on_events_applied() {
   for (PendingIterator pending = pending_.begin(); pending != pending_.end();) {
     const PendingIterator next = std::next(pending);
     if (pending->seq != 0 && state_.durable_position().seq >= pending->seq)
-      finish(pending, {PurgeResult::Kind::kApplied, pending->seq, 0, {}, pending->repeated});
+      complete_purge(pending, {PurgeResult::Kind::kApplied, pending->seq, 0, {}, pending->repeated});
     pending = next;
   }
 }
 
 void PurgeForwarder::fail_all_pending(const std::string& why) {
   while (!pending_.empty())
-    finish(pending_.begin(), {PurgeResult::Kind::kUnknown, pending_.front().seq, 0, why});
+    complete_purge(pending_.begin(), {PurgeResult::Kind::kUnknown, pending_.front().seq, 0, why});
 }
 
-void PurgeForwarder::finish(PendingIterator pending, PurgeResult answer) {
+void PurgeForwarder::complete_purge(PendingIterator pending, PurgeResult answer) {
   // Defer destruction, because the caller may be one of this entry's timers.
   const auto ended = std::make_shared<std::list<PendingPurge>>();
   ended->splice(ended->end(), pending_, pending);

@@ -17,8 +17,8 @@ namespace meridian::edge {
 // A purge that a client has requested at this edge.
 struct ForwardedPurge {
   wire::Purge purge;
-  std::string key;     // idempotency key, the same for every retry; 1 to 128 visible characters
-  std::string client;  // the client's name in the audit log
+  std::string idempotency_key;  // idempotency key, the same for every retry; 1 to 128 visible characters
+  std::string client;           // the client's name in the audit log
 };
 
 // Forwards client purges to the control plane, so that they apply to the whole fleet, and completes when this
@@ -54,7 +54,7 @@ class PurgeForwarder {
   PurgeForwarder(const PurgeForwarder&) = delete;
   PurgeForwarder& operator=(const PurgeForwarder&) = delete;
 
-  void purge(ForwardedPurge forwarded, Done done);
+  void forward_purge(ForwardedPurge forwarded, Done done);
   // Completes the purges that are now durable here. Call when the control state has applied events.
   void on_events_applied();
   // Completes all pending purges as kUnknown with the reason `why`. Call when no more events will be applied.
@@ -77,7 +77,7 @@ class PurgeForwarder {
   using PendingIterator = std::list<PendingPurge>::iterator;
   void send_attempt(PendingIterator pending);
   void on_response(PendingIterator pending, const Result<http::ClientResponse>& answer);
-  void finish(PendingIterator pending, PurgeResult answer);
+  void complete_purge(PendingIterator pending, PurgeResult answer);
 
   EventLoop& loop_;
   ControlServers& servers_;

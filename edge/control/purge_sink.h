@@ -16,10 +16,10 @@ class PurgeSink {
   // Visible to all readers on return. Idempotent and order-independent.
   virtual void apply(std::span<const SequencedPurge> purges) = 0;
   // Requires revalidation of all objects fetched before `seq`. The floor is never lowered.
-  virtual void raise_floor(std::uint64_t seq) = 0;
+  virtual void revalidate_objects_before(std::uint64_t seq) = 0;
   // Records that all purges up to `seq` have been applied, so objects fetched from now on are newer than
   // these purges. The number only increases.
-  virtual void record_applied(std::uint64_t seq) = 0;
+  virtual void record_applied_seq(std::uint64_t seq) = 0;
   // While enabled, every cached object is revalidated before use, because unknown purges are missing.
   virtual void set_revalidate_all(bool on) = 0;
 };
@@ -29,8 +29,8 @@ class PurgeIndexSink final : public PurgeSink {
  public:
   explicit PurgeIndexSink(PurgeIndex& index) : index_(index) {}
   void apply(std::span<const SequencedPurge> purges) override { index_.apply(purges); }
-  void raise_floor(std::uint64_t seq) override { index_.mark_unknown_up_to(seq); }
-  void record_applied(std::uint64_t seq) override { index_.set_applied_seq(seq); }
+  void revalidate_objects_before(std::uint64_t seq) override { index_.mark_purges_unknown_up_to(seq); }
+  void record_applied_seq(std::uint64_t seq) override { index_.set_applied_seq(seq); }
   void set_revalidate_all(bool on) override { index_.set_purges_missing(on); }
 
  private:

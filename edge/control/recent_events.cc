@@ -20,7 +20,8 @@ void RecentEvents::reset_to(const LogPosition& from) {
   before_ = from;
 }
 
-std::optional<std::string> RecentEvents::lines_after(const LogPosition& from, std::size_t max_bytes) const {
+std::optional<std::string> RecentEvents::serialized_events_after(const LogPosition& from,
+                                                                 std::size_t max_bytes) const {
   auto next = lines_.begin();
   if (!(from == before_)) {
     next = std::lower_bound(lines_.begin(), lines_.end(), from.seq,

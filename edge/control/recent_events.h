@@ -24,7 +24,7 @@ class RecentEvents {
 
   // Returns the lines after `from`, up to about `max_bytes` but at least one if available. Returns nullopt
   // if `from` is not in the buffer.
-  std::optional<std::string> lines_after(const LogPosition& from, std::size_t max_bytes) const;
+  std::optional<std::string> serialized_events_after(const LogPosition& from, std::size_t max_bytes) const;
   std::size_t size() const { return lines_.size(); }
 
  private:

@@ -8,18 +8,19 @@
 
 namespace meridian::edge {
 
-bool SteeredRegions::accepts_clients(std::string_view region, std::string_view from, bool has_health) const {
+bool RegionSteeringState::accepts_clients(std::string_view region, std::string_view from,
+                                          bool has_health) const {
   const auto known = map->find_region_index(region);
-  if (!known || map->regions()[*known].is_out) return false;
+  if (!known || map->regions()[*known].is_excluded) return false;
   if (std::binary_search(draining.begin(), draining.end(), region)) return false;
   const auto found = has_health ? unhealthy.find(region) : unhealthy.end();
   if (found == unhealthy.end()) return true;
   const std::vector<std::string>& blind = found->second.unreachable_from;
-  return found->second.state == wire::RegionState::kUp &&
+  return found->second.state == wire::RegionHealthState::kUp &&
          std::find(blind.begin(), blind.end(), from) == blind.end();
 }
 
-bool SteeredRegions::has_site_fault(std::string_view region, std::string_view site) const {
+bool RegionSteeringState::has_site_fault(std::string_view region, std::string_view site) const {
   const auto found = unhealthy.find(region);
   if (found == unhealthy.end()) return false;
   const std::vector<wire::AddressFault>& faults = found->second.faults;
@@ -27,17 +28,17 @@ bool SteeredRegions::has_site_fault(std::string_view region, std::string_view si
                      [site](const wire::AddressFault& each) { return each.site == site; });
 }
 
-std::shared_ptr<const SteeredRegions> SteeringMapTracker::regions() {
+std::shared_ptr<const RegionSteeringState> SteeringMapTracker::regions() {
   const MutexLock lock(mutex_);
   if (regions_ != nullptr || logged_.text() == nullptr) return regions_;
   if (read_text_ != logged_.text()) {
-    Result<steering::SteeringMap> read = steering::parse_map(*logged_.text());
+    Result<steering::SteeringMap> read = steering::parse_steering_map(*logged_.text());
     read_text_ = logged_.text();
     read_map_ = read ? std::make_shared<const steering::SteeringMap>(*std::move(read)) : nullptr;
   }
   if (read_map_ != nullptr && !read_map_->regions().empty())
-    regions_ =
-        std::make_shared<const SteeredRegions>(SteeredRegions{read_map_, unhealthy_, draining_.names()});
+    regions_ = std::make_shared<const RegionSteeringState>(
+        RegionSteeringState{read_map_, unhealthy_, draining_.region_names()});
   return regions_;
 }
 

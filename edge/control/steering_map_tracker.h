@@ -19,7 +19,7 @@ namespace meridian::edge {
 
 // The steering map and the regions that accept no clients, as of the control plane's latest events.
 // Immutable.
-struct SteeredRegions {
+struct RegionSteeringState {
   std::shared_ptr<const steering::SteeringMap> map;  // never nullptr
   std::map<std::string, wire::Verdict, std::less<>> unhealthy;
   std::vector<std::string> draining;  // names of the draining regions, sorted
@@ -42,7 +42,7 @@ class SteeringMapTracker final : public ControlSubscriber {
   const std::atomic<bool>& has_map() const { return has_map_; }
   // Returns the current state, as the same object until something changes, or nullptr if there is no map that
   // this release can parse. Parses the map lazily.
-  std::shared_ptr<const SteeredRegions> regions() EXCLUDES(mutex_);
+  std::shared_ptr<const RegionSteeringState> regions() EXCLUDES(mutex_);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
   void on_delta(const wire::Event& delta) override;
@@ -61,7 +61,7 @@ class SteeringMapTracker final : public ControlSubscriber {
   std::shared_ptr<const std::string> read_text_ GUARDED_BY(mutex_);
   std::shared_ptr<const steering::SteeringMap> read_map_ GUARDED_BY(mutex_);  // parsed form of `read_text_`
   // Cached result; nullptr if it must be rebuilt.
-  std::shared_ptr<const SteeredRegions> regions_ GUARDED_BY(mutex_);
+  std::shared_ptr<const RegionSteeringState> regions_ GUARDED_BY(mutex_);
 };
 
 }  // namespace meridian::edge

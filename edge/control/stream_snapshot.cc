@@ -20,14 +20,14 @@ wire::JsonLimits snapshot_limits() {
 // Appends the purges of the JSON array "kept", which must be above `floor` and at most `seq`.
 Result<void> read_kept_purges(wire::JsonObjectReader& list, std::uint64_t floor, std::uint64_t seq,
                               std::vector<StreamSnapshot::RetainedPurge>& to) {
-  const wire::Json* const kept = list.array("kept", kMaxKept);
+  const wire::Json* const kept = list.read_array("kept", kMaxKept);
   std::uint64_t last = floor;
   for (std::size_t i = 0; kept != nullptr && i < kept->items().size() && list.ok(); ++i) {
     wire::JsonObjectReader row(kept->items()[i], "state.purges.kept[" + std::to_string(i) + "]");
     row.allow_unknown();
-    const std::uint64_t at = row.number("seq", seq);
-    const auto time_ms = static_cast<std::int64_t>(row.number_or("time_ms", 0, INT64_MAX));
-    const wire::Json* const purge = row.object("purge");
+    const std::uint64_t at = row.read_number("seq", seq);
+    const auto time_ms = static_cast<std::int64_t>(row.read_number_or("time_ms", 0, INT64_MAX));
+    const wire::Json* const purge = row.read_object("purge");
     if (const auto finished = row.finish(); !finished) return Failure(finished.error());
     if (at <= last) list.report_invalid("kept", "is not in the order of the log");
     last = at;
@@ -44,26 +44,26 @@ Result<StreamSnapshot> parse_snapshot(std::uint64_t seq, std::string_view body) 
   wire::JsonObjectReader fields(*json, "state");
   fields.allow_unknown();
   StreamSnapshot snapshot;
-  const wire::Json* const purges = fields.object("purges");
+  const wire::Json* const purges = fields.read_object("purges");
   if (purges == nullptr) return Failure(fields.finish().error());
   wire::JsonObjectReader list(*purges, "state.purges");
   list.allow_unknown();
-  snapshot.era = list.number_or("era", 0, kMaxEra);
-  const std::uint64_t floor = list.number("floor", seq);
+  snapshot.era = list.read_number_or("era", 0, kMaxEra);
+  const std::uint64_t floor = list.read_number("floor", seq);
   snapshot.floor = floor;
-  if (const wire::Json* const older = list.has("older") ? list.object("older") : nullptr) {
+  if (const wire::Json* const older = list.has("older") ? list.read_object("older") : nullptr) {
     wire::JsonObjectReader older_list(*older, "state.purges.older");
     older_list.allow_unknown();
-    snapshot.floor = older_list.number("floor", floor);
+    snapshot.floor = older_list.read_number("floor", floor);
     snapshot.summarized = floor;
     if (const auto read = read_kept_purges(older_list, snapshot.floor, floor, snapshot.kept); !read)
       return Failure(read.error());
   }
   if (const auto read = read_kept_purges(list, floor, seq, snapshot.kept); !read)
     return Failure(read.error());
-  for (std::size_t i = 0; i < json->names().size(); ++i) {
-    if (json->names()[i] != "purges")
-      snapshot.members.emplace_back(json->names()[i], json->items()[i].to_text());
+  for (std::size_t i = 0; i < json->member_names().size(); ++i) {
+    if (json->member_names()[i] != "purges")
+      snapshot.members.emplace_back(json->member_names()[i], json->items()[i].to_text());
   }
   return snapshot;
 }

@@ -15,8 +15,8 @@ void TrustedCaTracker::on_delta(const wire::Event& delta) {
   if (delta.kind == "authority") apply_ca_record(delta.body);
 }
 
-void TrustedCaTracker::apply_ca_record(std::string_view authority) {
-  const Result<wire::Json> json = wire::Json::parse(authority);
+void TrustedCaTracker::apply_ca_record(std::string_view ca_record) {
+  const Result<wire::Json> json = wire::Json::parse(ca_record);
   const wire::Json* const trusted = json ? json->find("trusted") : nullptr;
   if (trusted == nullptr || !trusted->is(wire::Json::Kind::kArray)) return;
   std::string all;

@@ -18,7 +18,7 @@ class TrustedCaTracker final : public ControlSubscriber {
   void on_delta(const wire::Event& delta) override;
 
  private:
-  void apply_ca_record(std::string_view authority);
+  void apply_ca_record(std::string_view ca_record);
 
   const std::function<void(const std::string&)> on_cas_changed_;
 };

@@ -13,10 +13,10 @@ class HotVariantCounter {
  public:
   // Counts a hit on the variant with this content hash (see BodyEncodingInfo). Returns true once every
   // `hot_after` hits.
-  bool count_hit(std::uint64_t mark, std::uint64_t hot_after) {
+  bool count_hit(std::uint64_t content_hash, std::uint64_t hot_after) {
     if (slots_.empty()) slots_.resize(kSlots);
-    Slot& slot = slots_[mark % kSlots];
-    const auto name = static_cast<std::uint32_t>(mark >> 32U);
+    Slot& slot = slots_[content_hash % kSlots];
+    const auto name = static_cast<std::uint32_t>(content_hash >> 32U);
     if (slot.hits > 0 && slot.name != name) {
       --slot.hits;
       return false;

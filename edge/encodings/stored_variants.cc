@@ -10,12 +10,12 @@ namespace meridian::edge {
 namespace {
 
 // A compressed variant must save at least 1/N of the size.
-constexpr std::size_t kMinSavedShare = 20;
+constexpr std::size_t kMinSavingDivisor = 20;
 
 std::vector<SharedBytes> pieces_of(const Object& object) {
   std::vector<SharedBytes> pieces;
-  pieces.reserve(object.piece_count());
-  for (std::size_t i = 0; i < object.piece_count(); ++i) pieces.push_back(object.piece(i));
+  pieces.reserve(object.body_piece_count());
+  for (std::size_t i = 0; i < object.body_piece_count(); ++i) pieces.push_back(object.body_piece(i));
   return pieces;
 }
 
@@ -24,7 +24,7 @@ std::vector<SharedBytes> pieces_of(const Object& object) {
 // Purges match the primary key, which precedes the first line feed; see also part_key().
 void encoded_variant_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
                          std::string& to) {
-  to.assign(response.key()).append("\n\nform ").append(coding::name_of(name.coding));
+  to.assign(response.key()).append("\n\nform ").append(coding::coding_name(name.coding));
   to.append(body.data(), body.size());
   if (name.coding == coding::Coding::kDelta) to.append(name.dictionary.data(), name.dictionary.size());
 }
@@ -33,77 +33,79 @@ Ref<const Object> VariantWriter::create_variant(const EncodingJob& job) {
   const std::optional<BodyEncodingInfo> known = body_encoding_info(*job.response);
   // Requests find a delta through the response's BodyEncodingInfo, which is added with the first compressed
   // variant.
-  if (!known && job.name.coding == coding::Coding::kDelta)
+  if (!known && job.variant_id.coding == coding::Coding::kDelta)
     create_variant({job.response, {coding::Coding::kBrotli}});
   std::optional<std::string> plain;
   if (!known) plain = decoded_body(*job.response);
   if (!known && !plain) return {};
-  BodyEncodingInfo note = known ? *known : BodyEncodingInfo{coding::digest_of(*plain)};
-  if (const Ref<const Object> found = find_existing_variant(job, note.digest))
-    return store_variant(job, body_encoding_info(*found).value_or(note), pieces_of(*found));
+  BodyEncodingInfo encoding_info = known ? *known : BodyEncodingInfo{coding::sha256_digest(*plain)};
+  if (const Ref<const Object> found = find_existing_variant(job, encoding_info.digest))
+    return store_variant(job, body_encoding_info(*found).value_or(encoding_info), pieces_of(*found));
 
   if (!plain) plain = decoded_body(*job.response);
   if (!plain) return {};
   const std::optional<std::string> coded = encode(job, *plain);
   if (!coded) return {};
-  count_(job.name.coding, job.effort);
-  const bool stays_plain = !known && coded->size() > plain->size() - plain->size() / kMinSavedShare;
-  note.plain_bytes = static_cast<std::uint32_t>(plain->size());
-  note.coding = stays_plain ? coding::Coding::kPlain : job.name.coding;
-  note.effort = job.effort;
-  note.stored_hash = hash_bytes(stays_plain ? *plain : *coded);
-  return store_variant(job, note, stays_plain ? pieces_of(*job.response) : to_stored_body(*coded));
+  count_(job.variant_id.coding, job.effort);
+  const bool stays_plain = !known && coded->size() > plain->size() - plain->size() / kMinSavingDivisor;
+  encoding_info.plain_bytes = static_cast<std::uint32_t>(plain->size());
+  encoding_info.coding = stays_plain ? coding::Coding::kPlain : job.variant_id.coding;
+  encoding_info.effort = job.effort;
+  encoding_info.stored_hash = hash_bytes(stays_plain ? *plain : *coded);
+  return store_variant(job, encoding_info,
+                       stays_plain ? pieces_of(*job.response) : copy_to_body_buffers(*coded));
 }
 
 std::optional<std::string> VariantWriter::decoded_body(const Object& response) {
   std::string held;
   held.reserve(response.body_size());
-  for (std::size_t i = 0; i < response.piece_count(); ++i) held.append(response.piece(i).view());
-  const std::optional<BodyEncodingInfo> note = body_encoding_info(response);
-  if (!note || note->coding == coding::Coding::kPlain) return held;
-  std::optional<std::string> plain = coder_.decode(note->coding, held, note->plain_bytes);
-  return plain && coding::digest_of(*plain) == note->digest ? std::move(plain) : std::nullopt;
+  for (std::size_t i = 0; i < response.body_piece_count(); ++i) held.append(response.body_piece(i).view());
+  const std::optional<BodyEncodingInfo> encoding_info = body_encoding_info(response);
+  if (!encoding_info || encoding_info->coding == coding::Coding::kPlain) return held;
+  std::optional<std::string> plain = coder_.decode(encoding_info->coding, held, encoding_info->plain_bytes);
+  return plain && coding::sha256_digest(*plain) == encoding_info->digest ? std::move(plain) : std::nullopt;
 }
 
 std::optional<std::string> VariantWriter::encode(const EncodingJob& job, const std::string& plain) {
-  if (job.name.coding == coding::Coding::kPlain) return plain;
-  if (job.name.coding != coding::Coding::kDelta) return coder_.encode(job.name.coding, job.effort, plain);
+  if (job.variant_id.coding == coding::Coding::kPlain) return plain;
+  if (job.variant_id.coding != coding::Coding::kDelta)
+    return coder_.encode(job.variant_id.coding, job.effort, plain);
   const std::optional<std::string> dictionary = decoded_body(*job.dictionary_source);
-  if (!dictionary || coding::digest_of(*dictionary) != job.name.dictionary) return std::nullopt;
+  if (!dictionary || coding::sha256_digest(*dictionary) != job.variant_id.dictionary) return std::nullopt;
   return coder_.encode_delta(job.effort, plain, *dictionary);
 }
 
 // Another job may have created the variant since this job was submitted.
 Ref<const Object> VariantWriter::find_existing_variant(const EncodingJob& job, const coding::Digest& body) {
   const auto is_it = [&](const Ref<const Object>& object) {
-    const std::optional<BodyEncodingInfo> note = object ? body_encoding_info(*object) : std::nullopt;
-    return note && note->digest == body && note->coding == job.name.coding && note->effort >= job.effort &&
-           object->detached_body() == nullptr;
+    const std::optional<BodyEncodingInfo> encoding_info = object ? body_encoding_info(*object) : std::nullopt;
+    return encoding_info && encoding_info->digest == body && encoding_info->coding == job.variant_id.coding &&
+           encoding_info->effort >= job.effort && object->detached_body() == nullptr;
   };
   const Object& response = *job.response;
   if (!ram_.holds_instance(response)) {
     if (Ref<const Object> now = ram_.find(response.key_hash(), response.key()); is_it(now)) return now;
   }
   std::string key;
-  encoded_variant_key(response, body, job.name, key);
+  encoded_variant_key(response, body, job.variant_id, key);
   const std::uint64_t hash = hash_of_key(key);
-  Ref<const Object> variant = ram_.has(hash, key) ? ram_.find(hash, key) : Ref<const Object>();
+  Ref<const Object> variant = ram_.has_key(hash, key) ? ram_.find(hash, key) : Ref<const Object>();
   return is_it(variant) ? variant : Ref<const Object>();
 }
 
 // The variant becomes the response's body only if the cache still holds this exact object, so that a purge, a
 // 304 or a newer response that arrived meanwhile is not undone.
-Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const BodyEncodingInfo& note,
+Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const BodyEncodingInfo& encoding_info,
                                                std::vector<SharedBytes> body) {
   const Object& response = *job.response;
   const std::optional<BodyEncodingInfo> known = body_encoding_info(response);
   std::string key;
-  encoded_variant_key(response, note.digest, {note.coding, job.name.dictionary}, key);
+  encoded_variant_key(response, encoding_info.digest, {encoding_info.coding, job.variant_id.dictionary}, key);
   ObjectMeta meta = response.meta();
   std::string head(response.head());
-  set_body_encoding_info(note, head, meta);
-  if (job.name.coding != coding::Coding::kDelta && (!known || known->coding == note.coding)) {
-    Ref<Object> packed = Object::from_fill(response.key(), meta, head, body);
+  set_body_encoding_info(encoding_info, head, meta);
+  if (job.variant_id.coding != coding::Coding::kDelta && (!known || known->coding == encoding_info.coding)) {
+    Ref<Object> packed = Object::from_fetched_body(response.key(), meta, head, body);
     if (packed && response.is_hot_copy()) packed->mark_hot_copy();
     if (ram_.replace(response, packed)) {
       ram_.remove(key);
@@ -112,7 +114,9 @@ Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const Bod
     // RAM now holds another object under the key, which may already contain this variant.
     const Ref<const Object> now = ram_.find(response.key_hash(), response.key());
     const std::optional<BodyEncodingInfo> its = now ? body_encoding_info(*now) : std::nullopt;
-    if (note.coding != job.name.coding || (its && its->stored_hash == note.stored_hash)) return packed;
+    if (encoding_info.coding != job.variant_id.coding ||
+        (its && its->stored_hash == encoding_info.stored_hash))
+      return packed;
   }
   // Like a slice, a separate variant has no status code. Purges match it as they match the response, and so
   // free its memory.
@@ -123,8 +127,8 @@ Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const Bod
   tags.lines.clear();
   head.clear();
   append_edge_only_fields(tags, head);
-  set_body_encoding_info(note, head, own);
-  Ref<Object> variant = Object::from_fill(key, own, head, body);
+  set_body_encoding_info(encoding_info, head, own);
+  Ref<Object> variant = Object::from_fetched_body(key, own, head, body);
   if (!variant) return variant;
   // Mark the variant as a hot copy to keep it out of the cold tiers: recreating it is cheaper than storing it
   // there.
@@ -138,7 +142,7 @@ Ref<const Object> VariantWriter::store_variant(const EncodingJob& job, const Bod
   return variant;
 }
 
-std::vector<SharedBytes> VariantWriter::to_stored_body(std::string_view bytes) const {
+std::vector<SharedBytes> VariantWriter::copy_to_body_buffers(std::string_view bytes) const {
   SharedBytes rest = SharedBytes::copy_of(bytes);
   if (!pages_ || bytes.size() <= Object::kInlineBody) return {rest};
   std::vector<SharedBytes> body;

@@ -35,7 +35,7 @@ void encoded_variant_key(const Object& response, const coding::Digest& body, con
 
 struct EncodingJob {
   Ref<const Object> response;  // the cached response; its whole body must be in memory
-  EncodedVariantId name;
+  EncodedVariantId variant_id;
   coding::CompressionEffort effort = coding::CompressionEffort::kFast;
   // For a delta: a cached response whose body may be the dictionary.
   Ref<const Object> dictionary_source = {};
@@ -58,9 +58,9 @@ class VariantWriter {
   std::optional<std::string> decoded_body(const Object& response);
   std::optional<std::string> encode(const EncodingJob& job, const std::string& plain);
   Ref<const Object> find_existing_variant(const EncodingJob& job, const coding::Digest& body);
-  Ref<const Object> store_variant(const EncodingJob& job, const BodyEncodingInfo& note,
+  Ref<const Object> store_variant(const EncodingJob& job, const BodyEncodingInfo& encoding_info,
                                   std::vector<SharedBytes> body);
-  std::vector<SharedBytes> to_stored_body(std::string_view bytes) const;
+  std::vector<SharedBytes> copy_to_body_buffers(std::string_view bytes) const;
 
   RamTier& ram_;
   const PurgeIndex& purges_;

@@ -32,11 +32,11 @@ VariantEncoder::~VariantEncoder() {
 bool VariantEncoder::submit(EncodingJob order, const config::EdgeConfig& config, EventLoop& loop, Done done) {
   const coding::CompressionEffort effort = order.effort;
   const bool is_best = effort == coding::CompressionEffort::kBest;
-  const bool is_plain = order.name.coding == coding::Coding::kPlain;
+  const bool is_plain = order.variant_id.coding == coding::Coding::kPlain;
   MutexLock lock(mutex_);
   JobQueue& queue = queue_for(effort);
   auto job = std::find_if(queue.jobs.begin(), queue.jobs.end(), [&](const Job& each) {
-    return each.order.name == order.name && have_same_body(*each.order.response, *order.response);
+    return each.order.variant_id == order.variant_id && have_same_body(*each.order.response, *order.response);
   });
   if (job == queue.jobs.end()) {
     // A job holds its body in memory even after the RAM cache has evicted it and its clients have left.
@@ -69,13 +69,13 @@ std::unique_ptr<VariantWriter> VariantEncoder::acquire_writer(coding::Compressio
   }
   return std::make_unique<VariantWriter>(
       ram_, purges_, pages_, [this](coding::Coding coding, coding::CompressionEffort with) {
-        made_[static_cast<std::size_t>(coding)][static_cast<std::size_t>(with)].fetch_add(1);
+        variants_created_[static_cast<std::size_t>(coding)][static_cast<std::size_t>(with)].fetch_add(1);
       });
 }
 
 void VariantEncoder::run_job(const Job& job) {
   std::unique_ptr<VariantWriter> writer = acquire_writer(job.order.effort);
-  const Ref<const Object> form = writer->create_variant(job.order);
+  const Ref<const Object> variant = writer->create_variant(job.order);
   std::list<Job> ended;
   {
     MutexLock lock(mutex_);
@@ -85,14 +85,17 @@ void VariantEncoder::run_job(const Job& job) {
                  std::find_if(queue.jobs.begin(), queue.jobs.end(),
                               [&job](const Job& each) { return &each == &job; }));
   }
-  for (auto& [loop, done] : ended.front().waiters) loop->post([done = std::move(done), form] { done(form); });
+  for (auto& [loop, done] : ended.front().waiters)
+    loop->post([done = std::move(done), variant] { done(variant); });
 }
 
 void VariantEncoder::report_metrics(stats::MetricSink& to) const {
   for (std::size_t i = 0; i < coding::kCodings; ++i) {
-    const std::string_view name = coding::name_of(static_cast<coding::Coding>(i));
-    to.set(stats::SourcedMetric::kFormsMade, static_cast<double>(made_[i][0].load()), {name, "fast"});
-    to.set(stats::SourcedMetric::kFormsMade, static_cast<double>(made_[i][1].load()), {name, "best"});
+    const std::string_view name = coding::coding_name(static_cast<coding::Coding>(i));
+    to.set(stats::SourcedMetric::kFormsMade, static_cast<double>(variants_created_[i][0].load()),
+           {name, "fast"});
+    to.set(stats::SourcedMetric::kFormsMade, static_cast<double>(variants_created_[i][1].load()),
+           {name, "best"});
   }
 }
 

@@ -57,7 +57,7 @@ class VariantEncoder {
   const PurgeIndex& purges_;
   const std::shared_ptr<PageFile> pages_;
   // Number of variants created, by content coding and effort.
-  std::array<std::array<std::atomic<std::uint64_t>, 2>, coding::kCodings> made_ = {};
+  std::array<std::array<std::atomic<std::uint64_t>, 2>, coding::kCodings> variants_created_ = {};
   // Guards the jobs. Held while the list of jobs is searched or a thread starts; a job runs outside.
   Mutex mutex_;
   std::array<JobQueue, 2> queues_ GUARDED_BY(mutex_);

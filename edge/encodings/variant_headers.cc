@@ -18,11 +18,11 @@ bool describes_plain_bytes(const http::Field& field) {
 
 }  // namespace
 
-bool is_unrepeatable_encoding(const http::FieldList& response) {
-  return is_encoded(response) && response.value(http::FieldId::kAcceptRanges) == "none";
+bool is_compressed_on_the_fly(const http::FieldList& response) {
+  return has_content_encoding(response) && response.value(http::FieldId::kAcceptRanges) == "none";
 }
 
-bool is_encoded(const http::FieldList& response) {
+bool has_content_encoding(const http::FieldList& response) {
   constexpr http::FieldId kId = http::FieldId::kContentEncoding;
   return response.has(kId) &&
          (response.count(kId) > 1 || !http::equals_ignoring_case(response.value(kId), "identity"));
@@ -34,7 +34,8 @@ void VariantHeaders::parse(std::string_view block) {
 }
 
 bool VariantHeaders::is_compressible() const {
-  if (is_encoded(fields_) || !coding::is_compressible_type(fields_.value(http::FieldId::kContentType)))
+  if (has_content_encoding(fields_) ||
+      !coding::is_compressible_type(fields_.value(http::FieldId::kContentType)))
     return false;
   return std::none_of(fields_.begin(), fields_.end(), [](const http::Field& field) {
     return field.id == http::FieldId::kCacheControl && http::list_contains(field.value, "no-transform");
@@ -52,7 +53,7 @@ bool VariantHeaders::varies_by_credentials() const {
   return varies_by("Cookie") || varies_by("Authorization");
 }
 
-std::string_view VariantHeaders::serialize(const Changes& changes) {
+std::string_view VariantHeaders::serialize(const HeaderChanges& changes) {
   const bool is_coded = changes.coding != coding::Coding::kPlain;
   lines_.clear();
   for (const http::Field& field : fields_) {
@@ -60,7 +61,7 @@ std::string_view VariantHeaders::serialize(const Changes& changes) {
       continue;
     if (field.id == http::FieldId::kEtag && is_coded) {
       lines_.append(field.name).append(": ");
-      coding::append_variant_etag(field.value, changes.coding, changes.mark, lines_);
+      coding::append_variant_etag(field.value, changes.coding, changes.content_hash, lines_);
       lines_.append("\r\n");
     } else {
       const bool is_known = field.id == http::FieldId::kEtag && !changes.known_tag.empty();
@@ -68,18 +69,18 @@ std::string_view VariantHeaders::serialize(const Changes& changes) {
     }
   }
   if (changes.varies) append_vary(changes);
-  if (!changes.deltas.empty() && fields_.find(coding::kUseAsDictionary) == nullptr)
-    coding::append_use_as_dictionary(changes.deltas, changes.target, lines_);
+  if (!changes.dictionary_pattern.empty() && fields_.find(coding::kUseAsDictionary) == nullptr)
+    coding::append_use_as_dictionary(changes.dictionary_pattern, changes.target, lines_);
   if (!is_coded) return lines_;
-  http::append_field(lines_, "Content-Encoding", coding::name_of(changes.coding));
+  http::append_field(lines_, "Content-Encoding", coding::coding_name(changes.coding));
   // Advertise ranges only with a strong ETag, which identifies the variant that a client wants to resume.
   const std::optional<http::EntityTag> tag = http::parse_etag(fields_.value(http::FieldId::kEtag));
-  http::append_field(lines_, "Accept-Ranges", changes.mark && tag && !tag->weak ? "bytes" : "none");
+  http::append_field(lines_, "Accept-Ranges", changes.content_hash && tag && !tag->weak ? "bytes" : "none");
   return lines_;
 }
 
 // Writes Vary as a single header line, because some caches read only the first.
-void VariantHeaders::append_vary(const Changes& changes) {
+void VariantHeaders::append_vary(const HeaderChanges& changes) {
   lines_.append("Vary: ");
   const std::size_t begin = lines_.size();
   const auto add = [&](std::string_view names) {
@@ -92,21 +93,21 @@ void VariantHeaders::append_vary(const Changes& changes) {
     if (!varies_by(name) && !varies_by("*")) add(name);
   };
   add_once("Accept-Encoding");
-  if (!changes.deltas.empty()) add_once(coding::kAvailableDictionary);
+  if (!changes.dictionary_pattern.empty()) add_once(coding::kAvailableDictionary);
   lines_.append("\r\n");
 }
 
 void remove_accept_encoding(std::string& names) {
   std::string others;
-  http::for_each_member(names, [&](std::string_view name) {
+  http::for_each_list_member(names, [&](std::string_view name) {
     if (name != "accept-encoding") others.append(others.empty() ? "" : ",").append(name);
     return true;
   });
   names = std::move(others);
 }
 
-void append_identity_request_fields(const http::FieldList& request, const config::HeaderValues::Value& own,
-                                    http::FieldSet& without, std::string& lines) {
+void append_uncompressed_fetch_headers(const http::FieldList& request, const config::HeaderValues::Value& own,
+                                       http::FieldIdSet& without, std::string& lines) {
   // Leave If-Range unchanged: a range of the uncompressed body must not continue a compressed download.
   for (const http::FieldId id : {http::FieldId::kIfMatch, http::FieldId::kIfNoneMatch}) {
     if (!request.has(id) || without.has(id)) continue;

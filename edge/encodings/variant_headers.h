@@ -13,10 +13,10 @@ namespace meridian::edge {
 
 // Returns true if the response has a content coding. "identity", which some origins echo from the request,
 // does not count.
-bool is_encoded(const http::FieldList& response);
+bool has_content_encoding(const http::FieldList& response);
 // Returns true if the response was compressed on the fly, as the owner of a key does for its peers. A second
 // fetch gives other bytes, even if the content is the same.
-bool is_unrepeatable_encoding(const http::FieldList& response);
+bool is_compressed_on_the_fly(const http::FieldList& response);
 
 // Parses a response's headers and rewrites them for its encoded variants. Reuses its buffers, so a cache hit
 // allocates nothing.
@@ -31,22 +31,22 @@ class VariantHeaders {
   bool varies_by_credentials() const;
 
   // The differences between the headers of an encoded variant and those of the response.
-  struct Changes {
+  struct HeaderChanges {
     bool varies = false;  // if true, add Accept-Encoding to Vary
     // URL pattern for Use-As-Dictionary; if set, Available-Dictionary is added to Vary.
-    std::string_view deltas = {};
+    std::string_view dictionary_pattern = {};
     std::string_view target = {};     // path and query, used for the dictionary's ID
     std::string_view known_tag = {};  // for a 304: the client's ETag, which replaces the response's
     coding::Coding coding = coding::Coding::kPlain;
     // Content hash of a stored variant; see coding::append_variant_etag().
-    std::optional<std::uint64_t> mark = {};
+    std::optional<std::uint64_t> content_hash = {};
   };
   // Returns the rewritten header lines, which are valid until the next call.
-  std::string_view serialize(const Changes& changes);
+  std::string_view serialize(const HeaderChanges& changes);
 
  private:
   bool varies_by(std::string_view name) const;
-  void append_vary(const Changes& changes);
+  void append_vary(const HeaderChanges& changes);
 
   http::FieldList fields_;
   std::string lines_;
@@ -58,7 +58,7 @@ void remove_accept_encoding(std::string& names);
 // Appends the request headers for the origin of a site that the edge compresses: Accept-Encoding becomes
 // identity, and the ETags of encoded variants become the origin's ETags. Adds the replaced headers to
 // `without`, and skips those already in it. An Accept-Encoding in the site's `own` headers takes precedence.
-void append_identity_request_fields(const http::FieldList& request, const config::HeaderValues::Value& own,
-                                    http::FieldSet& without, std::string& lines);
+void append_uncompressed_fetch_headers(const http::FieldList& request, const config::HeaderValues::Value& own,
+                                       http::FieldIdSet& without, std::string& lines);
 
 }  // namespace meridian::edge

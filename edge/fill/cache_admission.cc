@@ -21,12 +21,12 @@ bool allows_single_cors_origin(const http::FieldList& response) {
 
 bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length,
                                        bool no_body, FillHead& fill_head) {
-  http::StoreDecision decision = rules_.decide_storage(head);
+  http::StorabilityDecision decision = rules_.decide_storage(head);
   const bool may_keep = decision.is_storable();
   if (decision.is_storable() && !rules_.should_store_locally(length))
     decision.reason = http::NotStoredReason::kOtherEdge;
   if (decision.is_storable() && !scope_.plan.may_store) decision.reason = http::NotStoredReason::kSite;
-  const bool slices = decision.is_storable() && decision.partial && rules_.may_slice(head);
+  const bool slices = decision.is_storable() && decision.partial && rules_.may_store_as_slices(head);
   if (decision.is_storable() && !slices && length && !writer_.fits_in_cache(*length)) {
     decision.reason = http::NotStoredReason::kTooLarge;
     scope_.context.counters().add(stats::kLimits, stats::Limit::kMaxObject);
@@ -45,61 +45,62 @@ bool CacheAdmission::evaluate_response(const http::ResponseHead& head, std::opti
   fill_head.is_cacheable = may_keep;
   // Purge tags are needed only if other requests can find the response, in the cache or by joining the fill.
   if (may_keep || !scope_.plan.collapse_key.empty()) {
-    fill_head.edge_fields = rules_.extract_edge_fields(head.fields, {});
+    fill_head.edge_fields = rules_.extract_edge_only_fields(head.fields, {});
     if (!may_keep) fill_head.edge_fields.lines.clear();
     scope_.edge_fields = fill_head.edge_fields;
   }
   if (hints_ != nullptr) {
     const bool is_guessed = (fill_head.meta.flags & http::kStoredAssumedPublic) != 0;
     hints_->learn_from_response(request_.head().fields, head,
-                                may_keep && !is_guessed && rules_.may_share(decision.times));
+                                may_keep && !is_guessed && rules_.may_share_response(decision.times));
   }
   bool shareable = false;
   if (fill_head.stored) {
-    writer_.begin_storing(choose_key(head, decision.partial, fill_head), decision.partial);
-    shareable = rules_.may_share(decision.times);
+    writer_.begin_storing(choose_storage_key(head, decision.partial, fill_head), decision.partial);
+    shareable = rules_.may_share_response(decision.times);
     record_shareability(shareable, fill_head.vary, (fill_head.meta.flags & http::kStoredAssumedPublic) != 0);
   } else if (scope_.plan.may_store) {
     scope_.count_not_stored(decision.reason);
-    mark_not_shareable(head.status, decision.reason);
+    store_hit_for_miss_marker(head.status, decision.reason);
   }
   // Do not share the fill of a sliced body: other requests read its slices from the cache.
-  if (slices && writer_.begin_slices(fill_head, request_.head())) shareable = false;
+  if (slices && writer_.try_begin_sliced_storage(fill_head, request_.head())) shareable = false;
   // A 206 response for a new version cannot serve requests for other ranges.
   if (scope_.plan.validate_range && head.status == 206) shareable = false;
-  if (!writer_.reserve(fill_head)) {
+  if (!writer_.try_reserve_storage(fill_head)) {
     fill_head.stored = shareable = false;
-    fill_head.reason = http::token_of(http::NotStoredReason::kTierRefused);
+    fill_head.reason = http::bad_message_name(http::NotStoredReason::kTierRefused);
     scope_.count_not_stored(http::NotStoredReason::kTierRefused);
-    mark_not_shareable(head.status, http::NotStoredReason::kTierRefused);
+    store_hit_for_miss_marker(head.status, http::NotStoredReason::kTierRefused);
   }
-  if (scope_.range_fault != http::NotStoredReason::kNone) return false;
+  if (scope_.range_not_stored_reason != http::NotStoredReason::kNone) return false;
   // Share the remainder of a response only if it is cacheable or a 206. A body without a validator is
   // identified by its prefix alone, and its end may be specific to the requester.
   return shareable || (scope_.plan.is_remainder && (may_keep || head.status == 206));
 }
 
-void CacheAdmission::build_fill_head(const http::ResponseHead& head, const http::StoreDecision& decision,
-                                     FillHead& to) const {
+void CacheAdmission::build_fill_head(const http::ResponseHead& head,
+                                     const http::StorabilityDecision& decision, FillHead& to) const {
   to.status = head.status;
   if (head.reason != http::reason_phrase(head.status)) to.phrase = head.reason;
   to.stored = decision.is_storable();
-  if (!to.stored) to.reason = http::token_of(decision.reason);
+  if (!to.stored) to.reason = http::bad_message_name(decision.reason);
   to.tier = scope_.tier();
-  set_times(to.meta, decision.times);
+  set_stored_freshness(to.meta, decision.times);
   to.meta.status = static_cast<std::uint16_t>(head.status);
   to.meta.site = scope_.site().id;
-  to.meta.fill_seq = scope_.purge_age().fill_seq;
-  rules_.append_client_fields(head, {}, to.block);
+  to.meta.fill_seq = scope_.purge_log_position().fill_seq;
+  rules_.append_headers_for_client(head, {}, to.block);
   // The original requester gets all header fields; only the cached copy omits those named by no-cache or
   // private (RFC 9111 sections 5.2.2.4 and 5.2.2.7).
   if (to.stored && !decision.strip.empty())
-    rules_.append_client_fields(head, decision.strip, to.stored_block);
+    rules_.append_headers_for_client(head, decision.strip, to.stored_block);
 }
 
 // Returns the key under which to store the response. With Vary this is the variant's key, and the fill is
 // registered under it too.
-std::string CacheAdmission::choose_key(const http::ResponseHead& head, bool is_partial, FillHead& fill_head) {
+std::string CacheAdmission::choose_storage_key(const http::ResponseHead& head, bool is_partial,
+                                               FillHead& fill_head) {
   LoopContext& context = scope_.context;
   FetchPlan& plan = scope_.plan;
   const config::CachePolicyConfig& cache = scope_.site().config.cache;
@@ -112,13 +113,13 @@ std::string CacheAdmission::choose_key(const http::ResponseHead& head, bool is_p
   http::VaryPolicy with_ours = policy;
   with_ours.names_max += cache.key_headers.size() + 1;
   const http::VaryKind kind = http::parse_vary(fields, with_ours, fill_head.vary);
-  std::string key = plan.entry_key();
+  std::string key = plan.vary_index_key();
   if (kind == http::VaryKind::kNone) return key;
   // The Vary of a storable response is within the limit, and the limit was raised for the names added above.
   CHECK(kind == http::VaryKind::kNames);
   // An uncompressed body can serve all clients, so ignore Vary: Accept-Encoding. Hot copies are exempt: the
   // key's owner holds their other encoded variants.
-  if (scope_.site().compresses && !scope_.is_hot_copy() && !is_encoded(head.fields)) {
+  if (scope_.site().is_compression_enabled && !scope_.is_hot_copy() && !has_content_encoding(head.fields)) {
     remove_accept_encoding(fill_head.vary);
     if (fill_head.vary.empty()) return key;
   }
@@ -126,10 +127,10 @@ std::string CacheAdmission::choose_key(const http::ResponseHead& head, bool is_p
   fill_head.variant = key;
   if (!scope_.is_still_storable()) return key;
   const std::size_t dropped =
-      add_variant(context.store(), plan.entry_key(), fill_head.vary, key,
+      add_variant(context.store(), plan.vary_index_key(), fill_head.vary, key,
                   {cache.vary_max_variants, scope_.site().id, context.now_s(), fill_head.meta.fill_seq});
   context.counters().add_n(stats::kLimits, dropped, stats::Limit::kVaryVariants);
-  if (plan.collapse_key.empty() || plan.variant != plan.spelled || is_partial) return key;
+  if (plan.collapse_key.empty() || plan.variant != plan.unnormalized_key || is_partial) return key;
   scope_.close_to_new_requests();
   plan.collapse_key = key + "\n\nsite " + std::to_string(scope_.site().id);
   context.fills().add_alias_key(hash_of_key(plan.collapse_key), plan.collapse_key, plan.hash,
@@ -145,7 +146,7 @@ void CacheAdmission::record_shareability(bool shareable, std::string_view vary, 
   CacheabilityPredictor& kinds = scope_.context.fills().cacheability_predictor();
   const std::uint64_t group = CacheabilityPredictor::path_group_hash(scope_.plan.key);
   const bool for_all = shareable && !http::list_contains(vary, "cookie");
-  if (http::may_be_personal(request_.head().fields, scope_.site().config.cache.cookies.ignore))
+  if (http::may_be_personalized(request_.head().fields, scope_.site().config.cache.cookies.ignore))
     return kinds.record_outcome(CacheabilityPredictor::prediction_key(group, Asker::kCredentialed),
                                 for_all ? Last::kShared : Last::kUnshared);
   kinds.record_outcome(CacheabilityPredictor::prediction_key(group, Asker::kAnonymous),
@@ -159,7 +160,7 @@ void CacheAdmission::record_shareability(bool shareable, std::string_view vary, 
 
 // Stores a hit-for-miss marker, so that later requests for the key go to the origin without waiting for each
 // other.
-void CacheAdmission::mark_not_shareable(int status, http::NotStoredReason reason) {
+void CacheAdmission::store_hit_for_miss_marker(int status, http::NotStoredReason reason) {
   const FetchPlan& plan = scope_.plan;
   const std::int64_t lifetime_s = (scope_.site().config.cache.hit_for_miss_ms + 999) / 1000;
   // A 5xx response, or a response to a request with credentials, does not predict the next response.
@@ -177,16 +178,16 @@ void CacheAdmission::mark_not_shareable(int status, http::NotStoredReason reason
   // freshness lifetime: it would then make every burst of requests wait for one revalidation.
   LoopContext& context = scope_.context;
   const bool replaced = plan.stale && reason == http::NotStoredReason::kNoFreshness &&
-                        stored_times(plan.stale->meta()).ttl_at(context.now_s()) <= 0;
+                        stored_freshness(plan.stale->meta()).remaining_ttl_s(context.now_s()) <= 0;
   if ((plan.stale && !replaced) || scope_.was_purged_meanwhile()) return;
   // No request waited for this fetch, and another fetch may have stored a shareable response meanwhile. Do
   // not overwrite that response.
   if (scope_.fill->hints().is_likely_private() &&
-      context.store().find(hash_of_key(plan.entry_key()), plan.entry_key()))
+      context.store().find(hash_of_key(plan.vary_index_key()), plan.vary_index_key()))
     return;
   if (replaced) context.store().remove_if_current(*plan.stale);
   ObjectMeta like;
-  like.fill_seq = scope_.purge_age().fill_seq;
+  like.fill_seq = scope_.purge_log_position().fill_seq;
   like.site = scope_.site().id;
   mark_hit_for_miss(context.store(), plan.variant.empty() ? plan.key : plan.variant, lifetime_s,
                     context.now_s(), like, *scope_.edge_fields);

@@ -19,7 +19,7 @@ namespace meridian::edge {
 class CacheAdmission {
  public:
   // `hints` is nullptr if no Early Hints are to be learned from the response.
-  CacheAdmission(FetchScope& scope, const OriginRequest& request, const ResponseRules& rules,
+  CacheAdmission(FetchContext& scope, const OriginRequest& request, const ResponseCachingRules& rules,
                  CacheBodyWriter& writer, EarlyHintsLearner* hints)
       : scope_(scope), request_(request), rules_(rules), writer_(writer), hints_(hints) {}
 
@@ -29,15 +29,15 @@ class CacheAdmission {
                          FillHead& fill_head);
 
  private:
-  void build_fill_head(const http::ResponseHead& head, const http::StoreDecision& decision,
+  void build_fill_head(const http::ResponseHead& head, const http::StorabilityDecision& decision,
                        FillHead& to) const;
-  std::string choose_key(const http::ResponseHead& head, bool is_partial, FillHead& fill_head);
+  std::string choose_storage_key(const http::ResponseHead& head, bool is_partial, FillHead& fill_head);
   void record_shareability(bool shareable, std::string_view vary = {}, bool is_guessed = false);
-  void mark_not_shareable(int status, http::NotStoredReason reason);
+  void store_hit_for_miss_marker(int status, http::NotStoredReason reason);
 
-  FetchScope& scope_;
+  FetchContext& scope_;
   const OriginRequest& request_;
-  const ResponseRules& rules_;
+  const ResponseCachingRules& rules_;
   CacheBodyWriter& writer_;
   EarlyHintsLearner* const hints_;
 };

@@ -22,7 +22,7 @@ const std::string& stored_lines(const FillHead& head) {
 }
 }  // namespace
 
-CacheBodyWriter::CacheBodyWriter(FetchScope& scope, std::function<void()> on_writable)
+CacheBodyWriter::CacheBodyWriter(FetchContext& scope, std::function<void()> on_writable)
     : scope_(scope), on_writable_(std::move(on_writable)), memory_(scope) {}
 
 // --- Choosing the destination
@@ -42,15 +42,15 @@ void CacheBodyWriter::begin_storing(std::string key, bool is_partial) {
   key_ = std::move(key);
   partial_ = is_partial;
   storing_ = true;
-  scope_.context.counters().change(stats::kFillsRunning, +1);
+  scope_.context.counters().adjust_gauge(stats::kFillsRunning, +1);
 }
 
-void CacheBodyWriter::end_storing() {
+void CacheBodyWriter::clear_storing_flag() {
   storing_ = false;
-  scope_.context.counters().change(stats::kFillsRunning, -1);
+  scope_.context.counters().adjust_gauge(stats::kFillsRunning, -1);
 }
 
-bool CacheBodyWriter::begin_slices(FillHead& head, const http::RequestHead& request) {
+bool CacheBodyWriter::try_begin_sliced_storage(FillHead& head, const http::RequestHead& request) {
   LoopContext& context = scope_.context;
   http::FieldList fields;
   http::parse_header_block(stored_lines(head), fields);
@@ -63,7 +63,7 @@ bool CacheBodyWriter::begin_slices(FillHead& head, const http::RequestHead& requ
   if (!object) return false;
   const ByteSpan part{range->range.first, range->range.last + 1};
   const SliceGrid grid(length, scope_.site().config.cache.slice_bytes,
-                       Store::ssd_object_of(*object).chunk_bytes);
+                       Store::get_ssd_object(*object).chunk_bytes);
   // A body without Content-Length may contradict its Content-Range, and a client that leaves early would hide
   // that. Its slices are left to later slice fetches, which check the size first.
   head.stored = head.length && grid.has_whole_slice(part);
@@ -71,24 +71,24 @@ bool CacheBodyWriter::begin_slices(FillHead& head, const http::RequestHead& requ
   if (head.length)
     slices_.emplace(context.store(), object, grid, part, head.meta,
                     [this] { return scope_.is_still_storable(); });
-  end_storing();
+  clear_storing_flag();
   return true;
 }
 
-bool CacheBodyWriter::reserve(const FillHead& head) {
-  if (!storing_ || !head.length || fits_ram(*head.length) || begin_ssd(head)) return true;
-  end_storing();
+bool CacheBodyWriter::try_reserve_storage(const FillHead& head) {
+  if (!storing_ || !head.length || fits_ram(*head.length) || try_begin_ssd_write(head)) return true;
+  clear_storing_flag();
   return false;
 }
 
 // Starts writing the body to SSD. Returns false if the SSD tier does not accept it.
-bool CacheBodyWriter::begin_ssd(const FillHead& head) {
+bool CacheBodyWriter::try_begin_ssd_write(const FillHead& head) {
   if (partial_ || scope_.is_hot_copy()) return false;
   Store& store = scope_.context.store();
   ObjectMeta meta = head.meta;
-  const std::string packed =
+  const std::string encoded_head =
       encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.name(), meta);
-  std::unique_ptr<SsdFill> fill = store.begin_ssd_fill(key_, meta, packed, head.length);
+  std::unique_ptr<SsdFill> fill = store.begin_ssd_fill(key_, meta, encoded_head, head.length);
   if (!fill) return false;
   ssd_ = std::make_unique<SsdBodyWriter>(scope_, std::move(fill),
                                          [this](bool has_capacity) { on_ssd_progress(has_capacity); });
@@ -96,8 +96,8 @@ bool CacheBodyWriter::begin_ssd(const FillHead& head) {
 }
 
 // Moves a body of unknown length to SSD when it outgrows RAM, including the bytes received so far.
-bool CacheBodyWriter::move_to_ssd() {
-  if (!begin_ssd(scope_.fill->head())) return false;
+bool CacheBodyWriter::try_move_body_to_ssd() {
+  if (!try_begin_ssd_write(scope_.fill->head())) return false;
   pages_.reset();
   for (SharedBytes& piece : scope_.fill->body().retained_pieces()) {
     if (ssd_->append(std::move(piece))) continue;
@@ -115,15 +115,16 @@ void CacheBodyWriter::append(SharedBytes bytes) {
   if (slices_) append_to_slices(bytes);
   if (storing_) {
     const std::uint64_t produced = fill.body().size() + bytes.size;
-    const bool has_capacity = fits_in_cache(produced) && (on_ssd() || fits_ram(produced) || move_to_ssd());
+    const bool has_capacity =
+        fits_in_cache(produced) && (is_writing_to_ssd() || fits_ram(produced) || try_move_body_to_ssd());
     if (!has_capacity)
       stop_storing(http::NotStoredReason::kTooLarge);
-    else if (on_ssd() && !ssd_->append(bytes))
+    else if (is_writing_to_ssd() && !ssd_->append(bytes))
       stop_storing(http::NotStoredReason::kTierRefused);
-    else if (!on_ssd() && !memory_.add(bytes.size))
+    else if (!is_writing_to_ssd() && !memory_.add(bytes.size))
       stop_storing(http::NotStoredReason::kFillsFull);
   }
-  if (storing_ && !on_ssd()) return append_in_pages(std::move(bytes));
+  if (storing_ && !is_writing_to_ssd()) return append_in_pages(std::move(bytes));
   fill.append(std::move(bytes));
 }
 
@@ -131,7 +132,7 @@ void CacheBodyWriter::append(SharedBytes bytes) {
 // without copying.
 void CacheBodyWriter::append_in_pages(SharedBytes bytes) {
   Fill& fill = *scope_.fill;
-  const std::shared_ptr<PageFile>& file = scope_.context.pages();
+  const std::shared_ptr<PageFile>& file = scope_.context.page_file();
   const std::optional<std::uint64_t>& length = fill.head().length;
   if (!pages_ && file && length.value_or(fill.body().size()) > Object::kInlineBody)
     pages_.emplace(file, length.value_or(0));
@@ -166,20 +167,20 @@ void CacheBodyWriter::on_ssd_progress(bool has_capacity) {
 bool CacheBodyWriter::finish() {
   is_complete_ = true;
   if (!storing_) return true;
-  if (!on_ssd()) {
+  if (!is_writing_to_ssd()) {
     store_in_ram();
     return true;
   }
   const SsdFill::WriteResult written = ssd_->commit();
   if (written == SsdFill::WriteResult::kFull) return false;
-  finish_ssd(written);
+  on_ssd_commit_done(written);
   return true;
 }
 
 // Readers still get the complete body if it cannot be stored.
-void CacheBodyWriter::finish_ssd(SsdFill::WriteResult written) {
+void CacheBodyWriter::on_ssd_commit_done(SsdFill::WriteResult written) {
   LoopContext& context = scope_.context;
-  end_storing();
+  clear_storing_flag();
   const bool stored = written == SsdFill::WriteResult::kDone;
   if (stored) {
     context.store().on_ssd_fill_committed(key_);
@@ -196,7 +197,7 @@ void CacheBodyWriter::finish_ssd(SsdFill::WriteResult written) {
 
 void CacheBodyWriter::abandon_incomplete(http::NotStoredReason reason) {
   if (!storing_) return;
-  if (on_ssd()) store_received_slices();
+  if (is_writing_to_ssd()) store_received_slices();
   stop_storing(reason);
 }
 
@@ -209,19 +210,20 @@ void CacheBodyWriter::store_received_slices() {
   http::FieldList fields;
   http::parse_header_block(stored_lines(head), fields);
   if (strong_validator(fields, context.now_s()).empty() || !scope_.is_still_storable()) return;
-  const Ref<const DetachedBody> body = ssd_->publish_partial();
+  const Ref<const DetachedBody> body = ssd_->publish_partial_body();
   if (!body) return;
   ObjectMeta meta = head.meta;
-  const std::string packed = encode_stored_head(stored_lines(head), head.edge_fields, context.name(), meta);
+  const std::string encoded_head =
+      encode_stored_head(stored_lines(head), head.edge_fields, context.name(), meta);
   context.store().on_ssd_fill_committed(key_);
-  context.store().put_detached(Object::make_detached(key_, meta, packed, *head.length, body),
-                               [this] { return scope_.is_still_storable(); });
+  context.store().put_detached_head(Object::make_detached(key_, meta, encoded_head, *head.length, body),
+                                    [this] { return scope_.is_still_storable(); });
   if (!scope_.is_still_storable()) context.store().remove(key_);
 }
 
 void CacheBodyWriter::stop_storing(http::NotStoredReason reason) {
   stats::ThreadCounters& counters = scope_.context.counters();
-  if (storing_) end_storing();
+  if (storing_) clear_storing_flag();
   scope_.count_not_stored(reason);
   if (reason == http::NotStoredReason::kTooLarge) counters.add(stats::kLimits, stats::Limit::kMaxObject);
   counters.add(stats::kFills, reason == http::NotStoredReason::kBroken      ? stats::FillEnd::kBroken
@@ -229,22 +231,22 @@ void CacheBodyWriter::stop_storing(http::NotStoredReason reason) {
                                                                             : stats::FillEnd::kNotStored);
   memory_.release();
   scope_.close_to_new_requests();
-  if (on_ssd()) ssd_->close();
-  share_unstored(SlowReaderBudget::Audience::kAll);
+  if (is_writing_to_ssd()) ssd_->close();
+  share_uncached_response(SlowReaderBudget::Audience::kAll);
 }
 
-void CacheBodyWriter::share_unstored(SlowReaderBudget::Audience readers) {
+void CacheBodyWriter::share_uncached_response(SlowReaderBudget::Audience readers) {
   http::FieldList fields;
   http::parse_header_block(scope_.fill->head().block, fields);
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
   const bool has_place = scope_.fill->head().status != 206 || (range && range->complete_length);
   using Proof = FanoutBuffer::ResumeCheck;
   Proof proof =
-      scope_.fill->head().status == 206 || is_unrepeatable_encoding(fields) ? Proof::kNone : Proof::kDigest;
+      scope_.fill->head().status == 206 || is_compressed_on_the_fly(fields) ? Proof::kNone : Proof::kDigest;
   if (has_place && !strong_validator(fields, scope_.context.now_s()).empty()) proof = Proof::kValidator;
   const std::uint64_t max_bytes = scope_.view->table->config().cache.fill_bytes / SlowReaderBudget::kShare;
   scope_.fill->body().stop_retaining(
-      std::make_unique<SlowReaderBudget>(scope_.context.fill_bytes(), max_bytes, readers), proof);
+      std::make_unique<SlowReaderBudget>(scope_.context.buffered_fill_bytes(), max_bytes, readers), proof);
 }
 
 void CacheBodyWriter::close() {
@@ -255,25 +257,25 @@ void CacheBodyWriter::close() {
 // --- Storing in RAM
 
 void CacheBodyWriter::store_in_ram() {
-  end_storing();
+  clear_storing_flag();
   pages_.reset();
   std::vector<SharedBytes> body = scope_.fill->body().retained_pieces();
-  if (partial_) return store_part(std::move(body));
+  if (partial_) return store_partial_response(std::move(body));
   const FillHead& head = scope_.fill->head();
   scope_.context.counters().observe(stats::kObjectSize,
                                     static_cast<std::int64_t>(scope_.fill->body().size()));
   ObjectMeta meta = head.meta;
   scope_.cap_hot_copy_ttl(meta);
-  const std::string packed =
+  const std::string encoded_head =
       encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.name(), meta);
-  Ref<Object> object = Object::from_fill(key_, meta, packed, std::move(body));
+  Ref<Object> object = Object::from_fetched_body(key_, meta, encoded_head, std::move(body));
   // Readers that wait for a compressed variant build it from this object.
-  if (scope_.site().compresses) scope_.fill->set_stored_object(object);
-  insert_if_valid(std::move(object));
+  if (scope_.site().is_compression_enabled) scope_.fill->set_stored_object(object);
+  store_unless_invalidated(std::move(object));
 }
 
 // Merges a 206 with the range already stored, and stores a full response once nothing is missing.
-void CacheBodyWriter::store_part(std::vector<SharedBytes> body) {
+void CacheBodyWriter::store_partial_response(std::vector<SharedBytes> body) {
   LoopContext& context = scope_.context;
   const FillHead& head = scope_.fill->head();
   http::FieldList fields;
@@ -305,8 +307,8 @@ void CacheBodyWriter::store_part(std::vector<SharedBytes> body) {
   if (held.complete_length && held.range.first == 0 && held.range.size() == *held.complete_length) {
     meta.status = 200;
     meta.flags = static_cast<std::uint16_t>(meta.flags & ~http::kStoredPartial);
-    const std::string packed = encode_stored_head(block, own, context.name(), meta);
-    insert_if_valid(Object::from_fill(key_, meta, packed, std::move(part.body)));
+    const std::string encoded_head = encode_stored_head(block, own, context.name(), meta);
+    store_unless_invalidated(Object::from_fetched_body(key_, meta, encoded_head, std::move(part.body)));
     context.store().remove(key);
     return;
   }
@@ -316,7 +318,7 @@ void CacheBodyWriter::store_part(std::vector<SharedBytes> body) {
                      http::format_content_range(held.range, *held.complete_length, buffer));
   own.lines.clear();
   append_edge_only_fields(own, block);
-  insert_if_valid(Object::from_fill(key, meta, block, std::move(part.body)));
+  store_unless_invalidated(Object::from_fetched_body(key, meta, block, std::move(part.body)));
 }
 
 bool CacheBodyWriter::is_prefetch_superseded(const Object& object) const {
@@ -328,7 +330,7 @@ bool CacheBodyWriter::is_prefetch_superseded(const Object& object) const {
 
 // Stores the object unless it was invalidated. An invalidation on any thread increments a counter before
 // removing objects, so checking the counter after the insert avoids the race.
-void CacheBodyWriter::insert_if_valid(Ref<Object> object) {
+void CacheBodyWriter::store_unless_invalidated(Ref<Object> object) {
   LoopContext& context = scope_.context;
   if (object && scope_.is_hot_copy()) object->mark_hot_copy();
   if (!object || !scope_.is_still_storable()) {
@@ -341,7 +343,7 @@ void CacheBodyWriter::insert_if_valid(Ref<Object> object) {
   // Local copies of hot encoded variants have a Vary index. Let the uncompressed response replace that index,
   // because delta compression needs it.
   Ref<const Object> list;
-  if (scope_.plan.is_prefetch && scope_.site().compresses)
+  if (scope_.plan.is_prefetch && scope_.site().is_compression_enabled)
     list = context.store().find(object->key_hash(), object->key());
   if (list && (list->meta().flags & kObjectVaryIndex) == 0) list.reset();
   const bool stored = context.store().put_if(object, [&] {

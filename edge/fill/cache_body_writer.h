@@ -25,7 +25,7 @@ class CacheBodyWriter {
  public:
   // `on_writable` is called when SSD backpressure (is_backlogged()) ends; the caller then appends more or
   // calls finish() again.
-  CacheBodyWriter(FetchScope& scope, std::function<void()> on_writable);
+  CacheBodyWriter(FetchContext& scope, std::function<void()> on_writable);
   CacheBodyWriter(const CacheBodyWriter&) = delete;
   CacheBodyWriter& operator=(const CacheBodyWriter&) = delete;
 
@@ -37,9 +37,9 @@ class CacheBodyWriter {
   // Stores the complete slices of the response in a sliced object, instead of the response itself. Returns
   // false, and leaves normal storing in effect, if there is no strong validator or no tier has capacity.
   // `request` is the request head.
-  bool begin_slices(FillHead& head, const http::RequestHead& request);
+  bool try_begin_sliced_storage(FillHead& head, const http::RequestHead& request);
   // Reserves space for the body. Returns false, and stops storing, if no tier accepts a body of this length.
-  bool reserve(const FillHead& head);
+  bool try_reserve_storage(const FillHead& head);
   bool is_storing() const { return storing_; }
 
   // --- Receiving the body
@@ -53,28 +53,28 @@ class CacheBodyWriter {
   // Releases the memory reservation. Call when the fetch has finished.
   void close();
   // Shares a response that is not stored. Slow readers may buffer it while the memory budget allows.
-  void share_unstored(SlowReaderBudget::Audience readers);
+  void share_uncached_response(SlowReaderBudget::Audience readers);
 
  private:
   std::uint64_t max_storable_bytes() const;
   bool fits_ram(std::uint64_t body_bytes) const;
-  bool on_ssd() const { return ssd_ && ssd_->is_open(); }
-  bool begin_ssd(const FillHead& head);
-  bool move_to_ssd();
+  bool is_writing_to_ssd() const { return ssd_ && ssd_->is_open(); }
+  bool try_begin_ssd_write(const FillHead& head);
+  bool try_move_body_to_ssd();
   void on_ssd_progress(bool has_capacity);
   void append_in_pages(SharedBytes bytes);
   void append_to_slices(const SharedBytes& bytes);
-  void end_storing();
+  void clear_storing_flag();
   void stop_storing(http::NotStoredReason reason);
   void store_in_ram();
-  void store_part(std::vector<SharedBytes> body);
-  void insert_if_valid(Ref<Object> object);
+  void store_partial_response(std::vector<SharedBytes> body);
+  void store_unless_invalidated(Ref<Object> object);
   // Returns true if a client's request stored another response while this prefetch was running.
   bool is_prefetch_superseded(const Object& object) const;
-  void finish_ssd(SsdFill::WriteResult written);
+  void on_ssd_commit_done(SsdFill::WriteResult written);
   void store_received_slices();
 
-  FetchScope& scope_;
+  FetchContext& scope_;
   const std::function<void()> on_writable_;
   FillMemoryReservation memory_;
   std::string key_;
@@ -84,7 +84,7 @@ class CacheBodyWriter {
   bool closed_ = false;
   std::optional<PageWriter> pages_;     // page writer for a large body in RAM
   std::unique_ptr<SsdBodyWriter> ssd_;  // SSD writer for a body that is too large for RAM
-  std::optional<SliceTee> slices_;
+  std::optional<SliceCacheWriter> slices_;
 };
 
 }  // namespace meridian::edge

@@ -22,9 +22,9 @@ void ColdTierLookup::start(ColdLookupRequester& requester, const http::StorePoli
 
 // An invalidation increments the generation, then records the removal time, then removes the object. A lookup
 // that starts in between has the new generation but may find the old object, so check the removal time too.
-bool ColdTierLookup::still_valid(std::int64_t response_time_s) const {
-  return context_.fills().generation(primary_hash_) == generation_ &&
-         !context_.store().was_removed(primary_hash_, response_time_s);
+bool ColdTierLookup::is_still_valid(std::int64_t response_time_s) const {
+  return context_.fills().invalidation_count(primary_hash_) == generation_ &&
+         !context_.store().was_removed_since(primary_hash_, response_time_s);
 }
 
 // An object with a purge sequence number beyond this edge's was stored under a control plane, and its later
@@ -32,17 +32,18 @@ bool ColdTierLookup::still_valid(std::int64_t response_time_s) const {
 // edges that share its storage; without `control`, purges are numbered from 1.
 bool ColdTierLookup::has_known_purge_seq(const Object& object) const {
   const ControlThread* const control = context_.control();
-  if (control != nullptr && control->has_servers()) return true;
+  if (control != nullptr && control->has_control_nodes()) return true;
   const std::int64_t now_ms = control != nullptr ? context_.loop().wall_ms() : 0;
   return object.meta().fill_seq <=
          std::max(context_.purges().applied_seq(), static_cast<std::uint64_t>(now_ms));
 }
 
 void ColdTierLookup::complete(Ref<const Object> object) {
-  if (object && (!has_known_purge_seq(*object) || !is_allowed_by_policy(*object, rules_))) object.reset();
+  if (object && (!has_known_purge_seq(*object) || !is_allowed_by_store_policy(*object, rules_)))
+    object.reset();
   if (object) {
     const std::int64_t time_s = object->meta().response_time_s;
-    const auto valid = [this, time_s] { return still_valid(time_s); };
+    const auto valid = [this, time_s] { return is_still_valid(time_s); };
     object = context_.store().promote_to_ram(std::move(object), valid);
     // Check again: another thread may have invalidated the key during the promotion.
     if (!valid()) object.reset();

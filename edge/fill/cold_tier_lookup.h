@@ -32,7 +32,7 @@ class ColdTierLookup {
  private:
   void complete(Ref<const Object> object);
   bool has_known_purge_seq(const Object& object) const;
-  bool still_valid(std::int64_t response_time_s) const;
+  bool is_still_valid(std::int64_t response_time_s) const;
 
   LoopContext& context_;
   ColdLookupRequester* requester_ = nullptr;

@@ -7,9 +7,11 @@
 
 namespace meridian::edge {
 
-std::shared_ptr<Fill> ColdTierLookupTable::join_or_begin(std::uint64_t hash, std::uint32_t generation,
-                                                         FillDispatcher& dispatcher, const void* ticket) {
-  Shard& shard = shard_of(hash);
+std::shared_ptr<Fill> ColdTierLookupTable::join_or_register_lookup(std::uint64_t hash,
+                                                                   std::uint32_t generation,
+                                                                   FillDispatcher& dispatcher,
+                                                                   const void* ticket) {
+  Shard& shard = shard_for_hash(hash);
   MutexLock lock(shard.mutex);
   for (Entry& entry : shard.entries) {
     if (entry.hash != hash || entry.generation != generation) continue;
@@ -21,7 +23,7 @@ std::shared_ptr<Fill> ColdTierLookupTable::join_or_begin(std::uint64_t hash, std
 }
 
 std::shared_ptr<Fill> ColdTierLookupTable::finish_lookup(std::uint64_t hash, const void* ticket) {
-  Shard& shard = shard_of(hash);
+  Shard& shard = shard_for_hash(hash);
   MutexLock lock(shard.mutex);
   const auto entry = std::find_if(shard.entries.begin(), shard.entries.end(),
                                   [ticket](const Entry& each) { return each.ticket == ticket; });

@@ -20,8 +20,8 @@ class ColdTierLookupTable {
   // the caller's lookup under `ticket` until finish_lookup(). A lookup that began before the primary key's
   // last invalidation (`generation`, see FillTable) is not joined. `dispatcher` belongs to the caller's
   // worker.
-  std::shared_ptr<Fill> join_or_begin(std::uint64_t hash, std::uint32_t generation,
-                                      FillDispatcher& dispatcher, const void* ticket);
+  std::shared_ptr<Fill> join_or_register_lookup(std::uint64_t hash, std::uint32_t generation,
+                                                FillDispatcher& dispatcher, const void* ticket);
   // Unregisters a finished lookup. Returns the fill that notifies the waiting requests, or nullptr if none
   // wait.
   std::shared_ptr<Fill> finish_lookup(std::uint64_t hash, const void* ticket);
@@ -40,7 +40,7 @@ class ColdTierLookupTable {
     Mutex mutex;
     std::vector<Entry> entries GUARDED_BY(mutex);
   };
-  Shard& shard_of(std::uint64_t hash) { return shards_[(hash >> 56U) % kShards]; }
+  Shard& shard_for_hash(std::uint64_t hash) { return shards_[(hash >> 56U) % kShards]; }
 
   std::array<Shard, kShards> shards_;
 };

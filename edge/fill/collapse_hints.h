@@ -6,7 +6,7 @@
 namespace meridian::edge {
 
 // Properties of a running fetch that another request uses to decide whether to collapse onto it. Thread-safe.
-class CollapseHints {
+class RequestCollapsingHints {
  public:
   static constexpr std::uint8_t kOriginOnly = 255;
   // Returns the wire::PeerRequestRole of the first edge that the fetch contacts, or kOriginOnly. A request

@@ -46,7 +46,7 @@ bool uses_connection_auth(http::Exchange& exchange, const std::shared_ptr<upstre
          });
 }
 
-std::shared_ptr<upstream::PinnedConnectionPool> pinned_pool_for(
+std::shared_ptr<upstream::PinnedConnectionPool> pinned_connection_pool_for(
     http::Exchange& exchange, const std::shared_ptr<upstream::UpstreamGroup>& origins,
     const std::string* proxied_client) {
   using Login = ConnectionLogins::Login;

@@ -17,7 +17,7 @@ bool uses_connection_auth(http::Exchange& exchange, const std::shared_ptr<upstre
 // Returns the origin connections for a request for which uses_connection_auth() is true.
 // `proxied_client` is nullptr for a direct client, and otherwise the client address that a trusted proxy
 // reports. A proxy may send several users' requests on one connection, so there a login serves one request.
-std::shared_ptr<upstream::PinnedConnectionPool> pinned_pool_for(
+std::shared_ptr<upstream::PinnedConnectionPool> pinned_connection_pool_for(
     http::Exchange& exchange, const std::shared_ptr<upstream::UpstreamGroup>& origins,
     const std::string* proxied_client);
 

@@ -28,21 +28,22 @@ bool is_impersonal_header(std::string_view name) {
 
 }  // namespace
 
-std::shared_ptr<const PageHints> find_early_hints(LoopContext& context, const Site& site,
-                                                  const std::string& name) {
-  std::shared_ptr<const PageHints> hints = context.fills().early_hints().find(name);
+std::shared_ptr<const PageEarlyHints> find_early_hints(LoopContext& context, const Site& site,
+                                                       const std::string& name) {
+  std::shared_ptr<const PageEarlyHints> hints = context.fills().early_hints().find(name);
   const bool is_good = hints && context.now_s() - hints->learnt_s <= site.config.early_hints.keep_s &&
                        !hints->is_purged(context.purges());
   return is_good ? hints : nullptr;
 }
 
-EarlyHintsLearner::EarlyHintsLearner(const FetchScope& scope, const ResponseRules& rules, PageVisit visit)
+EarlyHintsLearner::EarlyHintsLearner(const FetchContext& scope, const ResponseCachingRules& rules,
+                                     PageVisit visit)
     : scope_(scope), rules_(rules), visit_(std::move(visit)) {}
 
 void EarlyHintsLearner::collect_links(const http::FieldList& fields) {
   std::vector<std::string_view> found;
   for (const http::Field& field : fields) {
-    if (http::equals_ignoring_case(field.name, "Link")) http::find_hint_links(field.value, found);
+    if (http::equals_ignoring_case(field.name, "Link")) http::find_early_hint_links(field.value, found);
   }
   for (const std::string_view link : found) {
     if (is_full_ || has_link(links_, link)) continue;
@@ -57,14 +58,14 @@ void EarlyHintsLearner::collect_links(const http::FieldList& fields) {
 
 // Returns true if a storable response has the same links for all users. Directives such as `private="Link"`
 // exclude the links from the cached response.
-bool EarlyHintsLearner::is_same_for_all_users(const http::FieldList& response) const {
+bool EarlyHintsLearner::has_same_links_for_all_users(const http::FieldList& response) const {
   bool varies = false;
   // The rule selector may vary, because it is part of the page's identifier.
-  http::for_each_member(rules_.canonical_vary(response), [&](std::string_view name) {
+  http::for_each_list_member(rules_.canonical_vary(response), [&](std::string_view name) {
     varies = name != "accept-encoding" && name != http::kSelectorName;
     return !varies;
   });
-  const http::CacheControl said = http::response_directives(response).cache_control;
+  const http::CacheControl said = http::parse_response_directives(response).cache_control;
   return !varies && scope_.site().config.cache.key_headers.empty() &&
          !response.has(http::FieldId::kSetCookie) && !said.no_cache && said.private_fields.empty() &&
          said.no_cache_fields.empty();
@@ -81,7 +82,7 @@ bool EarlyHintsLearner::varies_by_personal_header(const http::FieldList& request
   bool is_chosen = std::any_of(keyed.begin(), keyed.end(), chooses);
   for (const http::Field& field : response) {
     if (field.id != http::FieldId::kVary) continue;
-    http::for_each_member(field.value, [&](std::string_view name) {
+    http::for_each_list_member(field.value, [&](std::string_view name) {
       is_chosen = is_chosen || chooses(name);
       return !is_chosen;
     });
@@ -94,22 +95,23 @@ void EarlyHintsLearner::learn_from_response(const http::FieldList& request, cons
   // Responses with these statuses carry no information about the page's links.
   if (head.status == 206 || head.status == 304 || head.status >= 500) return;
   // The final response's cache directives do not apply to the links of a preceding 103.
-  const bool is_public = may_share && scope_.plan.may_store && is_same_for_all_users(head.fields) &&
+  const bool is_public = may_share && scope_.plan.may_store && has_same_links_for_all_users(head.fields) &&
                          (visit_.is_anonymous || links_.empty());
   if (!is_public && (!visit_.is_anonymous || varies_by_personal_header(request, head.fields))) return;
   LoopContext& context = scope_.context;
   collect_links(head.fields);
   if (head.status != 200 || links_.empty()) return context.fills().early_hints().remove(visit_.name);
 
-  auto hints = std::make_shared<PageHints>();
+  auto hints = std::make_shared<PageEarlyHints>();
   hints->name = visit_.name;
   hints->key = visit_.key;
   hints->site = scope_.site().id;
-  EdgeOnlyFields own = scope_.edge_fields ? *scope_.edge_fields : rules_.extract_edge_fields(head.fields, {});
+  EdgeOnlyFields own =
+      scope_.edge_fields ? *scope_.edge_fields : rules_.extract_edge_only_fields(head.fields, {});
   hints->tags = std::move(own.tags);
   // A peer edge may omit the tags of a response that is not stored.
   hints->more_tags = own.more_tags || (scope_.peer != nullptr && !may_share);
-  hints->age = scope_.purge_age();
+  hints->age = scope_.purge_log_position();
   hints->learnt_s = context.now_s();
   hints->visitor = visit_.visitor;
   hints->latest_links = std::move(links_);

@@ -28,7 +28,7 @@ class EarlyHintsLearner {
     std::uint64_t visitor = 0;
     bool is_anonymous = false;  // true if the request carries nothing that identifies the user to the origin
   };
-  EarlyHintsLearner(const FetchScope& scope, const ResponseRules& rules, PageVisit visit);
+  EarlyHintsLearner(const FetchContext& scope, const ResponseCachingRules& rules, PageVisit visit);
 
   void collect_links(const http::FieldList& fields);
   // Learns the hints from the final response. `may_share` is true if a shared cache may serve the response to
@@ -36,11 +36,11 @@ class EarlyHintsLearner {
   void learn_from_response(const http::FieldList& request, const http::ResponseHead& head, bool may_share);
 
  private:
-  bool is_same_for_all_users(const http::FieldList& response) const;
+  bool has_same_links_for_all_users(const http::FieldList& response) const;
   bool varies_by_personal_header(const http::FieldList& request, const http::FieldList& response) const;
 
-  const FetchScope& scope_;
-  const ResponseRules& rules_;
+  const FetchContext& scope_;
+  const ResponseCachingRules& rules_;
   const PageVisit visit_;
   std::vector<std::string> links_;
   std::size_t bytes_ = 0;  // total size of the strings in `links_`
@@ -48,7 +48,7 @@ class EarlyHintsLearner {
 };
 
 // Returns the page's Early Hints, or nullptr if there are none or they have expired or been purged.
-std::shared_ptr<const PageHints> find_early_hints(LoopContext& context, const Site& site,
-                                                  const std::string& name);
+std::shared_ptr<const PageEarlyHints> find_early_hints(LoopContext& context, const Site& site,
+                                                       const std::string& name);
 
 }  // namespace meridian::edge

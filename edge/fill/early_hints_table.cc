@@ -9,11 +9,11 @@ namespace meridian::edge {
 
 // Soft purges and purges that may have been evicted from the index also count, because losing a hint delays
 // no request.
-bool PageHints::is_purged(const PurgeIndex& purges) const {
+bool PageEarlyHints::is_purged(const PurgeIndex& purges) const {
   return !purges.check_object({key, hash_of_key(key), site, {tags, more_tags}}, age).is_unpurged();
 }
 
-std::size_t PageHints::footprint_bytes() const {
+std::size_t PageEarlyHints::footprint_bytes() const {
   // Estimated overhead of the list node, the map node and the allocator.
   constexpr std::size_t kNodeBytes = 192;
   constexpr std::size_t kTextBytes = sizeof(std::string) + 24;
@@ -23,12 +23,12 @@ std::size_t PageHints::footprint_bytes() const {
   return bytes;
 }
 
-EarlyHintsTable::Shard& EarlyHintsTable::shard_of(std::string_view name) {
+EarlyHintsTable::Shard& EarlyHintsTable::shard_for_page(std::string_view name) {
   return shards_[hash_bytes(name) % kShards];
 }
 
-std::shared_ptr<const PageHints> EarlyHintsTable::find(std::string_view name) {
-  Shard& shard = shard_of(name);
+std::shared_ptr<const PageEarlyHints> EarlyHintsTable::find(std::string_view name) {
+  Shard& shard = shard_for_page(name);
   const MutexLock lock(shard.mutex);
   const auto found = shard.by_name.find(name);
   if (found == shard.by_name.end()) return nullptr;
@@ -36,8 +36,8 @@ std::shared_ptr<const PageHints> EarlyHintsTable::find(std::string_view name) {
   return shard.order.front();
 }
 
-std::size_t EarlyHintsTable::put(std::shared_ptr<const PageHints> hints, std::size_t max_bytes) {
-  Shard& shard = shard_of(hints->name);
+std::size_t EarlyHintsTable::put(std::shared_ptr<const PageEarlyHints> hints, std::size_t max_bytes) {
+  Shard& shard = shard_for_page(hints->name);
   const MutexLock lock(shard.mutex);
   shard.remove(hints->name);
   shard.bytes += hints->footprint_bytes();
@@ -49,7 +49,7 @@ std::size_t EarlyHintsTable::put(std::shared_ptr<const PageHints> hints, std::si
 }
 
 void EarlyHintsTable::remove(std::string_view name) {
-  Shard& shard = shard_of(name);
+  Shard& shard = shard_for_page(name);
   const MutexLock lock(shard.mutex);
   shard.remove(name);
 }

@@ -16,7 +16,7 @@
 namespace meridian::edge {
 
 // The Early Hints links learned from the responses for one page. Immutable once inserted into the table.
-struct PageHints {
+struct PageEarlyHints {
   std::string name;  // page identifier, made of everything that selects the page
   // Purges match the hints by the following members, as they match a cached response.
   std::string key;
@@ -39,14 +39,14 @@ struct PageHints {
 class EarlyHintsTable {
  public:
   // Returns the page's hints, or nullptr if there are none.
-  std::shared_ptr<const PageHints> find(std::string_view name);
+  std::shared_ptr<const PageEarlyHints> find(std::string_view name);
   // Inserts or replaces the page's hints. Returns the number of pages evicted to stay within `max_bytes`.
-  std::size_t put(std::shared_ptr<const PageHints> hints, std::size_t max_bytes);
+  std::size_t put(std::shared_ptr<const PageEarlyHints> hints, std::size_t max_bytes);
   void remove(std::string_view name);
 
  private:
   static constexpr std::size_t kShards = 8;
-  using LruList = std::list<std::shared_ptr<const PageHints>>;  // most recently used first
+  using LruList = std::list<std::shared_ptr<const PageEarlyHints>>;  // most recently used first
   struct Shard {
     void remove(std::string_view name) REQUIRES(mutex);
     // Guards one shard of the hints. Held while a page is found, added or removed.
@@ -55,7 +55,7 @@ class EarlyHintsTable {
     std::unordered_map<std::string_view, LruList::iterator> by_name GUARDED_BY(mutex);
     std::size_t bytes GUARDED_BY(mutex) = 0;
   };
-  Shard& shard_of(std::string_view name);
+  Shard& shard_for_page(std::string_view name);
 
   std::array<Shard, kShards> shards_;
 };

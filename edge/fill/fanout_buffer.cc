@@ -24,13 +24,13 @@ void FanoutBuffer::append(SharedBytes piece) {
   pieces_.push_back({offset, std::move(piece)});
 }
 
-bool FanoutBuffer::should_pause() {
+bool FanoutBuffer::should_pause_producer() {
   const OptionalLock lock(mutex_, is_shared_);
   if (is_retaining_) return false;
   discard_read_pieces();
   if (is_shared_) drop_slow_readers();
-  is_producer_paused_ =
-      !backing_ && (producer_lead() > window() || (is_shared_ && find_blocking_reader() != nullptr));
+  is_producer_paused_ = !backing_ && (producer_lead_bytes() > window_bytes() ||
+                                      (is_shared_ && find_blocking_reader() != nullptr));
   return is_producer_paused_;
 }
 
@@ -55,7 +55,7 @@ void FanoutBuffer::stop_retaining(std::unique_ptr<SlowReaderBudget> budget, Resu
   discard_read_pieces();
 }
 
-void FanoutBuffer::set_backing(Ref<const RefCounted> body, std::uint64_t readable) {
+void FanoutBuffer::set_backing_store(Ref<const RefCounted> body, std::uint64_t readable) {
   Ref<const RefCounted> old;  // destroyed outside the lock
   const OptionalLock lock(mutex_, is_shared_);
   is_retaining_ = false;
@@ -64,7 +64,7 @@ void FanoutBuffer::set_backing(Ref<const RefCounted> body, std::uint64_t readabl
   discard_read_pieces();
 }
 
-bool FanoutBuffer::is_retaining() const {
+bool FanoutBuffer::is_retaining_whole_body() const {
   const OptionalLock lock(mutex_, is_shared_);
   return is_retaining_;
 }
@@ -132,7 +132,8 @@ FanoutBuffer::ReadResult FanoutBuffer::read(Cursor& cursor, SharedBytes* to, std
   progress.state = progress.has_more ? BodyState::kStreaming : body;
   // The producer may have paused before this reader was far enough ahead for slow ones to be dropped.
   if (is_producer_paused_) drop_slow_readers();
-  if (is_producer_paused_ && producer_lead() <= window() / 2 && find_blocking_reader() == nullptr) {
+  if (is_producer_paused_ && producer_lead_bytes() <= window_bytes() / 2 &&
+      find_blocking_reader() == nullptr) {
     is_producer_paused_ = false;
     progress.should_wake_producer = true;
   }
@@ -144,17 +145,17 @@ void FanoutBuffer::seek(Cursor& cursor, std::uint64_t offset) {
   cursor.offset = offset;
 }
 
-Ref<const RefCounted> FanoutBuffer::backing() const {
+Ref<const RefCounted> FanoutBuffer::backing_store() const {
   const OptionalLock lock(mutex_, is_shared_);
   return backing_;
 }
 
-bool FanoutBuffer::drop_if_blocking(Cursor& cursor, bool is_long_stall) {
+bool FanoutBuffer::drop_reader_if_blocking(Cursor& cursor, bool is_long_stall) {
   const OptionalLock lock(mutex_, is_shared_);
   if (!is_shared_ || is_retaining_ || backing_ || cursor.is_dropped) return cursor.is_dropped;
-  constexpr std::uint64_t kMaxHeldBytes = 4 * kSoleWindow;
+  constexpr std::uint64_t kMaxHeldBytes = 4 * kSingleReaderWindow;
   const bool is_blocking = find_blocking_reader() == &cursor &&
-                           (is_long_stall || !budget_ || budget_->may_drop(dropped_, joined_));
+                           (is_long_stall || !budget_ || budget_->may_drop_stalled_reader(dropped_, joined_));
   const bool is_costly = is_long_stall && end_offset_ > cursor.offset + kMaxHeldBytes;
   if (!(is_blocking || is_costly) || !can_verify_resume(cursor)) return false;
   drop_reader(cursor);
@@ -191,7 +192,7 @@ void FanoutBuffer::discard_read_pieces() {
 
 // Returns how many bytes the producer is ahead of the fastest reader, or 0 if that reader waits at a later
 // offset.
-std::uint64_t FanoutBuffer::producer_lead() const {
+std::uint64_t FanoutBuffer::producer_lead_bytes() const {
   if (sole_cursor_ != nullptr) return end_offset_ - std::min(end_offset_, sole_cursor_->offset);
   if (cursors_.empty()) return 0;
   std::uint64_t fastest = 0;
@@ -217,7 +218,7 @@ bool FanoutBuffer::can_verify_resume(const Cursor& cursor) const {
   return proof_ == ResumeCheck::kValidator || (discarded_ && cursor.offset == first_offset_);
 }
 
-bool FanoutBuffer::may_drop(const Cursor& cursor) const {
+bool FanoutBuffer::may_drop_reader(const Cursor& cursor) const {
   // A buffer without a budget holds only one slice, so dropping a reader is cheap. Also drop a reader whose
   // next bytes are already discarded.
   if (!budget_ || cursor.offset < first_offset_) return true;
@@ -225,7 +226,7 @@ bool FanoutBuffer::may_drop(const Cursor& cursor) const {
 }
 
 void FanoutBuffer::drop_slow_readers() {
-  for (Cursor* slow = find_blocking_reader(); slow != nullptr && may_drop(*slow);
+  for (Cursor* slow = find_blocking_reader(); slow != nullptr && may_drop_reader(*slow);
        slow = find_blocking_reader())
     drop_reader(*slow);
 }

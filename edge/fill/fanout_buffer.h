@@ -31,7 +31,7 @@ class FanoutBuffer {
   // The producer pauses when it is this many bytes ahead of the fastest reader.
   static constexpr std::uint64_t kWindow = 512 * 1024;
   // Maximum number of bytes that the producer may be ahead if there is only one reader.
-  static constexpr std::uint64_t kSoleWindow = 32 * 1024;
+  static constexpr std::uint64_t kSingleReaderWindow = 32 * 1024;
 
   struct Cursor {
     std::uint64_t offset = 0;
@@ -61,7 +61,7 @@ class FanoutBuffer {
   // --- Producer interface (the producer appends through Fill)
   // Returns true if the producer should pause until a reader wakes it. A buffer that retains the whole body
   // never pauses.
-  bool should_pause();
+  bool should_pause_producer();
   std::size_t reader_count() const;
   // Returns the number of readers that have ever joined, including those that have left.
   std::size_t total_readers_joined() const;
@@ -73,10 +73,10 @@ class FanoutBuffer {
                       ResumeCheck proof = ResumeCheck::kDigest);
   // The first `readable` bytes can also be read from `body` (see Object::detached_body()), so slow readers
   // no longer pause the producer. An empty `body` removes the backing.
-  void set_backing(Ref<const RefCounted> body, std::uint64_t readable);
+  void set_backing_store(Ref<const RefCounted> body, std::uint64_t readable);
 
   // Returns true if all bytes appended so far are in memory and stay there.
-  bool is_retaining() const;
+  bool is_retaining_whole_body() const;
   // Returns all pieces of the body appended so far. Requires is_retaining().
   std::vector<SharedBytes> retained_pieces() const;
 
@@ -89,10 +89,10 @@ class FanoutBuffer {
   // Reads up to `max` pieces at the cursor, and advances the cursor past the last of them.
   ReadResult read(Cursor& cursor, SharedBytes* to, std::size_t max);
   void seek(Cursor& cursor, std::uint64_t offset);
-  Ref<const RefCounted> backing() const;
+  Ref<const RefCounted> backing_store() const;
   // Drops a stalled reader if others wait for it or, after a long stall, if memory is held for it alone.
   // Returns true if the reader is dropped.
-  bool drop_if_blocking(Cursor& cursor, bool is_long_stall);
+  bool drop_reader_if_blocking(Cursor& cursor, bool is_long_stall);
 
  private:
   friend class Fill;
@@ -105,13 +105,15 @@ class FanoutBuffer {
   void set_final_state(BodyState state) { state_.store(state, std::memory_order_release); }
 
   void discard_read_pieces() REQUIRES(mutex_);
-  std::uint64_t producer_lead() const REQUIRES(mutex_);
+  std::uint64_t producer_lead_bytes() const REQUIRES(mutex_);
   Cursor* find_blocking_reader() const REQUIRES(mutex_);
   bool can_verify_resume(const Cursor& cursor) const REQUIRES(mutex_);
-  bool may_drop(const Cursor& cursor) const REQUIRES(mutex_);
+  bool may_drop_reader(const Cursor& cursor) const REQUIRES(mutex_);
   void drop_slow_readers() REQUIRES(mutex_);
   void drop_reader(Cursor& cursor) REQUIRES(mutex_);
-  std::uint64_t window() const REQUIRES(mutex_) { return cursors_.size() < 2 ? kSoleWindow : kWindow; }
+  std::uint64_t window_bytes() const REQUIRES(mutex_) {
+    return cursors_.size() < 2 ? kSingleReaderWindow : kWindow;
+  }
 
   const bool is_shared_;
   std::atomic<BodyState> state_{BodyState::kStreaming};

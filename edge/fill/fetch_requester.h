@@ -32,9 +32,9 @@ struct ClientRequest {
   bool is_relayed = false;   // the requesting edge cannot reach the origin; see wire::PeerRelayMode
   bool skips_peers = false;  // the response is known to be unshareable, so no other edge is queried
   // The ID of the edge that has stored the response. Only that edge is queried, and it queries no others.
-  std::optional<std::uint16_t> holder = {};
+  std::optional<std::uint16_t> caching_edge_id = {};
   // Traces the attempts of the fetch; nullptr if the request is not traced.
-  std::shared_ptr<upstream::AttemptTracer> watcher = {};
+  std::shared_ptr<upstream::AttemptTracer> attempt_tracer = {};
   std::optional<upstream::GrpcCall> call = {};
   std::uint64_t client_connection = 0;  // client connection ID; see upstream::Request
   // Connections pinned to this client; see upstream::Request.

@@ -21,7 +21,7 @@ namespace meridian::edge {
 // The purpose of a fetch: which key it fills, what may be stored, and which stored response it revalidates.
 struct FetchPlan {
   std::string key;               // primary cache key; empty if the request bypasses the cache
-  std::string spelled;           // key with the URL as the client spelled it; see http::TargetKey
+  std::string unnormalized_key;  // key with the URL as the client spelled it; see http::TargetKey
   std::uint32_t host_begin = 0;  // offsets of the host and the path in `key`; see http::TargetKey
   std::uint32_t path_begin = 0;
   std::uint64_t hash = 0;
@@ -55,20 +55,21 @@ struct FetchPlan {
   }
   // Returns the cache key for this spelling of the URL. The response's Vary variants are listed under that
   // key.
-  const std::string& entry_key() const { return spelled.empty() ? key : spelled; }
+  const std::string& vary_index_key() const { return unnormalized_key.empty() ? key : unnormalized_key; }
   // Returns the path and query that are sent to the origin.
   std::string_view target() const {
-    return spelled.empty() ? std::string_view(key).substr(path_begin) : http::original_target_of(spelled);
+    return unnormalized_key.empty() ? std::string_view(key).substr(path_begin)
+                                    : http::extract_original_target(unnormalized_key);
   }
 };
 
 // State shared by the components of one fetch: its worker, its plan, the source of the response, and whether
 // purges and invalidations still allow storing the response.
-struct FetchScope {
-  FetchScope(LoopContext& loop_context, std::shared_ptr<const SiteView> site_view, std::size_t site_at,
-             FetchPlan&& fetch_plan, std::shared_ptr<Fill> its_fill);
-  FetchScope(const FetchScope&) = delete;
-  FetchScope& operator=(const FetchScope&) = delete;
+struct FetchContext {
+  FetchContext(LoopContext& loop_context, std::shared_ptr<const SiteView> site_view, std::size_t site_at,
+               FetchPlan&& fetch_plan, std::shared_ptr<Fill> its_fill);
+  FetchContext(const FetchContext&) = delete;
+  FetchContext& operator=(const FetchContext&) = delete;
 
   LoopContext& context;
   const std::shared_ptr<const SiteView> view;
@@ -81,7 +82,7 @@ struct FetchScope {
   // Set when the response head arrives; holds the tags that purges match.
   std::optional<EdgeOnlyFields> edge_fields = {};
   // Why the response's range forbids storing and sharing it; see http::RangeResponseCheck.
-  http::NotStoredReason range_fault = http::NotStoredReason::kNone;
+  http::NotStoredReason range_not_stored_reason = http::NotStoredReason::kNone;
 
   const WorkerSite& site_state() const { return *view->sites[site_index]; }
   const Site& site() const { return *site_state().site; }
@@ -99,7 +100,7 @@ struct FetchScope {
   bool was_purged_meanwhile() const;
   // Returns the response's position in the purge log: the last purge applied by the edge that contacted the
   // origin.
-  PurgeLogPosition purge_age() const;
+  PurgeLogPosition purge_log_position() const;
   // Returns the purge sequence number for a cached body that the response revalidates. The body predates any
   // purge that another edge has applied and this edge has not.
   std::uint64_t revalidated_purge_seq() const;

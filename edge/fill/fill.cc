@@ -8,16 +8,16 @@
 namespace meridian::edge {
 
 void Fill::publish_head(bool shareable, bool retain) {
-  CHECK(view().result == Result::kPending);
+  CHECK(current_status().result == Result::kPending);
   if (retain) body_.start_retaining();
   result_.store(shareable ? Result::kShared : Result::kPrivate, std::memory_order_release);
   notify_readers();
 }
 
 void Fill::publish_object(Ref<const Object> object, int fwd_status, bool shareable) {
-  CHECK(view().result == Result::kPending);
+  CHECK(current_status().result == Result::kPending);
   object_ = std::move(object);
-  fwd_status_ = fwd_status;
+  upstream_status_ = fwd_status;
   body_.set_final_state(BodyState::kComplete);
   result_.store(shareable ? Result::kRevalidated : Result::kPrivate, std::memory_order_release);
   notify_readers();
@@ -35,7 +35,7 @@ void Fill::abandon() {
 
 void Fill::abort_body(Result if_pending) {
   body_.set_final_state(BodyState::kBroken);
-  if (view().result == Result::kPending) result_.store(if_pending, std::memory_order_release);
+  if (current_status().result == Result::kPending) result_.store(if_pending, std::memory_order_release);
   notify_readers();
 }
 
@@ -46,20 +46,20 @@ void Fill::append(SharedBytes piece) {
 }
 
 void Fill::finish(std::string trailer_block) {
-  CHECK(body_.state() == BodyState::kStreaming && view().result != Result::kPending);
+  CHECK(body_.state() == BodyState::kStreaming && current_status().result != Result::kPending);
   head_.trailer_block = std::move(trailer_block);
   body_.set_final_state(BodyState::kComplete);
   notify_readers();
 }
 
-void Fill::attach(FillDispatcher& dispatcher, std::atomic<bool>& posted) {
+void Fill::add_dispatcher(FillDispatcher& dispatcher, std::atomic<bool>& posted) {
   const MutexLock lock(mutex_);
   watchers_.push_back({&dispatcher, &posted});
 }
 
-void Fill::detach(FillDispatcher& dispatcher) {
+void Fill::remove_dispatcher(FillDispatcher& dispatcher) {
   const MutexLock lock(mutex_);
-  std::erase_if(watchers_, [&](const Watcher& watcher) { return watcher.board == &dispatcher; });
+  std::erase_if(watchers_, [&](const Watcher& watcher) { return watcher.dispatcher == &dispatcher; });
 }
 
 void Fill::notify_readers() {
@@ -69,10 +69,10 @@ void Fill::notify_readers() {
   {
     const MutexLock lock(mutex_);
     for (const Watcher& watcher : watchers_) {
-      if (watcher.board == &owner_dispatcher_)
+      if (watcher.dispatcher == &owner_dispatcher_)
         has_local_readers = true;
       else
-        watcher.board->wake(self, *watcher.posted);
+        watcher.dispatcher->schedule_dispatch(self, *watcher.posted);
     }
   }
   if (has_local_readers) owner_dispatcher_.dispatch(*self);

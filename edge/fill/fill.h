@@ -44,21 +44,21 @@ class Fill : public std::enable_shared_from_this<Fill> {
   const std::string& key() const { return key_; }
   FillDispatcher& owner_dispatcher() const { return owner_dispatcher_; }
   std::uint64_t start_purge_seq() const { return start_purge_seq_; }
-  Status view() const { return {result_.load(std::memory_order_acquire), body_.state()}; }
+  Status current_status() const { return {result_.load(std::memory_order_acquire), body_.state()}; }
   FanoutBuffer& body() { return body_; }
   const FanoutBuffer& body() const { return body_; }
-  CollapseHints& hints() { return hints_; }
-  const CollapseHints& hints() const { return hints_; }
+  RequestCollapsingHints& hints() { return hints_; }
+  const RequestCollapsingHints& hints() const { return hints_; }
   // Records that a reader has received all it needed, possibly without the body (304), so the fetch was
   // useful.
-  void set_served() { has_served_.store(true, std::memory_order_relaxed); }
-  bool has_served() const { return has_served_.load(std::memory_order_relaxed); }
+  void mark_reader_served() { has_served_reader_.store(true, std::memory_order_relaxed); }
+  bool has_served_reader() const { return has_served_reader_.load(std::memory_order_relaxed); }
 
   // --- Producer interface; call on the producer's event loop
   // Marks the response as a cache hit on another edge. Call this before the result is published.
   void set_from_cache() { is_from_cache_ = true; }
   // The producer may build the head in place before it publishes it.
-  FillHead& draft_head() { return head_; }
+  FillHead& mutable_head() { return head_; }
   void publish_head(bool shareable, bool retain);
   void publish_head(FillHead&& head, bool shareable, bool retain) {
     head_ = std::move(head);
@@ -80,7 +80,7 @@ class Fill : public std::enable_shared_from_this<Fill> {
   // complete.
   const FillHead& head() const { return head_; }
   const Ref<const Object>& object() const { return object_; }
-  int fwd_status() const { return fwd_status_; }
+  int upstream_status() const { return upstream_status_; }
   bool is_from_cache() const { return is_from_cache_; }
   // Returns the error of the fetch. Valid once the body state is kBroken.
   const Error& error() const { return error_; }
@@ -90,12 +90,12 @@ class Fill : public std::enable_shared_from_this<Fill> {
  private:
   friend class FillDispatcher;
   struct Watcher {
-    FillDispatcher* board = nullptr;
+    FillDispatcher* dispatcher = nullptr;
     std::atomic<bool>* posted = nullptr;
   };
   bool is_shared() const { return !key_.empty(); }
-  void attach(FillDispatcher& dispatcher, std::atomic<bool>& posted);
-  void detach(FillDispatcher& dispatcher);
+  void add_dispatcher(FillDispatcher& dispatcher, std::atomic<bool>& posted);
+  void remove_dispatcher(FillDispatcher& dispatcher);
   void abort_body(Result if_pending);
   void notify_readers();
 
@@ -103,11 +103,11 @@ class Fill : public std::enable_shared_from_this<Fill> {
   FillDispatcher& owner_dispatcher_;
   const std::uint64_t start_purge_seq_;
   FanoutBuffer body_;
-  CollapseHints hints_;
+  RequestCollapsingHints hints_;
   std::atomic<Result> result_{Result::kPending};
-  std::atomic<bool> has_served_{false};
+  std::atomic<bool> has_served_reader_{false};
   FillHead head_;
-  int fwd_status_ = 0;
+  int upstream_status_ = 0;
   bool is_from_cache_ = false;
   Ref<const Object> object_;
   Ref<const Object> stored_object_;

@@ -6,8 +6,8 @@
 
 namespace meridian::edge {
 
-bool FillDispatcher::join(const std::shared_ptr<Fill>& fill, FillReader& reader,
-                          FanoutBuffer::Cursor& cursor) {
+bool FillDispatcher::try_add_reader(const std::shared_ptr<Fill>& fill, FillReader& reader,
+                                    FanoutBuffer::Cursor& cursor) {
   if (!fill->body().add_cursor(cursor)) return false;
   if (!fill->is_shared()) {
     CHECK(fill->sole_reader_ == nullptr && &fill->owner_dispatcher_ == this);
@@ -17,14 +17,14 @@ bool FillDispatcher::join(const std::shared_ptr<Fill>& fill, FillReader& reader,
   const auto [at, is_first] = local_.try_emplace(fill.get());
   LocalReaders& local = at->second;
   if (is_first) {
-    fill->attach(*this, local.posted);
+    fill->add_dispatcher(*this, local.posted);
     local.fill = fill;
   }
   local.readers.push_back(&reader);
   return true;
 }
 
-void FillDispatcher::leave(Fill& fill, FillReader& reader, FanoutBuffer::Cursor& cursor) {
+void FillDispatcher::remove_reader(Fill& fill, FillReader& reader, FanoutBuffer::Cursor& cursor) {
   fill.body().remove_cursor(cursor);
   if (!fill.is_shared()) {
     fill.sole_reader_ = nullptr;
@@ -43,11 +43,11 @@ void FillDispatcher::prune_readers(LocalReaders& local) {
   if (local.dispatching > 0) return;
   std::erase(local.readers, nullptr);
   if (!local.readers.empty()) return;
-  local.fill->detach(*this);
+  local.fill->remove_dispatcher(*this);
   local_.erase(local.fill.get());
 }
 
-void FillDispatcher::wake(std::shared_ptr<Fill> fill, std::atomic<bool>& posted) {
+void FillDispatcher::schedule_dispatch(std::shared_ptr<Fill> fill, std::atomic<bool>& posted) {
   if (posted.exchange(true, std::memory_order_acq_rel)) return;
   loop_.post([this, fill = std::move(fill)] {
     const auto found = local_.find(fill.get());

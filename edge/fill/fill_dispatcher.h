@@ -42,9 +42,9 @@ class FillDispatcher {
   FillDispatcher& operator=(const FillDispatcher&) = delete;
 
   // Adds a reader to the fill. Returns false if the fill can no longer serve a new reader.
-  [[nodiscard]] bool join(const std::shared_ptr<Fill>& fill, FillReader& reader,
-                          FanoutBuffer::Cursor& cursor);
-  void leave(Fill& fill, FillReader& reader, FanoutBuffer::Cursor& cursor);
+  [[nodiscard]] bool try_add_reader(const std::shared_ptr<Fill>& fill, FillReader& reader,
+                                    FanoutBuffer::Cursor& cursor);
+  void remove_reader(Fill& fill, FillReader& reader, FanoutBuffer::Cursor& cursor);
   std::size_t fill_count() const { return local_.size(); }
 
   // Registers or unregisters the fill's producer. Call on the worker that owns the fill.
@@ -54,7 +54,7 @@ class FillDispatcher {
   static void wake_producer(const std::shared_ptr<Fill>& fill, FillDispatcher& from);
 
   // Schedules a notification of this worker's readers of `fill`. Thread-safe; see Fill::notify_readers().
-  void wake(std::shared_ptr<Fill> fill, std::atomic<bool>& posted);
+  void schedule_dispatch(std::shared_ptr<Fill> fill, std::atomic<bool>& posted);
   void dispatch(const Fill& fill);
   EventLoop& loop() { return loop_; }
 

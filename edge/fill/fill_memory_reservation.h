@@ -13,7 +13,7 @@ namespace meridian::edge {
 // yet: `fill_bytes` limits the sum over all fetches.
 class FillMemoryReservation {
  public:
-  explicit FillMemoryReservation(const FetchScope& scope) : scope_(scope) {}
+  explicit FillMemoryReservation(const FetchContext& scope) : scope_(scope) {}
   ~FillMemoryReservation() { release(); }
   FillMemoryReservation(const FillMemoryReservation&) = delete;
   FillMemoryReservation& operator=(const FillMemoryReservation&) = delete;
@@ -21,7 +21,8 @@ class FillMemoryReservation {
   // Reserves `bytes` more. Returns false if the total over all fetches now exceeds the limit.
   [[nodiscard]] bool add(std::uint64_t bytes) {
     held_bytes_ += bytes;
-    return is_within_limit(scope_.context.fill_bytes().fetch_add(bytes, std::memory_order_relaxed) + bytes);
+    return is_within_limit(scope_.context.buffered_fill_bytes().fetch_add(bytes, std::memory_order_relaxed) +
+                           bytes);
   }
   // Replaces the reservation with `bytes`. Returns false if it grows and the total exceeds the limit;
   // shrinking always succeeds.
@@ -30,12 +31,12 @@ class FillMemoryReservation {
     release();
     held_bytes_ = bytes;
     const std::uint64_t total =
-        scope_.context.fill_bytes().fetch_add(bytes, std::memory_order_relaxed) + bytes;
+        scope_.context.buffered_fill_bytes().fetch_add(bytes, std::memory_order_relaxed) + bytes;
     return bytes <= before || is_within_limit(total);
   }
   void release() {
     if (held_bytes_ == 0) return;
-    scope_.context.fill_bytes().fetch_sub(std::exchange(held_bytes_, 0), std::memory_order_relaxed);
+    scope_.context.buffered_fill_bytes().fetch_sub(std::exchange(held_bytes_, 0), std::memory_order_relaxed);
   }
 
  private:
@@ -45,7 +46,7 @@ class FillMemoryReservation {
     return false;
   }
 
-  const FetchScope& scope_;
+  const FetchContext& scope_;
   std::uint64_t held_bytes_ = 0;
 };
 

@@ -22,10 +22,10 @@ class FillSubscription {
   // join_as_leader() and join_as_follower() return false if the fill has already discarded the bytes at
   // `offset`.
   [[nodiscard]] bool join_as_leader(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
-    return join(std::move(fill), offset, true);
+    return try_join_fill(std::move(fill), offset, true);
   }
   [[nodiscard]] bool join_as_follower(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
-    return join(std::move(fill), offset, false);
+    return try_join_fill(std::move(fill), offset, false);
   }
   void leave() {
     if (fill_) leave_fill();
@@ -35,11 +35,11 @@ class FillSubscription {
 
   // --- the functions below require is_subscribed(); see FanoutBuffer
   Fill& fill() const { return *fill_; }
-  Fill::Status view() const { return fill_->view(); }
+  Fill::Status fill_status() const { return fill_->current_status(); }
   std::uint64_t offset() const { return cursor_.offset; }
   // Returns the hash of the bytes read so far. Valid after the buffer has reported that it dropped this
   // reader.
-  const std::optional<PrefixDigest>& digest() const { return cursor_.digest; }
+  const std::optional<PrefixDigest>& read_prefix_digest() const { return cursor_.digest; }
   FanoutBuffer::ReadResult read(SharedBytes* to, std::size_t max) {
     const FanoutBuffer::ReadResult progress = fill_->body().read(cursor_, to, max);
     if (progress.should_wake_producer) FillDispatcher::wake_producer(fill_, context_.fill_dispatcher());
@@ -48,10 +48,12 @@ class FillSubscription {
   void seek(std::uint64_t offset) {
     if (offset != cursor_.offset) fill_->body().seek(cursor_, offset);
   }
-  bool drop_if_blocking(bool is_long_stall) { return fill_->body().drop_if_blocking(cursor_, is_long_stall); }
+  bool drop_if_blocking(bool is_long_stall) {
+    return fill_->body().drop_reader_if_blocking(cursor_, is_long_stall);
+  }
 
  private:
-  bool join(std::shared_ptr<Fill> fill, std::uint64_t offset, bool is_leader);
+  bool try_join_fill(std::shared_ptr<Fill> fill, std::uint64_t offset, bool is_leader);
   void leave_fill();
 
   LoopContext& context_;

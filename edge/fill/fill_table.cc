@@ -4,15 +4,15 @@ namespace meridian::edge {
 
 std::shared_ptr<Fill> FillTable::find(std::uint64_t hash, const std::string& key,
                                       std::uint64_t primary_hash) {
-  const std::uint32_t now = generation(primary_hash);
-  Shard& shard = shard_of(hash);
+  const std::uint32_t now = invalidation_count(primary_hash);
+  Shard& shard = shard_for_hash(hash);
   MutexLock lock(shard.mutex);
   const auto found = shard.fills.find(key);
   return found != shard.fills.end() && found->second.generation == now ? found->second.fill : nullptr;
 }
 
-void FillTable::close_to_joiners(std::uint64_t hash, const std::string& key, const Fill& fill) {
-  Shard& shard = shard_of(hash);
+void FillTable::unregister_fill(std::uint64_t hash, const std::string& key, const Fill& fill) {
+  Shard& shard = shard_for_hash(hash);
   MutexLock lock(shard.mutex);
   const auto found = shard.fills.find(key);
   if (found != shard.fills.end() && found->second.fill.get() == &fill) shard.fills.erase(found);
@@ -20,9 +20,9 @@ void FillTable::close_to_joiners(std::uint64_t hash, const std::string& key, con
 
 void FillTable::add_alias_key(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash,
                               std::uint32_t began_at, std::shared_ptr<Fill> fill) {
-  const std::uint32_t now = generation(primary_hash);
+  const std::uint32_t now = invalidation_count(primary_hash);
   if (began_at != now) return;
-  Shard& shard = shard_of(hash);
+  Shard& shard = shard_for_hash(hash);
   MutexLock lock(shard.mutex);
   Entry& entry = shard.fills[key];
   if (entry.fill == nullptr || entry.generation != now) entry = {std::move(fill), now};

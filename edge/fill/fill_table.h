@@ -29,10 +29,11 @@ class FillTable {
   // the caller must start. Does not join a fill that began before the last invalidation of its primary key,
   // or that `may_join` rejects. Both callbacks run under the shard's lock.
   template <class Make, class MayJoin = AcceptAnyFill>
-  std::shared_ptr<Fill> join_or_start(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash,
-                                      bool& joined, Make&& make, MayJoin&& may_join = MayJoin()) {
-    const std::uint32_t now = generation(primary_hash);
-    Shard& shard = shard_of(hash);
+  std::shared_ptr<Fill> join_or_create_fill(std::uint64_t hash, const std::string& key,
+                                            std::uint64_t primary_hash, bool& joined, Make&& make,
+                                            MayJoin&& may_join = MayJoin()) {
+    const std::uint32_t now = invalidation_count(primary_hash);
+    Shard& shard = shard_for_hash(hash);
     MutexLock lock(shard.mutex);
     Entry& entry = shard.fills[key];
     joined = entry.fill != nullptr && entry.generation == now && may_join(*entry.fill);
@@ -43,7 +44,7 @@ class FillTable {
   std::shared_ptr<Fill> find(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash);
   // Removes the fill so that no further request joins it; current readers are unaffected. Does nothing if
   // another fill has replaced it.
-  void close_to_joiners(std::uint64_t hash, const std::string& key, const Fill& fill);
+  void unregister_fill(std::uint64_t hash, const std::string& key, const Fill& fill);
   // Registers a running fill under an additional key, unless that key has a fill of the current generation.
   // `began_at` is the generation of the primary key when the fill began.
   void add_alias_key(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash,
@@ -51,12 +52,12 @@ class FillTable {
 
   // Returns the key's invalidation count. A fetch reads the count before it contacts the origin, and stores
   // the response only if the count is unchanged.
-  std::uint32_t generation(std::uint64_t hash) const {
-    return generation_at(hash).load(std::memory_order_acquire);
+  std::uint32_t invalidation_count(std::uint64_t hash) const {
+    return invalidation_counter(hash).load(std::memory_order_acquire);
   }
   // Invalidates the key: its running fills are no longer stored or joined. Keys share counters, so
   // occasionally the fill of another key is not stored either, which costs one extra fetch.
-  void invalidate(std::uint64_t hash) { generation_at(hash).fetch_add(1, std::memory_order_acq_rel); }
+  void invalidate(std::uint64_t hash) { invalidation_counter(hash).fetch_add(1, std::memory_order_acq_rel); }
 
   // Returns the predictor of whether a pending response will be shareable.
   CacheabilityPredictor& cacheability_predictor() { return cacheability_predictor_; }
@@ -75,8 +76,8 @@ class FillTable {
     mutable Mutex mutex;
     std::unordered_map<std::string, Entry> fills GUARDED_BY(mutex);
   };
-  Shard& shard_of(std::uint64_t hash) { return shards_[(hash >> 56U) % kShards]; }
-  std::atomic_ref<std::uint32_t> generation_at(std::uint64_t hash) const {
+  Shard& shard_for_hash(std::uint64_t hash) { return shards_[(hash >> 56U) % kShards]; }
+  std::atomic_ref<std::uint32_t> invalidation_counter(std::uint64_t hash) const {
     return std::atomic_ref(generations_[hash % kGenerations]);
   }
 

@@ -11,7 +11,7 @@ namespace {
 
 std::unique_ptr<Resolver> make_resolver(EventLoop& loop, const config::ResolverConfig& config,
                                         const SharedWorkerState& shared) {
-  Resolver::Options options = config::resolver_options(config);
+  Resolver::Options options = config::to_resolver_options(config);
   options.on_lookup = shared.on_lookup;
   return Resolver::create(loop, options);
 }
@@ -38,9 +38,9 @@ ColdTierLookup& LoopContext::acquire_cold_lookup() {
     all_cold_lookups_.push_back(std::make_unique<ColdTierLookup>(*this));
     return *all_cold_lookups_.back();
   }
-  ColdTierLookup* const recall = idle_cold_lookups_.back();
+  ColdTierLookup* const lookup = idle_cold_lookups_.back();
   idle_cold_lookups_.pop_back();
-  return *recall;
+  return *lookup;
 }
 
 }  // namespace meridian::edge

@@ -40,7 +40,7 @@ class LocalPurges;
 class PasswordChecker;
 class ColdTierLookup;
 class Tracer;
-struct SteeredRegions;
+struct RegionSteeringState;
 namespace limits {
 class RateLimitCounters;
 }
@@ -83,29 +83,29 @@ class LoopContext {
   std::int64_t now_s() const { return loop_.wall_ms() / 1000; }
   // Returns the start time of this event loop. Cache removals before that time are unknown.
   std::int64_t start_time_s() const { return start_time_s_; }
-  std::string_view http_date() { return date_.formatted(now_s()); }
+  std::string_view http_date() { return date_.formatted_date(now_s()); }
   // Returns a non-cryptographic random number, for IDs and multipart boundaries that must be unique but not
   // secret.
-  std::uint64_t random() { return id_generator_.u64(); }
+  std::uint64_t random() { return id_generator_.next_u64(); }
   QuickRandom& id_generator() { return id_generator_; }
   // Returns a reusable buffer for temporary text. The text must be consumed before any other code is called.
-  std::string& scratch() { return scratch_; }
+  std::string& scratch_buffer() { return scratch_; }
 
   const Logger& logger() const { return shared_.logger; }
 
   CurrentSites& sites() { return sites_; }
   ClientLocationCache& client_locations() { return client_locations_; }
   // Returns nullptr if clients are never redirected to another region.
-  const SteeredRegions* regions() const { return regions_.get(); }
-  void attach(std::shared_ptr<const SteeredRegions> regions) { regions_ = std::move(regions); }
+  const RegionSteeringState* steering_state() const { return regions_.get(); }
+  void attach(std::shared_ptr<const RegionSteeringState> regions) { regions_ = std::move(regions); }
   // Returns nullptr if tracing is disabled.
   Tracer* tracer() const { return tracer_; }
   void attach(Tracer& tracer) { tracer_ = &tracer; }
-  const std::shared_ptr<SiteView>& view() const { return sites_.view(); }
+  const std::shared_ptr<SiteView>& current_site_view() const { return sites_.view(); }
   // Return the edge's names: name() for Via and CDN-Loop, cache_name() for Cache-Status.
-  const std::string& name() const { return view()->table->config().name; }
-  const std::string& cache_name() const {
-    return view()->peers ? view()->peers->table().self_name() : name();
+  const std::string& name() const { return current_site_view()->table->config().name; }
+  const std::string& cache_status_name() const {
+    return current_site_view()->peers ? current_site_view()->peers->table().self_name() : name();
   }
 
   Store& store() { return store_; }
@@ -119,30 +119,30 @@ class LoopContext {
   }
 
   // Returns nullptr if no rate limit is active.
-  limits::RateLimitCounters* rates() const { return rates_; }
-  void attach(limits::RateLimitCounters& rates) { rates_ = &rates; }
-  limits::ShedLevel& pressure() { return pressure_; }
+  limits::RateLimitCounters* rate_limit_counters() const { return rate_limit_counters_; }
+  void attach(limits::RateLimitCounters& rates) { rate_limit_counters_ = &rates; }
+  limits::ShedLevel& shed_level() { return shed_level_; }
 
   VariantEncoder* variant_encoder() const { return shared_.variant_encoder; }
   EncoderPool& encoders() { return encoders_; }
-  SharedVariantMap& shared_variants() { return shared_variants_; }
+  SharedCompressorMap& shared_variants() { return shared_variants_; }
   HotVariantCounter& hot_variants() { return hot_variants_; }
 
-  PasswordChecker* passwords() const { return shared_.passwords; }
+  PasswordChecker* password_checker() const { return shared_.passwords; }
   ControlThread* control() const { return shared_.control; }
   ManagedCertificates* certificates() const { return shared_.certificates; }
-  HotObjectLister* hot_list() const { return shared_.hot_list; }
+  HotObjectLister* hot_object_lister() const { return shared_.hot_list; }
   LocalPurges& local_purges() { return shared_.local_purges; }
   PurgeIndex& purges() { return shared_.purges; }
 
   FillTable& fills() { return shared_.fills; }
   FillDispatcher& fill_dispatcher() { return fill_dispatcher_; }
   RunningFetches& fetches() { return fetches_; }
-  std::atomic<std::uint64_t>& fill_bytes() { return shared_.fill_bytes; }
-  const std::shared_ptr<PageFile>& pages() const { return shared_.pages; }
+  std::atomic<std::uint64_t>& buffered_fill_bytes() { return shared_.fill_bytes; }
+  const std::shared_ptr<PageFile>& page_file() const { return shared_.pages; }
   ColdTierLookupTable& cold_lookups() { return shared_.cold_lookups; }
   ColdTierLookup& acquire_cold_lookup();
-  void release_cold_lookup(ColdTierLookup& recall) { idle_cold_lookups_.push_back(&recall); }
+  void release_cold_lookup(ColdTierLookup& lookup) { idle_cold_lookups_.push_back(&lookup); }
 
  private:
   EventLoop& loop_;
@@ -154,19 +154,19 @@ class LoopContext {
   Store store_;
   CurrentSites sites_;
   ClientLocationCache client_locations_;
-  std::shared_ptr<const SteeredRegions> regions_;
+  std::shared_ptr<const RegionSteeringState> regions_;
   Tracer* tracer_ = nullptr;
-  limits::RateLimitCounters* rates_ = nullptr;
-  limits::ShedLevel pressure_;
+  limits::RateLimitCounters* rate_limit_counters_ = nullptr;
+  limits::ShedLevel shed_level_;
   // Owns every cold-tier lookup object that this event loop has created.
   std::vector<std::unique_ptr<ColdTierLookup>> all_cold_lookups_;
   std::vector<ColdTierLookup*> idle_cold_lookups_;
   RunningFetches fetches_;
-  http::DateCache date_;
+  http::HttpDateCache date_;
   QuickRandom id_generator_;
   std::string scratch_;
   EncoderPool encoders_{loop_};
-  SharedVariantMap shared_variants_;
+  SharedCompressorMap shared_variants_;
   HotVariantCounter hot_variants_;
   const std::int64_t start_time_s_ = now_s();
 };

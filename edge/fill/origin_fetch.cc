@@ -13,12 +13,13 @@ namespace meridian::edge {
 namespace {
 
 // Invalidates the cached responses that a successful unsafe request makes obsolete (RFC 9111 section 4.4).
-void invalidate_for(const FetchScope& scope, const OriginRequest& request, const http::ResponseHead& head) {
+void invalidate_for(const FetchContext& scope, const OriginRequest& request, const http::ResponseHead& head) {
   LoopContext& context = scope.context;
   const PurgeUrlMapper rules(scope.view->table);
-  for (const std::string& url : http::invalidated_keys(request.head_with_cache_key_host(), head, {})) {
+  for (const std::string& url :
+       http::cache_keys_to_invalidate(request.head_with_cache_key_host(), head, {})) {
     std::string key;
-    if (!rules.rewrites_query(url, key)) key = url;
+    if (!rules.try_rewrite_query(url, key)) key = url;
     const std::uint64_t hash = hash_of_key(key);
     context.fills().invalidate(hash);
     context.store().record_removal(hash, context.now_s());
@@ -26,8 +27,9 @@ void invalidate_for(const FetchScope& scope, const OriginRequest& request, const
     context.counters().add(stats::kInvalidations);
   }
   // Other spellings of the URL are invalidated by the recorded removal time; see CacheLookup.
-  if (!scope.plan.spelled.empty() && http::invalidates_cache(request.head().method, head.status))
-    remove_with_variants(context.store(), scope.plan.spelled);
+  if (!scope.plan.unnormalized_key.empty() &&
+      http::should_invalidate_cache(request.head().method, head.status))
+    remove_with_variants(context.store(), scope.plan.unnormalized_key);
 }
 
 Error content_range_error() {
@@ -111,45 +113,46 @@ void OriginFetch::on_upgraded(const http::ResponseHead& head, std::unique_ptr<St
 }
 
 // Validates the response's Content-Range. Returns false if the response must not be used.
-bool OriginFetch::check_range(const http::ResponseHead& head, std::optional<std::uint64_t> length) {
-  using Result = http::RangeResponseCheck::Result;
+bool OriginFetch::validate_content_range(const http::ResponseHead& head,
+                                         std::optional<std::uint64_t> length) {
+  using Result = http::RangeResponseValidator::Result;
   const http::Method method = request_.head().method;
   // Upload protocols use Content-Range to report their progress.
   if (method != http::Method::kGet && method != http::Method::kHead) return true;
-  const Result result = range_check_.check_head(head, request_.sent_range(), length);
-  if (result == Result::kUnrequested) scope_.range_fault = http::NotStoredReason::kPartial;
-  if (result == Result::kInconsistent) scope_.range_fault = http::NotStoredReason::kContentRange;
+  const Result result = range_check_.check_head(head, request_.sent_range_unit(), length);
+  if (result == Result::kUnrequested) scope_.range_not_stored_reason = http::NotStoredReason::kPartial;
+  if (result == Result::kInconsistent) scope_.range_not_stored_reason = http::NotStoredReason::kContentRange;
   return result != Result::kInvalid;
 }
 
 void OriginFetch::on_head(const http::ResponseHead& received, std::optional<std::uint64_t> length,
                           bool no_body) {
-  if (!check_range(received, length)) return on_error(content_range_error());
+  if (!validate_content_range(received, length)) return on_error(content_range_error());
   const http::ResponseHead& head = range_check_.corrected_head(received);
   stats::ThreadCounters& counters = scope_.context.counters();
   scope_.peer = request_.peer_response();
   report_timings();
-  const std::shared_ptr<WorkerPeers>& peers = scope_.context.view()->peers;
+  const std::shared_ptr<WorkerPeerConnections>& peers = scope_.context.current_site_view()->peers;
   if (scope_.peer != nullptr && !scope_.site().limits.empty() && peers &&
       peers->table().was_cached_by_peer(head.fields))
     scope_.fill->set_from_cache();
   if (scope_.peer == nullptr) counters.observe(stats::kOriginFirstByte, request_.elapsed_ms() * 1000);
   if (revalidation_.is_conditional() && head.status == 304) return handle_not_modified(head);
   if (scope_.plan.stale &&
-      http::may_serve_stale_for_status(head.status, stored_times(scope_.plan.stale->meta())))
+      http::may_serve_stale_for_status(head.status, stored_freshness(scope_.plan.stale->meta())))
     record_revalidation_failure();
   if (revalidation_.is_conditional()) counters.add(stats::kRevalidations, stats::Revalidation::kReplaced);
   if (scope_.plan.unsafe) invalidate_for(scope_, request_, head);
   if (scope_.plan.validate && request_.head().method == http::Method::kHead)
     revalidation_.apply_head_response(head);
   const bool shareable = CacheAdmission(scope_, request_, rules_, writer_, hints_.get())
-                             .evaluate_response(head, length, no_body, scope_.fill->draft_head());
+                             .evaluate_response(head, length, no_body, scope_.fill->mutable_head());
   if (!shareable) scope_.close_to_new_requests();
   phase_ = Phase::kHeadPublished;
   no_body_ = no_body;
   scope_.fill->publish_head(shareable, writer_.is_storing());
   if (scope_.plan.is_remainder && phase_ == Phase::kHeadPublished)
-    writer_.share_unstored(SlowReaderBudget::Audience::kSlow);
+    writer_.share_uncached_response(SlowReaderBudget::Audience::kSlow);
   if (background_) on_readers_changed();
 }
 
@@ -190,7 +193,7 @@ void OriginFetch::on_body(SharedBytes bytes) {
   if (phase_ == Phase::kEnded || !fetch_) return;
   if (has_no_readers_) on_readers_changed();
   if (phase_ == Phase::kEnded) return;
-  if (writer_.is_ssd_backlogged() || scope_.fill->body().should_pause()) {
+  if (writer_.is_ssd_backlogged() || scope_.fill->body().should_pause_producer()) {
     paused_ = true;
     fetch_->pause();
   }
@@ -205,7 +208,7 @@ void OriginFetch::on_readers_changed() {
     has_no_readers_ = writer_.is_storing() && is_worth_finishing();
     if (!has_no_readers_) return abandon_fetch();
   }
-  if (paused_ && !writer_.is_ssd_backlogged() && !scope_.fill->body().should_pause()) {
+  if (paused_ && !writer_.is_ssd_backlogged() && !scope_.fill->body().should_pause_producer()) {
     paused_ = false;
     fetch_->resume();
   }
@@ -215,7 +218,7 @@ void OriginFetch::on_readers_changed() {
 bool OriginFetch::is_worth_finishing() const {
   const config::CachePolicyConfig& cache = scope_.site().config.cache;
   const Fill& fill = *scope_.fill;
-  if (background_ || has_whole_response_ || fill.has_served()) return true;
+  if (background_ || has_whole_response_ || fill.has_served_reader()) return true;
   if (fill.body().total_readers_joined() >= cache.finish_requests) return true;
   const std::uint64_t received = fill.body().size();
   const std::optional<std::uint64_t>& length = fill.head().length;

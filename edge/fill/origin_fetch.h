@@ -47,7 +47,7 @@ class OriginFetch final : public RunningFetch,
   void detach_prefetcher() { requester_ = nullptr; }
 
   // Enables learning the page's Early Hints from the response. Call this before start().
-  void learn_hints(EarlyHintsLearner::PageVisit visit) {
+  void enable_early_hints_learning(EarlyHintsLearner::PageVisit visit) {
     hints_ = std::make_unique<EarlyHintsLearner>(scope_, rules_, std::move(visit));
   }
 
@@ -56,7 +56,7 @@ class OriginFetch final : public RunningFetch,
     if (fetch_) fetch_->send_body(bytes);
   }
   void finish_body(std::string_view trailers);
-  bool body_writable() const { return fetch_ && fetch_->writable(); }
+  bool is_request_body_writable() const { return fetch_ && fetch_->writable(); }
   // Ends the fetch with an error that occurred on the requester's side.
   void fail(const Error& error) { on_error(error); }
   // Detaches the requester. Fails the fetch if the request body has not been sent completely.
@@ -86,7 +86,7 @@ class OriginFetch final : public RunningFetch,
   void on_readers_changed() override;
 
   void report_timings();
-  bool check_range(const http::ResponseHead& head, std::optional<std::uint64_t> length);
+  bool validate_content_range(const http::ResponseHead& head, std::optional<std::uint64_t> length);
   void handle_not_modified(const http::ResponseHead& head);
   void record_revalidation_failure();
   bool is_worth_finishing() const;
@@ -95,12 +95,12 @@ class OriginFetch final : public RunningFetch,
   void finish();
   void end();
 
-  FetchScope scope_;
+  FetchContext scope_;
   OriginRequest request_;
-  const ResponseRules rules_;
+  const ResponseCachingRules rules_;
   Revalidation revalidation_;
   CacheBodyWriter writer_;
-  http::RangeResponseCheck range_check_;
+  http::RangeResponseValidator range_check_;
   std::unique_ptr<EarlyHintsLearner> hints_;  // nullptr if no Early Hints are learned from the response
   FetchRequester* requester_ = nullptr;
   Phase phase_ = Phase::kAwaitingHead;

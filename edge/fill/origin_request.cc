@@ -70,7 +70,7 @@ void OriginRequest::make_destination_relative(std::optional<http::RequestHead>& 
   }
 }
 
-void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
+void OriginRequest::append_request_headers(Receiver receiver, std::string& lines) const {
   const FetchPlan& plan = scope_.plan;
   const bool to_edge = receiver != Receiver::kOrigin;
   const config::SiteConfig& site = scope_.site().config;
@@ -88,7 +88,7 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
   }
   if (!to_edge && request_.head->method == http::Method::kOther) make_destination_relative(changed);
   const http::RequestHead& head = changed ? *changed : *request_.head;
-  http::ForwardPolicy policy;
+  http::ForwardingHeaderPolicy policy;
   policy.via_name = scope_.context.name();
   policy.forwarded = forwarding.forwarded && !to_edge;
   policy.x_forwarded = forwarding.x_forwarded && !to_edge;
@@ -102,15 +102,15 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
   facts.scheme = request_.scheme;
   facts.host = plan.validate ? plan.authority() : request_.authority;
 
-  http::FieldSet without = {http::FieldId::kXRequestId};
+  http::FieldIdSet without = {http::FieldId::kXRequestId};
   if (!forwarding.request_id_header.empty() && id_field != http::FieldId::kOther) without.add(id_field);
   // With `client_geo`, the header was written by this edge or the requesting edge and is forwarded; see
   // ClientGeo.
   if (!site.client_geo) without.add(http::FieldId::kClientGeo);
-  if (request_.watcher) {
+  if (request_.attempt_tracer) {
     without.add({http::FieldId::kTraceparent, http::FieldId::kTracestate});
-    if (!request_.watcher->tracestate().empty())
-      http::append_field(lines, "tracestate", request_.watcher->tracestate());
+    if (!request_.attempt_tracer->tracestate().empty())
+      http::append_field(lines, "tracestate", request_.attempt_tracer->tracestate());
   }
   if (plan.validate && !plan.client_validates) {
     without.add(http::FieldId::kIfNoneMatch);
@@ -126,8 +126,8 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
     without.add(http::FieldId::kCacheControl);
     without.add(http::FieldId::kPragma);
   }
-  const bool wants_identity = !to_edge && scope_.site().compresses;
-  if (wants_identity) append_identity_request_fields(head.fields, site.request_headers, without, lines);
+  const bool wants_identity = !to_edge && scope_.site().is_compression_enabled;
+  if (wants_identity) append_uncompressed_fetch_headers(head.fields, site.request_headers, without, lines);
   const bool reduce = !wants_identity && plan.validate && site.cache.normalise_accept_encoding &&
                       head.fields.has(http::FieldId::kAcceptEncoding);
   if (reduce) without.add(http::FieldId::kAcceptEncoding);
@@ -139,8 +139,8 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
   if (reduce) {
     std::string joined;
     std::string reduced;
-    http::append_normalized_encoding(head.fields.combined_value(http::FieldId::kAcceptEncoding, joined),
-                                     scope_.site_state().vary_policy, reduced);
+    http::normalize_accept_encoding(head.fields.combined_value(http::FieldId::kAcceptEncoding, joined),
+                                    scope_.site_state().vary_policy, reduced);
     http::append_field(lines, "Accept-Encoding", reduced);
   }
   if (std::string cookies; filters_cookies && http::append_cookies_without(ignored, head.fields, cookies))
@@ -163,14 +163,14 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
 upstream::Request OriginRequest::build_origin_request(http::RequestHead& head, std::string_view conditions) {
   const FetchPlan& plan = scope_.plan;
   sent_ms_ = scope_.context.loop().now_ms();
-  std::string& lines = scope_.context.scratch();
+  std::string& lines = scope_.context.scratch_buffer();
   lines.clear();
-  append_fields(Receiver::kOrigin, lines);
+  append_request_headers(Receiver::kOrigin, lines);
   if (!conditions.empty()) lines.append(conditions);
   if (plan.range_override || request_.head->fields.has(http::FieldId::kRange)) {
     http::FieldList sent;
     http::parse_header_block(lines, sent);
-    sent_range_ = http::range_unit_of(sent);
+    sent_range_unit_ = http::requested_range_unit(sent);
   }
   head.method = request_.head->method;
   head.method_name = request_.head->method_name;
@@ -183,13 +183,13 @@ upstream::Request OriginRequest::build_origin_request(http::RequestHead& head, s
   upstream_request.has_body = request_.has_body;
   if (request_.has_body) upstream_request.body_length = request_.body_length;
   upstream_request.upgrade = plan.tunnel;
-  upstream_request.takes_trailers =
+  upstream_request.accepts_trailers =
       !plan.validate && http::list_contains(request_.head->fields.value(http::FieldId::kTe), "trailers");
   upstream_request.call = request_.call;
   upstream_request.client_connection = request_.client_connection;
   upstream_request.pinned = request_.pinned;
   upstream_request.hash = plan.hash;
-  upstream_request.watcher = request_.watcher;
+  upstream_request.tracer = request_.attempt_tracer;
   return upstream_request;
 }
 
@@ -197,11 +197,11 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send(std::string_view conditions
                                                      upstream::FetchHandler& handler) {
   http::RequestHead head;
   const upstream::Request upstream_request = build_origin_request(head, conditions);
-  if (!scope_.view->peers) return scope_.site_state().group->start(upstream_request, handler);
+  if (!scope_.view->peers) return scope_.site_state().group->start_fetch(upstream_request, handler);
   std::unique_ptr<upstream::Fetch> fetch;
-  if (request_.holder || (!request_.skips_peers && may_use_other_caches()))
+  if (request_.caching_edge_id || (!request_.skips_peers && may_use_peer_caches()))
     fetch = send_to_peers(upstream_request, conditions, handler);
-  if (!fetch) fetch = start_origin(upstream_request, conditions, handler);
+  if (!fetch) fetch = start_origin_fetch(upstream_request, conditions, handler);
   return fetch;
 }
 
@@ -209,16 +209,16 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send_to_origin(std::string_view 
                                                                upstream::FetchHandler& handler) {
   peer_fetch_ = nullptr;
   http::RequestHead head;
-  return start_origin(build_origin_request(head, conditions), conditions, handler);
+  return start_origin_fetch(build_origin_request(head, conditions), conditions, handler);
 }
 
 // A gRPC call needs HTTP/2 and a connection login needs its own connection, so neither can use a relay.
-std::unique_ptr<upstream::Fetch> OriginRequest::start_origin(const upstream::Request& request,
-                                                             std::string_view conditions,
-                                                             upstream::FetchHandler& handler) {
-  const std::shared_ptr<WorkerPeers>& peers = scope_.view->peers;
+std::unique_ptr<upstream::Fetch> OriginRequest::start_origin_fetch(const upstream::Request& request,
+                                                                   std::string_view conditions,
+                                                                   upstream::FetchHandler& handler) {
+  const std::shared_ptr<WorkerPeerConnections>& peers = scope_.view->peers;
   if (!peers || !peers->table().has_other_regions() || request.call || request.pinned)
-    return scope_.site_state().group->start(request, handler);
+    return scope_.site_state().group->start_fetch(request, handler);
   auto fetch = std::make_unique<ReroutingFetch>(scope_, *this, request, conditions, handler);
   rerouting_ = fetch.get();
   return fetch;
@@ -236,7 +236,7 @@ const PeerFetch::PeerResponseInfo* OriginRequest::find_peer_response() const {
 // Returns true only for requests that a cache could serve; see may_collapse() in
 // edge/request/forward/request_forwarder.cc. Returns false if this edge has missed purges, because it cannot
 // state which purges the peer must have applied.
-bool OriginRequest::may_use_other_caches() const {
+bool OriginRequest::may_use_peer_caches() const {
   const FetchPlan& plan = scope_.plan;
   const http::Method method = request_.head->method;
   return plan.validate && scope_.site().serialized_match.size() <= wire::kMaxPeerParameterBytes &&
@@ -249,54 +249,56 @@ bool OriginRequest::may_use_other_caches() const {
 RouteQuery OriginRequest::make_route_query() const {
   const PeerTable& table = scope_.view->peers->table();
   const config::SiteConfig& site = scope_.site().config;
-  RouteQuery question;
-  question.hash = wire::RendezvousHash::hash_key(scope_.plan.key);
-  question.incoming_role = request_.peer_role;
-  question.own = table.own_ring();
+  RouteQuery route_query;
+  route_query.hash = wire::RendezvousHash::hash_key(scope_.plan.key);
+  route_query.incoming_role = request_.peer_role;
+  route_query.own = table.own_region_ring();
   table.add_shield_to_query(scope_.site_state().shield, config::allows_all_regions(site),
-                            scope_.context.loop().now_ms(), question);
+                            scope_.context.loop().now_ms(), route_query);
   if (site.serve_from) {
-    question.may_serve = [&from = *site.serve_from,
-                          &countries = scope_.view->table->config().fleet_regions](const RegionRing& region) {
+    route_query.may_serve = [&from = *site.serve_from,
+                             &countries =
+                                 scope_.view->table->config().fleet_regions](const RegionRing& region) {
       const auto known = countries.find(region.name);
       return steering::RegionConstraint{from.regions, from.countries}.allows(
           region.name, known == countries.end() ? geo::Country() : known->second);
     };
   }
-  question.wall_ms = scope_.context.loop().wall_ms();
-  question.choices = table.config().choices;
-  question.load_bound = table.config().load_bound;
-  question.load_min = table.config().load_least;
-  return question;
+  route_query.wall_ms = scope_.context.loop().wall_ms();
+  route_query.choices = table.config().choices;
+  route_query.load_bound = table.config().load_bound;
+  route_query.load_min = table.config().load_least;
+  return route_query;
 }
 
 PeerRoute OriginRequest::choose_peer_route() const {
-  const WorkerPeers& peers = *scope_.view->peers;
+  const WorkerPeerConnections& peers = *scope_.view->peers;
   const PeerTable& table = peers.table();
-  if (request_.holder) {
-    const bool is_near = table.edges()[*request_.holder].region == table.region();
+  if (request_.caching_edge_id) {
+    const bool is_near = table.edges()[*request_.caching_edge_id].region == table.region();
     const wire::PeerRequestRole role =
         is_near ? wire::PeerRequestRole::kShieldPeer : wire::PeerRequestRole::kShield;
-    return {.steps = {PeerRouteStep{role, *request_.holder, true}}, .size = 1};
+    return {.steps = {PeerRouteStep{role, *request_.caching_edge_id, true}}, .size = 1};
   }
-  const auto state_of = [&peers](std::uint16_t edge) { return peers.state_of(edge); };
-  RouteQuery question = make_route_query();
-  const PeerRoute route = choose_route(question, state_of);
-  ShieldMonitor* const monitor = table.shield_monitor(scope_.site().config);
+  const auto state_of = [&peers](std::uint16_t edge) { return peers.edge_status(edge); };
+  RouteQuery route_query = make_route_query();
+  const PeerRoute route = choose_peer_route_for_key(route_query, state_of);
+  ShieldHealthMonitor* const monitor = table.shield_monitor(scope_.site().config);
   if (monitor == nullptr) return route;
   // If the request goes to the key's owner in this region, that edge sends the trial request to a bypassed
   // shield.
-  const auto steps = route.view();
+  const auto steps = route.active_steps();
   const auto first =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
   const bool may_be_trial = first != steps.end() && first->role == wire::PeerRequestRole::kShield;
-  if (monitor->admits_request(may_be_trial, scope_.plan.hash, scope_.context.loop().now_ms())) return route;
-  question.shield_share = 0;
-  return choose_route(question, state_of);
+  if (monitor->should_use_shield(may_be_trial, scope_.plan.hash, scope_.context.loop().now_ms()))
+    return route;
+  route_query.shield_share = 0;
+  return choose_peer_route_for_key(route_query, state_of);
 }
 
 PeerRequestSpec::Shield OriginRequest::monitored_shield() const {
-  if (request_.holder) return {};
+  if (request_.caching_edge_id) return {};
   const config::SiteConfig& site = scope_.site().config;
   const auto log_change = [this, &site](bool is_bypassed) {
     scope_.context.logger().log(
@@ -314,20 +316,20 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send_to_peers(const upstream::Re
                                                               upstream::FetchHandler& handler) {
   const PeerRoute route = choose_peer_route();
   stats::ThreadCounters& counters = scope_.context.counters();
-  counters.add_n(stats::kHopsPassedOver, route.broken, stats::PassedOver::kBreaker);
-  counters.add_n(stats::kHopsPassedOver, route.loaded, stats::PassedOver::kLoad);
+  counters.add_n(stats::kHopsPassedOver, route.skipped_unusable, stats::PassedOver::kBreaker);
+  counters.add_n(stats::kHopsPassedOver, route.skipped_overloaded, stats::PassedOver::kLoad);
   if (route.size == 0) return nullptr;
 
   // Skip cache-only steps: an edge that serves only from its cache never waits, so it cannot deadlock.
-  const auto steps = route.view();
+  const auto steps = route.active_steps();
   const auto waits =
       std::find_if(steps.begin(), steps.end(), [](const PeerRouteStep& s) { return !s.is_cache_only; });
   if (waits != steps.end()) scope_.fill->hints().set_upstream_role(static_cast<std::uint8_t>(waits->role));
   PeerFetch::StartOrigin origin;
-  if (!request_.holder) {
+  if (!request_.caching_edge_id) {
     origin = [this, kept = std::string(conditions)](const upstream::Request& request,
                                                     upstream::FetchHandler& attempt) {
-      return start_origin(request, kept, attempt);
+      return start_origin_fetch(request, kept, attempt);
     };
   }
   PeerRequestSpec peer_request = make_peer_request(to_origin, conditions, Receiver::kEdge);
@@ -344,12 +346,12 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::Request& to_ori
   const PeerTable& table = scope_.view->peers->table();
   std::string lines;
   if (receiver == Receiver::kEdge) append_max_age_for_peers(lines);
-  append_fields(receiver, lines);
+  append_request_headers(receiver, lines);
   lines.append(conditions);
   PeerRequestSpec peer_request(to_origin, std::move(lines));
   peer_request.edge_authority = plan.validate ? plan.authority() : request_.authority;
   peer_request.key_hash = plan.hash;
-  if (plan.validate) peer_request.hop.min_seq = scope_.fill->start_purge_seq();
+  if (plan.validate) peer_request.peer_header.min_seq = scope_.fill->start_purge_seq();
   if (receiver == Receiver::kEdge) {
     peer_request.is_usable = [this](const http::ResponseHead& head, const wire::PeerResponseHeader& fill) {
       // An edge of an earlier release may have cached a partial response as a complete one.
@@ -357,15 +359,15 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::Request& to_ori
              is_peer_response_usable(head, fill);
     };
   }
-  peer_request.hop.edge = table.self_name();
-  peer_request.hop.region = table.region();
-  peer_request.hop.client = request_.direct_client;
-  peer_request.hop.proxied_client = request_.proxied_client;
-  peer_request.hop.scheme = request_.scheme;
-  peer_request.hop.request_id = request_.request_id;
-  peer_request.hop.rules = scope_.site().serialized_match;
-  if (scope_.site().access) peer_request.hop.access = scope_.site().access->digest();
-  peer_request.hop.traced = request_.watcher != nullptr;
+  peer_request.peer_header.edge = table.self_name();
+  peer_request.peer_header.region = table.region();
+  peer_request.peer_header.client = request_.direct_client;
+  peer_request.peer_header.proxied_client = request_.proxied_client;
+  peer_request.peer_header.scheme = request_.scheme;
+  peer_request.peer_header.request_id = request_.request_id;
+  peer_request.peer_header.rules = scope_.site().serialized_match;
+  if (scope_.site().access) peer_request.peer_header.access = scope_.site().access->requirements_digest();
+  peer_request.peer_header.traced = request_.attempt_tracer != nullptr;
   return peer_request;
 }
 
@@ -373,11 +375,11 @@ PeerRequestSpec OriginRequest::make_peer_request(const upstream::Request& to_ori
 // relay.
 PeerRoute OriginRequest::choose_relays() const {
   if (scope_.site().serialized_match.size() > wire::kMaxPeerParameterBytes) return {};
-  RouteQuery question = make_route_query();
-  if (may_use_other_caches() && !request_.skips_peers) question.shield = nullptr;
-  if (scope_.plan.key.empty()) question.hash = scope_.plan.hash;
-  const WorkerPeers& peers = *scope_.view->peers;
-  return edge::choose_relays(question, [&peers](std::uint16_t edge) { return peers.state_of(edge); });
+  RouteQuery route_query = make_route_query();
+  if (may_use_peer_caches() && !request_.skips_peers) route_query.shield = nullptr;
+  if (scope_.plan.key.empty()) route_query.hash = scope_.plan.hash;
+  const WorkerPeerConnections& peers = *scope_.view->peers;
+  return edge::choose_relays(route_query, [&peers](std::uint16_t edge) { return peers.edge_status(edge); });
 }
 
 std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& relay,
@@ -385,13 +387,13 @@ std::unique_ptr<PeerFetch> OriginRequest::send_to_relay(const PeerRouteStep& rel
                                                         upstream::FetchHandler& handler) {
   // The relay may be waiting for this edge. To avoid a deadlock, stop its requests from waiting for this
   // fill.
-  CollapseHints& hints = scope_.fill->hints();
+  RequestCollapsingHints& hints = scope_.fill->hints();
   hints.set_upstream_role(std::min(hints.upstream_role(), static_cast<std::uint8_t>(relay.role)));
-  const bool is_cached = may_use_other_caches();
+  const bool is_cached = may_use_peer_caches();
   http::RequestHead head;
   PeerRequestSpec peer_request = make_peer_request(build_origin_request(head, conditions), conditions,
                                                    is_cached ? Receiver::kEdge : Receiver::kPassingRelay);
-  peer_request.hop.relay = is_cached ? wire::PeerRelayMode::kCached : wire::PeerRelayMode::kPass;
+  peer_request.peer_header.relay = is_cached ? wire::PeerRelayMode::kCached : wire::PeerRelayMode::kPass;
   return std::make_unique<PeerFetch>(scope_.context.counters(), scope_.view->peers,
                                      PeerRoute{.steps = {relay}, .size = 1}, std::move(peer_request), nullptr,
                                      handler);
@@ -404,7 +406,8 @@ void OriginRequest::append_max_age_for_peers(std::string& lines) const {
   const auto removed_s = scope_.context.store().removal_time_s(scope_.plan.hash);
   if (!removed_s) return;
   http::CacheControl directives;
-  if (scope_.site().config.cache.honour_client) directives = http::request_directives(request_.head->fields);
+  if (scope_.site().config.cache.honour_client)
+    directives = http::parse_request_directives(request_.head->fields);
   std::int64_t max_s = std::max<std::int64_t>(scope_.context.now_s() - *removed_s - 1, 0);
   if (directives.max_age_s) max_s = std::min(max_s, *directives.max_age_s);
   http::append_field(lines, "Cache-Control",
@@ -423,13 +426,13 @@ bool OriginRequest::is_peer_response_usable(const http::ResponseHead& head,
   if (head.fields.has(http::FieldId::kMeridianTags) && !parse_tag_hash_header(head.fields, tags))
     tags.set_incomplete();
   const std::uint64_t asked_seq = scope_.fill->start_purge_seq();
-  const PurgeCheckResult judged =
+  const PurgeCheckResult purge_check =
       purges.check_object({plan.key, plan.hash, scope_.site().id, tags.view()}, {fill.fill_seq, asked_seq});
-  if (judged.status == PurgeStatus::kSoftPurged)
-    return judged.seq > asked_seq || fill.age_s >= fill.lifetime_s;
+  if (purge_check.status == PurgeStatus::kSoftPurged)
+    return purge_check.seq > asked_seq || fill.age_s >= fill.lifetime_s;
   // Accept an uncertain result: the peer may still have purges that this edge has evicted from its index.
-  return judged.is_unpurged() ||
-         (judged.status == PurgeStatus::kUnknown && judged.seq <= asked_seq && !purges.has_missing_purges());
+  return purge_check.is_unpurged() || (purge_check.status == PurgeStatus::kUnknown &&
+                                       purge_check.seq <= asked_seq && !purges.has_missing_purges());
 }
 
 }  // namespace meridian::edge

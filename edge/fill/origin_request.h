@@ -23,7 +23,7 @@ class ReroutingFetch;
 // there.
 class OriginRequest {
  public:
-  explicit OriginRequest(const FetchScope& scope) : scope_(scope) {}
+  explicit OriginRequest(const FetchContext& scope) : scope_(scope) {}
   OriginRequest(const OriginRequest&) = delete;
   OriginRequest& operator=(const OriginRequest&) = delete;
 
@@ -54,7 +54,7 @@ class OriginRequest {
            head().fields.has(http::FieldId::kMeridianHop);
   }
   // Returns the unit of the Range header that was sent, whether it was the edge's own or the client's.
-  http::RangeUnit sent_range() const { return sent_range_; }
+  http::RangeUnit sent_range_unit() const { return sent_range_unit_; }
 
   // Sends the request via other edges if there are any and the response may be shareable, and otherwise to
   // the origin. `conditions` holds extra header lines: the cache's validators or range.
@@ -79,12 +79,13 @@ class OriginRequest {
 
  private:
   enum class Receiver : std::uint8_t { kOrigin, kEdge, kPassingRelay };
-  void append_fields(Receiver receiver, std::string& lines) const;
+  void append_request_headers(Receiver receiver, std::string& lines) const;
   void make_destination_relative(std::optional<http::RequestHead>& changed) const;
-  std::unique_ptr<upstream::Fetch> start_origin(const upstream::Request& request, std::string_view conditions,
-                                                upstream::FetchHandler& handler);
+  std::unique_ptr<upstream::Fetch> start_origin_fetch(const upstream::Request& request,
+                                                      std::string_view conditions,
+                                                      upstream::FetchHandler& handler);
   const PeerFetch::PeerResponseInfo* find_peer_response() const;
-  bool may_use_other_caches() const;
+  bool may_use_peer_caches() const;
   RouteQuery make_route_query() const;
   PeerRequestSpec make_peer_request(const upstream::Request& to_origin, std::string_view conditions,
                                     Receiver receiver) const;
@@ -96,15 +97,15 @@ class OriginRequest {
   void append_max_age_for_peers(std::string& lines) const;
   bool is_peer_response_usable(const http::ResponseHead& head, const wire::PeerResponseHeader& fill) const;
 
-  const FetchScope& scope_;
+  const FetchContext& scope_;
   ClientRequest request_;
   // The copy of the client's request that `request_` points to after copy_client_request().
-  std::optional<http::OwnedRequest> request_copy_;
+  std::optional<http::OwnedRequestHead> request_copy_;
   std::string request_id_copy_;
   PeerFetch* peer_fetch_ = nullptr;      // the running peer request, if the fetch goes to other edges
   ReroutingFetch* rerouting_ = nullptr;  // the running request to the origin, if it can use relays
   std::int64_t sent_ms_ = 0;
-  http::RangeUnit sent_range_ = http::RangeUnit::kNone;
+  http::RangeUnit sent_range_unit_ = http::RangeUnit::kNone;
 };
 
 }  // namespace meridian::edge

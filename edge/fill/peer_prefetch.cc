@@ -28,7 +28,7 @@ bool make_request(const wire::HotObject& object, http::RequestHead& to) {
   }
   return !to.fields.has(http::FieldId::kRange) &&
          !to.fields.present_ids().intersects(http::kConditionalFields) &&
-         !http::may_be_personal(to.fields, {}) && !http::has_token_header(to.fields);
+         !http::may_be_personalized(to.fields, {}) && !http::has_credential_like_header(to.fields);
 }
 
 }  // namespace
@@ -37,7 +37,7 @@ PeerPrefetch::~PeerPrefetch() {
   if (fetch_ != nullptr) fetch_->detach_prefetcher();
 }
 
-std::size_t PeerPrefetch::choose_site(const http::RequestHead& head, SiteView& view) {
+std::size_t PeerPrefetch::find_prefetchable_site(const http::RequestHead& head, SiteView& view) {
   std::size_t index = context_.sites().find(head.authority, view);
   if (index == SiteTable::kNone) return index;
   const auto make_key = [&] {
@@ -60,32 +60,34 @@ std::size_t PeerPrefetch::choose_site(const http::RequestHead& head, SiteView& v
   return is_cached && config::allows_all_regions(site) ? index : SiteTable::kNone;
 }
 
-PeerPrefetch::Outcome PeerPrefetch::start(const wire::HotObject& object, std::uint16_t holder, Keys keys) {
-  const std::shared_ptr<SiteView> view = context_.view();
+PeerPrefetch::Outcome PeerPrefetch::start(const wire::HotObject& object, std::uint16_t holder,
+                                          KeyFilter keys) {
+  const std::shared_ptr<SiteView> view = context_.current_site_view();
   http::RequestHead head;
   if (!make_request(object, head) || object.bytes > context_.store().max_object_bytes())
     return Outcome::kNotEligible;
-  const std::size_t site = choose_site(head, *view);
+  const std::size_t site = find_prefetchable_site(head, *view);
   if (site == SiteTable::kNone ||
-      (keys == Keys::kOwn &&
+      (keys == KeyFilter::kOwn &&
        !view->peers->table().owns_key(wire::RendezvousHash::hash_key(key_.text), context_.loop().wall_ms())))
     return Outcome::kNotEligible;
 
-  const WorkerSite& use = *view->sites[site];
+  const WorkerSite& worker_site = *view->sites[site];
   const std::int64_t now_s = context_.now_s();
   FetchPlan plan;
   plan.hash = hash_of_key(key_.text);
-  plan.variant = key_.spelled;
+  plan.variant = key_.key_with_raw_target;
   const CacheLookupResult found = lookup_response(context_.store(), {}, key_.text, plan.hash, head.fields,
-                                                  use.vary_policy, now_s, plan.variant);
+                                                  worker_site.vary_policy, now_s, plan.variant);
   if (found.hit_for_miss) return Outcome::kNotEligible;
-  if (found.object && found.object->meta().site == use.site->id) {
-    const bool is_fresh = stored_times(found.object->meta(), found.purge_result, now_s).ttl_at(now_s) > 0;
+  if (found.object && found.object->meta().site == worker_site.site->id) {
+    const bool is_fresh =
+        stored_freshness(found.object->meta(), found.purge_result, now_s).remaining_ttl_s(now_s) > 0;
     if (is_fresh || found.object->detached_body() != nullptr) return Outcome::kPresent;
     plan.stale = found.object;
   }
   plan.key = key_.text;
-  plan.spelled = key_.spelled;
+  plan.unnormalized_key = key_.key_with_raw_target;
   plan.host_begin = key_.host_begin;
   plan.path_begin = key_.path_begin;
   plan.may_store = plan.validate = plan.is_prefetch = true;
@@ -99,7 +101,7 @@ PeerPrefetch::Outcome PeerPrefetch::start(const wire::HotObject& object, std::ui
   request.head = &head;
   request.scheme = head.scheme;
   request.authority = head.authority;
-  request.holder = holder;
+  request.caching_edge_id = holder;
   fetch_->start_prefetch(std::move(request), *this);
   return Outcome::kStarted;
 }

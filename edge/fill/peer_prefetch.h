@@ -35,12 +35,12 @@ class PeerPrefetch final : private FetchRequester {
   PeerPrefetch(const PeerPrefetch&) = delete;
   PeerPrefetch& operator=(const PeerPrefetch&) = delete;
 
-  enum class Keys : std::uint8_t { kOwn, kAny };
+  enum class KeyFilter : std::uint8_t { kOwn, kAny };
   // Starts the prefetch; call at most once. `holder` is the number of the edge that has the response. `keys`
   // selects whether this edge must own the key.
-  Outcome start(const wire::HotObject& object, std::uint16_t holder, Keys keys = Keys::kOwn);
+  Outcome start(const wire::HotObject& object, std::uint16_t holder, KeyFilter keys = KeyFilter::kOwn);
   // Returns the number of body bytes received so far.
-  std::uint64_t bytes() const { return fill_ ? fill_->body().size() : 0; }
+  std::uint64_t received_bytes() const { return fill_ ? fill_->body().size() : 0; }
 
  private:
   // FetchRequester
@@ -51,12 +51,12 @@ class PeerPrefetch final : private FetchRequester {
 
   // Returns the index of the site, with its rules applied, for an anonymous request. Returns SiteTable::kNone
   // if the response may depend on properties that `head` lacks, or must not be prefetched.
-  std::size_t choose_site(const http::RequestHead& head, SiteView& view);
+  std::size_t find_prefetchable_site(const http::RequestHead& head, SiteView& view);
   bool is_cached_locally() const;
 
   LoopContext& context_;
   const Done done_;
-  http::TargetKey key_;
+  http::UrlCacheKey key_;
   std::shared_ptr<Fill> fill_;
   OriginFetch* fetch_ = nullptr;  // owned by its event loop; non-null while the fetch runs
 };

@@ -9,16 +9,16 @@ namespace meridian::edge {
 namespace {
 
 // Maximum random start delay. All edges of a fleet learn of a drain at the same moment.
-constexpr std::uint64_t kMaxFirstMs = 500;
+constexpr std::uint64_t kMaxStartDelayMs = 500;
 // Retry interval while the edge has no sites or peers yet.
 constexpr std::int64_t kPrefetchRetryMs = 1000;
 // Memory limit for all hot lists together.
 constexpr std::size_t kMaxListBytes = std::size_t{16} << 20U;
 // Number of concurrent fetches. Each needs a round trip, possibly an intercontinental one.
-constexpr std::size_t kFetchesAtOnce = 32;
+constexpr std::size_t kMaxConcurrentFetches = 32;
 // A fetch may start this much ahead of the rate limit, because timers are too coarse to pace small fetches
 // evenly.
-constexpr std::int64_t kEarlyUs = 100'000;
+constexpr std::int64_t kPacingSlackUs = 100'000;
 // Hot-list entries processed per event loop iteration. Most are owned by other edges of this region, so a
 // batch takes well under a millisecond.
 constexpr int kEntriesPerIteration = 64;
@@ -31,7 +31,7 @@ RegionPrefetch::RegionPrefetch(LoopContext& context, DrainTarget from, Logger lo
       logger_(std::move(logger)),
       begin_timer_(context.loop(), [this] { request_hot_lists(); }),
       timer_(context.loop(), [this] { start_more_fetches(); }) {
-  begin_timer_.arm(static_cast<std::int64_t>(context.random() % kMaxFirstMs));
+  begin_timer_.arm(static_cast<std::int64_t>(context.random() % kMaxStartDelayMs));
 }
 
 RegionPrefetch::~RegionPrefetch() = default;
@@ -43,20 +43,20 @@ std::vector<std::uint16_t> RegionPrefetch::draining_edges(const PeerTable& table
     const std::optional<std::uint16_t> edge = table.find_edge(from_.region, from_.edge);
     return edge ? std::vector{*edge} : std::vector<std::uint16_t>();
   }
-  const RegionRing* const region = table.other_region(from_.region);
+  const RegionRing* const region = table.find_other_region(from_.region);
   return region == nullptr ? std::vector<std::uint16_t>() : region->edges;
 }
 
 // Waits while this edge has missed purges, because it could not check other edges' responses against them.
 void RegionPrefetch::request_hot_lists() {
-  const SiteView& view = *context_.view();
+  const SiteView& view = *context_.current_site_view();
   const std::vector<std::uint16_t> edges =
       view.peers ? draining_edges(view.peers->table()) : std::vector<std::uint16_t>();
   const double share = view.peers ? view.peers->table().config().prefetch : 0;
   if (edges.empty() || share <= 0 || context_.purges().has_missing_purges())
     return begin_timer_.arm(kPrefetchRetryMs);
   left_bytes_ = static_cast<std::uint64_t>(share * static_cast<double>(view.table->config().cache.ram_bytes));
-  const std::size_t max_bytes = std::min(wire::HotObject::kMaxAnswerBytes, kMaxListBytes / edges.size());
+  const std::size_t max_bytes = std::min(wire::HotObject::kMaxListBytes, kMaxListBytes / edges.size());
   awaited_ = edges.size();
   for (const std::uint16_t edge : edges)
     lists_.push_back(
@@ -71,42 +71,42 @@ void RegionPrefetch::on_hot_list_received() {
 
 void RegionPrefetch::start_more_fetches() {
   reap_finished_fetches();
-  for (int i = 0; i < kEntriesPerIteration && running_.size() < kFetchesAtOnce; ++i) {
-    const std::int64_t wait_us = next_us_ - kEarlyUs - context_.loop().now_ms() * 1000;
+  for (int i = 0; i < kEntriesPerIteration && running_.size() < kMaxConcurrentFetches; ++i) {
+    const std::int64_t wait_us = next_us_ - kPacingSlackUs - context_.loop().now_ms() * 1000;
     if (wait_us > 0) return timer_.arm(wait_us / 1000 + 1);
-    if (process_next_entry()) continue;
+    if (process_next_hot_list_entry()) continue;
     if (running_.empty()) finish();
     return;
   }
   // At the concurrency limit, the completion of a fetch arms the timer instead.
-  if (running_.size() < kFetchesAtOnce) timer_.arm(0);
+  if (running_.size() < kMaxConcurrentFetches) timer_.arm(0);
 }
 
 void RegionPrefetch::reap_finished_fetches() {
   std::erase_if(running_, [this](const std::unique_ptr<ActivePrefetch>& each) {
     if (!each->outcome) return false;
     record_outcome(*each->outcome);
-    fetched_bytes_ += each->fetch->bytes();
-    context_.counters().add_n(stats::kPrefetchedBytes, each->fetch->bytes());
+    fetched_bytes_ += each->fetch->received_bytes();
+    context_.counters().add_n(stats::kPrefetchedBytes, each->fetch->received_bytes());
     return true;
   });
 }
 
 // Reads the lists round-robin, so that the top entries of all lists are fetched first.
-bool RegionPrefetch::process_next_entry() {
+bool RegionPrefetch::process_next_hot_list_entry() {
   if (left_bytes_ == 0) return false;
   for (std::size_t i = 0; i < lists_.size(); ++i) {
     PeerHotListFetch& list = *lists_[next_++ % lists_.size()];
     const std::optional<std::string_view> line = list.next_line();
     if (!line) continue;
-    fetch(list.edge(), *line);
+    prefetch_entry(list.edge_name(), *line);
     return true;
   }
   return false;
 }
 
-void RegionPrefetch::fetch(const std::string& edge, std::string_view line) {
-  const std::shared_ptr<WorkerPeers>& peers = context_.view()->peers;
+void RegionPrefetch::prefetch_entry(const std::string& edge, std::string_view line) {
+  const std::shared_ptr<WorkerPeerConnections>& peers = context_.current_site_view()->peers;
   const auto holder = peers ? peers->table().find_edge(from_.region, edge) : std::nullopt;
   const Result<wire::HotObject> object = wire::parse_hot_object(line);
   if (!holder || !object || object->bytes > left_bytes_) return;

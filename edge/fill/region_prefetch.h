@@ -51,8 +51,8 @@ class RegionPrefetch {
   void start_more_fetches();
   void reap_finished_fetches();
   // Processes the next hot-list entry. Returns false if no entries remain or the byte budget is spent.
-  bool process_next_entry();
-  void fetch(const std::string& edge, std::string_view line);
+  bool process_next_hot_list_entry();
+  void prefetch_entry(const std::string& edge, std::string_view line);
   void record_outcome(Outcome outcome);
   void finish();
 

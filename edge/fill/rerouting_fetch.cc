@@ -17,7 +17,7 @@ constexpr std::int64_t kStallCheckMs = 1000;
 constexpr std::size_t kReplayableBodyBytes = std::size_t{64} << 10U;
 // Total time allowed for all relays, as a multiple of the connect timeout. Relays replace the retries of the
 // direct path.
-constexpr std::int64_t kRelayTimeouts = 2;
+constexpr std::int64_t kRelayTimeoutFactor = 2;
 
 // A relay of an earlier release sends its own 502 page instead of a refusal when it cannot reach the origin.
 // Responses from the origin have a Via header.
@@ -27,7 +27,7 @@ bool is_relay_error_page(const http::ResponseHead& head) {
 
 }  // namespace
 
-ReroutingFetch::ReroutingFetch(const FetchScope& scope, OriginRequest& request,
+ReroutingFetch::ReroutingFetch(const FetchContext& scope, OriginRequest& request,
                                const upstream::Request& direct, std::string_view conditions,
                                upstream::FetchHandler& handler)
     : scope_(scope),
@@ -35,44 +35,45 @@ ReroutingFetch::ReroutingFetch(const FetchScope& scope, OriginRequest& request,
       handler_(handler),
       reachability_(scope.site().origins->reachability()),
       conditions_(conditions),
-      is_repeatable_(http::is_safe(direct.head->method) && !direct.has_body),
+      is_repeatable_(http::is_safe_method(direct.head->method) && !direct.has_body),
       stall_timer_(scope.context.loop(), [this] { on_stalled(); }) {
   // A relayed request has already passed the reachability check in Forwarding.
-  if (request_.is_relayed() || reachability_.should_try_direct(is_repeatable_, now_ms())) {
-    start_direct(direct);
+  if (request_.is_relayed() || reachability_.should_bypass_relays(is_repeatable_, now_ms())) {
+    start_direct_fetch(direct);
     return;
   }
-  if (reachability_.fault() == NetworkPathFault::kNoConnection) scope_.site_state().group->probe();
-  if (!start_relay()) start_direct(direct);
+  if (reachability_.fault() == NetworkPathFault::kNoConnection)
+    scope_.site_state().group->probe_connectivity();
+  if (!try_start_relay_fetch()) start_direct_fetch(direct);
 }
 
-void ReroutingFetch::start_direct(const upstream::Request& request) {
+void ReroutingFetch::start_direct_fetch(const upstream::Request& request) {
   has_tried_direct_ = true;
-  direct_ = scope_.site_state().group->start(request, *this);
+  direct_ = scope_.site_state().group->start_fetch(request, *this);
   stall_timer_.arm(kStallCheckMs);
 }
 
-bool ReroutingFetch::has_relay() {
+bool ReroutingFetch::has_untried_relay() {
   if (!body_ || request_.is_relayed() || !reachability_.may_use_relays(now_ms())) return false;
   if (request_.is_from_untrusted_edge()) return false;
   if (!relays_) relays_ = std::make_unique<PeerRoute>(request_.choose_relays());
   return next_relay_ < relays_->size && (next_relay_ == 0 || now_ms() < relays_until_ms_);
 }
 
-bool ReroutingFetch::start_relay() {
-  if (!has_relay()) return false;
+bool ReroutingFetch::try_start_relay_fetch() {
+  if (!has_untried_relay()) return false;
   if (next_relay_ == 0)
-    relays_until_ms_ = now_ms() + kRelayTimeouts * scope_.site().origin_options.connect_timeout_ms;
+    relays_until_ms_ = now_ms() + kRelayTimeoutFactor * scope_.site().origin_options.connect_timeout_ms;
   relay_ = request_.send_to_relay(relays_->steps[next_relay_++], conditions_, relay_handler_);
   return true;
 }
 
 // A refused or closed connection fails fast and is often transient, so its first retries use the direct path.
-bool ReroutingFetch::has_alternative_path(const Error& error) {
+bool ReroutingFetch::has_other_network_path(const Error& error) {
   if (request_.is_relayed()) return true;
   const bool is_slow = error.code == ErrorCode::kTimeout;
   if (next_relay_ > 0) return is_slow;
-  has_skipped_retry_ = (is_slow || reachability_.fault() != NetworkPathFault::kNone) && has_relay();
+  has_skipped_retry_ = (is_slow || reachability_.fault() != NetworkPathFault::kNone) && has_untried_relay();
   return has_skipped_retry_;
 }
 
@@ -80,8 +81,8 @@ bool ReroutingFetch::has_alternative_path(const Error& error) {
 // distinguishes the two. The direct request continues, because the origin may still respond.
 void ReroutingFetch::on_stalled() {
   const bool is_broken = reachability_.fault() == NetworkPathFault::kNoConnection;
-  if (is_broken && is_repeatable_ && start_relay()) return;
-  if (direct_->info().reused || !direct_->info().is_sent) scope_.site_state().group->probe();
+  if (is_broken && is_repeatable_ && try_start_relay_fetch()) return;
+  if (direct_->info().reused || !direct_->info().is_sent) scope_.site_state().group->probe_connectivity();
   stall_timer_.arm(kStallCheckMs);
 }
 
@@ -107,7 +108,7 @@ void ReroutingFetch::on_request_writable() {
 }
 
 // Resends the buffered request body on the new path. May destroy this object.
-void ReroutingFetch::replay_body() {
+void ReroutingFetch::replay_request_body() {
   if (!request_.has_body() || !body_) return;
   active_fetch().send_body(*body_);
   if (trailers_) return active_fetch().finish_body(*trailers_);
@@ -179,14 +180,14 @@ void ReroutingFetch::on_error(const Error& error) {
   direct_fault_ = direct_->info().fault;
   if (direct_fault_ == NetworkPathFault::kNoConnection) {
     // One dead server does not prove that the path to the other servers is broken. The probe tests those.
-    if (!direct_->info().has_untried) reachability_.record_fault(direct_fault_, now_ms());
-    scope_.site_state().group->probe();
+    if (!direct_->info().has_untried_target) reachability_.record_fault(direct_fault_, now_ms());
+    scope_.site_state().group->probe_connectivity();
   }
   if (relay_) return direct_.reset();
   if (direct_fault_ == NetworkPathFault::kNone) return handler_.on_error(error);
-  if (next_relay_ == 0 && start_relay()) {
+  if (next_relay_ == 0 && try_start_relay_fetch()) {
     direct_.reset();
-    return replay_body();
+    return replay_request_body();
   }
   scope_.fill->hints().set_origin_unreachable();
   handler_.on_error(error);
@@ -194,7 +195,7 @@ void ReroutingFetch::on_error(const Error& error) {
 
 bool ReroutingFetch::may_retry_relayed_request() const {
   if (!body_) return false;
-  return relay_->is_unprocessed() ||
+  return relay_->is_request_unprocessed() ||
          (http::is_idempotent(request_.head().method) && scope_.site().origin_options.retries > 0);
 }
 
@@ -209,12 +210,12 @@ void ReroutingFetch::skip_relays_in_same_region() {
 
 void ReroutingFetch::on_relay_error(const Error& error) {
   if (has_head_ || error.source == ErrorSource::kClient) return handler_.on_error(error);
-  if (relay_->refusal() == wire::PeerRefusalReason::kUnreachable) {
+  if (relay_->refusal_reason() == wire::PeerRefusalReason::kUnreachable) {
     is_unreachable_for_relay_ = true;
     skip_relays_in_same_region();
   }
   const bool may_repeat = may_retry_relayed_request();
-  if (may_repeat && start_relay()) return replay_body();
+  if (may_repeat && try_start_relay_fetch()) return replay_request_body();
   scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kFailed);
   if (is_unreachable_for_relay_) reachability_.record_relay_failure(now_ms());
   if (direct_) return relay_.reset();
@@ -222,9 +223,9 @@ void ReroutingFetch::on_relay_error(const Error& error) {
   const bool owes_retry = std::exchange(has_skipped_retry_, false) && !is_unreachable_for_relay_;
   if (may_repeat && (!has_tried_direct_ || owes_retry)) {
     http::RequestHead head;
-    start_direct(request_.build_origin_request(head, conditions_));
+    start_direct_fetch(request_.build_origin_request(head, conditions_));
     relay_.reset();
-    return replay_body();
+    return replay_request_body();
   }
   // Copy the error, because the handler may destroy this object while it reads the error.
   const Error reported = direct_error_.value_or(error);

@@ -25,7 +25,7 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
  public:
   // `direct` is the upstream request that `request` has built with `conditions`. The constructor does not
   // call the handler.
-  ReroutingFetch(const FetchScope& scope, OriginRequest& request, const upstream::Request& direct,
+  ReroutingFetch(const FetchContext& scope, OriginRequest& request, const upstream::Request& direct,
                  std::string_view conditions, upstream::FetchHandler& handler);
 
   // Returns the metadata of the relay's response, or nullptr if the response came by the direct path. Valid
@@ -68,14 +68,14 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
   void on_request_writable() override;
   void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
                    SharedBytes early) override;
-  bool has_alternative_path(const Error& error) override;
+  bool has_other_network_path(const Error& error) override;
 
   upstream::Fetch& active_fetch() const { return direct_ ? *direct_ : *relay_; }
   std::int64_t now_ms() const { return scope_.context.loop().now_ms(); }
-  void start_direct(const upstream::Request& request);
-  bool has_relay();
-  bool start_relay();
-  void replay_body();
+  void start_direct_fetch(const upstream::Request& request);
+  bool has_untried_relay();
+  bool try_start_relay_fetch();
+  void replay_request_body();
   void on_stalled();
   void on_relay_error(const Error& error);
   bool may_retry_relayed_request() const;
@@ -83,10 +83,10 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
   void accept_direct_response();
   void accept_relay_response(const http::ResponseHead& head);
 
-  const FetchScope& scope_;
+  const FetchContext& scope_;
   OriginRequest& request_;
   upstream::FetchHandler& handler_;
-  upstream::Reachability& reachability_;
+  upstream::GroupReachability& reachability_;
   const std::string conditions_;
   const bool is_repeatable_;  // true for a safe method without a request body
   bool has_head_ = false;

@@ -44,11 +44,12 @@ bool is_caused_by_request(http::NotStoredReason reason) {
 
 // --- Storage decision
 
-http::StoreDecision ResponseRules::decide_storage(const http::ResponseHead& head, bool is_update) const {
-  const http::StoreInput input{request_.head(),       head,     request_.has_body(), scope_.context.now_s(),
-                               request_.elapsed_ms(), is_update};
-  http::StoreDecision decision = http::decide_storability(input, scope_.site_state().store_policy);
-  if (decision.is_storable()) decision.reason = scope_.range_fault;
+http::StorabilityDecision ResponseCachingRules::decide_storage(const http::ResponseHead& head,
+                                                               bool is_update) const {
+  const http::StorabilityInput input{
+      request_.head(), head, request_.has_body(), scope_.context.now_s(), request_.elapsed_ms(), is_update};
+  http::StorabilityDecision decision = http::decide_storability(input, scope_.site_state().store_policy);
+  if (decision.is_storable()) decision.reason = scope_.range_not_stored_reason;
   if (decision.is_storable() && request_.uses_pinned_connection())
     decision.reason = http::NotStoredReason::kAuthorization;
   if (scope_.peer != nullptr) apply_peer_freshness(decision);
@@ -57,7 +58,7 @@ http::StoreDecision ResponseRules::decide_storage(const http::ResponseHead& head
 
 // Uses the age and freshness that the peer reports: the edge that contacted the origin has applied the rules,
 // and they must not be applied twice. This edge's own reasons not to store still apply.
-void ResponseRules::apply_peer_freshness(http::StoreDecision& decision) const {
+void ResponseCachingRules::apply_peer_freshness(http::StorabilityDecision& decision) const {
   const wire::PeerResponseHeader& fill = scope_.peer->fill;
   const auto delay_s =
       static_cast<std::uint32_t>(std::clamp<std::int64_t>(scope_.peer->delay_ms / 1000, 0, 86'400));
@@ -69,13 +70,13 @@ void ResponseRules::apply_peer_freshness(http::StoreDecision& decision) const {
   if (!fill.may_store && decision.is_storable()) decision.reason = http::NotStoredReason::kSite;
 }
 
-bool ResponseRules::should_store_locally(std::optional<std::uint64_t> length) const {
+bool ResponseCachingRules::should_store_locally(std::optional<std::uint64_t> length) const {
   if (!scope_.is_hot_copy()) return true;
   const bool fits_ram = !length || *length <= scope_.context.store().max_object_bytes();
   return scope_.view->peers->table().config().hot_copy_s > 0 && fits_ram;
 }
 
-bool ResponseRules::may_slice(const http::ResponseHead& head) const {
+bool ResponseCachingRules::may_store_as_slices(const http::ResponseHead& head) const {
   const config::CachePolicyConfig& policy = scope_.site().config.cache;
   // Only the key's owner stores slices; a hot copy is never sliced.
   if (policy.slice_bytes == 0 || head.status != 206 || scope_.is_hot_copy()) return false;
@@ -88,9 +89,9 @@ bool ResponseRules::may_slice(const http::ResponseHead& head) const {
 
 // A fresh response may be shared. A stale response from a peer may be shared within its
 // stale-while-revalidate period.
-bool ResponseRules::may_share(const http::StoredFreshness& times) const {
+bool ResponseCachingRules::may_share_response(const http::StoredFreshness& times) const {
   if (times.has(http::kStoredNoCache)) return false;
-  const std::int64_t ttl_s = times.ttl_at(scope_.context.now_s());
+  const std::int64_t ttl_s = times.remaining_ttl_s(scope_.context.now_s());
   if (ttl_s > 0) return true;
   return scope_.peer != nullptr && !times.has(http::kStoredMustRevalidate) &&
          -ttl_s <= std::int64_t{times.stale_revalidate_s};
@@ -98,7 +99,7 @@ bool ResponseRules::may_share(const http::StoredFreshness& times) const {
 
 // --- Header fields
 
-std::string ResponseRules::canonical_vary(const http::FieldList& fields) const {
+std::string ResponseCachingRules::canonical_vary(const http::FieldList& fields) const {
   std::string names;
   http::parse_vary(fields, scope_.site_state().vary_policy, names);
   return names;
@@ -106,10 +107,11 @@ std::string ResponseRules::canonical_vary(const http::FieldList& fields) const {
 
 // The origin's request ID is among the replaced headers; otherwise all clients would see the first
 // requester's ID.
-void ResponseRules::append_client_fields(const http::ResponseHead& head, std::span<const std::string> strip,
-                                         std::string& lines) const {
-  const http::FieldNames& hidden = scope_.site_state().hidden_fields;
-  std::optional<http::FieldNames> both;
+void ResponseCachingRules::append_headers_for_client(const http::ResponseHead& head,
+                                                     std::span<const std::string> strip,
+                                                     std::string& lines) const {
+  const http::FieldNameSet& hidden = scope_.site_state().hidden_fields;
+  std::optional<http::FieldNameSet> both;
   if (!strip.empty()) {
     both = hidden;
     for (const std::string& name : strip) both->add(name);
@@ -120,7 +122,7 @@ void ResponseRules::append_client_fields(const http::ResponseHead& head, std::sp
 }
 
 // Rewrites a Location header that points to the origin so that it uses the site's public scheme and host.
-void ResponseRules::rewrite_location(std::string& lines) const {
+void ResponseCachingRules::rewrite_location(std::string& lines) const {
   http::FieldList fields;
   http::parse_header_block(lines, fields);
   const http::Field* location = fields.find(http::FieldId::kLocation);
@@ -142,14 +144,14 @@ void ResponseRules::rewrite_location(std::string& lines) const {
 }
 
 // Each header of an update replaces the values that came from the same header before.
-EdgeOnlyFields ResponseRules::extract_edge_fields(const http::FieldList& response,
-                                                  const EdgeOnlyFieldsView& before) const {
+EdgeOnlyFields ResponseCachingRules::extract_edge_only_fields(const http::FieldList& response,
+                                                              const EdgeOnlyFieldsView& before) const {
   EdgeOnlyFields to;
   append_edge_only_headers(response, to.lines);
   if (to.lines.empty()) to.lines = before.lines;
   TagList tags(scope_.site().config.cache.tags_max);
   if (scope_.peer != nullptr) {
-    to.vouched_seq = scope_.fill->start_purge_seq();
+    to.purge_checked_seq = scope_.fill->start_purge_seq();
     if (response.has(http::FieldId::kMeridianTags) && !parse_tag_hash_header(response, tags))
       tags.set_incomplete();
   } else {
@@ -178,14 +180,14 @@ EdgeOnlyFields ResponseRules::extract_edge_fields(const http::FieldList& respons
 
 // Headers that the update lacks stay unchanged. The merged head is evaluated like a newly received one (RFC
 // 9111 section 4.3.4).
-void ResponseRules::merge_headers(const Object& stale, const http::FieldList& stored,
-                                  const http::ResponseHead& update, MergedHead& to) const {
+void ResponseCachingRules::merge_headers(const Object& stale, const http::FieldList& stored,
+                                         const http::ResponseHead& update, MergedHead& to) const {
   std::string received;
-  append_client_fields(update, {}, received);
+  append_headers_for_client(update, {}, received);
   http::FieldList fields;
   http::parse_header_block(received, fields);
-  http::merge_fields(stored, fields, {}, to.lines);
-  to.edge_fields = extract_edge_fields(update.fields, parse_edge_only_fields(stale));
+  http::merge_updated_headers(stored, fields, {}, to.lines);
+  to.edge_fields = extract_edge_only_fields(update.fields, parse_edge_only_fields(stale));
   to.head.status = stale.meta().status;
   http::parse_header_block(to.lines, to.head.fields);
   if (update.fields.has(http::FieldId::kAge))
@@ -197,7 +199,7 @@ void ResponseRules::merge_headers(const Object& stale, const http::FieldList& st
   if (to.decision.strip.empty()) return;
   // Remove the headers that the merged directives forbid storing, whichever response they came from.
   std::string kept;
-  http::merge_fields(stored, fields, to.decision.strip, kept);
+  http::merge_updated_headers(stored, fields, to.decision.strip, kept);
   to.head.fields.clear();
   to.lines = std::move(kept);
   http::parse_header_block(to.lines, to.head.fields);

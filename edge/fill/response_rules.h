@@ -18,28 +18,30 @@ bool is_caused_by_request(http::NotStoredReason reason);
 
 // Applies the rules of HTTP and the site's configuration to a response: whether it may be stored and for how
 // long, which fields clients get, and which fields only edges keep.
-class ResponseRules {
+class ResponseCachingRules {
  public:
-  ResponseRules(const FetchScope& scope, const OriginRequest& request) : scope_(scope), request_(request) {}
+  ResponseCachingRules(const FetchContext& scope, const OriginRequest& request)
+      : scope_(scope), request_(request) {}
 
   // Decides whether and how long the response may be stored. `is_update` is true if `head` is a cached head
   // that a 304 or HEAD response has updated.
-  http::StoreDecision decide_storage(const http::ResponseHead& head, bool is_update = false) const;
+  http::StorabilityDecision decide_storage(const http::ResponseHead& head, bool is_update = false) const;
   // Returns true if this edge stores a storable response locally. The key's owner always does.
   bool should_store_locally(std::optional<std::uint64_t> length) const;
   // Returns true if a 206 response may start a cached object that is stored in slices.
-  bool may_slice(const http::ResponseHead& head) const;
+  bool may_store_as_slices(const http::ResponseHead& head) const;
   // Returns true if requests that arrive during the fetch may share its response.
-  bool may_share(const http::StoredFreshness& times) const;
+  bool may_share_response(const http::StoredFreshness& times) const;
 
   // Returns the header names listed in Vary, in canonical form.
   std::string canonical_vary(const http::FieldList& fields) const;
   // Appends the response headers for clients, except those in `strip` and those that the edge replaces.
-  void append_client_fields(const http::ResponseHead& head, std::span<const std::string> strip,
-                            std::string& lines) const;
+  void append_headers_for_client(const http::ResponseHead& head, std::span<const std::string> strip,
+                                 std::string& lines) const;
   // Returns the response's edge-internal header fields. `before` holds those of the cached response that it
   // updates.
-  EdgeOnlyFields extract_edge_fields(const http::FieldList& response, const EdgeOnlyFieldsView& before) const;
+  EdgeOnlyFields extract_edge_only_fields(const http::FieldList& response,
+                                          const EdgeOnlyFieldsView& before) const;
 
   // The headers of a cached response after merging a newer response for the same representation.
   struct MergedHead {
@@ -47,7 +49,7 @@ class ResponseRules {
     EdgeOnlyFields edge_fields;  // edge-internal header fields
     // Merged head for the caching rules; points into `lines`, `edge_fields` and the update's Age header.
     http::ResponseHead head;
-    http::StoreDecision decision;
+    http::StorabilityDecision decision;
   };
   // Merges the headers of `update` into those of a cached response. `stored` holds all header fields of
   // `stale`.
@@ -55,10 +57,10 @@ class ResponseRules {
                      MergedHead& to) const;
 
  private:
-  void apply_peer_freshness(http::StoreDecision& decision) const;
+  void apply_peer_freshness(http::StorabilityDecision& decision) const;
   void rewrite_location(std::string& lines) const;
 
-  const FetchScope& scope_;
+  const FetchContext& scope_;
   const OriginRequest& request_;
 };
 

@@ -13,7 +13,7 @@
 namespace meridian::edge {
 namespace {
 
-bool holds_mislabelled_part(const Object& object, std::string_view edge_name) {
+bool is_partial_cached_as_complete(const Object& object, std::string_view edge_name) {
   http::FieldList fields;
   std::string text;
   http::parse_header_block(restore_full_head(object, edge_name, text), fields);
@@ -23,9 +23,10 @@ bool holds_mislabelled_part(const Object& object, std::string_view edge_name) {
 }  // namespace
 
 PurgeStatus Revalidation::record_purge_status() {
-  const PurgeCheckResult judged = scope_.context.store().check_purges(*scope_.plan.stale);
-  if (judged.status == PurgeStatus::kSoftPurged) scope_.context.purges().record_revalidation(judged.seq);
-  return judged.status;
+  const PurgeCheckResult purge_check = scope_.context.store().check_purges(*scope_.plan.stale);
+  if (purge_check.status == PurgeStatus::kSoftPurged)
+    scope_.context.purges().record_revalidation(purge_check.seq);
+  return purge_check.status;
 }
 
 // The fill recorded its purge sequence number before this check, so a 304 cannot revalidate a response that
@@ -44,14 +45,14 @@ void Revalidation::append_validators(std::string& lines) {
   const Object& stale = *scope_.plan.stale;
   // An earlier release may have cached a partial response as a complete one, and 304 responses would keep it
   // forever.
-  if (holds_mislabelled_part(stale, scope_.context.name())) return;
+  if (is_partial_cached_as_complete(stale, scope_.context.name())) return;
   http::FieldList stored;
   std::string text;
   http::parse_header_block(restore_full_head(stale, scope_.context.name(), text), stored);
   const bool is_sufficient = scope_.context.store().check_purges(stale).status != PurgeStatus::kUnknown ||
                              !strong_validator(stored, stale.meta().response_time_s).empty();
-  is_conditional_ = is_sufficient &&
-                    http::append_validation_fields(http::validators_of(stale.meta().status, stored), lines);
+  is_conditional_ = is_sufficient && http::append_revalidation_headers(
+                                         http::response_validators(stale.meta().status, stored), lines);
 }
 
 // RFC 9111 section 4.3.3: the cached headers are updated, and the cached response serves all waiting
@@ -62,20 +63,20 @@ Revalidation::NotModifiedResult Revalidation::apply_not_modified(const http::Res
   std::string text;
   http::FieldList stored;
   http::parse_header_block(restore_full_head(stale, context.name(), text), stored);
-  if (!http::matches_not_modified(head.fields, http::validators_of(stale.meta().status, stored), true,
-                                  context.now_s()))
+  if (!http::is_304_for_stored_response(head.fields, http::response_validators(stale.meta().status, stored),
+                                        true, context.now_s()))
     return {{}, false, "the origin answered 304 for another validator than the edge had sent"};
-  ResponseRules::MergedHead now;
+  ResponseCachingRules::MergedHead now;
   rules_.merge_headers(stale, stored, head, now);
-  const http::StoreDecision& decision = now.decision;
+  const http::StorabilityDecision& decision = now.decision;
   ObjectMeta meta = stale.meta();
   meta.fill_seq = scope_.revalidated_purge_seq();
-  set_times(meta, decision.times);
+  set_stored_freshness(meta, decision.times);
   meta.flags |= http::kStoredHasValidator;
   scope_.cap_hot_copy_ttl(meta);
   scope_.edge_fields = now.edge_fields;
-  const std::string packed = encode_stored_head(now.lines, now.edge_fields, context.name(), meta);
-  const Ref<const Object> fresh = make_freshened_object(meta, packed);
+  const std::string encoded_head = encode_stored_head(now.lines, now.edge_fields, context.name(), meta);
+  const Ref<const Object> fresh = make_freshened_object(meta, encoded_head);
   if (!fresh) return {{}, false, "the stored header fields have grown too large with their updates"};
   // A changed Vary requires another cache key (RFC 9111 section 4.1). Remove the response; the next fetch
   // stores it under the new key.
@@ -91,7 +92,7 @@ Revalidation::NotModifiedResult Revalidation::apply_not_modified(const http::Res
     scope_.count_not_stored(decision.reason);
     context.store().remove_if_current(stale);
   }
-  return {fresh, same_vary && decision.is_storable() && rules_.may_share(decision.times)};
+  return {fresh, same_vary && decision.is_storable() && rules_.may_share_response(decision.times)};
 }
 
 // A response to HEAD has the headers that a GET would return (RFC 9111 section 4.3.5).
@@ -102,7 +103,7 @@ void Revalidation::apply_head_response(const http::ResponseHead& head) {
   std::string text;
   http::FieldList stored;
   http::parse_header_block(restore_full_head(stale, scope_.context.name(), text), stored);
-  switch (http::evaluate_head_response(head, http::validators_of(stale.meta().status, stored),
+  switch (http::evaluate_head_response(head, http::response_validators(stale.meta().status, stored),
                                        original_body_size(stale))) {
     case http::HeadResponseEffect::kNone:
       return;
@@ -117,17 +118,18 @@ void Revalidation::apply_head_response(const http::ResponseHead& head) {
   if (!stored.has(http::FieldId::kEtag) && !stored.has(http::FieldId::kLastModified)) return;
   // A HEAD response does not validate the body, so it cannot refresh a response that is or may be purged.
   if (!store.check_purges(stale).is_unpurged()) return;
-  ResponseRules::MergedHead now;
+  ResponseCachingRules::MergedHead now;
   rules_.merge_headers(stale, stored, head, now);
   if (!now.decision.is_storable() || rules_.canonical_vary(stored) != rules_.canonical_vary(now.head.fields))
     return;
   ObjectMeta meta = stale.meta();
   meta.fill_seq = scope_.revalidated_purge_seq();
-  set_times(meta, now.decision.times);
+  set_stored_freshness(meta, now.decision.times);
   scope_.cap_hot_copy_ttl(meta);
   scope_.edge_fields = now.edge_fields;
-  const std::string packed = encode_stored_head(now.lines, now.edge_fields, scope_.context.name(), meta);
-  const Ref<const Object> fresh = make_freshened_object(meta, packed);
+  const std::string encoded_head =
+      encode_stored_head(now.lines, now.edge_fields, scope_.context.name(), meta);
+  const Ref<const Object> fresh = make_freshened_object(meta, encoded_head);
   if (fresh) store.replace(stale, fresh, [this] { return scope_.is_still_storable(); });
 }
 
@@ -136,7 +138,7 @@ void Revalidation::apply_head_response(const http::ResponseHead& head) {
 Revalidation::SliceSharing Revalidation::apply_slice_response(const http::ResponseHead& head,
                                                               const http::FieldList& stored) {
   const Object& known = *scope_.plan.stale;
-  ResponseRules::MergedHead now;
+  ResponseCachingRules::MergedHead now;
   rules_.merge_headers(known, stored, head, now);
   scope_.edge_fields = now.edge_fields;
   // The key's owner adds its own Vary if the site compresses, so a hot copy skips this comparison and the
@@ -145,17 +147,18 @@ Revalidation::SliceSharing Revalidation::apply_slice_response(const http::Respon
     return SliceSharing::kNone;
   if (!now.decision.is_storable())
     return is_caused_by_request(now.decision.reason) ? SliceSharing::kForRequester : SliceSharing::kNone;
-  if (scope_.is_hot_copy()) return SliceSharing::kForAll;
+  if (scope_.is_hot_copy()) return SliceSharing::kAllRequests;
   ObjectMeta meta = known.meta();
-  meta.fill_seq = std::min(meta.fill_seq, scope_.purge_age().fill_seq);
-  set_times(meta, now.decision.times);
+  meta.fill_seq = std::min(meta.fill_seq, scope_.purge_log_position().fill_seq);
+  set_stored_freshness(meta, now.decision.times);
   meta.flags |= http::kStoredHasValidator;
-  const std::string packed = encode_stored_head(now.lines, now.edge_fields, scope_.context.name(), meta);
+  const std::string encoded_head =
+      encode_stored_head(now.lines, now.edge_fields, scope_.context.name(), meta);
   if (scope_.is_still_storable()) {
-    scope_.context.store().replace(known, known.with_new_head(meta, packed),
+    scope_.context.store().replace(known, known.with_new_head(meta, encoded_head),
                                    [this] { return scope_.is_still_storable(); });
   }
-  return SliceSharing::kForAll;
+  return SliceSharing::kAllRequests;
 }
 
 Ref<Object> Revalidation::make_freshened_object(const ObjectMeta& meta, std::string_view head) const {

@@ -14,7 +14,7 @@ namespace meridian::edge {
 // cached response, discard_if_purged(), append_validators() and apply_head_response() do nothing.
 class Revalidation {
  public:
-  Revalidation(FetchScope& scope, const ResponseRules& rules) : scope_(scope), rules_(rules) {}
+  Revalidation(FetchContext& scope, const ResponseCachingRules& rules) : scope_(scope), rules_(rules) {}
   Revalidation(const Revalidation&) = delete;
   Revalidation& operator=(const Revalidation&) = delete;
 
@@ -40,7 +40,7 @@ class Revalidation {
   void apply_head_response(const http::ResponseHead& head);
 
   enum class SliceSharing : std::uint8_t {
-    kForAll,
+    kAllRequests,
     kForRequester,  // the slice serves only its own request and may not be stored
     kNone,          // the response may no longer be stored, or has become another Vary variant
   };
@@ -51,8 +51,8 @@ class Revalidation {
  private:
   Ref<Object> make_freshened_object(const ObjectMeta& meta, std::string_view head) const;
 
-  FetchScope& scope_;
-  const ResponseRules& rules_;
+  FetchContext& scope_;
+  const ResponseCachingRules& rules_;
   bool is_conditional_ = false;
 };
 

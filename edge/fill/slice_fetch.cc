@@ -11,11 +11,11 @@
 namespace meridian::edge {
 
 SliceFetch::SliceFetch(LoopContext& context, std::shared_ptr<const SiteView> view, std::size_t site_index,
-                       FetchPlan&& plan, std::shared_ptr<Fill> fill, const ByteSpan& span, bool keep)
+                       FetchPlan&& plan, std::shared_ptr<Fill> fill, const ByteSpan& span, bool may_store)
     : RunningFetch(fill->start_purge_seq()),
       scope_(context, std::move(view), site_index, std::move(plan), std::move(fill)),
       span_(span),
-      may_store_(keep),
+      may_store_(may_store),
       request_(scope_),
       rules_(scope_, request_),
       revalidation_(scope_, rules_),
@@ -28,7 +28,7 @@ SliceFetch::~SliceFetch() { scope_.context.fill_dispatcher().clear_producer(*sco
 void SliceFetch::start(ClientRequest&& request) {
   request_.set_background_request(std::move(request));
   // Slices hold the uncompressed body. With Accept-Encoding, a peer edge would send a compressed variant.
-  if (scope_.site().compresses) request_.remove_header(http::FieldId::kAcceptEncoding);
+  if (scope_.site().is_compression_enabled) request_.remove_header(http::FieldId::kAcceptEncoding);
   revalidation_.record_purge_status();
   std::string range;
   append_range_headers(range);
@@ -39,7 +39,7 @@ void SliceFetch::append_range_headers(std::string& lines) const {
   http::FieldList stored;
   std::string text;
   http::parse_header_block(restore_full_head(*scope_.plan.stale, scope_.context.name(), text), stored);
-  append_slice_request(remaining_range(), strong_validator(stored, scope_.context.now_s()), lines);
+  append_slice_request_headers(remaining_range(), strong_validator(stored, scope_.context.now_s()), lines);
 }
 
 // --- Response
@@ -48,14 +48,14 @@ void SliceFetch::on_head(const http::ResponseHead& head, std::optional<std::uint
   scope_.peer = request_.peer_response();
   if (scope_.peer == nullptr)
     scope_.context.counters().observe(stats::kOriginFirstByte, request_.elapsed_ms() * 1000);
-  Revalidation::SliceSharing use = Revalidation::SliceSharing::kForAll;
-  http::RangeResponseCheck check;
+  Revalidation::SliceSharing sharing = Revalidation::SliceSharing::kAllRequests;
+  http::RangeResponseValidator check;
   const bool is_consistent = check.check_head(head, http::RangeUnit::kBytes, length) ==
-                             http::RangeResponseCheck::Result::kConsistent;
+                             http::RangeResponseValidator::Result::kConsistent;
   const SliceResponseKind answer =
-      validate_response(is_consistent ? check.corrected_head(head) : head, length, use);
+      validate_response(is_consistent ? check.corrected_head(head) : head, length, sharing);
   if (answer != SliceResponseKind::kGood) return reject_response(answer);
-  const bool is_for_all = use == Revalidation::SliceSharing::kForAll;
+  const bool is_for_all = sharing == Revalidation::SliceSharing::kAllRequests;
   if (!length)
     unverified_ = BufferedResponse{is_for_all};
   else if (!is_head_published_)  // a resumed fetch has published its head already
@@ -64,7 +64,7 @@ void SliceFetch::on_head(const http::ResponseHead& head, std::optional<std::uint
 
 SliceResponseKind SliceFetch::validate_response(const http::ResponseHead& head,
                                                 std::optional<std::uint64_t> length,
-                                                Revalidation::SliceSharing& use) {
+                                                Revalidation::SliceSharing& sharing) {
   const Object& object = *scope_.plan.stale;
   http::FieldList stored;
   std::string text;
@@ -73,8 +73,9 @@ SliceResponseKind SliceFetch::validate_response(const http::ResponseHead& head,
       classify_slice_response(head, remaining_range(), stored, object.body_size(), scope_.context.now_s());
   if (answer != SliceResponseKind::kGood) return answer;
   if (length && *length != remaining_range().size()) return SliceResponseKind::kNotSliced;
-  if (!is_head_published_) use = revalidation_.apply_slice_response(head, stored);
-  return use == Revalidation::SliceSharing::kNone ? SliceResponseKind::kChanged : SliceResponseKind::kGood;
+  if (!is_head_published_) sharing = revalidation_.apply_slice_response(head, stored);
+  return sharing == Revalidation::SliceSharing::kNone ? SliceResponseKind::kChanged
+                                                      : SliceResponseKind::kGood;
 }
 
 void SliceFetch::publish_head(bool for_all) {
@@ -83,7 +84,7 @@ void SliceFetch::publish_head(bool for_all) {
   head.status = 206;
   head.length = span_.size();
   head.meta = object->meta();
-  head.meta.fill_seq = scope_.purge_age().fill_seq;
+  head.meta.fill_seq = scope_.purge_log_position().fill_seq;
   head.edge_fields.tags = scope_.edge_fields->tags;
   head.edge_fields.more_tags = scope_.edge_fields->more_tags;
   head.is_cacheable = for_all;
@@ -91,9 +92,9 @@ void SliceFetch::publish_head(bool for_all) {
   head.stored = may_store_ && for_all && !scope_.is_hot_copy() && scope_.is_still_storable();
   const bool stored = head.stored;
   if (stored) {
-    scope_.context.counters().change(stats::kFillsRunning, +1);
+    scope_.context.counters().adjust_gauge(stats::kFillsRunning, +1);
     const SliceGrid grid(object->body_size(), scope_.site().config.cache.slice_bytes,
-                         Store::ssd_object_of(*object).chunk_bytes);
+                         Store::get_ssd_object(*object).chunk_bytes);
     tee_.emplace(scope_.context.store(), object, grid, span_, head.meta,
                  [this] { return scope_.is_still_storable(); });
   }
@@ -119,7 +120,7 @@ void SliceFetch::on_body(SharedBytes bytes) {
   append(std::move(bytes));
   // append() runs the readers' callbacks, so the last reader may have left and ended the fetch.
   if (ended_ || !fetch_) return;
-  if (scope_.fill->body().should_pause()) {
+  if (scope_.fill->body().should_pause_producer()) {
     paused_ = true;
     fetch_->pause();
   }
@@ -151,7 +152,7 @@ void SliceFetch::on_readers_changed() {
     scope_.fill->abandon();
     return end();
   }
-  if (paused_ && !scope_.fill->body().should_pause()) {
+  if (paused_ && !scope_.fill->body().should_pause_producer()) {
     paused_ = false;
     fetch_->resume();
   }
@@ -168,7 +169,7 @@ void SliceFetch::on_done(const http::FieldList&) {
   }
   stats::ThreadCounters& counters = scope_.context.counters();
   const bool kept = tee_ && tee_->stored_slices() > 0;
-  if (tee_) counters.change(stats::kFillsRunning, -1);
+  if (tee_) counters.adjust_gauge(stats::kFillsRunning, -1);
   tee_.reset();
   counters.add(stats::kSliceFetches, kept ? stats::SliceEnd::kKept : stats::SliceEnd::kNotKept);
   scope_.close_to_new_requests();
@@ -185,7 +186,7 @@ void SliceFetch::on_error(const Error& error) {
 
 // Schedules a retry for the remaining bytes, with backoff. Readers just keep waiting for the next byte.
 bool SliceFetch::try_resume(const Error& error) {
-  const upstream::GroupOptions& options = scope_.site().origin_options;
+  const upstream::UpstreamGroupOptions& options = scope_.site().origin_options;
   LoopContext& context = scope_.context;
   const bool had_head = std::exchange(unverified_, std::nullopt).has_value() || is_head_published_;
   if (!had_head || !error.retryable || resumes_ >= options.retries) return false;
@@ -237,7 +238,7 @@ void SliceFetch::fail(const Error& error) {
 void SliceFetch::stop_storing(http::NotStoredReason reason) {
   stats::ThreadCounters& counters = scope_.context.counters();
   tee_.reset();
-  counters.change(stats::kFillsRunning, -1);
+  counters.adjust_gauge(stats::kFillsRunning, -1);
   scope_.count_not_stored(reason);
   counters.add(stats::kFills, reason == http::NotStoredReason::kBroken ? stats::FillEnd::kBroken
                                                                        : stats::FillEnd::kNotStored);

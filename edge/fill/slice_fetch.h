@@ -29,7 +29,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   // `plan.stale` is the cached response and `span` the byte range to fetch. `keep` is true if the slice may
   // be stored.
   SliceFetch(LoopContext& context, std::shared_ptr<const SiteView> view, std::size_t site_index,
-             FetchPlan&& plan, std::shared_ptr<Fill> fill, const ByteSpan& span, bool keep);
+             FetchPlan&& plan, std::shared_ptr<Fill> fill, const ByteSpan& span, bool may_store);
   ~SliceFetch() override;
 
   void start(ClientRequest&& request);
@@ -50,7 +50,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   ByteSpan remaining_range() const { return {span_.begin + scope_.fill->body().size(), span_.end}; }
   void append_range_headers(std::string& lines) const;
   SliceResponseKind validate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length,
-                                      Revalidation::SliceSharing& use);
+                                      Revalidation::SliceSharing& sharing);
   void publish_head(bool for_all);
   void append(SharedBytes bytes);
   void publish_buffered_body();
@@ -61,14 +61,14 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   void fail(const Error& error);
   void end();
 
-  FetchScope scope_;
+  FetchContext scope_;
   const ByteSpan span_;
   const bool may_store_;
   OriginRequest request_;
-  const ResponseRules rules_;
+  const ResponseCachingRules rules_;
   Revalidation revalidation_;
   FillMemoryReservation memory_;
-  std::optional<SliceTee> tee_;  // writes the slice to the cache; nullopt if the slice is not stored
+  std::optional<SliceCacheWriter> tee_;  // writes the slice to the cache; nullopt if the slice is not stored
   // A response without Content-Length is buffered here until its end proves that it has the requested size.
   struct BufferedResponse {
     bool is_for_all = false;

@@ -10,8 +10,8 @@
 
 namespace meridian::edge {
 
-Ref<const Object> begin_sliced_object(const FetchScope& scope, std::string_view key, const FillHead& head,
-                                      const http::FieldList& fields, const http::RequestHead& asked,
+Ref<const Object> begin_sliced_object(const FetchContext& scope, std::string_view key, const FillHead& head,
+                                      const http::FieldList& fields, const http::RequestHead& request_head,
                                       std::uint64_t length) {
   LoopContext& context = scope.context;
   const config::CachePolicyConfig& policy = scope.site().config.cache;
@@ -29,24 +29,25 @@ Ref<const Object> begin_sliced_object(const FetchScope& scope, std::string_view 
   if (is_same_kind) {
     http::parse_header_block(restore_full_head(*old, context.name(), text), stored);
     if (strong_validator(stored, context.now_s()) == strong_validator(fields, context.now_s())) {
-      http::merge_fields(stored, fields, {}, lines);
+      http::merge_updated_headers(stored, fields, {}, lines);
       meta.fill_seq = std::min(meta.fill_seq, old->meta().fill_seq);
       EdgeOnlyFields own = head.edge_fields;
       merge_edge_only_fields(parse_edge_only_fields(*old), policy.tags_max, own);
-      const std::string packed = encode_stored_head(lines, own, context.name(), meta);
-      Ref<const Object> fresh = old->with_new_head(meta, packed);
+      const std::string encoded_head = encode_stored_head(lines, own, context.name(), meta);
+      Ref<const Object> fresh = old->with_new_head(meta, encoded_head);
       context.store().replace(*old, fresh, valid);
       return fresh;
     }
   }
   // With If-Range the origin may omit headers that the client already has (RFC 9110 section 15.3.7), such as
   // Content-Type. Such a head cannot serve other clients.
-  if (asked.fields.has(http::FieldId::kIfRange) && !fields.has(http::FieldId::kContentType)) return {};
+  if (request_head.fields.has(http::FieldId::kIfRange) && !fields.has(http::FieldId::kContentType)) return {};
   for (const http::Field& field : fields) {
     if (field.id != http::FieldId::kContentRange) http::append_field(lines, field.name, field.value);
   }
-  const std::string packed = encode_stored_head(lines, head.edge_fields, context.name(), meta);
-  return context.store().begin_sliced_object(key, meta, packed, length, policy.slice_bytes, old.get(), valid);
+  const std::string encoded_head = encode_stored_head(lines, head.edge_fields, context.name(), meta);
+  return context.store().begin_sliced_object(key, meta, encoded_head, length, policy.slice_bytes, old.get(),
+                                             valid);
 }
 
 }  // namespace meridian::edge

@@ -37,7 +37,7 @@ class SlowReaderBudget {
   bool is_exhausted() const { return total_.load(std::memory_order_relaxed) > max_bytes_; }
   bool serves_only_slow_readers() const { return readers_ == Audience::kSlow; }
   // Returns true if one more stalled reader may be dropped. Each dropped reader may cause another fetch.
-  bool may_drop(std::size_t dropped, std::size_t joined) const {
+  bool may_drop_stalled_reader(std::size_t dropped, std::size_t joined) const {
     constexpr std::size_t kDroppedShare = 8;
     return !serves_only_slow_readers() || dropped < std::max<std::size_t>(1, joined / kDroppedShare);
   }

@@ -8,7 +8,7 @@ bool SsdBodyWriter::append(SharedBytes bytes) {
   const SsdFill::WriteResult written = ssd_->append(std::move(bytes));
   if (written == SsdFill::WriteResult::kFailed) return false;
   if (!body_ && ssd_->ssd_object() != nullptr) body_ = DetachedBody::create(ssd_->ssd_object());
-  if (body_) scope_.fill->body().set_backing(body_, ssd_->readable_bytes());
+  if (body_) scope_.fill->body().set_backing_store(body_, ssd_->readable_bytes());
   if (written == SsdFill::WriteResult::kFull) wait_for_disk();
   return true;
 }
@@ -45,7 +45,7 @@ void SsdBodyWriter::check_disk_progress() {
 }
 
 void SsdBodyWriter::close() {
-  scope_.fill->body().set_backing({}, 0);
+  scope_.fill->body().set_backing_store({}, 0);
   body_.reset();
   ssd_.reset();
   if (std::exchange(is_backlogged_, false)) timer_->cancel();

@@ -19,7 +19,7 @@ class SsdBodyWriter {
  public:
   // `on_wait_ended` is called with true when a backlogged disk accepts writes again, and with false when the
   // wait for the disk is abandoned.
-  SsdBodyWriter(const FetchScope& scope, std::unique_ptr<SsdFill> ssd,
+  SsdBodyWriter(const FetchContext& scope, std::unique_ptr<SsdFill> ssd,
                 std::function<void(bool)> on_wait_ended)
       : scope_(scope), ssd_(std::move(ssd)), on_wait_ended_(std::move(on_wait_ended)) {}
   SsdBodyWriter(const SsdBodyWriter&) = delete;
@@ -34,8 +34,8 @@ class SsdBodyWriter {
   bool was_purged_meanwhile() const { return ssd_->was_superseded(); }
   // Makes the part received so far available in the cache, although the rest will not arrive. Returns an
   // empty Ref on failure.
-  Ref<const DetachedBody> publish_partial() {
-    return body_ && ssd_->publish() ? body_ : Ref<const DetachedBody>();
+  Ref<const DetachedBody> publish_partial_body() {
+    return body_ && ssd_->publish_partial_object() ? body_ : Ref<const DetachedBody>();
   }
   // Discards the data that is not committed or published. Readers that have fallen behind lose their data
   // source and are aborted.
@@ -48,7 +48,7 @@ class SsdBodyWriter {
   void wait_for_disk();
   void check_disk_progress();
 
-  const FetchScope& scope_;
+  const FetchContext& scope_;
   std::unique_ptr<SsdFill> ssd_;
   const std::function<void(bool)> on_wait_ended_;
   // The on-disk body for readers that fall behind; set once the first chunk exists.

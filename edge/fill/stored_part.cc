@@ -14,8 +14,8 @@ namespace {
 // `stored` in the full body.
 void append_bytes(const Object& stored, std::uint64_t at, std::uint64_t begin, std::uint64_t end,
                   std::vector<SharedBytes>& to) {
-  for (std::size_t i = 0; i < stored.piece_count(); ++i) {
-    const SharedBytes piece = stored.piece(i);
+  for (std::size_t i = 0; i < stored.body_piece_count(); ++i) {
+    const SharedBytes piece = stored.body_piece(i);
     const std::uint64_t from = std::max(begin, at);
     const std::uint64_t until = std::min(end, at + piece.size);
     if (from < until)
@@ -32,7 +32,7 @@ bool merge_partial_bodies(const Object& old, const http::FieldList& fields, std:
   http::FieldList old_fields;
   http::parse_header_block(stored_header_lines(old.head()), old_fields);
   const auto was = http::parse_content_range(old_fields.value(http::FieldId::kContentRange));
-  if (!was || !http::may_combine_ranges(fields, old_fields)) return false;
+  if (!was || !http::can_combine_partial_responses(fields, old_fields)) return false;
   http::ByteRange& now = part.range.range;
   const bool touch = was->range.first <= now.last + 1 && now.first <= was->range.last + 1;
   const std::uint64_t first = std::min(now.first, was->range.first);

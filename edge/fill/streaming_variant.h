@@ -16,26 +16,26 @@
 namespace meridian::edge {
 
 class Fill;
-class StreamingVariant;
+class StreamingCompressor;
 
 // The streaming encoded variants that the requests of one event loop share, by fill and content coding.
-using SharedVariantMap = std::map<std::pair<const Fill*, coding::Coding>, StreamingVariant*>;
+using SharedCompressorMap = std::map<std::pair<const Fill*, coding::Coding>, StreamingCompressor*>;
 
 // A body in one content coding, compressed piece by piece while it streams. Several requests may share it:
 // the request that is furthest ahead supplies the uncompressed bytes, and all send the same pieces. Used on
 // one event loop only.
-class StreamingVariant : public std::enable_shared_from_this<StreamingVariant> {
+class StreamingCompressor : public std::enable_shared_from_this<StreamingCompressor> {
  public:
   // `encoder` must come from `pool`, and is returned to it afterwards.
-  StreamingVariant(EncoderPool& pool, coding::Coding coding, EncoderPool::Encoder encoder)
+  StreamingCompressor(EncoderPool& pool, coding::Coding coding, EncoderPool::Encoder encoder)
       : pool_(pool), coding_(coding), encoder_(std::move(encoder)) {}
-  ~StreamingVariant();
-  StreamingVariant(const StreamingVariant&) = delete;
-  StreamingVariant& operator=(const StreamingVariant&) = delete;
+  ~StreamingCompressor();
+  StreamingCompressor(const StreamingCompressor&) = delete;
+  StreamingCompressor& operator=(const StreamingCompressor&) = delete;
 
   // Registers the variant in `table` and retains all pieces for later readers. Call before the first piece.
   // `budget` accounts for the length of the uncompressed body.
-  void enable_sharing(SharedVariantMap& table, const Fill& fill, std::unique_ptr<SlowReaderBudget> budget);
+  void enable_sharing(SharedCompressorMap& table, const Fill& fill, std::unique_ptr<SlowReaderBudget> budget);
 
   struct Piece {
     std::size_t plain_bytes = 0;
@@ -43,7 +43,7 @@ class StreamingVariant : public std::enable_shared_from_this<StreamingVariant> {
     std::optional<SharedBytes> coded;
     bool is_last = false;
   };
-  bool has_piece(std::size_t number) const { return number < made_; }
+  bool has_piece(std::size_t number) const { return number < piece_count_; }
   // Returns the piece with this index. Requires has_piece(). An unshared variant returns each piece only
   // once.
   Piece read_piece(std::size_t number);
@@ -58,13 +58,13 @@ class StreamingVariant : public std::enable_shared_from_this<StreamingVariant> {
 
   EncoderPool& pool_;
   const coding::Coding coding_;
-  EncoderPool::Encoder encoder_;       // nullptr after the last piece
-  SharedVariantMap* table_ = nullptr;  // nullptr if the variant has a single reader
+  EncoderPool::Encoder encoder_;          // nullptr after the last piece
+  SharedCompressorMap* table_ = nullptr;  // nullptr if the variant has a single reader
   const Fill* fill_ = nullptr;
   std::weak_ptr<const Fill> fill_memory_;  // prevents reuse of the fill's address, which is the table key
   std::unique_ptr<SlowReaderBudget> budget_;
   std::vector<Piece> pieces_;  // pieces that a reader may still request
-  std::size_t made_ = 0;
+  std::size_t piece_count_ = 0;
   bool is_compressing_ = false;
   std::vector<std::function<void()>> waiters_;
 };

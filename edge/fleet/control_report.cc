@@ -17,18 +17,18 @@ bool is_hit(stats::CacheResult result) {
 template <class... L>
 std::uint64_t counter_value(const stats::ThreadCounters& counters,
                             stats::Counter<stats::Labels<L...>> counter, std::type_identity_t<L>... labels) {
-  return counters.cell(counter.first + stats::Labels<L...>::index(labels...));
+  return counters.read_cell(counter.first + stats::Labels<L...>::index(labels...));
 }
 
 template <class B>
 std::uint64_t histogram_count(const stats::ThreadCounters& counters,
                               stats::Histogram<B, stats::Labels<>> histogram) {
   std::uint64_t count = 0;
-  for (std::size_t i = 0; i <= B::kBounds.size(); ++i) count += counters.cell(histogram.first + i);
+  for (std::size_t i = 0; i <= B::kBounds.size(); ++i) count += counters.read_cell(histogram.first + i);
   return count;
 }
 
-wire::FirstByteHistogram first_bytes(const SiteCounterTotals& sums, stats::AnsweredFrom from) {
+wire::FirstByteHistogram first_byte_histogram(const SiteCounterTotals& sums, stats::AnsweredFrom from) {
   using Bounds = stats::buckets::kSiteDuration;
   static_assert(std::equal(Bounds::kBounds.begin(), Bounds::kBounds.end(), wire::kFirstByteBoundsMs.begin(),
                            wire::kFirstByteBoundsMs.end(),
@@ -39,7 +39,7 @@ wire::FirstByteHistogram first_bytes(const SiteCounterTotals& sums, stats::Answe
   return sums.first_byte[static_cast<std::size_t>(from)].counts;
 }
 
-wire::SiteCounts counts_of(const SiteCounterTotals& sums) {
+wire::SiteCounts to_site_counts(const SiteCounterTotals& sums) {
   wire::SiteCounts counts;
   for (std::size_t i = 0; i < sums.requests.size(); ++i) {
     counts.requests += sums.requests[i];
@@ -50,8 +50,8 @@ wire::SiteCounts counts_of(const SiteCounterTotals& sums) {
   counts.client_errors = errors(stats::Side::kClient);
   counts.edge_errors = errors(stats::Side::kEdge);
   counts.origin_errors = errors(stats::Side::kOrigin);
-  counts.from_cache = first_bytes(sums, stats::AnsweredFrom::kCache);
-  counts.from_origin = first_bytes(sums, stats::AnsweredFrom::kOrigin);
+  counts.from_cache = first_byte_histogram(sums, stats::AnsweredFrom::kCache);
+  counts.from_origin = first_byte_histogram(sums, stats::AnsweredFrom::kOrigin);
   return counts;
 }
 
@@ -77,7 +77,8 @@ void add_request_totals(std::span<const stats::ThreadCounters* const> thread_cou
       const auto result = static_cast<stats::CacheResult>(i);
       for (std::size_t j = 0; j < stats::LabelTraits<stats::StatusClass>::kCount; ++j) {
         const auto status = static_cast<stats::StatusClass>(j);
-        const std::uint64_t count = counters->cell(stats::kRequests.first + Index::index(result, status));
+        const std::uint64_t count =
+            counters->read_cell(stats::kRequests.first + Index::index(result, status));
         to.requests += count;
         if (is_hit(result)) to.hits += count;
         if (status == stats::StatusClass::k5xx) to.errors += count;
@@ -92,21 +93,21 @@ std::vector<wire::AreaTraffic> traffic_by_area(const std::deque<ClientTrafficSam
   std::vector<wire::AreaTraffic> areas;
   for (std::size_t i = 0; i < sums.size(); ++i) {
     if (sums[i].requests == 0 && sums[i].round_trips == 0) continue;
-    areas.push_back(
-        {std::string(geo::areas()[i].name), sums[i].requests, sums[i].round_trips, sums[i].round_trips_us});
+    areas.push_back({std::string(geo::all_areas()[i].name), sums[i].requests, sums[i].round_trips,
+                     sums[i].round_trips_us});
   }
   return areas;
 }
 
-std::vector<wire::SiteTraffic> site_totals(const SiteSeriesRegistry& book) {
+std::vector<wire::SiteTraffic> site_traffic_totals(const SiteSeriesRegistry& registry) {
   std::vector<wire::SiteTraffic> totals;
-  for (const auto& series : book.current_series())
-    totals.push_back({series->name(), 0, counts_of(series->sum_counters())});
+  for (const auto& series : registry.current_series())
+    totals.push_back({series->name(), 0, to_site_counts(series->sum_counters())});
   return totals;
 }
 
-OriginCounts origin_counts(std::span<const stats::ThreadCounters* const> thread_counters) {
-  OriginCounts counts;
+OriginRequestCounts sum_origin_request_counts(std::span<const stats::ThreadCounters* const> thread_counters) {
+  OriginRequestCounts counts;
   for (const stats::ThreadCounters* const counters : thread_counters) {
     counts.answers += histogram_count(*counters, stats::kOriginFirstByte);
     counts.failures += counter_value(*counters, stats::kErrorAnswers, stats::Side::kOrigin) +

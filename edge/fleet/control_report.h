@@ -29,14 +29,14 @@ std::vector<wire::AreaTraffic> traffic_by_area(const std::deque<ClientTrafficSam
 
 // Returns the totals of each site that has its own metric series, and one entry for all other sites.
 // `span_ms` is 0. Thread-safe.
-std::vector<wire::SiteTraffic> site_totals(const SiteSeriesRegistry& book);
+std::vector<wire::SiteTraffic> site_traffic_totals(const SiteSeriesRegistry& registry);
 
 // The totals of answered and failed origin requests.
-struct OriginCounts {
+struct OriginRequestCounts {
   std::uint64_t answers = 0;
   std::uint64_t failures = 0;
 };
-OriginCounts origin_counts(std::span<const stats::ThreadCounters* const> thread_counters);
+OriginRequestCounts sum_origin_request_counts(std::span<const stats::ThreadCounters* const> thread_counters);
 // Returns the total of failed requests to edges of other regions. Thread-safe.
 std::uint64_t failed_cross_region_requests(std::span<const stats::ThreadCounters* const> thread_counters);
 

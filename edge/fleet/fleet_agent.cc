@@ -19,7 +19,7 @@ FleetAgent::FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const 
       reports_(config,
                {.version = deps.version,
                 .started_ms = system_clock().wall_ms(),
-                .follows_crash = pid_file_.follows_crash()},
+                .follows_crash = pid_file_.did_previous_process_crash()},
                {.counters = deps.counters,
                 .fleet_config = deps.fleet_config,
                 .observer = observer_,
@@ -32,7 +32,7 @@ probe::ObserverThread::Dependencies FleetAgent::observer_dependencies(const conf
           .self = edge_name(config),
           .lost_requests =
               [&counters = deps.counters] { return failed_cross_region_requests(counters.all_counters()); },
-          .changed = [this] { control_->report_soon(); },
+          .changed = [this] { control_->schedule_status_report(); },
           .logger = deps.logger,
           .on_results =
               [this, partition = PartitionDetector()](
@@ -51,7 +51,7 @@ Result<std::unique_ptr<FleetAgent>> FleetAgent::open(const config::EdgeConfig& c
       {.config = *config.control,
        .edge_name = edge_name(config),
        .index = deps.purges,
-       .has_lasting_tiers = config.cache.ssd || config.cache.memcached,
+       .has_persistent_tiers = config.cache.ssd || config.cache.memcached,
        .fill_report = [self = agent.get()](
                           wire::EdgeStatusReport& report,
                           const ControlLinkStatus& link) { self->fill_report(report, link); },
@@ -61,7 +61,7 @@ Result<std::unique_ptr<FleetAgent>> FleetAgent::open(const config::EdgeConfig& c
        .on_credentials = [&subscriptions =
                               deps.subscriptions] { subscriptions.notify_credentials_changed(); },
        .requests = &deps.live_queries,
-       .count_sites = [&series = deps.site_series] { return site_totals(series); }});
+       .count_sites = [&series = deps.site_series] { return site_traffic_totals(series); }});
   if (!control) return Failure(control.error());
   agent->control_ = *std::move(control);
   // The region may have been declared dead while this edge was down. This does not apply to the first start,
@@ -78,13 +78,13 @@ void FleetAgent::stop() {
 
 void FleetAgent::fill_report(wire::EdgeStatusReport& report, const ControlLinkStatus& link) {
   // Verdicts arrive on the event stream, so they are up to date as of its last message.
-  if (link.is_up) lost_regions_.confirm_verdicts(system_clock().mono_ms() - link.silent_ms);
+  if (link.is_up) lost_regions_.mark_verdicts_current(system_clock().mono_ms() - link.silent_ms);
   reports_.populate(report);
 }
 
 void FleetAgent::set_peers(const PeerTable* peers) {
   std::vector<Neighbour> neighbours;
-  std::string hop;
+  std::string peer_header;
   SocketAddress self;
   std::shared_ptr<TlsClientContext> tls;
   if (peers != nullptr) {
@@ -96,10 +96,11 @@ void FleetAgent::set_peers(const PeerTable* peers) {
     for (const config::PeerConfig& member : peers->config().members) {
       if (member.name == peers->self_name()) self = member.address;
     }
-    hop = wire::serialize(wire::PeerRequestHeader{.edge = peers->self_name(), .region = peers->region()})
-              .value_or("");
+    peer_header =
+        wire::serialize(wire::PeerRequestHeader{.edge = peers->self_name(), .region = peers->region()})
+            .value_or("");
   }
-  control_->set_neighbours(std::move(neighbours), self, std::move(hop), std::move(tls));
+  control_->set_neighbours(std::move(neighbours), self, std::move(peer_header), std::move(tls));
 }
 
 void FleetAgent::configure_observer(const config::EdgeConfig& config) {

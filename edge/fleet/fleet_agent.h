@@ -60,7 +60,7 @@ class FleetAgent {
   void configure_observer(const config::EdgeConfig& config);
   void set_admin_port(std::uint16_t port) { reports_.set_admin_port(port); }
   // Claims the PID file once this process is certain to serve.
-  void claim_pid_file() { pid_file_.claim(); }
+  void claim_pid_file() { pid_file_.write_own_pid(); }
 
   ControlThread& control() { return *control_; }
   void report_metrics(stats::MetricSink& to) const;
@@ -74,8 +74,8 @@ class FleetAgent {
   RegionOutageTracker& lost_regions_;
   PidFile pid_file_;
   probe::ObserverThread observer_;
-  ObservedEdgeTracker observed_edges_;
-  ReportBuilder reports_;
+  ProbedEdgeTracker observed_edges_;
+  StatusReportBuilder reports_;
   std::unique_ptr<ControlThread> control_;
 };
 

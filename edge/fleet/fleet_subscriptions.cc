@@ -10,14 +10,16 @@ FleetSubscriptions::FleetSubscriptions(EventLoop& main_loop, const config::EdgeC
                                        Callbacks callbacks)
     : main_loop_(main_loop),
       callbacks_(std::move(callbacks)),
-      config_follower_(edge_name(config), config.region,
-                       [this](std::shared_ptr<const FleetConfigOverlay> overlay) {
-                         post([this, overlay = std::move(overlay)] { set_desired_config(overlay); });
-                       }),
-      map_([this] { post(callbacks_.on_steering); }),
-      update_follower_(edge_name(config), config.region, [this] { post(callbacks_.on_fleet_update); }),
+      config_follower_(
+          edge_name(config), config.region,
+          [this](std::shared_ptr<const FleetConfigOverlay> overlay) {
+            post_to_main_loop([this, overlay = std::move(overlay)] { set_desired_config(overlay); });
+          }),
+      map_([this] { post_to_main_loop(callbacks_.on_steering); }),
+      update_follower_(edge_name(config), config.region,
+                       [this] { post_to_main_loop(callbacks_.on_fleet_update); }),
       drain_follower_([this](const std::set<std::string>& regions) {
-        post([this, regions] {
+        post_to_main_loop([this, regions] {
           draining_regions_ = regions;
           callbacks_.on_draining_regions();
         });
@@ -27,7 +29,7 @@ std::vector<ControlSubscriber*> FleetSubscriptions::subscribers() {
   return {&config_follower_, &map_, &health_, &update_follower_, &drain_follower_};
 }
 
-void FleetSubscriptions::post(std::function<void()> work) {
+void FleetSubscriptions::post_to_main_loop(std::function<void()> work) {
   main_loop_.post([token = cancellation_.token(), work = std::move(work)] {
     if (!token.is_cancelled()) work();
   });
@@ -38,7 +40,7 @@ void FleetSubscriptions::post(std::function<void()> work) {
 void FleetSubscriptions::set_desired_config(std::shared_ptr<const FleetConfigOverlay> overlay) {
   desired_config_ = std::move(overlay);
   if (std::exchange(is_config_callback_pending_, true)) return;
-  post([this] {
+  post_to_main_loop([this] {
     is_config_callback_pending_ = false;
     callbacks_.on_config();
   });

@@ -38,22 +38,22 @@ class FleetSubscriptions {
   // Returns the subscribers to register with the control thread.
   std::vector<ControlSubscriber*> subscribers();
   // Schedules the `on_credentials` callback on the main loop. Thread-safe.
-  void notify_credentials_changed() { post(callbacks_.on_credentials); }
+  void notify_credentials_changed() { post_to_main_loop(callbacks_.on_credentials); }
 
   // Returns the fleet configuration that the control plane has assigned to this edge, or nullptr if none has
   // arrived.
   const std::shared_ptr<const FleetConfigOverlay>& desired_config() const { return desired_config_; }
   // Returns nullptr if there is no steering map.
-  std::shared_ptr<const SteeredRegions> steered_regions() { return map_.regions(); }
+  std::shared_ptr<const RegionSteeringState> steered_regions() { return map_.regions(); }
   // Returns a flag that is true while a steering map exists. Any thread may read the flag.
   const std::atomic<bool>& has_steering_map() const { return map_.has_map(); }
   // Returns the fleet's health state, which any thread may read.
   const FleetHealth& health() const { return health_; }
-  FleetAnnounceState fleet_update() const { return update_follower_.current_state(); }
+  FleetAnnounceState fleet_announce_state() const { return update_follower_.current_state(); }
   const std::set<std::string>& draining_regions() const { return draining_regions_; }
 
  private:
-  void post(std::function<void()> work);
+  void post_to_main_loop(std::function<void()> work);
   void set_desired_config(std::shared_ptr<const FleetConfigOverlay> overlay);
 
   EventLoop& main_loop_;

@@ -15,7 +15,7 @@ class PidFile {
   // because the upgrade may fail.
   PidFile(std::string file, bool is_upgrade) : file_(std::move(file)) {
     follows_crash_ = !is_upgrade && pid_in_file() != 0;
-    if (!is_upgrade) claim();
+    if (!is_upgrade) write_own_pid();
   }
   ~PidFile() {
     if (pid_in_file() == getpid()) ::unlink(file_.c_str());
@@ -24,8 +24,8 @@ class PidFile {
   PidFile& operator=(const PidFile&) = delete;
 
   // Writes this process's PID to the file.
-  void claim() { std::ofstream(file_) << getpid() << '\n'; }
-  bool follows_crash() const { return follows_crash_; }
+  void write_own_pid() { std::ofstream(file_) << getpid() << '\n'; }
+  bool did_previous_process_crash() const { return follows_crash_; }
 
  private:
   pid_t pid_in_file() const {

@@ -15,7 +15,7 @@
 namespace meridian::edge {
 
 // Builds the periodic reports of an edge to its control plane. Runs on the control thread.
-class ReportBuilder {
+class StatusReportBuilder {
  public:
   // All sources are safe to read from the control thread, and outlive the builder.
   struct Sources {
@@ -32,7 +32,7 @@ class ReportBuilder {
     bool follows_crash = false;
   };
   // `config` must have a `control` section.
-  ReportBuilder(const config::EdgeConfig& config, ProcessInfo process, Sources sources);
+  StatusReportBuilder(const config::EdgeConfig& config, ProcessInfo process, Sources sources);
 
   // Sets the port of the /metrics URL in later reports. Thread-safe.
   void set_admin_port(std::uint16_t port) { admin_port_.store(port, std::memory_order_relaxed); }
@@ -40,8 +40,8 @@ class ReportBuilder {
 
  private:
   // Returns the CPU use per worker since the previous measurement, in thousandths of one processor.
-  std::uint64_t measure_load();
-  void add_observations(wire::EdgeStatusReport& report);
+  std::uint64_t measure_cpu_load_permille();
+  void add_probe_observations(wire::EdgeStatusReport& report);
   void add_area_traffic(wire::EdgeStatusReport& report);
 
   const std::string name_;

@@ -9,15 +9,15 @@
 
 namespace meridian::edge {
 
-void SteeringRelay::update_redirects(const config::EdgeConfig& config) {
-  const bool is_needed = std::any_of(config.sites.begin(), config.sites.end(), config::redirects_to_regions);
-  std::shared_ptr<const SteeredRegions> regions = is_needed ? subscriptions_.steered_regions() : nullptr;
+void SteeringUpdater::update_region_redirects(const config::EdgeConfig& config) {
+  const bool is_needed = std::any_of(config.sites.begin(), config.sites.end(), config::has_region_redirects);
+  std::shared_ptr<const RegionSteeringState> regions = is_needed ? subscriptions_.steered_regions() : nullptr;
   if (regions == regions_) return;
   regions_ = std::move(regions);
   workers_.set_steered_regions(regions_);
 }
 
-void SteeringRelay::update_prefetch(const SiteTable& sites, std::int64_t wall_ms) {
+void SteeringUpdater::update_drain_prefetch(const SiteTable& sites, std::int64_t wall_ms) {
   const std::set<std::string>& draining = subscriptions_.draining_regions();
   const std::string& own_region = sites.config().region;
   std::set<DrainTarget> places;
@@ -29,7 +29,7 @@ void SteeringRelay::update_prefetch(const SiteTable& sites, std::int64_t wall_ms
         places.insert(DrainTarget{own_region, edge});
     }
   }
-  workers_.prefetch_from(std::move(places));
+  workers_.prefetch_for_drains(std::move(places));
 }
 
 }  // namespace meridian::edge

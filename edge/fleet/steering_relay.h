@@ -10,20 +10,20 @@ namespace meridian::edge {
 
 // Passes the fleet's steering decisions on to the workers: where clients belong, and which regions and edges
 // are draining. Main thread only.
-class SteeringRelay {
+class SteeringUpdater {
  public:
-  SteeringRelay(FleetSubscriptions& subscriptions, WorkerPool& workers)
+  SteeringUpdater(FleetSubscriptions& subscriptions, WorkerPool& workers)
       : subscriptions_(subscriptions), workers_(workers) {}
 
   // Gives the workers the steering map if a site redirects clients to their regions.
-  void update_redirects(const config::EdgeConfig& config);
+  void update_region_redirects(const config::EdgeConfig& config);
   // Warms the cache for the clients that draining regions and edges are about to send here.
-  void update_prefetch(const SiteTable& sites, std::int64_t wall_ms);
+  void update_drain_prefetch(const SiteTable& sites, std::int64_t wall_ms);
 
  private:
   FleetSubscriptions& subscriptions_;
   WorkerPool& workers_;
-  std::shared_ptr<const SteeredRegions> regions_;  // the steering map last sent to the workers
+  std::shared_ptr<const RegionSteeringState> regions_;  // the steering map last sent to the workers
 };
 
 }  // namespace meridian::edge

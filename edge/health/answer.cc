@@ -5,13 +5,13 @@
 
 namespace meridian::edge {
 
-void answer_probe(http::Exchange& exchange, const wire::EdgeCondition& condition) {
+void respond_to_health_probe(http::Exchange& exchange, const wire::EdgeCondition& condition) {
   static constexpr std::string_view kBody = "this edge serves\n";
   std::string fields = "Content-Type: text/plain\r\nCache-Control: no-store\r\n";
   if (const std::string text = serialize(condition); !text.empty())
     http::append_field(fields, wire::EdgeCondition::kField, text);
   const std::string_view blocks[] = {fields};
-  http::ResponseStart start;
+  http::OutgoingResponseHead start;
   start.blocks = blocks;
   start.has_length = true;
   start.length = kBody.size();

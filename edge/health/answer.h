@@ -7,12 +7,12 @@
 namespace meridian::edge {
 
 // Returns true if the request is a health probe from an observer.
-inline bool is_probe(const http::RequestHead& request) {
+inline bool is_health_probe(const http::RequestHead& request) {
   return request.authority == probe::kHealthProbeHost &&
          (request.method == http::Method::kGet || request.method == http::Method::kHead);
 }
 
 // Responds to a health probe from memory.
-void answer_probe(http::Exchange& exchange, const wire::EdgeCondition& condition);
+void respond_to_health_probe(http::Exchange& exchange, const wire::EdgeCondition& condition);
 
 }  // namespace meridian::edge

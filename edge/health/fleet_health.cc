@@ -60,7 +60,7 @@ void FleetHealth::publish() {
       state->regions[edge.region].edge_hosts.emplace_back(host_of_url(url));
   }
   for (const auto& [region, verdict] : verdicts_) state->regions[region].verdict = verdict;
-  for (const std::string& region : draining_.names()) state->regions[region].is_drained = true;
+  for (const std::string& region : draining_.region_names()) state->regions[region].is_drained = true;
   const MutexLock lock(mutex_);
   state_ = std::move(state);
 }

@@ -49,8 +49,8 @@ HealthStatus status_of_region(const config::EdgeConfig& config, const FleetState
   if (region.is_drained) return HealthStatus::kRegionDrained;
   // Ignore verdicts if `health` is not configured: the last ones stay in the log after it has been removed.
   if (!config.health || query.are_verdicts_stale) return HealthStatus::kServing;
-  if (region.verdict.state == wire::RegionState::kDead) return HealthStatus::kRegionDead;
-  if (region.verdict.state == wire::RegionState::kIll) return HealthStatus::kRegionIll;
+  if (region.verdict.state == wire::RegionHealthState::kDead) return HealthStatus::kRegionDead;
+  if (region.verdict.state == wire::RegionHealthState::kIll) return HealthStatus::kRegionIll;
   std::vector<std::string> hosts = probed_hosts(config, name, region);
   const auto asked = std::find_first_of(query.checked_addresses.begin(), query.checked_addresses.end(),
                                         hosts.begin(), hosts.end());

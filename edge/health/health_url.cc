@@ -22,14 +22,14 @@ bool are_verdicts_stale(const ControlThread* control) {
 }
 
 // Returns true if the query has scope=edge. Health checkers may add other parameters.
-bool asks_for_edge_only(std::string_view query) {
+bool has_edge_scope_parameter(std::string_view query) {
   return ("&" + std::string(query) + "&").find("&scope=edge&") != std::string::npos;
 }
 
 void send_health_answer(http::Exchange& exchange, int status, std::string_view reason) {
   const std::string body = std::string(reason) + "\n";
   const std::string_view blocks[] = {"Content-Type: text/plain\r\nCache-Control: no-store\r\n"};
-  http::ResponseStart start;
+  http::OutgoingResponseHead start;
   start.status = status;
   start.blocks = blocks;
   start.has_length = true;
@@ -41,14 +41,14 @@ void send_health_answer(http::Exchange& exchange, int status, std::string_view r
 
 }  // namespace
 
-void answer_health_url(http::Exchange& exchange, const HealthSources& sources) {
+void respond_to_health_url(http::Exchange& exchange, const HealthSources& sources) {
   const http::RequestHead& request = exchange.request();
   const std::string_view rest = request.path.substr(wire::kHealthPath.size());
   const std::size_t mark = rest.find('?');
   const std::string_view below = rest.substr(0, mark);
   HealthQuery query{
-      .is_edge_only = mark != std::string_view::npos && asks_for_edge_only(rest.substr(mark + 1)),
-      .checked_addresses = {std::string(host_of_url(request.authority)), exchange.local().ip()},
+      .is_edge_only = mark != std::string_view::npos && has_edge_scope_parameter(rest.substr(mark + 1)),
+      .checked_addresses = {std::string(host_of_url(request.authority)), exchange.local_address().ip()},
       .is_stopping = sources.is_stopping,
       .are_verdicts_stale = are_verdicts_stale(sources.control)};
   if (below.size() > 1 && !sources.config.sites.empty()) {

@@ -32,6 +32,6 @@ struct HealthSources {
   bool is_stopping;
 };
 // Answers a request for which is_health_url() is true.
-void answer_health_url(http::Exchange& exchange, const HealthSources& sources);
+void respond_to_health_url(http::Exchange& exchange, const HealthSources& sources);
 
 }  // namespace meridian::edge

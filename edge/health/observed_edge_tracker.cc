@@ -2,7 +2,7 @@
 
 namespace meridian::edge {
 
-void ObservedEdgeTracker::on_snapshot(std::uint64_t, const SnapshotSections& members, bool) {
+void ProbedEdgeTracker::on_snapshot(std::uint64_t, const SnapshotSections& members, bool) {
   edges_.clear();
   for (const auto& [name, text] : members) {
     if (name != "edges") continue;
@@ -13,7 +13,7 @@ void ObservedEdgeTracker::on_snapshot(std::uint64_t, const SnapshotSections& mem
   changed_(edges_.participating_edges());
 }
 
-void ObservedEdgeTracker::on_delta(const wire::Event& delta) {
+void ProbedEdgeTracker::on_delta(const wire::Event& delta) {
   if (delta.kind != "edge") return;
   const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;

@@ -10,10 +10,10 @@
 namespace meridian::edge {
 
 // Tracks, from control plane events, which edges take part in health probing. Runs on the control thread.
-class ObservedEdgeTracker final : public ControlSubscriber {
+class ProbedEdgeTracker final : public ControlSubscriber {
  public:
   using Changed = std::function<void(std::vector<probe::ObservedEdge>)>;
-  explicit ObservedEdgeTracker(Changed changed) : changed_(std::move(changed)) {}
+  explicit ProbedEdgeTracker(Changed changed) : changed_(std::move(changed)) {}
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
   void on_delta(const wire::Event& delta) override;

@@ -7,7 +7,7 @@ namespace meridian::edge {
 
 std::optional<probe::ObserverThread::Settings> observer_settings(const config::EdgeConfig& config) {
   if (!config.health) return std::nullopt;
-  return probe::ObserverThread::Settings{config::health_rules(*config.health),
+  return probe::ObserverThread::Settings{config::to_health_check_rules(*config.health),
                                          config::origin_address_rules(config), config.region_addresses,
                                          config.region_host_names, config.probed_sites};
 }
@@ -20,7 +20,8 @@ void report_probe_metrics(const std::vector<probe::RegionObserver::RegionStatus>
     to.set(SourcedMetric::kRegionProbes, static_cast<double>(each.counts.answered), {region, "answered"});
     to.set(SourcedMetric::kRegionProbes, static_cast<double>(each.counts.failed), {region, "failed"});
     to.set(SourcedMetric::kRegionProbes, static_cast<double>(each.counts.silent), {region, "silent"});
-    for (const auto state : {wire::RegionState::kUp, wire::RegionState::kIll, wire::RegionState::kDead})
+    for (const auto state :
+         {wire::RegionHealthState::kUp, wire::RegionHealthState::kIll, wire::RegionHealthState::kDead})
       to.set(SourcedMetric::kRegionSeen, each.observation.state == state ? 1 : 0, {region, name_of(state)});
   }
 }

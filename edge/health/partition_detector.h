@@ -19,7 +19,7 @@ class PartitionDetector {
     const auto answer = static_cast<std::size_t>(
         std::count_if(seen.begin(), seen.end(), [](const probe::RegionObserver::RegionStatus& region) {
           // `is_in_doubt` means that the latest probe result contradicts the region's state.
-          return region.observation.state != wire::RegionState::kDead || region.is_in_doubt;
+          return region.observation.state != wire::RegionHealthState::kDead || region.is_in_doubt;
         }));
     const bool is_cut_off = 2 * answer < seen.size();
     return std::exchange(is_cut_off_, is_cut_off) && !is_cut_off;

@@ -13,7 +13,7 @@ constexpr std::int64_t kLateMs = 1000;
 
 }  // namespace
 
-void KeyRateCounter::advance(const wire::RateLimitQuota& quota, double share, std::int64_t now_ms) {
+void KeyRateCounter::advance_time(const wire::RateLimitQuota& quota, double share, std::int64_t now_ms) {
   // Workers read the clock once per event loop iteration, so one worker's time may lag another's.
   now_ms = std::max(now_ms, now_ms_);
   if (quota_.burst > 0)
@@ -32,7 +32,7 @@ double KeyRateCounter::allowed_requests() const {
   return std::max(1.0, std::floor(share_ * (quota_.burst > 0 ? quota_.burst : quota_.requests) + kRounding));
 }
 
-void KeyRateCounter::add(std::int32_t passed, std::int64_t age_ms) {
+void KeyRateCounter::add_requests(std::int32_t passed, std::int64_t age_ms) {
   if (quota_.burst == 0) {
     if (age_ms >= period_ms() || passed == 0) return;
     return passed > 0 ? add_to_window(passed, now_ms_ - age_ms) : remove_from_window(-passed);

@@ -25,10 +25,10 @@ class KeyRateCounter {
 
   // Expires old requests. Call before any other method. `share` is the usable fraction of the quota, in (0,
   // 1]; at least one request is always allowed.
-  void advance(const wire::RateLimitQuota& quota, double share, std::int64_t now_ms);
-  void advance(std::int64_t now_ms) { advance(quota_, share_, now_ms); }
+  void advance_time(const wire::RateLimitQuota& quota, double share, std::int64_t now_ms);
+  void advance_time(std::int64_t now_ms) { advance_time(quota_, share_, now_ms); }
   // Records `passed` requests that were allowed `age_ms` ago. A negative number refunds the latest requests.
-  void add(std::int32_t passed, std::int64_t age_ms = 0);
+  void add_requests(std::int32_t passed, std::int64_t age_ms = 0);
 
   QuotaStatus quota_status() const;
   // Returns the used fraction of the quota: 0 for a key that can be discarded, at least 1 for a key that is

@@ -13,8 +13,8 @@ constexpr double kFirstMiss = 2, kAllMisses = 6, kFirstHit = 8, kAllHits = 16;
 constexpr unsigned kStandingRounds = 4;
 // Reducing the streams to a quarter also reduces the queue to a quarter, which must not be mistaken for the
 // end of the overload.
-constexpr std::int64_t kCalmFraction = 4;
-constexpr std::int64_t kCalmMs = 10'000;
+constexpr std::int64_t kRecoveryDivisor = 4;
+constexpr std::int64_t kRecoveryMs = 10'000;
 
 double ramp(double value, double from, double to) {
   return std::clamp((value - from) / (to - from), 0.0, 1.0);
@@ -28,13 +28,13 @@ void apply_resource_usage(double used, ShedReason cause, ShedLevel& to) {
 
 }  // namespace
 
-bool LoadShedPolicy::record_sample(const LoopRoundSample& round, const Thresholds& bounds,
-                                   std::int64_t now_ms) {
+bool LoadShedPolicy::record_load_sample(const LoopRoundSample& round, const Thresholds& bounds,
+                                        std::int64_t now_ms) {
   if (bounds.lag_us == 0) {
     lag_ = {};
     return false;
   }
-  const std::uint64_t least = lag_.fewer_streams ? bounds.queue / kCalmFraction : bounds.queue;
+  const std::uint64_t least = lag_.fewer_streams ? bounds.queue / kRecoveryDivisor : bounds.queue;
   const std::int64_t lag_us = round.requests >= least ? round.work_us : 0;
   if (!lag_.fewer_streams) {
     detect_standing_queue(lag_us, bounds, now_ms);
@@ -48,9 +48,9 @@ bool LoadShedPolicy::record_sample(const LoopRoundSample& round, const Threshold
   // misses.
   if (lag_.hits > 0) no_misses_until_ms_ = now_ms + kSevereLags * bounds.lag_us / 1000;
   lag_.misses = now_ms < no_misses_until_ms_ ? 1 : ramp(lags_, kFirstMiss, kAllMisses);
-  const bool is_busy = lag_us >= bounds.lag_us / kCalmFraction;
+  const bool is_busy = lag_us >= bounds.lag_us / kRecoveryDivisor;
   if (is_busy) busy_ms_ = now_ms;
-  if (now_ms - busy_ms_ >= kCalmMs) lag_ = {};
+  if (now_ms - busy_ms_ >= kRecoveryMs) lag_ = {};
   return is_busy;
 }
 
@@ -67,7 +67,7 @@ void LoadShedPolicy::detect_standing_queue(std::int64_t lag_us, const Thresholds
   standing_rounds_ = 0;
 }
 
-void LoadShedPolicy::record_sample(double memory, double descriptors) {
+void LoadShedPolicy::record_load_sample(double memory, double descriptors) {
   apply_resource_usage(memory, ShedReason::kMemory, memory_);
   memory_.hits = ShedLevel::kMaxHits * ramp(memory, kFullMemory, 1);
   // Shed at most half of the misses: a hit needs no descriptor, and neither does a miss that reuses an idle

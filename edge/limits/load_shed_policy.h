@@ -26,9 +26,9 @@ class LoadShedPolicy {
 
   // Records a measured round. Returns true if the queue is long enough that the next round should be measured
   // too.
-  bool record_sample(const LoopRoundSample& round, const Thresholds& bounds, std::int64_t now_ms);
+  bool record_load_sample(const LoopRoundSample& round, const Thresholds& bounds, std::int64_t now_ms);
   // Records the fractions of memory and file descriptors in use.
-  void record_sample(double memory, double descriptors);
+  void record_load_sample(double memory, double descriptors);
   ShedLevel shed_level() const;
 
  private:

@@ -4,15 +4,15 @@
 
 namespace meridian::edge::limits {
 
-bool RateCountReceiver::try_handle(http::Exchange& exchange) {
+bool RateCountReceiver::try_handle_count_message(http::Exchange& exchange) {
   const http::RequestHead& request = exchange.request();
   if (request.method != http::Method::kPost || request.path != wire::RateLimitUsageMessage::kPath)
     return false;
-  std::optional<wire::PeerRequestHeader> hop =
+  std::optional<wire::PeerRequestHeader> peer_header =
       wire::parse_peer_request_header(request.fields.value(http::FieldId::kMeridianHop));
   // A non-empty scheme marks a client request that an edge has forwarded, not a message from the edge itself.
-  if (!hop || !hop->scheme.empty() || !exchange.has_request_body()) return false;
-  messages_.emplace_back(*this, exchange, std::move(hop->edge)).start_reading();
+  if (!peer_header || !peer_header->scheme.empty() || !exchange.has_request_body()) return false;
+  messages_.emplace_back(*this, exchange, std::move(peer_header->edge)).start_reading();
   return true;
 }
 
@@ -30,7 +30,7 @@ void RateCountReceiver::IncomingMessage::on_request_body(std::string_view bytes,
 }
 
 void RateCountReceiver::IncomingMessage::respond(int status) {
-  http::ResponseStart start;
+  http::OutgoingResponseHead start;
   start.status = status;
   start.has_length = status != 204;
   exchange_.send_head(start);

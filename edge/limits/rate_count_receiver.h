@@ -17,7 +17,7 @@ class RateCountReceiver {
 
   // Handles the exchange and returns true if it is a rate limit count message. The caller must have verified
   // that an edge sent it.
-  bool try_handle(http::Exchange& exchange);
+  bool try_handle_count_message(http::Exchange& exchange);
 
  private:
   class IncomingMessage final : public http::ExchangeHandler {

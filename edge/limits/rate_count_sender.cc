@@ -16,11 +16,11 @@ constexpr std::int64_t kResponseTimeoutMs = 2000;
 
 }  // namespace
 
-void RateCountSender::configure(http::ServerEndpoint server, std::string hop) {
+void RateCountSender::configure(http::ServerEndpoint server, std::string peer_header) {
   const auto endpoint = [](const http::ServerEndpoint& to) {
     return std::tie(to.host, to.port, to.tls, to.server_name, to.source);
   };
-  hop_ = std::move(hop);
+  peer_header_ = std::move(peer_header);
   max_counts_ = wire::RateLimitUsageMessage::kMaxCounts;
   // Keep the existing connection if possible, because an edge at its connection limit would refuse a new one.
   if (client_ && endpoint(client_->server()) == endpoint(server)) return;
@@ -29,7 +29,7 @@ void RateCountSender::configure(http::ServerEndpoint server, std::string hop) {
 }
 
 std::size_t RateCountSender::enqueue(std::span<const wire::RateLimitUsage> counts) {
-  if (counts.empty() || peers_.is_exempt(edge_)) return 0;
+  if (counts.empty() || peers_.needs_no_quota(edge_)) return 0;
   for (const wire::RateLimitUsage& count : counts) waiting_.push_back({count, loop_.now_ms()});
   const std::size_t dropped = waiting_.size() - std::min(waiting_.size(), kMaxWaiting);
   waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(dropped));
@@ -40,16 +40,16 @@ void RateCountSender::begin_message() {
   const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(std::min(waiting_.size(), max_counts_));
   message_.assign(waiting_.begin(), end);
   waiting_.erase(waiting_.begin(), end);
-  id_ = loop_.random().u64() | 1U;
+  id_ = loop_.random().next_u64() | 1U;
 }
 
 void RateCountSender::send_if_due() {
   if (running_) return;
   const std::int64_t now_ms = loop_.now_ms();
-  const std::int64_t pause_ms = peers_.is_exempt(edge_) ? kExemptPollMs
-                                : id_ != 0              ? kResendMs
-                                : waiting_.empty()      ? kHeartbeatMs
-                                                        : 0;
+  const std::int64_t pause_ms = peers_.needs_no_quota(edge_) ? kExemptPollMs
+                                : id_ != 0                   ? kResendMs
+                                : waiting_.empty()           ? kHeartbeatMs
+                                                             : 0;
   if (now_ms - sent_ms_ < pause_ms) return;
   sent_ms_ = now_ms;
   if (id_ == 0) begin_message();
@@ -62,7 +62,7 @@ void RateCountSender::send_if_due() {
   http::ClientRequest request;
   request.method = "POST";
   request.target = wire::RateLimitUsageMessage::kPath;
-  http::append_field(request.fields, wire::PeerRequestHeader::kField, hop_);
+  http::append_field(request.fields, wire::PeerRequestHeader::kField, peer_header_);
   request.body = wire::serialize(message);
   request.timeout_ms = kResponseTimeoutMs;
   running_ = client_->send(std::move(request), [this](const Result<http::ClientResponse>& response) {
@@ -73,7 +73,7 @@ void RateCountSender::send_if_due() {
 // `status` is 0 if no response arrived.
 void RateCountSender::on_response(int status) {
   if (status == 404) {
-    peers_.mark_exempt(edge_, loop_.now_ms());
+    peers_.mark_as_needing_no_quota(edge_, loop_.now_ms());
     waiting_.clear();
   }
   // The peer's `limits.body` applies to these messages too, so halve the batch after a 413.

@@ -20,12 +20,12 @@ class RateCountSender {
  public:
   static constexpr std::size_t kMaxWaiting = 65'536;
 
-  RateCountSender(EventLoop& loop, Resolver& resolver, RateLimitPeers& roll, std::string edge)
-      : loop_(loop), resolver_(resolver), peers_(roll), edge_(std::move(edge)) {}
+  RateCountSender(EventLoop& loop, Resolver& resolver, RateLimitPeers& peers, std::string edge)
+      : loop_(loop), resolver_(resolver), peers_(peers), edge_(std::move(edge)) {}
 
   // Sets the peer's address, and the Meridian-Hop header value that identifies this edge. Call before the
   // first send_if_due().
-  void configure(http::ServerEndpoint server, std::string hop);
+  void configure(http::ServerEndpoint server, std::string peer_header);
   // Queues counts for sending. Returns the number of old counts dropped because the queue was full.
   std::size_t enqueue(std::span<const wire::RateLimitUsage> counts);
   // Sends a message if one is due.
@@ -43,7 +43,7 @@ class RateCountSender {
   Resolver& resolver_;
   RateLimitPeers& peers_;
   const std::string edge_;
-  std::string hop_;
+  std::string peer_header_;
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<Operation> running_;
   std::deque<QueuedCount> waiting_;

@@ -13,18 +13,18 @@ namespace {
 // IPv6 clients are keyed by /64, since one subscriber has a whole /64. Clients behind an IPv4-to-IPv6
 // translator share its prefix, so they are keyed by their embedded IPv4 address.
 void append_client(const SocketAddress& client, std::string& to) {
-  const SocketAddress address = embedded_v4(client);
+  const SocketAddress address = extract_embedded_ipv4(client);
   if (address.family() == AF_INET) {
-    const in_addr& ip = reinterpret_cast<const sockaddr_in*>(address.raw())->sin_addr;
+    const in_addr& ip = reinterpret_cast<const sockaddr_in*>(address.as_sockaddr())->sin_addr;
     to.append("4").append(reinterpret_cast<const char*>(&ip), 4);
   } else if (address.family() == AF_INET6) {
-    const in6_addr& ip = reinterpret_cast<const sockaddr_in6*>(address.raw())->sin6_addr;
+    const in6_addr& ip = reinterpret_cast<const sockaddr_in6*>(address.as_sockaddr())->sin6_addr;
     to.append("6").append(reinterpret_cast<const char*>(&ip), 8);
   }
 }
 
 // Returns a string that identifies a rule within its site, independent of the rule's position.
-std::string scope_of(const config::RuleConfig& rule) {
+std::string rule_identity(const config::RuleConfig& rule) {
   std::string scope = "rule";
   for (const std::string& path : rule.paths) scope.append(" ").append(path);
   for (const config::RuleConditionConfig* const condition : {&rule.when, &rule.unless}) {
@@ -48,7 +48,7 @@ std::vector<RateLimit> RateLimit::build_for_site(const config::SiteConfig& site,
   std::vector<std::string> taken;
   for (const config::LimitConfig& limit : site.limit) {
     std::string identity = site.name + "\n";
-    identity += !limit.name.empty() ? "name " + limit.name : rule != nullptr ? scope_of(*rule) : "site";
+    identity += !limit.name.empty() ? "name " + limit.name : rule != nullptr ? rule_identity(*rule) : "site";
     for (const std::string& by : limit.by) identity.append("\n").append(by);
     identity.append("\n").append(std::to_string(limit.rate.period_s));
     identity.append(limit.burst > 0 ? " bucket " : " window ");
@@ -87,7 +87,7 @@ bool RateLimit::needs_path() const {
                      [](const KeyPart& part) { return part.by == KeySource::kPath; });
 }
 
-bool RateLimit::exempts(const SocketAddress& client) const {
+bool RateLimit::is_client_exempt(const SocketAddress& client) const {
   return std::any_of(config_.exempt.begin(), config_.exempt.end(),
                      [&](const Cidr& network) { return network.contains(client); });
 }
@@ -116,11 +116,11 @@ std::uint64_t RateLimit::compute_key(const RequestAttributes& subject, std::stri
   return has_text ? hash_bytes(sha256(scratch), id_) : hash_bytes(scratch, id_);
 }
 
-void RateLimit::append_headers(const QuotaStatus& standing, std::string& lines) const {
+void RateLimit::append_headers(const QuotaStatus& status, std::string& lines) const {
   if (!config_.headers || !config_.enforce) return;
   lines.append(policy_line_).append("RateLimit: \"").append(name_);
-  lines.append("\";r=").append(std::to_string(standing.remaining));
-  lines.append(";t=").append(std::to_string(ceil_to_seconds(standing.wait_ms))).append("\r\n");
+  lines.append("\";r=").append(std::to_string(status.remaining));
+  lines.append(";t=").append(std::to_string(ceil_to_seconds(status.wait_ms))).append("\r\n");
 }
 
 bool has_regional_limits(const config::EdgeConfig& config) {

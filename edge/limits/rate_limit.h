@@ -39,7 +39,7 @@ class RateLimit {
   void set_paths(const std::vector<std::string>& paths) { paths_ = paths; }
   Stage stage() const { return stage_; }
   bool needs_path() const;
-  bool exempts(const SocketAddress& client) const;
+  bool is_client_exempt(const SocketAddress& client) const;
   // Returns the request's rate limit key, which is the same on every edge and across reloads. `scratch` is a
   // temporary buffer.
   std::uint64_t compute_key(const RequestAttributes& subject, std::string& scratch) const;
@@ -50,7 +50,7 @@ class RateLimit {
   bool is_enforced() const { return config_.enforce; }
   // Appends the RateLimit and RateLimit-Policy headers, unless the limit is hidden
   // (draft-ietf-httpapi-ratelimit-headers).
-  void append_headers(const QuotaStatus& standing, std::string& lines) const;
+  void append_headers(const QuotaStatus& status, std::string& lines) const;
 
  private:
   enum class KeySource : std::uint8_t { kClient, kHeader, kClaim, kPath };

@@ -28,7 +28,7 @@ Result<void> RateLimitCounters::start() {
   return {};
 }
 
-Result<void> RateLimitCounters::set_peers(std::vector<Peer> peers, std::string hop) {
+Result<void> RateLimitCounters::set_peers(std::vector<Peer> peers, std::string peer_header) {
   if (!thread_.joinable()) {
     if (peers.empty()) return {};
     if (auto started = start(); !started) return started;
@@ -38,19 +38,21 @@ Result<void> RateLimitCounters::set_peers(std::vector<Peer> peers, std::string h
   for (const Peer& peer : peers) members.push_back(peer.member);
   peer_tracker_.set_members(members, loop_->clock().mono_ms());
   has_peers_.store(!peers.empty(), std::memory_order_relaxed);
-  loop_->post([this, peers = std::move(peers), hop = std::move(hop)] { update_senders(peers, hop); });
+  loop_->post([this, peers = std::move(peers), peer_header = std::move(peer_header)] {
+    update_senders(peers, peer_header);
+  });
   return {};
 }
 
 // Reuses the sender of each edge that remains, so that its queued counts are still sent.
-void RateLimitCounters::update_senders(const std::vector<Peer>& peers, const std::string& hop) {
+void RateLimitCounters::update_senders(const std::vector<Peer>& peers, const std::string& peer_header) {
   std::map<std::string, std::unique_ptr<RateCountSender>> senders;
   for (const Peer& peer : peers) {
     std::unique_ptr<RateCountSender>& sender = senders[peer.member.name];
     sender = std::move(senders_[peer.member.name]);
     if (!sender)
       sender = std::make_unique<RateCountSender>(*loop_, *resolver_, peer_tracker_, peer.member.name);
-    sender->configure(peer.server, hop);
+    sender->configure(peer.server, peer_header);
   }
   senders_ = std::move(senders);
   send_counts();
@@ -72,10 +74,11 @@ int RateLimitCounters::receive_counts(std::string_view edge, std::string_view te
   if (!has_peers()) return 404;
   const std::optional<wire::RateLimitUsageMessage> message = wire::parse_rate_limit_usage(text);
   if (!message) return 400;
-  const RateLimitPeers::MessageStatus heard = peer_tracker_.record_message(edge, message->id, now_ms);
+  const RateLimitPeers::MessageStatus message_status =
+      peer_tracker_.record_message(edge, message->id, now_ms);
   // The sender is not yet a known peer, so this edge sends it no counts either.
-  if (heard == RateLimitPeers::MessageStatus::kUnknownSender) return 409;
-  if (heard == RateLimitPeers::MessageStatus::kNew) {
+  if (message_status == RateLimitPeers::MessageStatus::kUnknownSender) return 409;
+  if (message_status == RateLimitPeers::MessageStatus::kNew) {
     for (const wire::RateLimitUsage& count : message->counts)
       table_.add_peer_count(count, quota_share(), now_ms);
   }

@@ -22,7 +22,7 @@ namespace meridian::edge::limits {
 // region-wide limit. Created, configured and destroyed on the main thread.
 class RateLimitCounters {
  public:
-  explicit RateLimitCounters(std::size_t max_keys) : table_(max_keys, system_random().u64()) {}
+  explicit RateLimitCounters(std::size_t max_keys) : table_(max_keys, system_random().next_u64()) {}
   ~RateLimitCounters();
   RateLimitCounters(const RateLimitCounters&) = delete;
   RateLimitCounters& operator=(const RateLimitCounters&) = delete;
@@ -33,7 +33,7 @@ class RateLimitCounters {
   };
   // Sets the other edges of the region; pass none if there is no region-wide limit. For `hop`, see
   // RateCountSender::configure().
-  [[nodiscard]] Result<void> set_peers(std::vector<Peer> peers, std::string hop);
+  [[nodiscard]] Result<void> set_peers(std::vector<Peer> peers, std::string peer_header);
   void report_metrics(stats::MetricSink& to) const;
 
   // --- Thread-safe methods ---
@@ -45,7 +45,7 @@ class RateLimitCounters {
 
  private:
   [[nodiscard]] Result<void> start();
-  void update_senders(const std::vector<Peer>& peers, const std::string& hop);
+  void update_senders(const std::vector<Peer>& peers, const std::string& peer_header);
   void send_counts();
 
   RateLimitTable table_;

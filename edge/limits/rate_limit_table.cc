@@ -18,7 +18,7 @@ KeyRateCounter* RateLimitTable::find(Shard& shard, std::size_t set, const Query&
   if (shard.sets.empty()) shard.sets.resize(sets_ / kShards + 1);
   for (Entry& entry : shard.sets[set]) {
     if (entry.key != query.key) continue;
-    entry.count.advance(query.quota, query.share, now_ms);
+    entry.count.advance_time(query.quota, query.share, now_ms);
     return &entry.count;
   }
   return nullptr;
@@ -26,7 +26,7 @@ KeyRateCounter* RateLimitTable::find(Shard& shard, std::size_t set, const Query&
 
 // Returns nullptr if the set is full of keys that are being limited.
 KeyRateCounter* RateLimitTable::insert(Set& set, const Query& query, std::int64_t now_ms, bool& is_crowded) {
-  for (Entry& entry : set) entry.count.advance(now_ms);
+  for (Entry& entry : set) entry.count.advance_time(now_ms);
   std::erase_if(set, [](const Entry& entry) { return entry.count.used_fraction() <= 0; });
   if (set.size() == kWays) {
     is_crowded = true;
@@ -37,7 +37,7 @@ KeyRateCounter* RateLimitTable::insert(Set& set, const Query& query, std::int64_
     set.erase(least);
   }
   set.push_back({query.key, {}});
-  set.back().count.advance(query.quota, query.share, now_ms);
+  set.back().count.advance_time(query.quota, query.share, now_ms);
   return &set.back().count;
 }
 
@@ -47,7 +47,7 @@ bool RateLimitTable::record_unsent(Shard& shard, const Query& query, std::int32_
   if (shard.unsent.size() >= kMaxUnsent && !shard.unsent.contains(query.key)) return false;
   constexpr auto kMax = static_cast<std::int32_t>(wire::RateLimitQuota::kMaxRequests);
   wire::RateLimitUsage& unsent = shard.unsent[query.key];
-  unsent = {query.key, query.quota, std::clamp(unsent.passed + passed, -kMax, kMax), 0};
+  unsent = {query.key, query.quota, std::clamp(unsent.allowed_requests + passed, -kMax, kMax), 0};
   return true;
 }
 
@@ -60,12 +60,12 @@ RateLimitTable::Decision RateLimitTable::try_acquire(const Query& query, std::in
   if (count == nullptr) count = insert(shard.sets[place.set], query, now_ms, decision.is_crowded);
   KeyRateCounter unplaced;
   if (count == nullptr) {
-    unplaced.advance(query.quota, query.share, now_ms);
+    unplaced.advance_time(query.quota, query.share, now_ms);
     count = &unplaced;
   }
   decision.is_allowed = count->used_fraction() < 1;
   if (decision.is_allowed) {
-    count->add(1);
+    count->add_requests(1);
     if (!record_unsent(shard, query, 1)) decision.is_crowded = true;
   }
   decision.quota_status = count->quota_status();
@@ -77,7 +77,7 @@ RateLimitTable::Decision RateLimitTable::peek(const Query& query, std::int64_t n
   Shard& shard = place.shard;
   const MutexLock lock(shard.mutex);
   KeyRateCounter unknown;
-  unknown.advance(query.quota, query.share, now_ms);
+  unknown.advance_time(query.quota, query.share, now_ms);
   const KeyRateCounter* const found = find(shard, place.set, query, now_ms);
   const KeyRateCounter& count = found != nullptr ? *found : unknown;
   return {.is_allowed = count.used_fraction() < 1, .is_crowded = false, .quota_status = count.quota_status()};
@@ -87,7 +87,7 @@ void RateLimitTable::refund(const Query& query, std::int64_t now_ms) {
   const SetLocation place = locate_set(query.key);
   Shard& shard = place.shard;
   const MutexLock lock(shard.mutex);
-  if (KeyRateCounter* const count = find(shard, place.set, query, now_ms)) count->add(-1);
+  if (KeyRateCounter* const count = find(shard, place.set, query, now_ms)) count->add_requests(-1);
   record_unsent(shard, query, -1);
 }
 
@@ -98,8 +98,9 @@ void RateLimitTable::add_peer_count(const wire::RateLimitUsage& count, double sh
   const MutexLock lock(shard.mutex);
   KeyRateCounter* known = find(shard, place.set, query, now_ms);
   bool is_crowded = false;
-  if (known == nullptr && count.passed > 0) known = insert(shard.sets[place.set], query, now_ms, is_crowded);
-  if (known != nullptr) known->add(count.passed, count.age_ms);
+  if (known == nullptr && count.allowed_requests > 0)
+    known = insert(shard.sets[place.set], query, now_ms, is_crowded);
+  if (known != nullptr) known->add_requests(count.allowed_requests, count.age_ms);
 }
 
 std::vector<wire::RateLimitUsage> RateLimitTable::take_unsent_counts() {
@@ -111,7 +112,7 @@ std::vector<wire::RateLimitUsage> RateLimitTable::take_unsent_counts() {
       unsent.swap(shard.unsent);
     }
     for (const auto& [key, count] : unsent) {
-      if (count.passed != 0) counts.push_back(count);
+      if (count.allowed_requests != 0) counts.push_back(count);
     }
   }
   return counts;

@@ -23,9 +23,9 @@ constexpr std::uint64_t kMinCacheBytes = 16 * config::kMiB;
 constexpr std::int64_t kTrimMs = 2000;
 #ifdef MERIDIAN_SANITIZED
 // Sanitizers slow the process down by about this factor, so the lag threshold is scaled.
-constexpr std::int64_t kSlowness = 20;
+constexpr std::int64_t kSanitizerSlowdown = 20;
 #else
-constexpr std::int64_t kSlowness = 1;
+constexpr std::int64_t kSanitizerSlowdown = 1;
 #endif
 
 }  // namespace
@@ -44,13 +44,13 @@ ResourceMonitor::~ResourceMonitor() {
 void ResourceMonitor::configure(const config::EdgeConfig& config) {
   const config::OverloadConfig& overload = config.overload;
   is_enabled_ = overload.enabled;
-  lag_us_ = overload.lag_ms * 1000 * kSlowness;
+  lag_us_ = overload.lag_ms * 1000 * kSanitizerSlowdown;
   queue_ = overload.queue;
-  memory_bytes_ = overload.memory_bytes != 0 ? overload.memory_bytes : config::available_memory();
+  memory_bytes_ = overload.memory_bytes != 0 ? overload.memory_bytes : config::available_memory_bytes();
   descriptor_limit_ = descriptor_limit();
   clients_descriptors_ = 1 - config.reserve_share / 2;
   // A reload resets the cache limit to `cache.ram`, so apply the reduced limit again.
-  if (cache_bytes_ != UINT64_MAX) cache_.bound(cache_bytes_);
+  if (cache_bytes_ != UINT64_MAX) cache_.set_limit(cache_bytes_);
   sample_usage();
 }
 
@@ -78,7 +78,7 @@ void ResourceMonitor::adjust_cache_limit() {
     const bool is_free = !is_enabled_ || cache_bytes_ >= memory_bytes_;
     cache_bytes_ = is_free ? UINT64_MAX : cache_bytes_ + cache_bytes_ / 20;
   }
-  cache_.bound(cache_bytes_);
+  cache_.set_limit(cache_bytes_);
   if (is_short) ::malloc_trim(0);
 }
 

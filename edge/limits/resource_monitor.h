@@ -23,7 +23,7 @@ class ResourceMonitor {
   struct CacheControls {
     std::function<std::uint64_t()> held_bytes;
     // Limits the cache to this many bytes, or to `cache.ram` if that is less.
-    std::function<void(std::uint64_t)> bound;
+    std::function<void(std::uint64_t)> set_limit;
   };
   ResourceMonitor(EventLoop& loop, Logger logger, CacheControls cache);
   ~ResourceMonitor();
@@ -37,7 +37,7 @@ class ResourceMonitor {
 
   // --- Thread-safe methods ---
   bool is_enabled() const { return is_enabled_; }
-  LoadShedPolicy::Thresholds bounds() const { return {lag_us_, queue_}; }
+  LoadShedPolicy::Thresholds shed_thresholds() const { return {lag_us_, queue_}; }
   double memory_usage() const { return memory_usage_; }
   // Returns the fraction of file descriptors in use, or 0 while closing idle connections frees enough of
   // them; see `reserve`.

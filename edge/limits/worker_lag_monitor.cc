@@ -12,7 +12,7 @@ constexpr std::int64_t kSampleWhileSheddingMs = 20;
 template <class Labels>
 std::uint64_t sum_of(const stats::ThreadCounters& counters, stats::Counter<Labels> counter) {
   std::uint64_t sum = 0;
-  for (std::size_t i = 0; i < Labels::kCells; ++i) sum += counters.cell(counter.first + i);
+  for (std::size_t i = 0; i < Labels::kCells; ++i) sum += counters.read_cell(counter.first + i);
   return sum;
 }
 
@@ -20,15 +20,16 @@ std::uint64_t sum_of(const stats::ThreadCounters& counters, stats::Counter<Label
 
 // Posts twice: the first post may inherit an earlier post's position in the kernel's ready list, but a full
 // round lies between it and the second.
-WorkerLagMonitor::WorkerLagMonitor(EventLoop& loop, ResourceMonitor& gauge, stats::ThreadCounters& counters,
-                                   ShedLevel& pressure, std::function<void()> out_of_memory)
+WorkerLagMonitor::WorkerLagMonitor(EventLoop& loop, ResourceMonitor& resources,
+                                   stats::ThreadCounters& counters, ShedLevel& pressure,
+                                   std::function<void()> out_of_memory)
     : loop_(loop),
-      resources_(gauge),
+      resources_(resources),
       counters_(counters),
       pressure_(pressure),
       out_of_memory_(std::move(out_of_memory)),
-      lag_us_(gauge.add_worker()),
-      timer_(loop, [this] { loop_.post([this] { begin_round(); }); }) {
+      lag_us_(resources.add_worker()),
+      timer_(loop, [this] { loop_.post([this] { begin_lag_measurement(); }); }) {
   timer_.arm(kSampleMs);
 }
 
@@ -39,27 +40,27 @@ LoadShedPolicy::LoopRoundSample WorkerLagMonitor::read_cpu_and_requests() const 
           sum_of(counters_, stats::kRequestVersions) + sum_of(counters_, stats::kHopsServed)};
 }
 
-void WorkerLagMonitor::begin_round() {
+void WorkerLagMonitor::begin_lag_measurement() {
   begun_ = read_cpu_and_requests();
-  loop_.post([this] { end_round(); });
+  loop_.post([this] { end_lag_measurement(); });
 }
 
-void WorkerLagMonitor::end_round() {
+void WorkerLagMonitor::end_lag_measurement() {
   const LoadShedPolicy::LoopRoundSample now = read_cpu_and_requests();
   const LoadShedPolicy::LoopRoundSample round{now.work_us - begun_.work_us, now.requests - begun_.requests};
   lag_us_.store(round.work_us, std::memory_order_relaxed);
-  const bool is_busy = policy_.record_sample(round, resources_.bounds(), loop_.now_ms());
-  policy_.record_sample(resources_.memory_usage(), resources_.descriptor_pressure());
+  const bool is_busy = policy_.record_load_sample(round, resources_.shed_thresholds(), loop_.now_ms());
+  policy_.record_load_sample(resources_.memory_usage(), resources_.descriptor_pressure());
   apply_shed_level(resources_.is_enabled() ? policy_.shed_level() : ShedLevel());
   if (resources_.is_enabled() && resources_.memory_usage() >= LoadShedPolicy::kFullMemory) out_of_memory_();
-  if (is_busy) return begin_round();
+  if (is_busy) return begin_lag_measurement();
   timer_.arm(pressure_.misses > 0 && pressure_.cause == ShedReason::kLag ? kSampleWhileSheddingMs
                                                                          : kSampleMs);
 }
 
 void WorkerLagMonitor::apply_shed_level(const ShedLevel& pressure) {
   const auto count = [this](stats::OverloadStep step, bool was, bool is) {
-    if (was != is) counters_.change(stats::kOverloadedWorkers, is ? +1 : -1, step);
+    if (was != is) counters_.adjust_gauge(stats::kOverloadedWorkers, is ? +1 : -1, step);
   };
   count(stats::OverloadStep::kStreams, pressure_.fewer_streams, pressure.fewer_streams);
   count(stats::OverloadStep::kMisses, pressure_.misses > 0, pressure.misses > 0);

@@ -17,13 +17,13 @@ namespace meridian::edge::limits {
 class WorkerLagMonitor {
  public:
   // `out_of_memory` is called at each measurement while the process is about to be OOM-killed.
-  WorkerLagMonitor(EventLoop& loop, ResourceMonitor& gauge, stats::ThreadCounters& counters,
+  WorkerLagMonitor(EventLoop& loop, ResourceMonitor& resources, stats::ThreadCounters& counters,
                    ShedLevel& pressure, std::function<void()> out_of_memory);
 
  private:
   LoadShedPolicy::LoopRoundSample read_cpu_and_requests() const;
-  void begin_round();
-  void end_round();
+  void begin_lag_measurement();
+  void end_lag_measurement();
   void apply_shed_level(const ShedLevel& pressure);
 
   EventLoop& loop_;

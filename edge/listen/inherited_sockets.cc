@@ -26,7 +26,7 @@ InheritedSockets InheritedSockets::parse(std::string_view text) {
   return inherited;
 }
 
-std::vector<ListenSocket> InheritedSockets::take_all(const SocketAddress& wanted) {
+std::vector<ListenSocket> InheritedSockets::take_all_for_address(const SocketAddress& wanted) {
   std::vector<ListenSocket> taken, rest;
   // With port 0, the first matching socket determines the port for all others.
   SocketAddress chosen = wanted;

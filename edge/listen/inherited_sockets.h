@@ -22,7 +22,7 @@ class InheritedSockets {
   [[nodiscard]] Result<ListenSocket> take_or_open(const SocketAddress& wanted, int backlog);
   // Takes all sockets that listen on this address, even more than there are workers: closing one would reset
   // the connections in its backlog.
-  std::vector<ListenSocket> take_all(const SocketAddress& wanted);
+  std::vector<ListenSocket> take_all_for_address(const SocketAddress& wanted);
 
  private:
   std::vector<ListenSocket> sockets_;

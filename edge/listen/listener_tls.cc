@@ -14,7 +14,7 @@ std::optional<SniSettings::Host> find_tls_host(const SiteTable& sites, std::stri
   std::size_t index = sites.find(host);
   if (index == SiteTable::kRegionHost) index = sites.find(sites.region_hosts().find(host)->host);
   if (index >= SiteTable::kRegionHost) return std::nullopt;
-  return SniSettings::Host{sites.at(index).client_authority};
+  return SniSettings::Host{sites.at(index).client_ca};
 }
 
 bool had_files_in(const std::string& folder, const CertificateIndex& files) {
@@ -54,8 +54,8 @@ Result<std::shared_ptr<TlsServerContext>> make_peer_listener_tls(const config::L
   return TlsServerContext::create(options);
 }
 
-SniContext::Options sni_options(const config::ListenTlsConfig& tls) {
-  SniContext::Options options;
+SniTlsContext::Options sni_options(const config::ListenTlsConfig& tls) {
+  SniTlsContext::Options options;
   options.min_version = tls.min_version == config::TlsVersion::k13 ? "1.3" : "1.2";
   if (tls.http2) options.alpn = {"h2", "http/1.1"};
   return options;
@@ -77,7 +77,7 @@ Result<std::shared_ptr<const SniSettings>> build_sni_config(const config::Listen
   for (const config::CertificateFilesConfig& each : tls.certificates)
     files.push_back({each.certificate, each.key});
   if (!tls.folder.empty()) {
-    const auto found = certificates_in_folder(tls.folder);
+    const auto found = list_certificate_files(tls.folder);
     if (!found) return Failure(found.error());
     // Reject a folder that has become empty: the usual causes are a copy in progress or a missing mount.
     if (found->empty() && previous != nullptr && had_files_in(tls.folder, *previous->files)) {
@@ -153,8 +153,8 @@ std::vector<std::string> certificate_warnings(const SocketAddress& listener, con
   return warnings;
 }
 
-Result<std::vector<std::string>> check_certificates(const std::shared_ptr<const SiteTable>& sites,
-                                                    std::int64_t now_ms) {
+Result<std::vector<std::string>> load_and_check_certificates(const std::shared_ptr<const SiteTable>& sites,
+                                                             std::int64_t now_ms) {
   const config::EdgeConfig& config = sites->config();
   if (const auto secret = read_ticket_secret(config); !secret) return Failure(secret.error());
   std::vector<std::string> warnings = CrlExpiry(config).warnings(now_ms);

@@ -23,7 +23,7 @@ std::optional<config::ListenConfig> peer_listener_config(const config::EdgeConfi
 [[nodiscard]] Result<std::shared_ptr<TlsServerContext>> make_peer_listener_tls(
     const config::ListenConfig& listen, const std::string& client_ca_file);
 
-SniContext::Options sni_options(const config::ListenTlsConfig& tls);
+SniTlsContext::Options sni_options(const config::ListenTlsConfig& tls);
 
 // Builds the certificates and TLS settings that a client listener offers for these sites. `previous` may be
 // nullptr. Fails if the default certificate is unusable; other broken files are tolerated.
@@ -48,7 +48,7 @@ std::vector<std::string> certificate_warnings(const SocketAddress& listener, con
 
 // Loads all certificates of all listeners, including those that are otherwise loaded lazily, and returns
 // the warnings.
-[[nodiscard]] Result<std::vector<std::string>> check_certificates(
+[[nodiscard]] Result<std::vector<std::string>> load_and_check_certificates(
     const std::shared_ptr<const SiteTable>& sites, std::int64_t now_ms);
 
 }  // namespace meridian::edge

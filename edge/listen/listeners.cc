@@ -13,17 +13,18 @@ namespace {
 void report_tls(const BoundListener& entry, std::int64_t now_ms, stats::MetricSink& to) {
   using stats::SourcedMetric;
   using State = ServerCertificate::State;
-  const TlsServerContext::HandshakeCounters* const handshakes = entry.handshakes();
+  const TlsServerContext::HandshakeCounters* const handshakes = entry.handshake_counters();
   if (handshakes == nullptr) return;
   to.set(SourcedMetric::kHandshakes, static_cast<double>(handshakes->full), {"full"});
   to.set(SourcedMetric::kHandshakes, static_cast<double>(handshakes->resumed), {"resumed"});
   to.set(SourcedMetric::kHandshakes, static_cast<double>(handshakes->failed), {"failed"});
-  if (const std::int64_t until_ms = entry.first_expiry().validity.not_after_ms; until_ms != 0) {
+  if (const std::int64_t until_ms = entry.earliest_certificate_expiry().validity.not_after_ms;
+      until_ms != 0) {
     to.set(SourcedMetric::kCertificateLeft, static_cast<double>(until_ms - now_ms) / 1000,
            {entry.sockets->front().address().to_string()});
   }
-  if (!entry.offer) return;
-  const CertificateIndex& files = *entry.offer->files;
+  if (!entry.sni_settings) return;
+  const CertificateIndex& files = *entry.sni_settings->files;
   const auto count = [&](State state) {
     return static_cast<double>(std::count_if(files.all().begin(), files.all().end(),
                                              [state](const auto& each) { return each->state() == state; }));
@@ -36,14 +37,16 @@ void report_tls(const BoundListener& entry, std::int64_t now_ms, stats::MetricSi
 
 }  // namespace
 
-const TlsServerContext::HandshakeCounters* BoundListener::handshakes() const {
+const TlsServerContext::HandshakeCounters* BoundListener::handshake_counters() const {
   return sni ? &sni->handshake_counters() : edge_tls ? &edge_tls->handshake_counters() : nullptr;
 }
 
-BoundListener::Expiry BoundListener::first_expiry() const {
+BoundListener::CertificateExpiry BoundListener::earliest_certificate_expiry() const {
   if (edge_tls) return {config.tls->certificate, edge_tls->certificate_validity()};
-  const ServerCertificate* const first = offer ? earliest_expiring_certificate(*offer->files) : nullptr;
-  return first == nullptr ? Expiry() : Expiry{first->source(), first->summary().validity};
+  const ServerCertificate* const first =
+      sni_settings ? earliest_expiring_certificate(*sni_settings->files) : nullptr;
+  return first == nullptr ? CertificateExpiry()
+                          : CertificateExpiry{first->source(), first->summary().validity};
 }
 
 Listeners::Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> credentials,
@@ -54,8 +57,8 @@ Listeners::Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> crede
       logger_(std::move(logger)) {}
 
 // Several listeners can have the same address with port 0. They are matched by their position.
-const BoundListener* Listeners::predecessor_of(const BoundListener& entry,
-                                               const std::vector<BoundListener>& next) const {
+const BoundListener* Listeners::find_listener_to_replace(const BoundListener& entry,
+                                                         const std::vector<BoundListener>& next) const {
   const auto is_alike = [&](const BoundListener& other) {
     return other.configured_address == entry.configured_address;
   };
@@ -66,27 +69,27 @@ const BoundListener* Listeners::predecessor_of(const BoundListener& entry,
   return nullptr;
 }
 
-Result<void> Listeners::open_for_clients(BoundListener& entry, const BoundListener* old,
-                                         const std::shared_ptr<const SiteTable>& sites) const {
+Result<void> Listeners::set_up_client_tls(BoundListener& entry, const BoundListener* old,
+                                          const std::shared_ptr<const SiteTable>& sites) const {
   if (!entry.config.tls) return {};
-  auto offer = build_sni_config(*entry.config.tls, sites, old == nullptr ? nullptr : old->offer.get());
+  auto offer = build_sni_config(*entry.config.tls, sites, old == nullptr ? nullptr : old->sni_settings.get());
   if (!offer) return Failure(offer.error());
-  entry.offer = *std::move(offer);
+  entry.sni_settings = *std::move(offer);
   for (const std::string& warning :
-       certificate_warnings(entry.configured_address, *entry.offer->files, system_clock().wall_ms()))
+       certificate_warnings(entry.configured_address, *entry.sni_settings->files, system_clock().wall_ms()))
     logger_.warning(warning);
-  const SniContext::Options options = sni_options(*entry.config.tls);
+  const SniTlsContext::Options options = sni_options(*entry.config.tls);
   if (old != nullptr && old->sni && old->sni->options() == options) {
     entry.sni = old->sni;
     return {};
   }
-  auto context = SniContext::create(options, store_, logger_);
+  auto context = SniTlsContext::create(options, store_, logger_);
   if (!context) return Failure(context.error());
   entry.sni = *std::move(context);
   return {};
 }
 
-Result<void> Listeners::open_for_edges(BoundListener& entry, const config::PeersConfig& peers) const {
+Result<void> Listeners::set_up_peer_tls(BoundListener& entry, const config::PeersConfig& peers) const {
   if (!peers.tls) {
     entry.edge_tls = credentials_->server_tls();
     return {};
@@ -123,12 +126,12 @@ Result<Listeners::PendingListeners> Listeners::open(const std::shared_ptr<const 
     entry.configured_address = wanted.address;
     entry.config = wanted;
     const bool is_for_edges = made->size() > config.listen.size();
-    const BoundListener* const old = predecessor_of(entry, *made);
+    const BoundListener* const old = find_listener_to_replace(entry, *made);
     const Result<void> opened =
-        is_for_edges ? open_for_edges(entry, *config.peers) : open_for_clients(entry, old, sites);
+        is_for_edges ? set_up_peer_tls(entry, *config.peers) : set_up_client_tls(entry, old, sites);
     if (!opened) return Failure(opened.error());
     if (old != nullptr) continue;
-    std::vector<ListenSocket> sockets = inherited.take_all(wanted.address);
+    std::vector<ListenSocket> sockets = inherited.take_all_for_address(wanted.address);
     std::optional<Error> why_not;
     // All sockets of one address share its port, also when the kernel chose it for the first.
     while (sockets.size() < workers_) {
@@ -160,10 +163,10 @@ Listeners::Set Listeners::activate(PendingListeners next) {
   std::vector<std::shared_ptr<const CertificateIndex>> files;
   for (BoundListener& entry : *next.set) {
     if (entry.sni) {
-      entry.sni->set_settings(entry.offer);
-      files.push_back(entry.offer->files);
+      entry.sni->set_settings(entry.sni_settings);
+      files.push_back(entry.sni_settings->files);
     }
-    const BoundListener* const old = predecessor_of(entry, *next.set);
+    const BoundListener* const old = find_listener_to_replace(entry, *next.set);
     if (old == nullptr) continue;
     entry.sockets = old->sockets;
     // The old context is kept, so that its TLS sessions can still be resumed. open() has just validated its

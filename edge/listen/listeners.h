@@ -25,21 +25,21 @@ struct BoundListener {
   config::ListenConfig config;
   std::shared_ptr<const std::vector<ListenSocket>> sockets;  // one socket per worker
   // SNI state; set only for a client listener with TLS.
-  std::shared_ptr<SniContext> sni;
-  std::shared_ptr<const SniSettings> offer;
+  std::shared_ptr<SniTlsContext> sni;
+  std::shared_ptr<const SniSettings> sni_settings;
   // TLS context; set only for the listener for other edges.
   std::shared_ptr<TlsServerContext> edge_tls;
   std::string client_ca_file;
 
   bool offers_http2() const { return config.tls ? config.tls->http2 : config.h2c; }
   // Returns nullptr if the listener has no TLS.
-  const TlsServerContext::HandshakeCounters* handshakes() const;
+  const TlsServerContext::HandshakeCounters* handshake_counters() const;
   // The certificate that expires first, among those from files or from the cluster.
-  struct Expiry {
+  struct CertificateExpiry {
     std::string file;
     ValidityPeriod validity;  // all zero if there is no certificate
   };
-  Expiry first_expiry() const;
+  CertificateExpiry earliest_certificate_expiry() const;
 };
 
 // The listening sockets of an edge: the configured listeners and the listener for other edges. Main thread
@@ -73,11 +73,11 @@ class Listeners {
  private:
   // Returns the current listener whose sockets go to `entry`, an element of `next`, or nullptr if there is
   // none.
-  const BoundListener* predecessor_of(const BoundListener& entry,
-                                      const std::vector<BoundListener>& next) const;
-  [[nodiscard]] Result<void> open_for_clients(BoundListener& entry, const BoundListener* old,
-                                              const std::shared_ptr<const SiteTable>& sites) const;
-  [[nodiscard]] Result<void> open_for_edges(BoundListener& entry, const config::PeersConfig& peers) const;
+  const BoundListener* find_listener_to_replace(const BoundListener& entry,
+                                                const std::vector<BoundListener>& next) const;
+  [[nodiscard]] Result<void> set_up_client_tls(BoundListener& entry, const BoundListener* old,
+                                               const std::shared_ptr<const SiteTable>& sites) const;
+  [[nodiscard]] Result<void> set_up_peer_tls(BoundListener& entry, const config::PeersConfig& peers) const;
 
   const std::size_t workers_;
   const std::shared_ptr<PeerCredentials> credentials_;

@@ -17,7 +17,7 @@ void add(const upstream::SharedGroup& origins, std::map<std::string, ValidityPer
 
 }  // namespace
 
-std::map<std::string, ValidityPeriod> client_certificates(const SiteTable& sites) {
+std::map<std::string, ValidityPeriod> client_certificate_validities(const SiteTable& sites) {
   std::map<std::string, ValidityPeriod> found;
   for (std::size_t i = 0; i < sites.size(); ++i) add(*sites.at(i).origins, found);
   for (const auto& origins : sites.effective_sites().rule_origin_groups()) add(*origins, found);
@@ -32,7 +32,7 @@ std::string certificate_warning(const std::string& file, const ValidityPeriod& v
 
 std::vector<std::string> client_certificate_warnings(const SiteTable& sites, std::int64_t now_ms) {
   std::vector<std::string> warnings;
-  for (const auto& [file, validity] : client_certificates(sites)) {
+  for (const auto& [file, validity] : client_certificate_validities(sites)) {
     std::string warning = certificate_warning(file, validity, now_ms);
     if (!warning.empty()) warnings.push_back(std::move(warning));
   }

@@ -11,7 +11,7 @@
 namespace meridian::edge {
 
 // Returns the validity of each loaded client certificate for origins (`upstream.tls.certificate`), by file.
-std::map<std::string, ValidityPeriod> client_certificates(const SiteTable& sites);
+std::map<std::string, ValidityPeriod> client_certificate_validities(const SiteTable& sites);
 
 // Returns a warning about a client certificate for origins (see config::certificate_validity_warning()), or
 // "" if there is no problem.

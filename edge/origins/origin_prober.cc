@@ -16,7 +16,7 @@ Result<void> OriginProber::start(const config::ResolverConfig& config) {
   auto loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   loop_ = *std::move(loop);
-  Resolver::Options options = config::resolver_options(config);
+  Resolver::Options options = config::to_resolver_options(config);
   options.on_lookup = [this](const Resolver::LookupOutcome& lookup) { lookups_.record_lookup(lookup); };
   resolver_ = Resolver::create(*loop_, options);
   prober_ = std::make_unique<upstream::HealthProber>(*loop_, *resolver_, *health_registry_, logger_);

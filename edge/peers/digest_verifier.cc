@@ -6,17 +6,18 @@
 
 namespace meridian::edge {
 
-DigestVerifier::DigestVerifier(EventLoop& loop, upstream::Fetch& fetch, upstream::FetchHandler& handler,
-                               std::optional<std::uint64_t> length, OnFailure on_failure)
+BodyDigestVerifier::BodyDigestVerifier(EventLoop& loop, upstream::Fetch& fetch,
+                                       upstream::FetchHandler& handler, std::optional<std::uint64_t> length,
+                                       OnFailure on_failure)
     : fetch_(fetch),
       handler_(handler),
       length_(length),
       on_failure_(std::move(on_failure)),
       decoder_(length),
-      resumed_(loop, [this] { deliver(); }) {}
+      resumed_(loop, [this] { deliver_verified_bytes(); }) {}
 
 // Passes the handler the length of the decoded body, not the chunked framing of the records.
-void DigestVerifier::on_head(const http::ResponseHead& head, std::optional<std::uint64_t>, bool) {
+void BodyDigestVerifier::on_head(const http::ResponseHead& head, std::optional<std::uint64_t>, bool) {
   if (!length_) return handler_.on_head(head, std::nullopt, false);
   const std::string length = std::to_string(*length_);
   http::ResponseHead plain = head;
@@ -26,31 +27,31 @@ void DigestVerifier::on_head(const http::ResponseHead& head, std::optional<std::
   handler_.on_head(plain, length_, false);
 }
 
-void DigestVerifier::on_body(SharedBytes bytes) {
+void BodyDigestVerifier::on_body(SharedBytes bytes) {
   if (has_ended_) return;
-  const wire::RecordError error = decoder_.add(bytes, verified_);
-  if (error != wire::RecordError::kNone) return fail(error);
-  deliver();
+  const wire::BodyRecordError error = decoder_.add(bytes, verified_);
+  if (error != wire::BodyRecordError::kNone) return fail(error);
+  deliver_verified_bytes();
 }
 
-void DigestVerifier::on_done(const http::FieldList& trailers) {
+void BodyDigestVerifier::on_done(const http::FieldList& trailers) {
   if (has_ended_) return;
-  const wire::RecordError error = decoder_.finish(verified_);
-  if (error != wire::RecordError::kNone) return fail(error);
+  const wire::BodyRecordError error = decoder_.finish(verified_);
+  if (error != wire::BodyRecordError::kNone) return fail(error);
   trailers_.emplace();
   for (const http::Field& field : trailers) http::append_field(*trailers_, field.name, field.value);
-  deliver();
+  deliver_verified_bytes();
 }
 
-void DigestVerifier::on_error(const Error& error) {
+void BodyDigestVerifier::on_error(const Error& error) {
   if (!std::exchange(has_ended_, true)) handler_.on_error(error);
 }
 
-void DigestVerifier::fail(wire::RecordError error) {
+void BodyDigestVerifier::fail(wire::BodyRecordError error) {
   on_error(on_failure_(error, decoder_.verified_bytes()));
 }
 
-void DigestVerifier::deliver() {
+void BodyDigestVerifier::deliver_verified_bytes() {
   const CancellationToken token = cancellation_.token();
   while (!has_ended_ && !is_paused_ && !verified_.empty()) {
     SharedBytes next = std::move(verified_.front());
@@ -70,13 +71,13 @@ void DigestVerifier::deliver() {
   handler_.on_done(trailers);
 }
 
-void DigestVerifier::pause() {
+void BodyDigestVerifier::pause() {
   is_paused_ = true;
   if (!trailers_ && !std::exchange(is_fetch_paused_, true)) fetch_.pause();
 }
 
 // Defers delivery, because the handler expects no callbacks from inside this call.
-void DigestVerifier::resume() {
+void BodyDigestVerifier::resume() {
   if (std::exchange(is_paused_, false)) resumed_.schedule();
 }
 

@@ -19,15 +19,15 @@ namespace meridian::edge {
 // failed check ends the body with on_error(), like a truncated body.
 //
 // Used on the fetch's event loop. The handler may destroy this object inside any callback.
-class DigestVerifier final : public upstream::FetchHandler {
+class BodyDigestVerifier final : public upstream::FetchHandler {
  public:
   // Called when verification fails, with the reason and the number of verified bytes. Returns the error to
   // pass to the handler.
-  using OnFailure = std::function<Error(wire::RecordError error, std::uint64_t verified_bytes)>;
+  using OnFailure = std::function<Error(wire::BodyRecordError error, std::uint64_t verified_bytes)>;
 
   // `length` is the body length, if the other edge has announced it.
-  DigestVerifier(EventLoop& loop, upstream::Fetch& fetch, upstream::FetchHandler& handler,
-                 std::optional<std::uint64_t> length, OnFailure on_failure);
+  BodyDigestVerifier(EventLoop& loop, upstream::Fetch& fetch, upstream::FetchHandler& handler,
+                     std::optional<std::uint64_t> length, OnFailure on_failure);
 
   // Call these instead of the fetch's own pause() and resume().
   void pause();
@@ -42,14 +42,14 @@ class DigestVerifier final : public upstream::FetchHandler {
   void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, SharedBytes) override {}
 
  private:
-  void deliver();
-  void fail(wire::RecordError error);
+  void deliver_verified_bytes();
+  void fail(wire::BodyRecordError error);
 
   upstream::Fetch& fetch_;
   upstream::FetchHandler& handler_;
   const std::optional<std::uint64_t> length_;
   const OnFailure on_failure_;
-  wire::RecordDecoder decoder_;
+  wire::BodyRecordDecoder decoder_;
   std::deque<SharedBytes> verified_;     // verified bytes not yet delivered because the handler has paused
   std::optional<std::string> trailers_;  // set once the whole body is verified
   bool is_paused_ = false;

@@ -31,12 +31,12 @@ PeerRequestSpec::PeerRequestSpec(const upstream::Request& to_origin, std::string
       origin_lines(to_origin.block),
       origin_hash(to_origin.hash),
       edge_lines(std::move(lines)),
-      watcher(to_origin.watcher),
+      attempt_tracer(to_origin.tracer),
       has_body(to_origin.has_body),
       body_length(to_origin.body_length),
       upgrade(to_origin.upgrade) {}
 
-PeerFetch::PeerFetch(stats::ThreadCounters& counters, std::shared_ptr<WorkerPeers> peers,
+PeerFetch::PeerFetch(stats::ThreadCounters& counters, std::shared_ptr<WorkerPeerConnections> peers,
                      const PeerRoute& route, PeerRequestSpec spec, StartOrigin origin,
                      upstream::FetchHandler& handler)
     : peers_(std::move(peers)),
@@ -46,9 +46,9 @@ PeerFetch::PeerFetch(stats::ThreadCounters& counters, std::shared_ptr<WorkerPeer
       origin_(std::move(origin)),
       handler_(handler),
       hedge_timer_(peers_->loop(), [this] { send_hedged_request(); }) {
-  spec_.hop.accepts_digest = true;
+  spec_.peer_header.accepts_digest = true;
   peers_->table().counts().hedges.count_request(peers_->loop().now_ms());
-  try_next_step();
+  try_next_route_step();
 }
 
 PeerFetch::~PeerFetch() {
@@ -58,21 +58,21 @@ PeerFetch::~PeerFetch() {
 
 // --- Starting attempts
 
-void PeerFetch::try_next_step() {
+void PeerFetch::try_next_route_step() {
   if (next_ >= route_.size) return send_to_origin();
   send_to_peer(route_.steps[next_++]);
 }
 
 void PeerFetch::send_to_peer(const PeerRouteStep& step) {
-  wire::PeerRequestHeader hop = spec_.hop;
-  hop.role = step.role;
-  const std::optional<std::string> value = wire::serialize(hop);
+  wire::PeerRequestHeader peer_header = spec_.peer_header;
+  peer_header.role = step.role;
+  const std::optional<std::string> value = wire::serialize(peer_header);
   // If the client address or request ID cannot be serialized, omit both.
   if (!value) {
-    spec_.hop.client.clear();
-    spec_.hop.request_id.clear();
-    hop = spec_.hop;
-    hop.role = step.role;
+    spec_.peer_header.client.clear();
+    spec_.peer_header.request_id.clear();
+    peer_header = spec_.peer_header;
+    peer_header.role = step.role;
   }
   std::string lines;
   // This header precedes the client's, because the first duplicate directive wins. min-fresh excludes stale
@@ -80,7 +80,7 @@ void PeerFetch::send_to_peer(const PeerRouteStep& step) {
   if (step.is_cache_only) http::append_field(lines, "Cache-Control", "only-if-cached, min-fresh=1");
   lines += spec_.edge_lines;
   http::append_field(lines, wire::PeerRequestHeader::kField,
-                     value ? *value : wire::serialize(hop).value_or(""));
+                     value ? *value : wire::serialize(peer_header).value_or(""));
   upstream::Request request;
   request.block = lines;
   request.authority = spec_.edge_authority;
@@ -107,13 +107,13 @@ void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::Request& requ
   head.method_name = spec_.method_name;
   head.path = spec_.path;
   request.head = &head;
-  request.watcher = spec_.watcher;
+  request.tracer = spec_.attempt_tracer;
   if (step.role != wire::PeerRequestRole::kNone) request.tier = wire::name_of(step.role);
   attempts_.push_back(
       std::make_unique<PeerRequestAttempt>(*this, *peers_, counters_, step, /*is_hedge=*/!attempts_.empty()));
   PeerRequestAttempt& added = *attempts_.back();
-  added.set_fetch(added.is_origin() ? origin_(request, added)
-                                    : peers_->group(step.edge).start(request, added));
+  added.set_fetch(added.is_origin_request() ? origin_(request, added)
+                                            : peers_->upstream_group(step.edge).start_fetch(request, added));
 }
 
 // --- Hedging
@@ -121,7 +121,7 @@ void PeerFetch::start_attempt(const PeerRouteStep& step, upstream::Request& requ
 void PeerFetch::arm_hedge_timer(const PeerRequestAttempt& attempt) {
   hedge_timer_.cancel();
   if (attempts_.size() > 1) return;
-  if (const auto after_ms = peers_->table().hedge_after_ms(attempt.step().edge)) hedge_timer_.arm(*after_ms);
+  if (const auto after_ms = peers_->table().hedge_delay_ms(attempt.step().edge)) hedge_timer_.arm(*after_ms);
 }
 
 void PeerFetch::send_hedged_request() {
@@ -131,7 +131,7 @@ void PeerFetch::send_hedged_request() {
     return;
   }
   counters_.add(stats::kHedges, stats::HedgeEnd::kSent);
-  try_next_step();
+  try_next_route_step();
 }
 
 // The edge is working on the request, so do not hedge: another edge would have to wait for the same upstream.
@@ -141,13 +141,13 @@ void PeerFetch::on_attempt_activity(PeerRequestAttempt&) { hedge_timer_.cancel()
 
 void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::ResponseHead& head,
                                 std::optional<std::uint64_t> length, bool no_body) {
-  if (!attempt.is_origin()) {
+  if (!attempt.is_origin_request()) {
     const bool has_one_fill_header = head.fields.count(http::FieldId::kMeridianFill) == 1;
     const std::string_view fill_header = head.fields.value(http::FieldId::kMeridianFill);
     const std::optional<wire::PeerResponseHeader> fill =
         has_one_fill_header ? wire::parse_peer_response_header(fill_header) : std::nullopt;
     // A relayed request that bypasses the cache has no key that both edges must agree on.
-    const bool is_pass = spec_.hop.relay == wire::PeerRelayMode::kPass;
+    const bool is_pass = spec_.peer_header.relay == wire::PeerRelayMode::kPass;
     if (!fill || (!is_pass && fill->key_hash != spec_.key_hash)) {
       record_rejection(head, has_one_fill_header && head.status >= 400 ? wire::parse_peer_refusal(fill_header)
                                                                        : std::nullopt);
@@ -166,7 +166,7 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
                                 "the other edge refused, or answered for another key"});
     }
     // The peer has different rules for the site, or runs a release without this field.
-    if (fill->rules != spec_.hop.rules)
+    if (fill->rules != spec_.peer_header.rules)
       return on_attempt_failed(
           attempt, HopEnd::kRefused,
           {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the other edge has other rules for the site"});
@@ -179,37 +179,38 @@ void PeerFetch::on_attempt_head(PeerRequestAttempt& attempt, const http::Respons
       return on_attempt_failed(
           attempt, HopEnd::kOutdated,
           {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the other edge's answer is older than a purge"});
-    if (is_shield(attempt.step()) && !check_shield(attempt, head.status, *fill))
+    if (is_shield_step(attempt.step()) && !evaluate_shield_response(attempt, head.status, *fill))
       return on_attempt_failed(
           attempt, HopEnd::kFailed,
           {ErrorCode::kInvalid, ErrorSource::kOrigin, true, "the origin fails for the shield"});
     // Only a response that the edge had to fetch shows the origin's state; a cache hit does not.
-    if (attempt.has_sent_heartbeat() && !is_shield(attempt.step()))
-      finish_shield_comparison(head.status < 500 && !is_stale_answer(*fill));
+    if (attempt.has_sent_heartbeat() && !is_shield_step(attempt.step()))
+      record_non_shield_result(head.status < 500 && !is_stale_answer(*fill));
     const PeerTable& table = peers_->table();
     const bool is_from_here = table.edges()[attempt.step().edge].region == table.region();
     peer_response_ = PeerResponseInfo{*fill, is_from_here, is_from_here && attempt.step().is_cache_only,
                                       attempt.silent_ms()};
     // The origin itself responded, not a relay's cache.
   } else if (!head.fields.has(http::FieldId::kMeridianFill)) {
-    finish_shield_comparison(head.status < 500);
+    record_non_shield_result(head.status < 500);
   }
-  select_winner(attempt);
+  select_winning_attempt(attempt);
   // An announced digest is checked even if the body is empty.
-  if (!attempt.is_origin() && peer_response_->fill.has_digest) verify_body(peer_response_->fill.length);
+  if (!attempt.is_origin_request() && peer_response_->fill.has_digest)
+    verify_body(peer_response_->fill.length);
   handler().on_head(head, length, no_body);
 }
 
-bool PeerFetch::is_shield(const PeerRouteStep& step) const {
+bool PeerFetch::is_shield_step(const PeerRouteStep& step) const {
   return spec_.shield.monitor != nullptr && step.role == wire::PeerRequestRole::kShield &&
          peers_->table().edges()[step.edge].region == spec_.shield.region;
 }
 
 // Reports the shield's response to its monitor. Returns false if the request should be repeated on the next
 // path.
-bool PeerFetch::check_shield(const PeerRequestAttempt& attempt, int status,
-                             const wire::PeerResponseHeader& fill) {
-  ShieldMonitor& monitor = *spec_.shield.monitor;
+bool PeerFetch::evaluate_shield_response(const PeerRequestAttempt& attempt, int status,
+                                         const wire::PeerResponseHeader& fill) {
+  ShieldHealthMonitor& monitor = *spec_.shield.monitor;
   if (status < 500 && !attempt.has_sent_heartbeat()) {
     monitor.record_cache_hit();
     return true;
@@ -222,11 +223,11 @@ bool PeerFetch::check_shield(const PeerRequestAttempt& attempt, int status,
     return true;
   is_comparing_ = true;
   // Skip the shield's other edges, because the edges of a region share their path to the origin.
-  while (next_ < route_.size && is_shield(route_.steps[next_])) ++next_;
+  while (next_ < route_.size && is_shield_step(route_.steps[next_])) ++next_;
   return false;
 }
 
-void PeerFetch::finish_shield_comparison(bool has_succeeded) {
+void PeerFetch::record_non_shield_result(bool has_succeeded) {
   if (is_comparing_ && spec_.shield.monitor->record_alternate_path_result(has_succeeded, spec_.key_hash))
     spec_.shield.on_change(true);
 }
@@ -242,26 +243,27 @@ void PeerFetch::record_rejection(const http::ResponseHead& head,
 }
 
 void PeerFetch::verify_body(std::optional<std::uint64_t> length) {
-  verifier_ = std::make_unique<DigestVerifier>(
-      peers_->loop(), winner_->fetch(), handler_, length,
-      [this](wire::RecordError error, std::uint64_t bytes) { return report_bad_body(error, bytes); });
+  verifier_ = std::make_unique<BodyDigestVerifier>(peers_->loop(), winner_->fetch(), handler_, length,
+                                                   [this](wire::BodyRecordError error, std::uint64_t bytes) {
+                                                     return handle_digest_failure(error, bytes);
+                                                   });
 }
 
 // Suspends the edge for a while, so that the client's next request takes another path. Its circuit breaker
 // would not open, because it has counted the response head as a success.
-Error PeerFetch::report_bad_body(wire::RecordError error, std::uint64_t verified_bytes) {
+Error PeerFetch::handle_digest_failure(wire::BodyRecordError error, std::uint64_t verified_bytes) {
   const PeerTable& table = peers_->table();
   const std::uint16_t edge = winner_->step().edge;
   counters_.add(stats::kPeerDigestFailures);
   std::string message = "a body from edge " + table.edges()[edge].name + " failed its check after " +
                         std::to_string(verified_bytes) + " bytes: " + std::string(wire::describe(error));
-  if (table.suspend(edge, peers_->loop().now_ms())) {
+  if (table.suspend_edge(edge, peers_->loop().now_ms())) {
     process_logger().warning(message + "; that edge is not asked for `peers.breaker_open`");
   }
   return {ErrorCode::kInvalid, ErrorSource::kOrigin, true, std::move(message)};
 }
 
-void PeerFetch::select_winner(PeerRequestAttempt& attempt) {
+void PeerFetch::select_winning_attempt(PeerRequestAttempt& attempt) {
   winner_ = &attempt;
   hedge_timer_.cancel();
   attempt.record_outcome(HopEnd::kAnswered);
@@ -279,7 +281,8 @@ void PeerFetch::drop_attempt(PeerRequestAttempt& attempt) {
   CHECK(found != attempts_.end());
   std::unique_ptr<PeerRequestAttempt> dropped = std::move(*found);
   attempts_.erase(found);
-  if (!dropped->is_origin() && !dropped->has_responded()) peers_->adopt_detached_attempt(std::move(dropped));
+  if (!dropped->is_origin_request() && !dropped->has_responded())
+    peers_->adopt_detached_attempt(std::move(dropped));
 }
 
 void PeerFetch::on_attempt_failed(PeerRequestAttempt& attempt, HopEnd end, const Error& error) {
@@ -290,7 +293,7 @@ void PeerFetch::on_attempt_failed(PeerRequestAttempt& attempt, HopEnd end, const
     refusal_.reset();
     is_unprocessed_ = !failed.is_sent || failed.fault == upstream::NetworkPathFault::kNoConnection;
   }
-  const bool was_last = attempt.is_origin();
+  const bool was_last = attempt.is_origin_request();
   const Error kept = error;
   // The attempt has ended, so it yields no further health information. After a cache miss, keep it until its
   // response is read to the end, so that the connection can be reused.
@@ -303,7 +306,7 @@ void PeerFetch::on_attempt_failed(PeerRequestAttempt& attempt, HopEnd end, const
   // Another attempt is still running.
   if (!attempts_.empty()) return;
   if (was_last || is_route_exhausted()) return handler_.on_error(kept);
-  try_next_step();
+  try_next_route_step();
 }
 
 // --- upstream::Fetch interface

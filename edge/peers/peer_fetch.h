@@ -30,9 +30,9 @@ struct PeerRequestSpec {
   std::string origin_lines;      // serialized headers for the origin
   std::uint64_t origin_hash;
   std::string edge_authority;
-  std::string edge_lines;       // serialized headers for edges, without Meridian-Hop
-  wire::PeerRequestHeader hop;  // the Meridian-Hop value; its role is set separately for each edge
-  std::shared_ptr<upstream::AttemptTracer> watcher;  // see upstream::Request
+  std::string edge_lines;               // serialized headers for edges, without Meridian-Hop
+  wire::PeerRequestHeader peer_header;  // the Meridian-Hop value; its role is set separately for each edge
+  std::shared_ptr<upstream::AttemptTracer> attempt_tracer;  // see upstream::Request
   std::uint64_t key_hash = 0;
   // Only a request to a relay can have a body or be an upgrade.
   bool has_body;
@@ -43,7 +43,7 @@ struct PeerRequestSpec {
   // The site's shield region, if the route may include it.
   struct Shield {
     std::string_view region;
-    ShieldMonitor* monitor = nullptr;  // nullptr if the site has no shield
+    ShieldHealthMonitor* monitor = nullptr;  // nullptr if the site has no shield
     std::function<void(bool is_bypassed)> on_change = {};
   };
   Shield shield = {};
@@ -61,8 +61,9 @@ class PeerFetch final : public upstream::Fetch {
 
   // The handler must outlive the fetch or destroy it. The constructor does not call the handler. If `origin`
   // is empty, the route must contain an edge, and the fetch fails if no edge returns a usable response.
-  PeerFetch(stats::ThreadCounters& counters, std::shared_ptr<WorkerPeers> peers, const PeerRoute& route,
-            PeerRequestSpec spec, StartOrigin origin, upstream::FetchHandler& handler);
+  PeerFetch(stats::ThreadCounters& counters, std::shared_ptr<WorkerPeerConnections> peers,
+            const PeerRoute& route, PeerRequestSpec spec, StartOrigin origin,
+            upstream::FetchHandler& handler);
   ~PeerFetch() override;
 
   // Metadata of a response from another edge. peer_response() returns it from on_head() on, or nullptr if the
@@ -78,8 +79,8 @@ class PeerFetch final : public upstream::Fetch {
 
   // Valid from on_error() on, for the last edge tried: refusal() returns its reason if it refused the
   // request; is_unprocessed() returns true if the request certainly had no effect at the origin.
-  std::optional<wire::PeerRefusalReason> refusal() const { return refusal_; }
-  bool is_unprocessed() const { return is_unprocessed_; }
+  std::optional<wire::PeerRefusalReason> refusal_reason() const { return refusal_; }
+  bool is_request_unprocessed() const { return is_unprocessed_; }
 
   // A request with a body requires a route of one edge, and no origin.
   void send_body(std::string_view bytes) override;
@@ -98,24 +99,25 @@ class PeerFetch final : public upstream::Fetch {
   void on_attempt_failed(PeerRequestAttempt& attempt, stats::HopEnd end, const Error& error);
   upstream::FetchHandler& handler() { return verifier_ ? *verifier_ : handler_; }
 
-  void try_next_step();
+  void try_next_route_step();
   void send_to_peer(const PeerRouteStep& step);
   void send_to_origin();
   void start_attempt(const PeerRouteStep& step, upstream::Request& request);
   void record_rejection(const http::ResponseHead& head, std::optional<wire::PeerRefusalReason> refusal);
-  bool is_shield(const PeerRouteStep& step) const;
-  bool check_shield(const PeerRequestAttempt& attempt, int status, const wire::PeerResponseHeader& fill);
-  void finish_shield_comparison(bool has_succeeded);
+  bool is_shield_step(const PeerRouteStep& step) const;
+  bool evaluate_shield_response(const PeerRequestAttempt& attempt, int status,
+                                const wire::PeerResponseHeader& fill);
+  void record_non_shield_result(bool has_succeeded);
   // Returns true if no edge or origin is left to try.
   bool is_route_exhausted() const { return next_ >= route_.size + (origin_ ? 1 : 0); }
   void arm_hedge_timer(const PeerRequestAttempt& attempt);
   void send_hedged_request();
-  void select_winner(PeerRequestAttempt& attempt);
+  void select_winning_attempt(PeerRequestAttempt& attempt);
   void drop_attempt(PeerRequestAttempt& attempt);
   void verify_body(std::optional<std::uint64_t> length);
-  Error report_bad_body(wire::RecordError error, std::uint64_t verified_bytes);
+  Error handle_digest_failure(wire::BodyRecordError error, std::uint64_t verified_bytes);
 
-  const std::shared_ptr<WorkerPeers> peers_;
+  const std::shared_ptr<WorkerPeerConnections> peers_;
   stats::ThreadCounters& counters_;
   const PeerRoute route_;
   PeerRequestSpec spec_;
@@ -126,7 +128,7 @@ class PeerFetch final : public upstream::Fetch {
   PeerRequestAttempt* winner_ = nullptr;
   std::optional<PeerResponseInfo> peer_response_;
   // Verifies the winning attempt's body; nullptr if the body has no digests.
-  std::unique_ptr<DigestVerifier> verifier_;
+  std::unique_ptr<BodyDigestVerifier> verifier_;
   std::optional<wire::PeerRefusalReason> refusal_;
   bool is_unprocessed_ = false;
   // True if the shield has failed and the request is being repeated on the next path.

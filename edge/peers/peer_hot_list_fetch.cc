@@ -15,7 +15,7 @@ constexpr std::int64_t kListRetryMs = 1000;
 
 }  // namespace
 
-PeerHotListFetch::PeerHotListFetch(std::shared_ptr<WorkerPeers> peers, std::uint16_t edge,
+PeerHotListFetch::PeerHotListFetch(std::shared_ptr<WorkerPeerConnections> peers, std::uint16_t edge,
                                    std::size_t max_bytes, std::function<void()> done)
     : peers_(std::move(peers)),
       edge_(edge),
@@ -34,12 +34,12 @@ void PeerHotListFetch::send_request() {
   head.method_name = "GET";
   head.path = wire::HotObject::kPath;
   std::string lines;
-  const wire::PeerRequestHeader hop{.edge = table.self_name(), .region = table.region()};
-  http::append_field(lines, wire::PeerRequestHeader::kField, wire::serialize(hop).value_or(""));
+  const wire::PeerRequestHeader peer_header{.edge = table.self_name(), .region = table.region()};
+  http::append_field(lines, wire::PeerRequestHeader::kField, wire::serialize(peer_header).value_or(""));
   upstream::Request request;
   request.head = &head;
   request.block = lines;
-  fetch_ = peers_->group(edge_).start(request, *this);
+  fetch_ = peers_->upstream_group(edge_).start_fetch(request, *this);
 }
 
 void PeerHotListFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t>, bool) {

@@ -21,10 +21,10 @@ class PeerHotListFetch final : private upstream::FetchHandler {
  public:
   // Reads at most the first `max_bytes` of the list. `done` is called once, never inside the constructor,
   // and must not destroy this object.
-  PeerHotListFetch(std::shared_ptr<WorkerPeers> peers, std::uint16_t edge, std::size_t max_bytes,
+  PeerHotListFetch(std::shared_ptr<WorkerPeerConnections> peers, std::uint16_t edge, std::size_t max_bytes,
                    std::function<void()> done);
 
-  const std::string& edge() const { return peers_->table().edges()[edge_].name; }
+  const std::string& edge_name() const { return peers_->table().edges()[edge_].name; }
   // Returns false if the edge did not respond or does not support the request.
   bool has_list() const { return has_list_; }
   // Returns the next line of the list, or nullopt after the last. Call only after `done`.
@@ -42,7 +42,7 @@ class PeerHotListFetch final : private upstream::FetchHandler {
   void retry_or_give_up();
   void end();
 
-  const std::shared_ptr<WorkerPeers> peers_;
+  const std::shared_ptr<WorkerPeerConnections> peers_;
   const std::uint16_t edge_;
   const std::size_t max_bytes_;
   const std::function<void()> done_;

@@ -8,15 +8,16 @@
 namespace meridian::edge {
 namespace {
 
-stats::HopRole role_of(const PeerRouteStep& step) {
+stats::HopRole metrics_role(const PeerRouteStep& step) {
   const bool is_holder = step.is_cache_only && step.role == wire::PeerRequestRole::kShieldPeer;
   return is_holder ? stats::HopRole::kFormerOwner : static_cast<stats::HopRole>(step.role);
 }
 
 }  // namespace
 
-PeerRequestAttempt::PeerRequestAttempt(PeerFetch& fetch, WorkerPeers& peers, stats::ThreadCounters& counters,
-                                       const PeerRouteStep& step, bool is_hedge)
+PeerRequestAttempt::PeerRequestAttempt(PeerFetch& fetch, WorkerPeerConnections& peers,
+                                       stats::ThreadCounters& counters, const PeerRouteStep& step,
+                                       bool is_hedge)
     : parent_(&fetch),
       peers_(peers),
       counters_(counters),
@@ -25,9 +26,9 @@ PeerRequestAttempt::PeerRequestAttempt(PeerFetch& fetch, WorkerPeers& peers, sta
       last_activity_ns_(peers.loop().clock().mono_ns()) {}
 
 void PeerRequestAttempt::record_outcome(stats::HopEnd end) {
-  if (is_origin() || counted_) return;
+  if (is_origin_request() || counted_) return;
   counted_ = true;
-  counters_.add(stats::kHops, role_of(step_), end);
+  counters_.add(stats::kHops, metrics_role(step_), end);
 }
 
 bool PeerRequestAttempt::record_peer_activity() {
@@ -36,9 +37,9 @@ bool PeerRequestAttempt::record_peer_activity() {
   if (!has_responded_) {
     has_responded_ = true;
     const std::int64_t took_us = silent_ns_ / 1000;
-    if (!is_origin()) {
+    if (!is_origin_request()) {
       peers_.table().edges()[step_.edge].latency->add(took_us);
-      counters_.observe(stats::kHopFirstSign, took_us, role_of(step_));
+      counters_.observe(stats::kHopFirstSign, took_us, metrics_role(step_));
     }
     if (parent_ != nullptr) parent_->on_attempt_activity(*this);
   }
@@ -51,7 +52,7 @@ bool PeerRequestAttempt::record_peer_activity() {
 // forwarded.
 void PeerRequestAttempt::on_informational(const http::ResponseHead& head) {
   if (!record_peer_activity()) return;
-  if (is_origin() || head.status != wire::kPeerProgressStatus)
+  if (is_origin_request() || head.status != wire::kPeerProgressStatus)
     return parent_->handler().on_informational(head);
   has_sent_heartbeat_ = true;
 }
@@ -77,7 +78,7 @@ void PeerRequestAttempt::on_request_writable() {
 void PeerRequestAttempt::on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
                                      SharedBytes early) {
   if (!record_peer_activity()) return;
-  parent_->select_winner(*this);
+  parent_->select_winning_attempt(*this);
   parent_->handler_.on_upgraded(head, std::move(stream), std::move(early));
 }
 

@@ -12,7 +12,7 @@
 namespace meridian::edge {
 
 class PeerFetch;
-class WorkerPeers;
+class WorkerPeerConnections;
 
 // One attempt of a PeerFetch: a request to an edge or to the origin. An attempt that loses a hedged race may
 // continue until its edge responds or times out, to learn that edge's health; otherwise a frozen edge would
@@ -21,7 +21,7 @@ class WorkerPeers;
 class PeerRequestAttempt final : public upstream::FetchHandler {
  public:
   // For an attempt to the origin, `step.role` is kNone.
-  PeerRequestAttempt(PeerFetch& fetch, WorkerPeers& peers, stats::ThreadCounters& counters,
+  PeerRequestAttempt(PeerFetch& fetch, WorkerPeerConnections& peers, stats::ThreadCounters& counters,
                      const PeerRouteStep& step, bool is_hedge);
   PeerRequestAttempt(const PeerRequestAttempt&) = delete;
   PeerRequestAttempt& operator=(const PeerRequestAttempt&) = delete;
@@ -30,7 +30,7 @@ class PeerRequestAttempt final : public upstream::FetchHandler {
   upstream::Fetch& fetch() { return *fetch_; }
   const upstream::Fetch& fetch() const { return *fetch_; }
   const PeerRouteStep& step() const { return step_; }
-  bool is_origin() const { return step_.role == wire::PeerRequestRole::kNone; }
+  bool is_origin_request() const { return step_.role == wire::PeerRequestRole::kNone; }
   bool is_hedge() const { return is_hedge_; }
   bool has_responded() const { return has_responded_; }
   // Returns true if the edge has sent a heartbeat (102), which it does not do when it serves from its cache.
@@ -58,7 +58,7 @@ class PeerRequestAttempt final : public upstream::FetchHandler {
   bool record_peer_activity();
 
   PeerFetch* parent_;
-  WorkerPeers& peers_;
+  WorkerPeerConnections& peers_;
   stats::ThreadCounters& counters_;
   const PeerRouteStep step_;
   const bool is_hedge_;

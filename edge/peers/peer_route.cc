@@ -7,13 +7,13 @@ namespace {
 
 using wire::PeerRequestRole;
 using wire::RendezvousHash;
-using StateOf = std::function<EdgeState(std::uint16_t)>;
+using StateOf = std::function<PeerEdgeStatus(std::uint16_t)>;
 
 // Returns the number of in-flight requests from this edge to a region's other edges.
-std::uint64_t running_in(const RegionRing& region, const StateOf& state_of) {
+std::uint64_t in_flight_requests(const RegionRing& region, const StateOf& get_edge_status) {
   std::uint64_t total = 0;
   for (const std::uint16_t edge : region.edges) {
-    if (edge != RegionRing::kSelf) total += state_of(edge).running;
+    if (edge != RegionRing::kSelf) total += get_edge_status(edge).running;
   }
   return total;
 }
@@ -22,7 +22,7 @@ std::uint64_t running_in(const RegionRing& region, const StateOf& state_of) {
 // claim to the key. Unusable edges are skipped. An overloaded edge is used only if there is no alternative,
 // not even this edge.
 void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery& query,
-                const StateOf& state_of, PeerRoute& to) {
+                const StateOf& get_edge_status, PeerRoute& to) {
   if (region.edges.empty()) return;
   std::array<RendezvousHash::Index, PeerRoute::kMaxChoices> buffer;
   const std::size_t most = std::min<std::size_t>(query.choices, buffer.size());
@@ -36,15 +36,15 @@ void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery
     const std::uint16_t edge = region.edges[place];
     reached_self = edge == RegionRing::kSelf;
     if (reached_self) break;
-    const EdgeState state = state_of(edge);
+    const PeerEdgeStatus state = get_edge_status(edge);
     if (!state.usable) {
-      ++to.broken;
+      ++to.skipped_unusable;
       continue;
     }
     if (state.running >= query.load_min && region.ring.size() > 1) {
-      if (!total) total = running_in(region, state_of);
+      if (!total) total = in_flight_requests(region, get_edge_status);
       if (state.running >= region.ring.load_limit(place, *total, query.load_bound)) {
-        ++to.loaded;
+        ++to.skipped_overloaded;
         if (!loaded) loaded = edge;
         continue;
       }
@@ -52,7 +52,7 @@ void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery
     to.steps[to.size++] = {role, edge};
   }
   if (loaded && to.size == first && !reached_self) {
-    --to.loaded;
+    --to.skipped_overloaded;
     to.steps[to.size++] = {role, *loaded};
   }
 }
@@ -60,15 +60,15 @@ void add_region(const RegionRing& region, PeerRequestRole role, const RouteQuery
 // If this edge is responsible for the key, adds the key's previous owners, which may have a fresh response
 // even if this edge's hot copy has expired. They respond only from their cache, so no loop arises even if
 // their member lists differ.
-void add_previous_owners(const RouteQuery& query, const StateOf& state_of, PeerRoute& to) {
-  const bool is_asked = query.own != nullptr && query.own->self &&
-                        wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShieldPeer);
-  if (!is_asked || to.size != 0) return;
+void add_previous_owners(const RouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
+  const bool may_query = query.own != nullptr && query.own->self &&
+                         wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShieldPeer);
+  if (!may_query || to.size != 0) return;
   const RegionRing& region = *query.own;
   std::array<RendezvousHash::Index, 3> buffer;
   for (const RendezvousHash::Index place :
        region.ring.previous_owners(query.hash, *region.self, query.wall_ms, buffer)) {
-    if (state_of(region.edges[place]).usable)
+    if (get_edge_status(region.edges[place]).usable)
       to.steps[to.size++] = {PeerRequestRole::kShieldPeer, region.edges[place], true};
   }
 }
@@ -85,7 +85,7 @@ bool is_allowed(const RegionRing& region, const RouteQuery& query) {
 // Adds the fallback region for `lost`, which is nullptr for this edge's own region. Adds nothing if this
 // region is itself the fallback; the origin is then next.
 void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const RouteQuery& query,
-                         const StateOf& state_of, PeerRoute& to) {
+                         const StateOf& get_edge_status, PeerRoute& to) {
   std::array<RendezvousHash::Index, PeerRoute::kMaxChoices> buffer;
   for (const RendezvousHash::Index place : query.fallbacks->ring.preference_order(query.hash, buffer)) {
     const RegionRing* const region = query.fallbacks->regions[place];
@@ -93,23 +93,23 @@ void add_fallback_region(const RegionRing* lost, PeerRequestRole role, const Rou
     if (region == nullptr) return;
     if (!is_allowed(*region, query)) continue;
     const std::size_t before = to.size;
-    add_region(*region, role, query, state_of, to);
+    add_region(*region, role, query, get_edge_status, to);
     if (to.size != before) return;
   }
 }
 
 // A recovered region has stale or empty caches, so it refills from its former fallback regions. Uses the last
 // role, so that a client's request and another region's shield request can share one fetch.
-void add_refill(const RouteQuery& query, const StateOf& state_of, PeerRoute& to) {
+void add_refill_region(const RouteQuery& query, const StateOf& get_edge_status, PeerRoute& to) {
   if (query.fallbacks == nullptr || key_fraction(query.hash) < query.own_share) return;
   const PeerRequestRole role = PeerRequestRole::kShieldPeer;
   if (wire::may_forward_with_role(query.incoming_role, role))
-    add_fallback_region(nullptr, role, query, state_of, to);
+    add_fallback_region(nullptr, role, query, get_edge_status, to);
 }
 
 }  // namespace
 
-PeerRoute choose_route(const RouteQuery& query, const StateOf& state_of) {
+PeerRoute choose_peer_route_for_key(const RouteQuery& query, const StateOf& get_edge_status) {
   PeerRoute route;
   // Within the region, a client's request goes to the key's owner. So does a shield request from a region
   // whose member list differs from ours. A request is forwarded at most once per region.
@@ -119,38 +119,41 @@ PeerRoute choose_route(const RouteQuery& query, const StateOf& state_of) {
                                      : PeerRequestRole::kNone;
   if (query.own != nullptr && inside != PeerRequestRole::kNone &&
       wire::may_forward_with_role(query.incoming_role, inside))
-    add_region(*query.own, inside, query, state_of, route);
-  add_previous_owners(query, state_of, route);
+    add_region(*query.own, inside, query, get_edge_status, route);
+  add_previous_owners(query, get_edge_status, route);
   if (query.shield == nullptr) {
-    add_refill(query, state_of, route);
+    add_refill_region(query, get_edge_status, route);
     return route;
   }
   if (!wire::may_forward_with_role(query.incoming_role, PeerRequestRole::kShield)) return route;
   if (query.shield_share >= 1 || key_fraction(query.hash) < query.shield_share)
-    add_region(*query.shield, PeerRequestRole::kShield, query, state_of, route);
+    add_region(*query.shield, PeerRequestRole::kShield, query, get_edge_status, route);
   // The fallback region follows the shield in case that fails, and replaces it for keys that the shield does
   // not get.
   if (query.fallbacks != nullptr)
-    add_fallback_region(query.shield, PeerRequestRole::kShield, query, state_of, route);
+    add_fallback_region(query.shield, PeerRequestRole::kShield, query, get_edge_status, route);
   return route;
 }
 
-PeerRoute choose_relays(const RouteQuery& query, const StateOf& state_of) {
+PeerRoute choose_relays(const RouteQuery& query, const StateOf& get_edge_status) {
   PeerRoute route;
   if (query.fallbacks == nullptr) return route;
   const auto add = [&](const RegionRing* region, const StateOf& state) {
-    const bool has_room = route.size + PeerRoute::kMaxChoices <= route.steps.size();
-    if (region != nullptr && has_room && is_allowed(*region, query))
+    const bool has_capacity = route.size + PeerRoute::kMaxChoices <= route.steps.size();
+    if (region != nullptr && has_capacity && is_allowed(*region, query))
       add_region(*region, PeerRequestRole::kShieldPeer, query, state, route);
   };
   std::vector<RendezvousHash::Index> buffer(query.fallbacks->regions.size());
   const std::span<const RendezvousHash::Index> order =
       query.fallbacks->ring.preference_order(query.hash, buffer);
-  add(query.shield, state_of);
+  add(query.shield, get_edge_status);
   for (const RendezvousHash::Index place : order) {
-    if (query.fallbacks->regions[place] != query.shield) add(query.fallbacks->regions[place], state_of);
+    if (query.fallbacks->regions[place] != query.shield)
+      add(query.fallbacks->regions[place], get_edge_status);
   }
-  const StateOf if_drained = [&state_of](std::uint16_t edge) { return EdgeState{state_of(edge).is_drained}; };
+  const StateOf if_drained = [&get_edge_status](std::uint16_t edge) {
+    return PeerEdgeStatus{get_edge_status(edge).is_drained};
+  };
   for (const RendezvousHash::Index place : order) add(query.fallbacks->regions[place], if_drained);
   return route;
 }

@@ -34,7 +34,7 @@ struct FallbackRegions {
 };
 
 // The state of another edge, as known to this edge.
-struct EdgeState {
+struct PeerEdgeStatus {
   bool usable = true;         // true if the edge's circuit breaker admits requests
   std::uint32_t running = 0;  // number of in-flight requests from this edge to that edge
   bool is_drained = false;    // the edge is unusable only because its region is drained
@@ -76,17 +76,19 @@ struct PeerRoute {
   std::size_t size = 0;
   // Numbers of edges skipped because their circuit breaker is open (`broken`) or their load is too high
   // (`loaded`).
-  unsigned broken = 0;
-  unsigned loaded = 0;
+  unsigned skipped_unusable = 0;
+  unsigned skipped_overloaded = 0;
 
-  std::span<const PeerRouteStep> view() const { return {steps.data(), size}; }
+  std::span<const PeerRouteStep> active_steps() const { return {steps.data(), size}; }
 };
 
 // Returns the edges to try for a key. `state_of` is called for the candidate edges.
-PeerRoute choose_route(const RouteQuery& query, const std::function<EdgeState(std::uint16_t)>& state_of);
+PeerRoute choose_peer_route_for_key(const RouteQuery& query,
+                                    const std::function<PeerEdgeStatus(std::uint16_t)>& get_edge_status);
 // Returns the edges of other regions through which to fetch if this edge cannot reach the origin. Regions are
 // in the key's fallback order, so that all edges choose the same one. The shield, if any, is first, and
 // drained regions are last.
-PeerRoute choose_relays(const RouteQuery& query, const std::function<EdgeState(std::uint16_t)>& state_of);
+PeerRoute choose_relays(const RouteQuery& query,
+                        const std::function<PeerEdgeStatus(std::uint16_t)>& get_edge_status);
 
 }  // namespace meridian::edge

@@ -17,11 +17,12 @@ constexpr std::size_t kLineBytes = std::size_t{256} << 10U;
 constexpr std::size_t kHeaderBytes = (std::size_t{1} << 20U) + (std::size_t{64} << 10U);
 constexpr std::size_t kHeaderCount = 1100;
 
-upstream::GroupOptions group_options(const config::PeersConfig& peers, const config::PeerConfig& edge,
-                                     const SocketAddress& source, const PeerCredentials* credentials) {
-  upstream::GroupOptions to;
+upstream::UpstreamGroupOptions group_options(const config::PeersConfig& peers, const config::PeerConfig& edge,
+                                             const SocketAddress& source,
+                                             const PeerCredentials* credentials) {
+  upstream::UpstreamGroupOptions to;
   to.name = edge.name;
-  upstream::TargetOptions target;
+  upstream::UpstreamTargetOptions target;
   // Generous header limits: the origin's response already met its site's limits, and edges add little to it.
   target.limits = {kLineBytes, kHeaderBytes, kHeaderCount};
   target.url = (peers.tls || credentials ? "https://" : "http://") + edge.address.to_string();
@@ -53,8 +54,9 @@ upstream::GroupOptions group_options(const config::PeersConfig& peers, const con
   return to;
 }
 
-bool same_link(const upstream::GroupOptions& a, const upstream::GroupOptions& b) {
-  const auto tie = [](const upstream::GroupOptions& o) {
+bool has_same_connection_options(const upstream::UpstreamGroupOptions& a,
+                                 const upstream::UpstreamGroupOptions& b) {
+  const auto tie = [](const upstream::UpstreamGroupOptions& o) {
     return std::tie(o.name, o.targets.front().url, o.connect_timeout_ms, o.first_byte_timeout_ms,
                     o.between_bytes_timeout_ms, o.connections, o.idle_connections, o.breaker_failures,
                     o.breaker_span_ms, o.breaker_open_ms, o.source, o.tls_context);
@@ -62,7 +64,8 @@ bool same_link(const upstream::GroupOptions& a, const upstream::GroupOptions& b)
   return tie(a) == tie(b);
 }
 
-const config::PeerConfig* named(const std::vector<config::PeerConfig>& edges, const std::string& name) {
+const config::PeerConfig* find_edge_by_name(const std::vector<config::PeerConfig>& edges,
+                                            const std::string& name) {
   const auto found =
       std::find_if(edges.begin(), edges.end(), [&](const config::PeerConfig& e) { return e.name == name; });
   return found == edges.end() ? nullptr : &*found;
@@ -87,7 +90,7 @@ Result<std::shared_ptr<const PeerTable>> PeerTable::make(const config::EdgeConfi
   table->counts_ = same_budget ? previous->counts_ : std::make_shared<PeerRequestCounts>(budget);
   if (config.peers) {
     std::vector<config::PeerConfig> edges = config.peers->members;
-    for (const config::PeerConfig& former : config.peers->former) {
+    for (const config::PeerConfig& former : config.peers->draining_peers) {
       if (edges.size() < wire::RendezvousHash::kMaxMembers) edges.push_back(former);
     }
     auto ring = table->make_ring(config.region, edges, true, previous);
@@ -104,13 +107,13 @@ Result<std::shared_ptr<const PeerTable>> PeerTable::make(const config::EdgeConfi
   // Without `health`, earlier verdicts no longer apply. Nor does a verdict on this region apply between its
   // own edges: on recovery, each of them would contact the origin separately.
   if (lost != nullptr && config.health) {
-    table->availability_ = lost->find(config.region);
+    table->availability_ = lost->region_availability(config.region);
     for (PeerEdge& edge : table->edges_) {
-      if (edge.region != config.region) edge.availability = lost->find(edge.region);
+      if (edge.region != config.region) edge.availability = lost->region_availability(edge.region);
     }
   }
   for (PeerEdge& edge : table->edges_) {
-    if (lost != nullptr && edge.region != config.region) edge.drain = lost->find_drain(edge.region);
+    if (lost != nullptr && edge.region != config.region) edge.drain = lost->region_drain_state(edge.region);
   }
   table->build_fallback_ring();
   table->make_shield_monitors(config, previous);
@@ -149,8 +152,8 @@ Result<void> PeerTable::add_edge(const config::PeerConfig& from, const std::stri
                                  const PeerTable* previous) {
   if (edges_.size() == kMaxEdges)
     return fail(ErrorCode::kTooLarge, ErrorSource::kOperator, "`peers` and `regions` name too many edges");
-  const config::PeerConfig* self = named(config_.members, config_.self);
-  const upstream::GroupOptions options =
+  const config::PeerConfig* self = find_edge_by_name(config_.members, config_.self);
+  const upstream::UpstreamGroupOptions options =
       group_options(config_, from, self == nullptr ? SocketAddress() : self->address, credentials_.get());
   PeerEdge edge{from.name, region, from.address, nullptr, nullptr, nullptr, from.until_ms};
   for (std::size_t i = 0; previous != nullptr && i < previous->edges_.size(); ++i) {
@@ -159,7 +162,7 @@ Result<void> PeerTable::add_edge(const config::PeerConfig& from, const std::stri
     edge.latency = old.latency;
     edge.suspended_until_ms = old.suspended_until_ms;
     // Do not reuse the group if certificates come from files, which may have been replaced.
-    if (!config_.tls && !previous->config_.tls && same_link(old.group->options(), options))
+    if (!config_.tls && !previous->config_.tls && has_same_connection_options(old.group->options(), options))
       edge.group = old.group;
   }
   if (!edge.latency) edge.latency = std::make_shared<LatencySketch>();
@@ -197,11 +200,12 @@ void PeerTable::make_shield_monitors(const config::EdgeConfig& config, const Pee
     if (shield_ring(site) == nullptr) continue;
     const std::pair key(site.name, site.shield);
     const bool is_known = previous != nullptr && previous->shield_monitors_.contains(key);
-    shield_monitors_[key] = is_known ? previous->shield_monitors_.at(key) : std::make_shared<ShieldMonitor>();
+    shield_monitors_[key] =
+        is_known ? previous->shield_monitors_.at(key) : std::make_shared<ShieldHealthMonitor>();
   }
 }
 
-ShieldMonitor* PeerTable::shield_monitor(const config::SiteConfig& site) const {
+ShieldHealthMonitor* PeerTable::shield_monitor(const config::SiteConfig& site) const {
   if (site.shield.empty()) return nullptr;
   const auto found = shield_monitors_.find({site.name, site.shield});
   return found == shield_monitors_.end() ? nullptr : found->second.get();
@@ -226,7 +230,7 @@ const RegionRing* PeerTable::shield_ring(const config::SiteConfig& site) const {
   return find_region(site.shield);
 }
 
-const RegionRing* PeerTable::other_region(std::string_view name) const {
+const RegionRing* PeerTable::find_other_region(std::string_view name) const {
   const RegionRing* const found = find_region(name);
   return found == nullptr || found->edges.empty() ? nullptr : found;
 }
@@ -253,8 +257,8 @@ const RegionRing* PeerTable::find_region(std::string_view name) const {
   return found == regions_.end() ? nullptr : found->get();
 }
 
-EdgeState PeerTable::state_of(std::uint16_t edge, std::int64_t now_ms) const {
-  const upstream::SharedTarget& target = edges_[edge].group->target(0);
+PeerEdgeStatus PeerTable::edge_status(std::uint16_t edge, std::int64_t now_ms) const {
+  const upstream::SharedTargetState& target = edges_[edge].group->target(0);
   const bool is_lost = edges_[edge].availability != nullptr && edges_[edge].availability->is_unavailable();
   const bool is_suspended = now_ms < edges_[edge].suspended_until_ms->load(std::memory_order_relaxed);
   const bool is_drained = edges_[edge].drain != nullptr && edges_[edge].drain->is_unavailable();
@@ -262,12 +266,12 @@ EdgeState PeerTable::state_of(std::uint16_t edge, std::int64_t now_ms) const {
   return {works && !is_drained, target.slots().running(), works && is_drained};
 }
 
-bool PeerTable::suspend(std::uint16_t edge, std::int64_t now_ms) const {
+bool PeerTable::suspend_edge(std::uint16_t edge, std::int64_t now_ms) const {
   const std::int64_t until_ms = now_ms + config_.breaker_open_ms;
   return edges_[edge].suspended_until_ms->exchange(until_ms, std::memory_order_relaxed) <= now_ms;
 }
 
-std::optional<std::int64_t> PeerTable::hedge_after_ms(std::uint16_t edge) const {
+std::optional<std::int64_t> PeerTable::hedge_delay_ms(std::uint16_t edge) const {
   if (config_.hedge_percentile <= 0) return std::nullopt;
   const std::optional<std::int64_t> usual_us = edges_[edge].latency->percentile_us(config_.hedge_percentile);
   if (!usual_us) return std::nullopt;
@@ -278,7 +282,7 @@ std::optional<std::int64_t> PeerTable::hedge_after_ms(std::uint16_t edge) const 
 bool PeerTable::was_cached_by_peer(const http::FieldList& response) const {
   std::string joined;
   bool found = false;
-  http::for_each_member(response.combined_value("Cache-Status", joined), [&](std::string_view member) {
+  http::for_each_list_member(response.combined_value("Cache-Status", joined), [&](std::string_view member) {
     std::string_view name = member.substr(0, member.find(';'));
     if (name.size() >= 2 && name.front() == '"') name = name.substr(1, name.size() - 2);
     found =
@@ -298,24 +302,24 @@ bool PeerTable::has_verified_certificate(const http::Exchange& exchange) {
 bool PeerTable::is_authenticated_peer(const http::Exchange& exchange, std::int64_t wall_ms) const {
   if (has_verified_certificate(exchange))
     return !credentials_ || credentials_->is_edge_certificate(*exchange.tls(), wall_ms);
-  const SocketAddress& peer = exchange.peer();
+  const SocketAddress& peer = exchange.peer_address();
   return std::any_of(trusted_networks_.begin(), trusted_networks_.end(),
                      [&](const Cidr& network) { return network.contains(peer); });
 }
 
 void PeerTable::report_metrics(stats::MetricSink& to, std::int64_t now_ms) const {
   using stats::SourcedMetric;
-  using Breaker = upstream::TargetState::Breaker;
+  using Breaker = upstream::TargetStateSnapshot::Breaker;
   for (std::size_t i = 0; i < edges_.size(); ++i) {
     const PeerEdge& edge = edges_[i];
     if (edge.until_ms != 0) continue;
-    const upstream::TargetState state = edge.group->target(0).state(now_ms);
+    const upstream::TargetStateSnapshot state = edge.group->target(0).state(now_ms);
     to.set(SourcedMetric::kPeerRunning, state.running, {edge.region, edge.name});
     const std::pair<Breaker, std::string_view> states[] = {
         {Breaker::kClosed, "closed"}, {Breaker::kOpen, "open"}, {Breaker::kHalfOpen, "half-open"}};
     for (const auto& [breaker, name] : states)
       to.set(SourcedMetric::kPeerBreaker, state.breaker == breaker ? 1 : 0, {edge.region, edge.name, name});
-    if (const auto after_ms = hedge_after_ms(static_cast<std::uint16_t>(i)))
+    if (const auto after_ms = hedge_delay_ms(static_cast<std::uint16_t>(i)))
       to.set(SourcedMetric::kPeerHedgeAfter, static_cast<double>(*after_ms) / 1000, {edge.region, edge.name});
   }
 }

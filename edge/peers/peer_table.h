@@ -22,7 +22,7 @@
 
 namespace meridian::edge {
 
-class ShieldMonitor;
+class ShieldHealthMonitor;
 
 // The state of a peer edge that all workers share.
 struct PeerEdge {
@@ -67,10 +67,10 @@ class PeerTable {
   const std::vector<PeerEdge>& edges() const { return edges_; }
   PeerRequestCounts& counts() const { return *counts_; }
 
-  const RegionRing* own_ring() const { return own_ring_.get(); }
+  const RegionRing* own_region_ring() const { return own_ring_.get(); }
   bool has_other_regions() const { return fallbacks_ != nullptr; }
   // Returns the ring of another region, or nullptr if it is unknown or has no edges.
-  const RegionRing* other_region(std::string_view name) const;
+  const RegionRing* find_other_region(std::string_view name) const;
   // Returns the number of the named edge, or nullopt if it is no longer known.
   std::optional<std::uint16_t> find_edge(std::string_view region, std::string_view name) const;
   // Returns true if this edge owns, within its region, the key with this hash (RendezvousHash::hash_key()).
@@ -82,17 +82,17 @@ class PeerTable {
   // Returns the ring of a site's shield, or nullptr if the site has none or this region is the shield.
   const RegionRing* shield_ring(const config::SiteConfig& site) const;
   // Returns nullptr if the site has no shield in another region.
-  ShieldMonitor* shield_monitor(const config::SiteConfig& site) const;
+  ShieldHealthMonitor* shield_monitor(const config::SiteConfig& site) const;
   // Adds a site's shield and the fallback regions to a route query. If `may_refill` is true and there is no
   // shield, a recovering region refills its cache from other regions.
   void add_shield_to_query(const RegionRing* shield, bool may_refill, std::int64_t now_ms,
                            RouteQuery& to) const;
-  EdgeState state_of(std::uint16_t edge, std::int64_t now_ms) const;
+  PeerEdgeStatus edge_status(std::uint16_t edge, std::int64_t now_ms) const;
   // Makes the edge unusable for `peers.breaker_open`. Returns false if it was already suspended.
-  bool suspend(std::uint16_t edge, std::int64_t now_ms) const;
+  bool suspend_edge(std::uint16_t edge, std::int64_t now_ms) const;
   // Returns how long to wait for the edge's first heartbeat or response before sending a hedged request, or
   // nullopt if there is no hedging.
-  std::optional<std::int64_t> hedge_after_ms(std::uint16_t edge) const;
+  std::optional<std::int64_t> hedge_delay_ms(std::uint16_t edge) const;
   // Returns true if the response's Cache-Status shows a hit or a collapsed request on one of these edges.
   bool was_cached_by_peer(const http::FieldList& response) const;
   // Returns true if the client presented a certificate that the listener verified. Only edges are asked for
@@ -129,7 +129,7 @@ class PeerTable {
       availability_;  // availability of this edge's region; nullptr if there are no health verdicts
   std::shared_ptr<PeerRequestCounts> counts_;
   // Shield monitors by site name and shield name. They survive a reload.
-  std::map<std::pair<std::string, std::string>, std::shared_ptr<ShieldMonitor>> shield_monitors_;
+  std::map<std::pair<std::string, std::string>, std::shared_ptr<ShieldHealthMonitor>> shield_monitors_;
 };
 
 }  // namespace meridian::edge

@@ -12,7 +12,7 @@ std::shared_ptr<RegionAvailability> RegionOutageTracker::find_or_create(const st
   return availability;
 }
 
-std::shared_ptr<const RegionAvailability> RegionOutageTracker::find_drain(const std::string& region) {
+std::shared_ptr<const RegionAvailability> RegionOutageTracker::region_drain_state(const std::string& region) {
   const MutexLock lock(mutex_);
   return drained_.try_emplace(region, std::make_shared<RegionAvailability>()).first->second;
 }
@@ -35,9 +35,9 @@ void RegionOutageTracker::mark_verdicts_uncertain() {
   for (const auto& [name, availability] : regions_) availability->mark_uncertain(clock_.mono_ms());
 }
 
-void RegionOutageTracker::confirm_verdicts(std::int64_t heard_ms) {
+void RegionOutageTracker::mark_verdicts_current(std::int64_t confirmed_ms) {
   const MutexLock lock(mutex_);
-  for (const auto& [name, availability] : regions_) availability->clear_uncertainty(heard_ms);
+  for (const auto& [name, availability] : regions_) availability->clear_uncertainty(confirmed_ms);
 }
 
 void RegionOutageTracker::apply_verdict(const wire::Json& json, std::int64_t since_ms, bool is_last) {
@@ -46,7 +46,8 @@ void RegionOutageTracker::apply_verdict(const wire::Json& json, std::int64_t sin
   if (!verdict) return;
   const bool is_changed = std::exchange(verdict_since_ms_[verdict->region], since_ms) != since_ms;
   const std::shared_ptr<RegionAvailability> availability = find_or_create(verdict->region);
-  if (verdict->state == wire::RegionState::kDead) return availability->mark_unavailable(clock_.mono_ms());
+  if (verdict->state == wire::RegionHealthState::kDead)
+    return availability->mark_unavailable(clock_.mono_ms());
   // A region that was always healthy has no verdict, so a new verdict in a snapshot implies a missed outage.
   if (!availability->is_unavailable() && !(is_last && is_changed)) return;
   // Backdate the recovery, because the journal replays old verdicts at each start.

@@ -52,9 +52,9 @@ class RegionAvailability {
   }
   void mark_uncertain(std::int64_t now_ms) { doubted_ms_.store(now_ms, std::memory_order_relaxed); }
   // Ends a period of assumed recovery that began before `heard_ms`.
-  void clear_uncertainty(std::int64_t heard_ms) {
+  void clear_uncertainty(std::int64_t confirmed_ms) {
     std::int64_t doubted_ms = doubted_ms_.load(std::memory_order_relaxed);
-    if (doubted_ms < heard_ms)
+    if (doubted_ms < confirmed_ms)
       doubted_ms_.compare_exchange_strong(doubted_ms, kNever, std::memory_order_relaxed);
   }
 
@@ -84,17 +84,17 @@ class RegionOutageTracker final : public ControlSubscriber {
 
   // Returns the region's availability. The same object is returned for the lifetime of this tracker.
   // Thread-safe.
-  std::shared_ptr<const RegionAvailability> find(const std::string& region) EXCLUDES(mutex_) {
+  std::shared_ptr<const RegionAvailability> region_availability(const std::string& region) EXCLUDES(mutex_) {
     return find_or_create(region);
   }
 
   // Like find(), but the returned object reports the region as unavailable while an operator drains it.
-  std::shared_ptr<const RegionAvailability> find_drain(const std::string& region) EXCLUDES(mutex_);
+  std::shared_ptr<const RegionAvailability> region_drain_state(const std::string& region) EXCLUDES(mutex_);
 
   // Records that this edge was offline, so its region may have been declared dead meanwhile. Thread-safe.
   void mark_verdicts_uncertain() EXCLUDES(mutex_);
   // Records that this edge had all of the fleet's verdicts at `heard_ms`. Thread-safe.
-  void confirm_verdicts(std::int64_t heard_ms) EXCLUDES(mutex_);
+  void mark_verdicts_current(std::int64_t confirmed_ms) EXCLUDES(mutex_);
 
   void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
   void on_delta(const wire::Event& delta) override;

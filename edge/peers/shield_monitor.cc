@@ -2,26 +2,26 @@
 
 namespace meridian::edge {
 
-bool ShieldMonitor::claim_trial(std::uint64_t key_hash, std::int64_t now_ms) {
+bool ShieldHealthMonitor::try_claim_trial_request(std::uint64_t key_hash, std::int64_t now_ms) {
   if (now_ms - trial_ms_ < (broken_key_ == key_hash ? kBrokenKeyTrialMs : kTrialMs)) return false;
   trial_ms_ = now_ms;
   return true;
 }
 
-bool ShieldMonitor::admits_request(bool may_be_trial, std::uint64_t key_hash, std::int64_t now_ms) {
+bool ShieldHealthMonitor::should_use_shield(bool may_be_trial, std::uint64_t key_hash, std::int64_t now_ms) {
   const MutexLock lock(mutex_);
-  return !is_bypassed_ || (may_be_trial && claim_trial(key_hash, now_ms));
+  return !is_bypassed_ || (may_be_trial && try_claim_trial_request(key_hash, now_ms));
 }
 
-bool ShieldMonitor::record_failure(bool is_stale, std::uint64_t key_hash, std::int64_t now_ms) {
+bool ShieldHealthMonitor::record_failure(bool is_stale, std::uint64_t key_hash, std::int64_t now_ms) {
   const MutexLock lock(mutex_);
   if (is_bypassed_) return true;
   if (failures_ < kFailuresToCompare) ++failures_;
   // Do not repeat after a stale response, which is better than the error that the next path may return.
-  return failures_ == kFailuresToCompare && !is_stale && claim_trial(key_hash, now_ms);
+  return failures_ == kFailuresToCompare && !is_stale && try_claim_trial_request(key_hash, now_ms);
 }
 
-bool ShieldMonitor::record_success() {
+bool ShieldHealthMonitor::record_success() {
   const MutexLock lock(mutex_);
   failures_ = 0;
   comparisons_ = 0;
@@ -33,12 +33,12 @@ bool ShieldMonitor::record_success() {
   return true;
 }
 
-void ShieldMonitor::record_cache_hit() {
+void ShieldHealthMonitor::record_cache_hit() {
   const MutexLock lock(mutex_);
   if (is_bypassed_) trial_ms_ = kNever;
 }
 
-bool ShieldMonitor::record_alternate_path_result(bool has_succeeded, std::uint64_t key_hash) {
+bool ShieldHealthMonitor::record_alternate_path_result(bool has_succeeded, std::uint64_t key_hash) {
   const MutexLock lock(mutex_);
   if (!has_succeeded) {
     broken_key_ = key_hash;

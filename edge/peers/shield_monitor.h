@@ -10,7 +10,7 @@ namespace meridian::edge {
 // Decides whether this edge bypasses a site's shield because only the shield gets 5xx from the origin. The
 // evidence is a comparison: a request that has failed at the shield is repeated on the next path. See
 // docs/internals/peer-protocol.md. Thread-safe.
-class ShieldMonitor {
+class ShieldHealthMonitor {
  public:
   static constexpr unsigned kFailuresToCompare = 5;
   static constexpr unsigned kComparisonsToBypass = 2;
@@ -22,7 +22,7 @@ class ShieldMonitor {
 
   // Returns true if a request may go to the shield. During a bypass, an admitted request is a trial of the
   // shield.
-  bool admits_request(bool may_be_trial, std::uint64_t key_hash, std::int64_t now_ms);
+  bool should_use_shield(bool may_be_trial, std::uint64_t key_hash, std::int64_t now_ms);
 
   // Records a failure at the shield. Returns true if the request should be repeated on the next path.
   // `is_stale` is true if the shield sent a stale response instead of the error.
@@ -37,7 +37,7 @@ class ShieldMonitor {
  private:
   static constexpr std::int64_t kNever = INT64_MIN / 2;
 
-  bool claim_trial(std::uint64_t key_hash, std::int64_t now_ms) REQUIRES(mutex_);
+  bool try_claim_trial_request(std::uint64_t key_hash, std::int64_t now_ms) REQUIRES(mutex_);
 
   // Guards all members. Held for a few comparisons, on misses only.
   Mutex mutex_;

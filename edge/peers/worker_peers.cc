@@ -5,8 +5,9 @@
 
 namespace meridian::edge {
 
-WorkerPeers::WorkerPeers(EventLoop& loop, Resolver& resolver, std::shared_ptr<const PeerTable> table,
-                         const WorkerPeers* previous)
+WorkerPeerConnections::WorkerPeerConnections(EventLoop& loop, Resolver& resolver,
+                                             std::shared_ptr<const PeerTable> table,
+                                             const WorkerPeerConnections* previous)
     : loop_(loop), table_(std::move(table)) {
   for (const PeerEdge& edge : table_->edges()) {
     std::shared_ptr<upstream::UpstreamGroup> group;
@@ -18,14 +19,14 @@ WorkerPeers::WorkerPeers(EventLoop& loop, Resolver& resolver, std::shared_ptr<co
   }
 }
 
-WorkerPeers::~WorkerPeers() = default;
+WorkerPeerConnections::~WorkerPeerConnections() = default;
 
-void WorkerPeers::adopt_detached_attempt(std::unique_ptr<PeerRequestAttempt> attempt) {
+void WorkerPeerConnections::adopt_detached_attempt(std::unique_ptr<PeerRequestAttempt> attempt) {
   attempt->detach();
   detached_attempts_.push_back(std::move(attempt));
 }
 
-void WorkerPeers::destroy_detached_attempt(PeerRequestAttempt& attempt) {
+void WorkerPeerConnections::destroy_detached_attempt(PeerRequestAttempt& attempt) {
   const auto found = std::find_if(detached_attempts_.begin(), detached_attempts_.end(),
                                   [&](const auto& late) { return late.get() == &attempt; });
   if (found == detached_attempts_.end()) return;

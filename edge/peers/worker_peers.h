@@ -13,20 +13,20 @@ namespace meridian::edge {
 
 // One worker's view of the other edges: its connection pools to each, and the attempts that no fetch waits
 // for any more. Used on the worker's event loop only.
-class WorkerPeers {
+class WorkerPeerConnections {
  public:
   // Pools of edges that did not change are taken over from `previous`, which may be nullptr.
-  WorkerPeers(EventLoop& loop, Resolver& resolver, std::shared_ptr<const PeerTable> table,
-              const WorkerPeers* previous);
-  ~WorkerPeers();
-  WorkerPeers(const WorkerPeers&) = delete;
-  WorkerPeers& operator=(const WorkerPeers&) = delete;
+  WorkerPeerConnections(EventLoop& loop, Resolver& resolver, std::shared_ptr<const PeerTable> table,
+                        const WorkerPeerConnections* previous);
+  ~WorkerPeerConnections();
+  WorkerPeerConnections(const WorkerPeerConnections&) = delete;
+  WorkerPeerConnections& operator=(const WorkerPeerConnections&) = delete;
 
   EventLoop& loop() { return loop_; }
   const PeerTable& table() const { return *table_; }
   const std::shared_ptr<const PeerTable>& shared_table() const { return table_; }
-  upstream::UpstreamGroup& group(std::uint16_t edge) { return *groups_[edge]; }
-  EdgeState state_of(std::uint16_t edge) const { return table_->state_of(edge, loop_.now_ms()); }
+  upstream::UpstreamGroup& upstream_group(std::uint16_t edge) { return *groups_[edge]; }
+  PeerEdgeStatus edge_status(std::uint16_t edge) const { return table_->edge_status(edge, loop_.now_ms()); }
 
   // Takes ownership of a detached attempt until its edge responds or times out.
   void adopt_detached_attempt(std::unique_ptr<PeerRequestAttempt> attempt);

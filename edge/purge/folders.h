@@ -15,11 +15,13 @@ namespace meridian::edge {
 
 // Returns the bit for `length` in a set of lengths modulo 64. Bit i stands for the lengths whose last byte is
 // at index i.
-constexpr std::uint64_t length_bit(std::size_t length) { return std::uint64_t{1} << ((length - 1) % 64); }
+constexpr std::uint64_t prefix_length_bit(std::size_t length) {
+  return std::uint64_t{1} << ((length - 1) % 64);
+}
 
 // Returns the smallest length in the set `lengths` that is greater than `length`. For an empty set, returns
 // an arbitrary greater length.
-constexpr std::size_t next_length_in_set(std::uint64_t lengths, std::size_t length) {
+constexpr std::size_t next_prefix_length_in_set(std::uint64_t lengths, std::size_t length) {
   return length + 1 +
          static_cast<std::size_t>(std::countr_zero(std::rotr(lengths, static_cast<int>(length % 64))));
 }

@@ -10,11 +10,11 @@ void PurgeChallenges::add(std::string_view challenge) {
   if (challenge.empty()) return;
   MutexLock lock(mutex_);
   if (std::find(newest_.begin(), newest_.end(), challenge) != newest_.end()) return;
-  if (newest_.size() == kMax) newest_.pop_front();
+  if (newest_.size() == kMaxChallenges) newest_.pop_front();
   newest_.emplace_back(challenge);
 }
 
-bool PurgeChallenges::accepts_verifier(std::string_view verifier) const {
+bool PurgeChallenges::is_valid_verifier(std::string_view verifier) const {
   const std::string digest = sha256_hex(verifier);
   MutexLock lock(mutex_);
   return std::find(newest_.begin(), newest_.end(), digest) != newest_.end();

@@ -14,11 +14,11 @@ namespace meridian::edge {
 class PurgeChallenges {
  public:
   // Number of challenges kept. A few suffice, because a verification follows its purge within moments.
-  static constexpr std::size_t kMax = 256;
+  static constexpr std::size_t kMaxChallenges = 256;
 
   // Adds a challenge. A duplicate keeps its position in the eviction order.
   void add(std::string_view challenge) EXCLUDES(mutex_);
-  bool accepts_verifier(std::string_view verifier) const EXCLUDES(mutex_);
+  bool is_valid_verifier(std::string_view verifier) const EXCLUDES(mutex_);
 
  private:
   // Guards the challenges of the newest purges. Held while one is added or compared. Lock order: after

@@ -150,7 +150,7 @@ bool is_any(std::string_view text) {
 }
 
 // Converts an expanded string to a literal name. Returns "" if it contains anchors or wildcards.
-std::string name_of_text(std::string_view text) {
+std::string to_literal_name(std::string_view text) {
   std::string name(text);
   std::replace(name.begin(), name.end(), kAnyCharacter, '.');
   const bool has_marks = name.find_first_of("\1\2\3") != std::string::npos;
@@ -170,7 +170,7 @@ void sort_unique(std::vector<Item>& items) {
 }
 
 // Splits `text` at commas, whitespace and anchors, and adds the resulting tags.
-bool add_tags(std::string_view text, SelectedNames& to) {
+bool add_tags(std::string_view text, PurgeNameSelection& to) {
   bool has_any = false;
   bool has_name = false;
   while (!text.empty()) {
@@ -182,7 +182,7 @@ bool add_tags(std::string_view text, SelectedNames& to) {
       has_any = true;
       continue;
     }
-    to.names.push_back(name_of_text(piece));
+    to.names.push_back(to_literal_name(piece));
     if (to.names.back().empty()) return false;
     has_name = true;
   }
@@ -192,14 +192,14 @@ bool add_tags(std::string_view text, SelectedNames& to) {
 
 }  // namespace
 
-std::optional<std::vector<SelectedPath>> parse_path_expression(std::string_view expression) {
+std::optional<std::vector<PurgePathSelection>> parse_path_expression(std::string_view expression) {
   const std::optional<Texts> texts = ExpressionReader(expression).read();
   if (!texts) return std::nullopt;
-  std::vector<SelectedPath> paths;
+  std::vector<PurgePathSelection> paths;
   for (const std::string& text : *texts) {
     const std::string_view inner = without_ends(text);
     const std::string_view known = inner.substr(0, inner.find_last_not_of(kAny) + 1);
-    SelectedPath path{is_any(inner) ? "/" : name_of_text(known), true};
+    PurgePathSelection path{is_any(inner) ? "/" : to_literal_name(known), true};
     if (!path.text.starts_with('/')) return std::nullopt;
     path.is_prefix = known.size() < inner.size() || !text.ends_with(kEnd);
     paths.push_back(std::move(path));
@@ -208,10 +208,10 @@ std::optional<std::vector<SelectedPath>> parse_path_expression(std::string_view 
   return paths;
 }
 
-std::optional<SelectedNames> parse_tag_expression(std::string_view expression) {
+std::optional<PurgeNameSelection> parse_tag_expression(std::string_view expression) {
   const std::optional<Texts> texts = ExpressionReader(expression).read();
   if (!texts) return std::nullopt;
-  SelectedNames tags;
+  PurgeNameSelection tags;
   for (const std::string& text : *texts) {
     if (!add_tags(text, tags)) return std::nullopt;
   }
@@ -220,15 +220,15 @@ std::optional<SelectedNames> parse_tag_expression(std::string_view expression) {
   return tags;
 }
 
-std::optional<SelectedNames> parse_host_expression(std::string_view expression) {
+std::optional<PurgeNameSelection> parse_host_expression(std::string_view expression) {
   const std::optional<Texts> texts = ExpressionReader(expression).read();
   if (!texts) return std::nullopt;
-  SelectedNames hosts;
+  PurgeNameSelection hosts;
   for (const std::string& text : *texts) {
     const std::string_view inner = without_ends(text);
     hosts.all = hosts.all || is_any(inner);
     if (is_any(inner)) continue;
-    hosts.names.push_back(name_of_text(inner));
+    hosts.names.push_back(to_literal_name(inner));
     if (hosts.names.back().empty()) return std::nullopt;
   }
   if (hosts.all) hosts.names.clear();

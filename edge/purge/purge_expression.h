@@ -14,26 +14,26 @@
 namespace meridian::edge {
 
 // A path with its query, or a prefix of one.
-struct SelectedPath {
+struct PurgePathSelection {
   std::string text;
   bool is_prefix = false;
-  bool operator==(const SelectedPath&) const = default;
-  bool operator<(const SelectedPath& other) const {
+  bool operator==(const PurgePathSelection&) const = default;
+  bool operator<(const PurgePathSelection& other) const {
     return std::tie(text, is_prefix) < std::tie(other.text, other.is_prefix);
   }
 };
 // Expands a path expression such as "/blog/.*", "^/(a|b)$" or ".*". Without "$", the path is a prefix.
-std::optional<std::vector<SelectedPath>> parse_path_expression(std::string_view expression);
+std::optional<std::vector<PurgePathSelection>> parse_path_expression(std::string_view expression);
 
 // A sorted list of exact names. If `all` is true, every object that has any such name is selected.
-struct SelectedNames {
+struct PurgeNameSelection {
   bool all = false;
   std::vector<std::string> names;
-  bool operator==(const SelectedNames&) const = default;
+  bool operator==(const PurgeNameSelection&) const = default;
 };
 // Expands a tag expression such as "((^|,)a(,|$))|((^|,)b(,|$))", "a|b", "a b" or ".*".
-std::optional<SelectedNames> parse_tag_expression(std::string_view expression);
+std::optional<PurgeNameSelection> parse_tag_expression(std::string_view expression);
 // Expands a host expression such as "^(www\.example\.test|example\.test)$" or ".*".
-std::optional<SelectedNames> parse_host_expression(std::string_view expression);
+std::optional<PurgeNameSelection> parse_host_expression(std::string_view expression);
 
 }  // namespace meridian::edge

@@ -12,7 +12,7 @@ namespace meridian::edge {
 
 // Returns a site's number in ObjectMeta: a hash of its name, so that it is the same on every edge and across
 // reloads and restarts.
-inline std::uint32_t site_number(std::string_view name) {
+inline std::uint32_t site_id_from_name(std::string_view name) {
   return static_cast<std::uint32_t>(hash_bytes(name));
 }
 
@@ -25,21 +25,21 @@ inline std::uint64_t multiply_mix(std::uint64_t a, std::uint64_t b) {
 
 // Computes the hashes of a string's prefixes in one pass. Whole 8-byte words are mixed into a running state;
 // the remaining bytes are added for each prefix.
-class PrefixHash {
+class PrefixHasher {
  public:
-  PrefixHash(std::string_view text, std::uint64_t seed) : text_(text), state_(seed ^ kStart) {}
+  PrefixHasher(std::string_view text, std::uint64_t seed) : text_(text), state_(seed ^ kStart) {}
   std::string_view text() const { return text_; }
   // Returns the hash of the first `length` bytes. `length` must not decrease between calls.
   std::uint64_t hash_of_prefix(std::size_t length) {
-    for (; at_ + 8 <= length; at_ += 8) state_ = multiply_mix(state_ ^ word(8), kFactor) + kStart;
-    return multiply_mix(state_ ^ word(length - at_), kFactor ^ (length + 1));
+    for (; at_ + 8 <= length; at_ += 8) state_ = multiply_mix(state_ ^ load_word(8), kFactor) + kStart;
+    return multiply_mix(state_ ^ load_word(length - at_), kFactor ^ (length + 1));
   }
 
  private:
   static constexpr std::uint64_t kStart = 0xA0761D6478BD642FULL;
   static constexpr std::uint64_t kFactor = 0xE7037ED1A0B428DBULL;
 
-  std::uint64_t word(std::size_t bytes) const {
+  std::uint64_t load_word(std::size_t bytes) const {
     std::uint64_t value = 0;
     if (at_ + 8 <= text_.size()) {
       std::memcpy(&value, text_.data() + at_, 8);

@@ -31,9 +31,11 @@ bool raise(std::atomic<std::uint64_t>& to, std::uint64_t seq) {
 constexpr std::uint64_t kNameless = 0x9E3779B97F4A7C15ULL;
 
 // Returns the hash of the record which shows that some purged prefix ends inside this folder, not at its "/".
-std::uint64_t within(std::uint64_t folder_hash) { return ~folder_hash; }
+std::uint64_t directory_marker_hash(std::uint64_t folder_hash) { return ~folder_hash; }
 
-std::uint64_t newest_in(const PurgeTable::RecordValue& words) { return std::max(words.a, words.b); }
+std::uint64_t newest_in(const PurgeTable::RecordValue& words) {
+  return std::max(words.hard_seq, words.soft_seq);
+}
 
 // The third word of a record holds the site that the record is restricted to, and the time of its soft purge.
 std::uint64_t pack_site_and_time(std::uint32_t site, std::int64_t time_s) {
@@ -41,10 +43,10 @@ std::uint64_t pack_site_and_time(std::uint32_t site, std::int64_t time_s) {
          static_cast<std::uint64_t>(std::clamp<std::int64_t>(time_s, 0, UINT32_MAX));
 }
 std::uint32_t record_site(const PurgeTable::RecordValue& words) {
-  return static_cast<std::uint32_t>(words.c >> 32U);
+  return static_cast<std::uint32_t>(words.site_and_time >> 32U);
 }
 std::int64_t record_time_s(const PurgeTable::RecordValue& words) {
-  return static_cast<std::uint32_t>(words.c);
+  return static_cast<std::uint32_t>(words.site_and_time);
 }
 
 }  // namespace
@@ -54,22 +56,24 @@ class PurgeIndex::MatchAccumulator {
  public:
   explicit MatchAccumulator(PurgeLogPosition age) : age_(age) {}
   bool is_newer_than_object(std::uint64_t newest) const { return newest > age_.fill_seq; }
-  void add_mark(const PurgeTable::RecordValue& words) { mark_ = std::max(mark_, words.a); }
-  void add_site_floor(const PurgeTable::RecordValue& words) { site_floor_ = std::max(site_floor_, words.a); }
+  void add_mark(const PurgeTable::RecordValue& words) { mark_ = std::max(mark_, words.hard_seq); }
+  void add_site_floor(const PurgeTable::RecordValue& words) {
+    site_floor_ = std::max(site_floor_, words.hard_seq);
+  }
   void add_record(const PurgeTable::RecordValue& words) {
-    hard_ = std::max(hard_, words.a);
-    if (!is_newer_than_object(words.b)) return;
+    hard_ = std::max(hard_, words.hard_seq);
+    if (!is_newer_than_object(words.soft_seq)) return;
     const std::int64_t since_s = record_time_s(words);
     since_s_ = soft_ == 0 ? since_s : std::min(since_s_, since_s);
-    soft_ = std::max(soft_, words.b);
+    soft_ = std::max(soft_, words.soft_seq);
   }
   std::uint64_t newest() const { return std::max({hard_, soft_, mark_, site_floor_}); }
   PurgeCheckResult to_result(std::uint64_t floor) const {
     if (is_newer_than_object(hard_)) return {PurgeStatus::kHardPurged, 0, hard_};
-    const std::uint64_t judged_seq = std::max(age_.fill_seq, age_.peer_checked_seq);
-    if (judged_seq < mark_) return {PurgeStatus::kHardPurged, 0, mark_};
-    if (judged_seq < floor) return {PurgeStatus::kUnknown, 0, floor};
-    if (judged_seq < site_floor_) return {PurgeStatus::kUnknown, 0, site_floor_};
+    const std::uint64_t checked_seq = std::max(age_.fill_seq, age_.peer_checked_seq);
+    if (checked_seq < mark_) return {PurgeStatus::kHardPurged, 0, mark_};
+    if (checked_seq < floor) return {PurgeStatus::kUnknown, 0, floor};
+    if (checked_seq < site_floor_) return {PurgeStatus::kUnknown, 0, site_floor_};
     if (soft_ > 0) return {PurgeStatus::kSoftPurged, since_s_, soft_};
     return {};
   }
@@ -86,11 +90,11 @@ class PurgeIndex::MatchAccumulator {
 // Calls `visit` with the kind and hash of each name by which a newer purge could match the object. Stops and
 // returns true as soon as `visit` returns true.
 template <class Look>
-bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const PurgeSubject& subject,
+bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const PurgeableObjectInfo& subject,
                                         std::uint64_t fill_seq, const Look& visit) const {
   const auto is_for = [&](Kind kind) { return newest_seq_of_kind(kind) > fill_seq; };
   if (is_for(Kind::kAll) && visit(Kind::kAll, kNameless)) return true;
-  if (is_for(Kind::kMark) && visit(Kind::kMark, subject.site)) return true;
+  if (is_for(Kind::kSiteCutoff) && visit(Kind::kSiteCutoff, subject.site)) return true;
   if (is_for(Kind::kSiteFloor) && visit(Kind::kSiteFloor, subject.site)) return true;
   if (visit(Kind::kSite, subject.site) || visit(Kind::kUrl, subject.key_hash)) return true;
   const TagHashes tags = subject.tags;
@@ -102,7 +106,7 @@ bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const PurgeSub
   }
   if (!is_for(Kind::kPrefix)) return false;
   const std::uint64_t in_use = folder_lengths_.in_use.load(std::memory_order_acquire);
-  PrefixHash hashes(subject.key, seed_);
+  PrefixHasher hashes(subject.key, seed_);
   for (std::size_t at = 0; at < subject.key.size(); at += kSlashBlock) {
     const std::uint64_t ends = slash_mask_at(subject.key, at) & in_use;
     if (ends != 0 && visit_prefix_hashes(records, at, ends, hashes, visit)) return true;
@@ -114,15 +118,15 @@ bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const PurgeSub
 // extend beyond such a "/" without ending in one.
 template <class Look>
 bool PurgeIndex::visit_prefix_hashes(PurgeTable::View records, std::size_t at, std::uint64_t ends,
-                                     PrefixHash& hashes, const Look& visit) const {
+                                     PrefixHasher& hashes, const Look& visit) const {
   for (; ends != 0; ends &= ends - 1) {
     std::size_t length = at + static_cast<std::size_t>(std::countr_zero(ends)) + 1;
     const std::uint64_t folder = hashes.hash_of_prefix(length);
     if (visit(Kind::kPrefix, folder)) return true;
-    if (!records.may_contain(within(folder))) continue;
+    if (!records.may_contain(directory_marker_hash(folder))) continue;
     const std::uint64_t in_use = other_lengths_.in_use.load(std::memory_order_acquire);
-    PrefixHash longer = hashes;
-    while ((length = next_length_in_set(in_use, length)) <= hashes.text().size()) {
+    PrefixHasher longer = hashes;
+    while ((length = next_prefix_length_in_set(in_use, length)) <= hashes.text().size()) {
       if (visit(Kind::kPrefix, longer.hash_of_prefix(length))) return true;
     }
   }
@@ -133,7 +137,7 @@ PurgeIndex::PurgeIndex(Options options)
     : options_(options), seed_(options.seed == 0 ? random_seed() : options.seed) {}
 
 // The lowest bit of a tag hash encodes its header field, and is ignored here.
-PurgeTable::Key PurgeIndex::key_of(Kind kind, std::uint64_t hash, std::uint32_t site) const {
+PurgeTable::Key PurgeIndex::make_record_key(Kind kind, std::uint64_t hash, std::uint32_t site) const {
   hash |= 1U;
   const std::uint64_t what = std::uint64_t{site} << 8U | static_cast<std::uint64_t>(kind);
   const std::uint64_t spread =
@@ -144,24 +148,25 @@ PurgeTable::Key PurgeIndex::key_of(Kind kind, std::uint64_t hash, std::uint32_t 
 // --- Checking objects
 
 // Check the filter first, because usually no purge matches any of the object's names.
-PurgeCheckResult PurgeIndex::check_older_object(const PurgeSubject& subject, PurgeLogPosition age) const {
-  const bool may_concern = records_.read([&](PurgeTable::View records) {
+PurgeCheckResult PurgeIndex::check_against_newer_purges(const PurgeableObjectInfo& subject,
+                                                        PurgeLogPosition age) const {
+  const bool may_concern = records_.read_consistent([&](PurgeTable::View records) {
     return visit_candidate_hashes(records, subject, age.fill_seq,
                                   [records](Kind, std::uint64_t hash) { return records.may_contain(hash); });
   });
   const MatchAccumulator matches = may_concern ? collect_matches(subject, age) : MatchAccumulator(age);
-  return matches.to_result(has_missing_purges() ? UINT64_MAX : floor());
+  return matches.to_result(has_missing_purges() ? UINT64_MAX : purge_floor_seq());
 }
 
-PurgeIndex::MatchAccumulator PurgeIndex::collect_matches(const PurgeSubject& subject,
+PurgeIndex::MatchAccumulator PurgeIndex::collect_matches(const PurgeableObjectInfo& subject,
                                                          PurgeLogPosition age) const {
-  return records_.read([&](PurgeTable::View records) {
+  return records_.read_consistent([&](PurgeTable::View records) {
     MatchAccumulator matches(age);
     visit_candidate_hashes(records, subject, age.fill_seq, [&](Kind kind, std::uint64_t hash) {
       for (const std::uint32_t site : {kAnySite, subject.site}) {
         PurgeTable::RecordValue words;
-        if (!records.find(key_of(kind, hash, site), words)) continue;
-        if (kind == Kind::kMark) {
+        if (!records.find(make_record_key(kind, hash, site), words)) continue;
+        if (kind == Kind::kSiteCutoff) {
           matches.add_mark(words);
         } else if (kind == Kind::kSiteFloor) {
           matches.add_site_floor(words);
@@ -175,15 +180,16 @@ PurgeIndex::MatchAccumulator PurgeIndex::collect_matches(const PurgeSubject& sub
   });
 }
 
-std::uint64_t PurgeIndex::find_newest_match(const PurgeSubject& subject, std::uint64_t began_seq) const {
+std::uint64_t PurgeIndex::find_newest_matching_purge(const PurgeableObjectInfo& subject,
+                                                     std::uint64_t began_seq) const {
   const MatchAccumulator matches = collect_matches(subject, {began_seq, began_seq});
-  const std::uint64_t newest = std::max(matches.newest(), floor());
+  const std::uint64_t newest = std::max(matches.newest(), purge_floor_seq());
   return newest > began_seq ? newest : 0;
 }
 
 // --- Statistics
 
-void PurgeIndex::count_hit(std::uint64_t seq) {
+void PurgeIndex::count_purge_hit(std::uint64_t seq) {
   HitCount& hits = hits_[seq % kRecent];
   std::uint64_t held = hits.seq.load(std::memory_order_relaxed);
   if (held > seq) return;
@@ -195,10 +201,10 @@ void PurgeIndex::count_hit(std::uint64_t seq) {
 void PurgeIndex::record_dropped_object(std::uint64_t seq, std::uint64_t bytes) {
   dropped_objects_.fetch_add(1, std::memory_order_relaxed);
   dropped_bytes_.fetch_add(bytes, std::memory_order_relaxed);
-  count_hit(seq);
+  count_purge_hit(seq);
 }
 
-std::vector<PurgeIndex::PurgeHitCount> PurgeIndex::hits() const {
+std::vector<PurgeIndex::PurgeHitCount> PurgeIndex::recent_purge_hit_counts() const {
   std::vector<PurgeHitCount> all;
   for (std::size_t i = 0; i < kRecent; ++i) {
     const PurgeHitCount each{hits_[i].seq.load(std::memory_order_relaxed),
@@ -219,13 +225,14 @@ void PurgeIndex::apply(std::span<const SequencedPurge> purges) {
     const PurgeStamp mark{each.seq, each.purge.mode == PurgeMode::kHard, each.time_s};
     for (const wire::PurgeTarget& target : each.purge.targets) {
       if (each.is_summary) {
-        put_record(Kind::kSiteFloor, site_number(target.value), kAnySite, PurgeStamp{each.seq, true, 0});
+        put_record(Kind::kSiteFloor, site_id_from_name(target.value), kAnySite,
+                   PurgeStamp{each.seq, true, 0});
       } else {
-        add(target, mark);
+        add_purge_target(target, mark);
       }
     }
-    raise_newest(each.seq);
-    raise(newest_purge_, each.seq);
+    raise_newest_seq(each.seq);
+    raise(newest_purge_seq_, each.seq);
     applied_purges_.fetch_add(1, std::memory_order_relaxed);
     enforce_record_limit();
   }
@@ -241,13 +248,13 @@ void PurgeIndex::apply_unparsable_purge(std::uint64_t seq) {
   apply(seq, wire::Purge{PurgeMode::kHard, {{PurgeScope::kAll, "", ""}}}, 0);
 }
 
-void PurgeIndex::add(const wire::PurgeTarget& target, const PurgeStamp& mark) {
-  const std::uint32_t site = target.site.empty() ? kAnySite : site_number(target.site);
+void PurgeIndex::add_purge_target(const wire::PurgeTarget& target, const PurgeStamp& mark) {
+  const std::uint32_t site = target.site.empty() ? kAnySite : site_id_from_name(target.site);
   switch (target.scope) {
     case PurgeScope::kAll:
       return put_record(Kind::kAll, kNameless, kAnySite, mark);
     case PurgeScope::kSite:
-      return put_record(Kind::kSite, site_number(target.value), kAnySite, mark);
+      return put_record(Kind::kSite, site_id_from_name(target.value), kAnySite, mark);
     case PurgeScope::kTag:
       put_record(Kind::kAnyTag, kNameless, site, mark);
       return put_record(Kind::kTag, tag_hash(target.value), site, mark);
@@ -262,11 +269,11 @@ void PurgeIndex::add(const wire::PurgeTarget& target, const PurgeStamp& mark) {
 
 void PurgeIndex::add_url_or_prefix(const wire::PurgeTarget& target, const CacheKeyRules* rules,
                                    const PurgeStamp& mark) {
-  const std::uint32_t site = target.site.empty() ? kAnySite : site_number(target.site);
+  const std::uint32_t site = target.site.empty() ? kAnySite : site_id_from_name(target.site);
   const std::string own = rules != nullptr ? rules->canonical_host_url(target.value) : std::string();
   const std::string_view url = own.empty() ? target.value : own;
   std::string key;
-  const bool renamed = rules != nullptr && rules->rewrites_query(url, key);
+  const bool renamed = rules != nullptr && rules->try_rewrite_query(url, key);
   if (target.scope == PurgeScope::kUrl)
     return put_record(Kind::kUrl, hash_bytes(renamed ? std::string_view(key) : url), site, mark);
   if (!renamed) return add_prefix(url, site, mark);
@@ -278,13 +285,13 @@ void PurgeIndex::add_url_or_prefix(const wire::PurgeTarget& target, const CacheK
 
 // Stores the records before their lengths, so that a reader that sees a length also finds its records.
 void PurgeIndex::add_prefix(std::string_view prefix, std::uint32_t site, const PurgeStamp& mark) {
-  PrefixHash hashes(prefix, seed_);
+  PrefixHasher hashes(prefix, seed_);
   const std::size_t folder = prefix.rfind('/') + 1;
   const std::uint64_t folder_hash = hashes.hash_of_prefix(folder);
   put_record(Kind::kPrefix, hashes.hash_of_prefix(prefix.size()), site, mark);
   if (folder < prefix.size()) {
     other_lengths_.add_length(prefix.size(), mark.seq);
-    put_record(Kind::kWithin, within(folder_hash), site, mark);
+    put_record(Kind::kWithin, directory_marker_hash(folder_hash), site, mark);
   }
   folder_lengths_.add_length(folder, mark.seq);
 }
@@ -292,29 +299,29 @@ void PurgeIndex::add_prefix(std::string_view prefix, std::uint32_t site, const P
 void PurgeIndex::PrefixLengthSet::add_length(std::size_t length, std::uint64_t seq) {
   std::uint64_t& held = newest[length % 64];
   held = std::max(held, seq);
-  in_use.store(in_use.load(std::memory_order_relaxed) | length_bit(length), std::memory_order_release);
+  in_use.store(in_use.load(std::memory_order_relaxed) | prefix_length_bit(length), std::memory_order_release);
 }
 
 void PurgeIndex::PrefixLengthSet::evict_up_to(std::uint64_t floor) {
   std::uint64_t left = 0;
   for (std::size_t length = 0; length < newest.size(); ++length)
-    left |= newest[length] > floor ? length_bit(length) : 0;
+    left |= newest[length] > floor ? prefix_length_bit(length) : 0;
   in_use.store(left, std::memory_order_release);
 }
 
 void PurgeIndex::put_record(Kind kind, std::uint64_t hash, std::uint32_t site, const PurgeStamp& mark) {
-  records_.update(key_of(kind, hash, site), [&](PurgeTable::RecordValue& words) {
+  records_.update(make_record_key(kind, hash, site), [&](PurgeTable::RecordValue& words) {
     // If the keys of two sites collide, assign the record to no site, so that trimming either site cannot
     // evict it.
     const std::uint32_t owner = newest_in(words) == 0 || record_site(words) == site ? site : kAnySite;
     std::int64_t time_s = record_time_s(words);
     if (mark.hard) {
-      words.a = std::max(words.a, mark.seq);
-    } else if (mark.seq > words.b) {
-      words.b = mark.seq;
+      words.hard_seq = std::max(words.hard_seq, mark.seq);
+    } else if (mark.seq > words.soft_seq) {
+      words.soft_seq = mark.seq;
       time_s = mark.time_s;
     }
-    words.c = pack_site_and_time(owner, time_s);
+    words.site_and_time = pack_site_and_time(owner, time_s);
   });
   raise(newest_of_[static_cast<std::size_t>(kind)], mark.seq);
 }
@@ -325,7 +332,7 @@ void PurgeIndex::set_applied_seq(std::uint64_t seq) {
   }
   if (was >= seq) return;
   MutexLock lock(watchers_mutex_);
-  for (Watcher* const watcher : watchers_) watcher->on_applied();
+  for (Watcher* const watcher : watchers_) watcher->on_purges_applied();
 }
 
 void PurgeIndex::add_watcher(Watcher& watcher) {
@@ -338,13 +345,13 @@ void PurgeIndex::remove_watcher(Watcher& watcher) {
   std::erase(watchers_, &watcher);
 }
 
-void PurgeIndex::mark_unknown_up_to(std::uint64_t seq) {
+void PurgeIndex::mark_purges_unknown_up_to(std::uint64_t seq) {
   MutexLock lock(writers_);
   evict_up_to(seq);
   changes_.fetch_add(1, std::memory_order_release);
 }
 
-void PurgeIndex::raise_newest(std::uint64_t seq) {
+void PurgeIndex::raise_newest_seq(std::uint64_t seq) {
   known_newest_ = std::max(known_newest_, seq);
   raise(newest_, seq);
 }
@@ -359,7 +366,7 @@ void PurgeIndex::set_purges_missing(bool on) {
 // Raises the floor first, so that no reader misses the purges that are dropped afterwards.
 void PurgeIndex::evict_up_to(std::uint64_t floor) {
   if (!raise(floor_, floor)) return;
-  raise_newest(floor);
+  raise_newest_seq(floor);
   records_.retain_if([&](const PurgeTable::RecordValue& words) { return newest_in(words) > floor; });
   folder_lengths_.evict_up_to(floor);
   other_lengths_.evict_up_to(floor);
@@ -368,7 +375,7 @@ void PurgeIndex::evict_up_to(std::uint64_t floor) {
 // Evicts half of the site-restricted records: the oldest ones of the sites that have the most, so that a
 // flood of purges for one site does not affect the others. These sites get their own floor. Returns false,
 // and changes nothing, if that would free too few records.
-bool PurgeIndex::trim_heaviest_sites() {
+bool PurgeIndex::evict_from_largest_sites() {
   std::unordered_map<std::uint32_t, std::vector<std::uint64_t>> seqs_by_site;
   records_.for_each([&](const PurgeTable::RecordValue& words) {
     if (record_site(words) != kAnySite) seqs_by_site[record_site(words)].push_back(newest_in(words));
@@ -407,7 +414,7 @@ bool PurgeIndex::trim_heaviest_sites() {
 void PurgeIndex::enforce_record_limit() {
   if (record_count() <= options_.max_records) return;
   overflows_.fetch_add(1, std::memory_order_relaxed);
-  while (trim_heaviest_sites()) {
+  while (evict_from_largest_sites()) {
     if (record_count() <= options_.max_records) return;
   }
   std::vector<std::uint64_t> seqs;
@@ -427,7 +434,7 @@ void PurgeIndex::invalidate_sites(std::span<const SitePurgeCutoff> marks) {
   MutexLock lock(writers_);
   for (const SitePurgeCutoff& mark : marks) {
     if (mark.seq > floor_.load(std::memory_order_relaxed))
-      put_record(Kind::kMark, mark.site, kAnySite, PurgeStamp{mark.seq, true, 0});
+      put_record(Kind::kSiteCutoff, mark.site, kAnySite, PurgeStamp{mark.seq, true, 0});
   }
   changes_.fetch_add(1, std::memory_order_release);
 }

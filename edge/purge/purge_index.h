@@ -38,7 +38,7 @@ struct PurgeCheckResult {
 };
 
 // The properties of an object that purges match against. The views need only be valid during the call.
-struct PurgeSubject {
+struct PurgeableObjectInfo {
   std::string_view key;        // the primary cache key: "scheme://host[:port]/path[?query]"
   std::uint64_t key_hash = 0;  // hash_of_key() of `key`
   std::uint32_t site = 0;      // see site_number()
@@ -74,7 +74,7 @@ class CacheKeyRules {
   virtual ~CacheKeyRules() = default;
   // Returns true if the URL has a query and its site drops or sorts query parameters. In that case sets `key`
   // to the resulting cache key.
-  virtual bool rewrites_query(std::string_view url, std::string& key) const = 0;
+  virtual bool try_rewrite_query(std::string_view url, std::string& key) const = 0;
   // If the URL uses an alias of a site, returns the URL with the site's canonical host, under which responses
   // are cached. Otherwise returns "".
   virtual std::string canonical_host_url(std::string_view url) const = 0;
@@ -108,7 +108,7 @@ class PurgeIndex {
   // Records that all purges up to `seq` are in effect and durable. The number never decreases.
   void set_applied_seq(std::uint64_t seq) EXCLUDES(watchers_mutex_);
   // Declares purges up to `seq` unknown, so that older objects are revalidated before use.
-  void mark_unknown_up_to(std::uint64_t seq) EXCLUDES(writers_);
+  void mark_purges_unknown_up_to(std::uint64_t seq) EXCLUDES(writers_);
   // Sets whether an unknown set of purges is missing. While it is, every cached object is revalidated before
   // use.
   void set_purges_missing(bool on) EXCLUDES(writers_);
@@ -121,9 +121,9 @@ class PurgeIndex {
 
   // --- Reader interface
   std::uint64_t applied_seq() const { return applied_.load(std::memory_order_acquire); }
-  PurgeCheckResult check_object(const PurgeSubject& subject, PurgeLogPosition age) const {
+  PurgeCheckResult check_object(const PurgeableObjectInfo& subject, PurgeLogPosition age) const {
     if (age.fill_seq >= newest_.load(std::memory_order_acquire)) return {};
-    return check_older_object(subject, age);
+    return check_against_newer_purges(subject, age);
   }
   // Returns true if an object with this `fill_seq` is newer than every purge, so that no check is needed.
   bool is_newer_than_all_purges(std::uint64_t fill_seq) const {
@@ -136,8 +136,8 @@ class PurgeIndex {
 
   // Returns the newest purge after `began_seq` that matches the object or has been evicted from the index, or
   // 0 if there is none. Used for an object whose fetch began at `began_seq`.
-  std::uint64_t newest_match(const PurgeSubject& subject, std::uint64_t began_seq) const {
-    return is_newer_than_all_purges(began_seq) ? 0 : find_newest_match(subject, began_seq);
+  std::uint64_t newest_matching_purge_seq(const PurgeableObjectInfo& subject, std::uint64_t began_seq) const {
+    return is_newer_than_all_purges(began_seq) ? 0 : find_newest_matching_purge(subject, began_seq);
   }
 
   const PurgeChallenges& challenges() const { return challenges_; }
@@ -145,7 +145,7 @@ class PurgeIndex {
   // Notified on the writer's thread, under a lock, whenever applied_seq() has increased.
   class Watcher {
    public:
-    virtual void on_applied() = 0;
+    virtual void on_purges_applied() = 0;
 
    protected:
     ~Watcher() = default;
@@ -155,7 +155,7 @@ class PurgeIndex {
 
   // Count an object that was dropped, or is being revalidated, because of purge `seq`.
   void record_dropped_object(std::uint64_t seq, std::uint64_t bytes);
-  void record_revalidation(std::uint64_t seq) { count_hit(seq); }
+  void record_revalidation(std::uint64_t seq) { count_purge_hit(seq); }
 
   // --- Statistics
   // The number of objects that a purge has affected so far. hits() returns these, unordered, for the last
@@ -165,14 +165,14 @@ class PurgeIndex {
     std::uint64_t objects = 0;
   };
   static constexpr std::size_t kRecent = 1024;
-  std::vector<PurgeHitCount> hits() const;
+  std::vector<PurgeHitCount> recent_purge_hit_counts() const;
   std::uint64_t dropped_bytes() const { return dropped_bytes_.load(std::memory_order_relaxed); }
   std::uint64_t dropped_objects() const { return dropped_objects_.load(std::memory_order_relaxed); }
-  std::uint64_t floor() const { return floor_.load(std::memory_order_acquire); }
-  std::uint64_t newest_purge() const { return newest_purge_.load(std::memory_order_acquire); }
+  std::uint64_t purge_floor_seq() const { return floor_.load(std::memory_order_acquire); }
+  std::uint64_t newest_purge_seq() const { return newest_purge_seq_.load(std::memory_order_acquire); }
   std::size_t record_count() const { return records_.size(); }
   std::size_t footprint_bytes() const EXCLUDES(writers_);
-  std::uint64_t applied_purges() const { return applied_purges_.load(std::memory_order_relaxed); }
+  std::uint64_t applied_purge_count() const { return applied_purges_.load(std::memory_order_relaxed); }
   // Returns how often the record limit was exceeded, which raised the purge floor globally or for some sites.
   std::uint64_t overflow_count() const { return overflows_.load(std::memory_order_relaxed); }
 
@@ -184,11 +184,11 @@ class PurgeIndex {
     kPrefix,
     kWithin,  // a folder that contains the end of a longer purged prefix
     kTag,
-    kAnyTag,     // has no name; records the newest purges of any tag
-    kSite,       // purge of a whole site; has no name
-    kMark,       // has no name; see invalidate_sites()
-    kAll,        // purge of everything; has no name
-    kSiteFloor,  // has no name; the site's purges up to this one have been evicted from the index
+    kAnyTag,      // has no name; records the newest purges of any tag
+    kSite,        // purge of a whole site; has no name
+    kSiteCutoff,  // has no name; see invalidate_sites()
+    kAll,         // purge of everything; has no name
+    kSiteFloor,   // has no name; the site's purges up to this one have been evicted from the index
     kCount,
   };
   static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kCount);
@@ -209,31 +209,31 @@ class PurgeIndex {
     void evict_up_to(std::uint64_t floor);
   };
 
-  PurgeTable::Key key_of(Kind kind, std::uint64_t hash, std::uint32_t site) const;
+  PurgeTable::Key make_record_key(Kind kind, std::uint64_t hash, std::uint32_t site) const;
   std::uint64_t newest_seq_of_kind(Kind kind) const {
     return newest_of_[static_cast<std::size_t>(kind)].load(std::memory_order_acquire);
   }
-  PurgeCheckResult check_older_object(const PurgeSubject& subject, PurgeLogPosition age) const;
-  std::uint64_t find_newest_match(const PurgeSubject& subject, std::uint64_t began_seq) const;
-  MatchAccumulator collect_matches(const PurgeSubject& subject, PurgeLogPosition age) const;
+  PurgeCheckResult check_against_newer_purges(const PurgeableObjectInfo& subject, PurgeLogPosition age) const;
+  std::uint64_t find_newest_matching_purge(const PurgeableObjectInfo& subject, std::uint64_t began_seq) const;
+  MatchAccumulator collect_matches(const PurgeableObjectInfo& subject, PurgeLogPosition age) const;
 
   template <class Look>
-  bool visit_candidate_hashes(PurgeTable::View records, const PurgeSubject& subject, std::uint64_t fill_seq,
-                              const Look& visit) const;
+  bool visit_candidate_hashes(PurgeTable::View records, const PurgeableObjectInfo& subject,
+                              std::uint64_t fill_seq, const Look& visit) const;
   template <class Look>
-  bool visit_prefix_hashes(PurgeTable::View records, std::size_t at, std::uint64_t ends, PrefixHash& hashes,
+  bool visit_prefix_hashes(PurgeTable::View records, std::size_t at, std::uint64_t ends, PrefixHasher& hashes,
                            const Look& visit) const;
-  void add(const wire::PurgeTarget& target, const PurgeStamp& mark) REQUIRES(writers_);
+  void add_purge_target(const wire::PurgeTarget& target, const PurgeStamp& mark) REQUIRES(writers_);
   void add_url_or_prefix(const wire::PurgeTarget& target, const CacheKeyRules* rules, const PurgeStamp& mark)
       REQUIRES(writers_);
   void add_prefix(std::string_view prefix, std::uint32_t site, const PurgeStamp& mark) REQUIRES(writers_);
   void put_record(Kind kind, std::uint64_t hash, std::uint32_t site, const PurgeStamp& mark)
       REQUIRES(writers_);
-  void count_hit(std::uint64_t seq);
+  void count_purge_hit(std::uint64_t seq);
   void evict_up_to(std::uint64_t floor) REQUIRES(writers_);
-  void raise_newest(std::uint64_t seq) REQUIRES(writers_);
+  void raise_newest_seq(std::uint64_t seq) REQUIRES(writers_);
   void enforce_record_limit() REQUIRES(writers_);
-  bool trim_heaviest_sites() REQUIRES(writers_);
+  bool evict_from_largest_sites() REQUIRES(writers_);
 
   const Options options_;
   const std::uint64_t seed_;
@@ -250,7 +250,7 @@ class PurgeIndex {
       folder_lengths_;
   PrefixLengthSet other_lengths_;  // lengths of prefixes that do not end with "/"
   PurgeChallenges challenges_;
-  Seq newest_purge_{0};
+  Seq newest_purge_seq_{0};
   Seq applied_purges_{0};
   Seq overflows_{0};
   Seq dropped_objects_{0};

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t kMinSlots = 1024;
 // Gives the Bloom filter at least 32 bits per name, for a false positive rate of at most 1 in 256.
-constexpr std::size_t kSlotsOfNameWord = 4;
+constexpr std::size_t kSlotsPerFilterWord = 4;
 
 void clear(std::atomic<std::uint64_t>* words, std::size_t count) {
   for (std::size_t i = 0; i < count; ++i) words[i].store(0, std::memory_order_release);
@@ -18,7 +18,7 @@ void clear(std::atomic<std::uint64_t>* words, std::size_t count) {
 
 PurgeTable::Slots::Slots(std::size_t count)
     : mask(count - 1),
-      name_mask(count / kSlotsOfNameWord - 1),
+      name_mask(count / kSlotsPerFilterWord - 1),
       names(std::make_unique<Word[]>(name_mask + 1)),
       keys(std::make_unique<Word[]>(count)),
       values(std::make_unique<Value[]>(count)) {}
@@ -47,9 +47,9 @@ void PurgeTable::add_to_filter(Slots& slots, std::uint64_t hash) {
 // stores.
 void PurgeTable::put(Slots& slots, std::size_t slot, Key key, const RecordValue& words) {
   Value& value = slots.values[slot];
-  value.c.store(words.c, std::memory_order_release);
-  value.b.store(words.b, std::memory_order_release);
-  value.a.store(words.a, std::memory_order_release);
+  value.c.store(words.site_and_time, std::memory_order_release);
+  value.b.store(words.soft_seq, std::memory_order_release);
+  value.a.store(words.hard_seq, std::memory_order_release);
   slots.keys[slot].store(key, std::memory_order_release);
   add_to_filter(slots, key);
 }

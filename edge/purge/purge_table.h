@@ -21,9 +21,9 @@ class PurgeTable {
   // filter.
   using Key = std::uint64_t;
   struct RecordValue {
-    std::uint64_t a = 0;
-    std::uint64_t b = 0;
-    std::uint64_t c = 0;
+    std::uint64_t hard_seq = 0;
+    std::uint64_t soft_seq = 0;
+    std::uint64_t site_and_time = 0;
   };
 
  private:
@@ -74,7 +74,7 @@ class PurgeTable {
   // Calls `visit` with a view of the table and returns its result. Retries if the table was rebuilt
   // meanwhile.
   template <class Look>
-  auto read(const Look& visit) const {
+  auto read_consistent(const Look& visit) const {
     for (;;) {
       const std::uint64_t builds = builds_.load(std::memory_order_acquire);
       const auto seen = visit(View(*current_.load(std::memory_order_acquire)));

@@ -5,7 +5,7 @@
 
 namespace meridian::edge {
 
-std::uint64_t tag_hash(std::string_view tag) { return without_source_bit(hash_bytes(tag)); }
+std::uint64_t tag_hash(std::string_view tag) { return mask_tag_source_bit(hash_bytes(tag)); }
 
 void TagList::add(TagField field, std::string_view value) {
   const std::string_view between = field == TagField::kSurrogateKey ? " \t" : ",";
@@ -15,7 +15,7 @@ void TagList::add(TagField field, std::string_view value) {
     value.remove_prefix(std::min(end + 1, value.size()));
     while (!tag.empty() && (tag.front() == ' ' || tag.front() == '\t')) tag.remove_prefix(1);
     while (!tag.empty() && (tag.back() == ' ' || tag.back() == '\t')) tag.remove_suffix(1);
-    if (!wire::is_purge_tag(tag)) continue;
+    if (!wire::is_valid_purge_tag(tag)) continue;
     add_hash((tag_hash(tag) & ~std::uint64_t{1}) | static_cast<std::uint64_t>(field));
   }
 }

@@ -38,14 +38,14 @@ enum class TagField : std::uint8_t { kSurrogateKey, kCacheTag };
 
 // Returns the hash of a tag, which is the same for Surrogate-Key and Cache-Tag.
 std::uint64_t tag_hash(std::string_view tag);
-inline std::uint64_t without_source_bit(std::uint64_t word) { return word | 1U; }
+inline std::uint64_t mask_tag_source_bit(std::uint64_t word) { return word | 1U; }
 inline TagField tag_source_header(std::uint64_t word) { return static_cast<TagField>(word & 1U); }
 
 // Collects the tags of a response. Invalid tags (wire::is_purge_tag) are left out, because no purge can name
 // them.
 class TagList {
  public:
-  explicit TagList(std::size_t most) : max_tags_(most) {}
+  explicit TagList(std::size_t max_tags) : max_tags_(max_tags) {}
   // Adds the tags in a header value: space-separated for Surrogate-Key, comma-separated for Cache-Tag.
   void add(TagField field, std::string_view value);
   // Adds a tag that is already hashed: by another edge, or kept from a header that a 304 did not replace.

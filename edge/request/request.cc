@@ -28,7 +28,7 @@ bool wants_upgrade(const http::RequestHead& request, const config::SiteConfig& s
       !http::ConnectionOptions(fields).has_upgrade())
     return false;
   bool may = false;
-  http::for_each_member(fields.value(http::FieldId::kUpgrade), [&](std::string_view protocol) {
+  http::for_each_list_member(fields.value(http::FieldId::kUpgrade), [&](std::string_view protocol) {
     const std::string_view name = protocol.substr(0, protocol.find('/'));
     const auto is_it = [name](const std::string& allowed) {
       return http::equals_ignoring_case(allowed, name);
@@ -55,7 +55,8 @@ http::MissReason cache_bypass_reason(const RequestState& request_state) {
       http::has_cookie(request.fields, request_state.cache_config().cookies.personal))
     return http::MissReason::kPersonalCookie;
   if (request_state.exchange->has_request_body()) return http::MissReason::kRequestBody;
-  if (http::needs_origin_evaluation(request.fields.present_ids())) return http::MissReason::kPrecondition;
+  if (http::has_origin_only_precondition(request.fields.present_ids()))
+    return http::MissReason::kPrecondition;
   return http::MissReason::kNone;
 }
 
@@ -73,7 +74,7 @@ std::optional<Step> answer_challenge(LoopContext& context, const RequestState& r
                                      RequestSender& caller, ResponseSender& response) {
   const http::RequestHead& request = request_state.head();
   if (!request.path.starts_with(ManagedCertificates::kChallengePath) ||
-      request.method != http::Method::kGet || caller.peer_edge() != nullptr ||
+      request.method != http::Method::kGet || caller.peer_request_header() != nullptr ||
       context.certificates() == nullptr)
     return std::nullopt;
   const std::optional<std::string> proof =
@@ -112,33 +113,33 @@ constexpr Request::StepFunction Request::step_function(Step step) {
     case Step::kSite:
       return [](Request& self) { return self.choose_site(); };
     case Step::kRules:
-      return [](Request& self) { return self.rules_.apply(); };
+      return [](Request& self) { return self.rules_.apply_matching_rules(); };
     case Step::kAccess:
       return [](Request& self) { return self.check_access(); };
     case Step::kRequire:
       return [](Request& self) { return self.access_.begin(); };
     case Step::kAdmit:
-      return [](Request& self) { return self.admit(); };
+      return [](Request& self) { return self.run_admission_step(); };
     case Step::kKey:
       return [](Request& self) { return self.make_cache_key(); };
     case Step::kLookup:
-      return [](Request& self) { return self.cache_.look_up(); };
+      return [](Request& self) { return self.cache_.look_up_in_cache(); };
     case Step::kColdLookup:
-      return [](Request& self) { return self.cache_.look_up_cold(); };
+      return [](Request& self) { return self.cache_.look_up_in_cold_tiers(); };
     case Step::kPartLookup:
-      return [](Request& self) { return self.cache_.look_up_partial(); };
+      return [](Request& self) { return self.cache_.look_up_partial_response(); };
     case Step::kFreshness:
       return [](Request& self) { return self.cache_.check_freshness(); };
     case Step::kFetch:
       return [](Request& self) { return self.cache_.fetch(); };
     case Step::kAwaitHead:
-      return [](Request& self) { return self.cache_.await_head(); };
+      return [](Request& self) { return self.cache_.await_response_head(); };
     case Step::kRevalidated:
-      return [](Request& self) { return self.cache_.use_revalidated_response(); };
+      return [](Request& self) { return self.cache_.adopt_revalidated_response(); };
     case Step::kSlices:
       return [](Request& self) { return self.cache_.check_slices(); };
     case Step::kAwaitSlice:
-      return [](Request& self) { return self.cache_.await_slice(); };
+      return [](Request& self) { return self.cache_.await_first_slice(); };
     case Step::kRestart:
       return [](Request& self) { return self.cache_.restart(); };
     case Step::kDiscard:
@@ -148,7 +149,7 @@ constexpr Request::StepFunction Request::step_function(Step step) {
     case Step::kStream:
       return [](Request& self) { return self.cache_.stream_from_fill(); };
     case Step::kEncode:
-      return [](Request& self) { return self.cache_.encode(); };
+      return [](Request& self) { return self.cache_.select_content_encoding(); };
     case Step::kBody:
       return [](Request& self) { return self.cache_.write_body(); };
     case Step::kFinish:
@@ -190,13 +191,13 @@ void Request::resume(Step step) {
       step = row->run(*this);
     }
     step_ = static_cast<Step>(row - kRows.data());
-    if (step != Step::kWait) return abort_transition(step);
+    if (step != Step::kWait) return abort_invalid_transition(step);
     step = std::exchange(deferred_step_, Step::kWait);
   } while (step != Step::kWait);
   is_running_ = false;
 }
 
-void Request::abort_transition(Step to) {
+void Request::abort_invalid_transition(Step to) {
   is_running_ = false;
   deferred_step_ = Step::kWait;
   BUG_COUNT();
@@ -207,13 +208,14 @@ void Request::abort_transition(Step to) {
 
 Step Request::choose_site() {
   // A request that has waited for purges keeps the configuration that admitted it.
-  if (!has_waited_) request_state_.view = context_.view();
-  if (caller_.peer_edge() == nullptr && peer_service_.claims_to_be_peer() && !peer_service_.admit())
+  if (!has_waited_) request_state_.view = context_.current_site_view();
+  if (caller_.peer_request_header() == nullptr && peer_service_.claims_to_be_peer() &&
+      !peer_service_.admit_peer_request())
     return Step::kRefuse;
-  if (const wire::PeerRequestHeader* const edge = caller_.peer_edge()) {
+  if (const wire::PeerRequestHeader* const edge = caller_.peer_request_header()) {
     if (edge->accepts_digest) {
-      if (!digest_sender_) digest_sender_ = std::make_unique<DigestSender>();
-      request_state_.exchange = &digest_sender_->wrap(*request_state_.exchange, *this);
+      if (!digest_sender_) digest_sender_ = std::make_unique<BodyDigestSender>();
+      request_state_.exchange = &digest_sender_->wrap_exchange(*request_state_.exchange, *this);
     }
     // The requesting edge may have identified the client, by credentials that it has removed.
     if (edge->relay == wire::PeerRelayMode::kPass) request_state_.is_identified = true;
@@ -244,9 +246,9 @@ Step Request::choose_site() {
 Step Request::wait_for_missing_purges() {
   const std::int64_t max_ms = request_state_.view->peers->table().config().behind_wait_ms;
   if (std::exchange(has_waited_, true) || max_ms == 0)
-    return peer_service_.refuse(wire::PeerRefusalReason::kBehind);
+    return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kBehind);
   context_.counters().add(stats::kHopsWaited);
-  pool_.purge_wait_queue().wait(*this, caller_.peer_edge()->min_seq, max_ms);
+  pool_.purge_wait_queue().wait_for_purge(*this, caller_.peer_request_header()->min_seq, max_ms);
   return Step::kWait;
 }
 
@@ -263,12 +265,13 @@ Step Request::check_access() {
   if (!limits_.admit_request()) return Step::kRefuse;
   // Refuse if the two edges chose different rules: the requesting edge would cache the response for requests
   // that its own rules treat differently.
-  if (caller_.peer_edge() && caller_.peer_edge()->rules != request_state_.site->serialized_match)
-    return peer_service_.refuse(wire::PeerRefusalReason::kUnable);
+  if (caller_.peer_request_header() &&
+      caller_.peer_request_header()->rules != request_state_.site->serialized_match)
+    return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnable);
   // Refuse instead of redirecting or denying: the requesting edge knows more about the client and has done
   // neither.
-  if (caller_.peer_edge() && (config.redirect || config.deny != config::DenyStatus::kOff))
-    return peer_service_.refuse(wire::PeerRefusalReason::kUnable);
+  if (caller_.peer_request_header() && (config.redirect || config.deny != config::DenyStatus::kOff))
+    return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnable);
   if (config.deny != config::DenyStatus::kOff) return deny(config.deny, rejection_);
   if (request_state_.site->checks_connection) {
     if (const std::optional<Step> answer =
@@ -282,8 +285,8 @@ Step Request::check_access() {
         405, {ErrorCode::kRefused, ErrorSource::kClient, false, "the site does not allow this method"});
   }
   if (request.fields.has(http::FieldId::kMaxForwards) &&
-      http::evaluate_max_forwards(request).action == http::MaxForwards::Action::kAnswer) {
-    return response_.send_options();
+      http::evaluate_max_forwards(request).action == http::MaxForwardsDecision::Action::kAnswer) {
+    return response_.send_options_response();
   }
   if (request.fields.has(http::FieldId::kCdnLoop) &&
       http::cdn_loop_count(request.fields, context_.name()) > 1) {
@@ -292,7 +295,7 @@ Step Request::check_access() {
                                    "request loop: this request has been through this CDN already"});
   }
   if (config.body_limit_bytes > 0 &&
-      request_state_.exchange->request_length().value_or(0) > config.body_limit_bytes) {
+      request_state_.exchange->request_content_length().value_or(0) > config.body_limit_bytes) {
     context_.counters().add(stats::kLimits, stats::Limit::kBody);
     return rejection_.reject(413, {ErrorCode::kTooLarge, ErrorSource::kClient, false,
                                    "the request's body is larger than the site allows"});
@@ -300,14 +303,14 @@ Step Request::check_access() {
   return request_state_.site->access ? Step::kRequire : Step::kAdmit;
 }
 
-Step Request::admit() {
+Step Request::run_admission_step() {
   const config::SiteConfig& config = request_state_.site->config;
-  if (!limits_.admit_verified()) return Step::kRefuse;
-  if (request_state_.site->compresses) prepare_for_compression(request_state_);
+  if (!limits_.admit_by_token_claims()) return Step::kRefuse;
+  if (request_state_.site->is_compression_enabled) prepare_for_compression(request_state_);
   request_state_.bypass = cache_bypass_reason(request_state_);
   if (request_state_.bypasses_cache()) outcome_.cache.record_miss(request_state_.bypass);
   // Skip geolocation for a peer request: the requesting edge has already done it for its client.
-  if (request_state_.site->needs_geolocation && !caller_.peer_edge()) {
+  if (request_state_.site->needs_geolocation && !caller_.peer_request_header()) {
     if (config.region_redirect.enabled && region_.should_redirect()) {
       if (config.region_redirect.min_body_bytes == 0) return response_.send_region_redirect();
       request_state_.may_redirect_to_region = true;
@@ -323,8 +326,8 @@ Step Request::make_cache_key() {
   const http::RequestHead& request = request_state_.head();
   const bool bypass = request_state_.bypasses_cache();
   // Unsafe requests also need a key, to invalidate it. The target "*" (OPTIONS) has none.
-  if (bypass && http::is_safe(request.method)) {
-    request_state_.clear_key();
+  if (bypass && http::is_safe_method(request.method)) {
+    request_state_.clear_cache_key();
     // There is no cache key, but hash the path so that hash-based load balancing sends one path to one
     // origin.
     request_state_.hash = hash_of_key(request.path);
@@ -341,23 +344,24 @@ Step Request::make_cache_key() {
     return bypass ? Step::kFetch : Step::kLookup;
   }
   if (!bypass) {
-    return rejection_.reject(400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
-                                   "the request target is invalid: " + std::string(http::token_of(error))});
+    return rejection_.reject(
+        400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
+              "the request target is invalid: " + std::string(http::bad_message_name(error))});
   }
-  request_state_.clear_key();
+  request_state_.clear_cache_key();
   return Step::kFetch;
 }
 
 Step Request::send_error_response() {
-  cache_.forwarding().leave_fill();
+  cache_.forwarder().leave_fill();
   return response_.send_error();
 }
 
 Step Request::open_tunnel() {
-  RequestForwarder::Upgrade upgrade = cache_.forwarding().take_upgrade();
+  RequestForwarder::UpgradedConnection upgrade = cache_.forwarder().take_upgraded_connection();
   const std::string block = response_.edit_upgrade_headers(std::move(upgrade.block));
   const std::string_view blocks[] = {block};
-  http::ResponseStart start;
+  http::OutgoingResponseHead start;
   start.status = 101;
   start.blocks = blocks;
   outcome_.status = 101;
@@ -370,14 +374,15 @@ Step Request::open_tunnel() {
   if (tunnel.unsent.size > 0) {
     upgrade.early = SharedBytes::copy_of(std::string(tunnel.unsent.view()).append(upgrade.early.view()));
   }
-  pool_.tunnels().add(context_.view()->table->config().limits.tunnel_timeout_ms, std::move(tunnel.stream),
-                      std::move(tunnel.early), std::move(upgrade.origin), std::move(upgrade.early));
+  pool_.tunnels().add(context_.current_site_view()->table->config().limits.tunnel_timeout_ms,
+                      std::move(tunnel.stream), std::move(tunnel.early), std::move(upgrade.origin),
+                      std::move(upgrade.early));
   return Step::kWait;
 }
 
 void Request::on_closed(bool completed) {
   if (has_waited_) pool_.purge_wait_queue().remove_request(*this);
-  cache_.forwarding().on_closed();
+  cache_.forwarder().on_closed();
   pool_.release(*this, completed && cache_.delivery().is_finished());
 }
 

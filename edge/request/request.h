@@ -41,28 +41,28 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   // Accessors for the access log and metrics.
   const RequestState& request_state() const { return request_state_; }
   const RequestOutcome& outcome() const { return outcome_; }
-  const RequestSender& caller() const { return caller_; }
-  RequestSender& caller() { return caller_; }
+  const RequestSender& request_sender() const { return caller_; }
+  RequestSender& request_sender() { return caller_; }
   // Prepares for the next exchange, and keeps the allocated memory.
   void reset();
 
  private:
   void resume(Step step) override;
-  [[gnu::cold]] void abort_transition(Step to);
+  [[gnu::cold]] void abort_invalid_transition(Step to);
   using StepFunction = Step (*)(Request&);
   static constexpr StepFunction step_function(Step step);
 
   Step choose_site();
   Step wait_for_missing_purges();
   Step check_access();
-  Step admit();
+  Step run_admission_step();
   Step make_cache_key();
   Step open_tunnel();
   Step send_error_response();
 
   // http::ExchangeHandler
   void on_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) override {
-    cache_.forwarding().send_request_body(bytes, last, trailers);
+    cache_.forwarder().send_request_body(bytes, last, trailers);
   }
   void on_drained() override { cache_.delivery().on_drained(); }
   void on_stalled(std::int64_t still_ms) override { cache_.delivery().on_stalled(still_ms); }
@@ -89,7 +89,7 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   PeerQueryHandler peer_query_;
   CacheTransaction cache_;
   // Created on the first request from an edge that accepts digests.
-  std::unique_ptr<DigestSender> digest_sender_;
+  std::unique_ptr<BodyDigestSender> digest_sender_;
 };
 
 }  // namespace meridian::edge

@@ -18,7 +18,7 @@ bool is_locally_generated(const RequestOutcome& outcome) {
 }
 
 // Returns the side at fault for a status of 400 or above. A cached error is attributed to its origin.
-stats::Side fault_of(const RequestOutcome& outcome, stats::StatusClass status) {
+stats::Side side_at_fault(const RequestOutcome& outcome, stats::StatusClass status) {
   if (outcome.fault) return *outcome.fault;
   if (status == stats::StatusClass::k4xx) return stats::Side::kClient;
   return is_locally_generated(outcome) ? stats::Side::kEdge : stats::Side::kOrigin;
@@ -29,7 +29,7 @@ void count_for_site(const RequestOutcome& outcome, stats::StatusClass status, st
   to.requests[SiteCounters::Requests::index(outcome.cache.result(), status)].add(1);
   to.sent_bytes.add(sent_bytes);
   if (status == stats::StatusClass::k4xx || status == stats::StatusClass::k5xx)
-    to.errors[static_cast<std::size_t>(fault_of(outcome, status))].add(1);
+    to.errors[static_cast<std::size_t>(side_at_fault(outcome, status))].add(1);
   // The edge's own responses would distort the site's latency.
   if (outcome.status == 0 || is_locally_generated(outcome)) return;
   const auto from = outcome.cache.is_forwarded() ? stats::AnsweredFrom::kOrigin : stats::AnsweredFrom::kCache;
@@ -50,7 +50,7 @@ void record_site_failure(const RequestState& request_state, int status, std::int
 }
 
 // Attaches the request's trace to the latency histograms as an exemplar.
-void exemplify(const RequestRecord& record, stats::ThreadCounters& to) {
+void add_trace_exemplars(const RequestRecord& record, stats::ThreadCounters& to) {
   to.add_exemplar(stats::kRequestDuration, record.duration_ms * 1000, record.trace_id, record.wall_ms,
                   record.outcome.cache.result());
   to.add_exemplar(stats::kFirstByte, record.outcome.first_byte_ms * 1000, record.trace_id, record.wall_ms,
@@ -68,7 +68,7 @@ RequestPool::RequestPool(LoopContext& context, AccessLog& log, OpenTunnels& tunn
 
 RequestPool::~RequestPool() = default;
 
-void RequestPool::begin(http::Exchange& exchange) {
+void RequestPool::begin_request(http::Exchange& exchange) {
   if (free_.empty()) {
     requests_.push_back(std::make_unique<Request>(context_, *this));
     free_.push_back(requests_.back().get());
@@ -82,7 +82,7 @@ void RequestPool::release(Request& request, bool completed) {
   record_metrics(request, completed);
   if (context_.tracer() != nullptr) finish_trace(request, completed);
   if (live_ != nullptr) feed_live_queries(request, completed);
-  log(request, completed);
+  write_access_log(request, completed);
   request.reset();
   free_.push_back(&request);
 }
@@ -92,9 +92,9 @@ void RequestPool::record_metrics(const Request& request, bool completed) {
   const RequestOutcome& outcome = request.outcome();
   http::Exchange& exchange = *request_state.exchange;
   stats::ThreadCounters& counters = context_.counters();
-  const std::uint64_t received = exchange.take_bytes_received();
+  const std::uint64_t received = exchange.collect_received_byte_count();
   // For a peer request count only the bytes: the requesting edge has counted its client's request.
-  if (request.caller().peer_edge() != nullptr)
+  if (request.request_sender().peer_request_header() != nullptr)
     return counters.add_n(stats::kHopsServedBytes, exchange.bytes_sent());
   counters.add_n(stats::kBytesIn, received);
   const stats::StatusClass status =
@@ -104,7 +104,7 @@ void RequestPool::record_metrics(const Request& request, bool completed) {
     count_for_site(outcome, status, exchange.bytes_sent(), *request_state.site_state().counters);
   counters.add(stats::kServedBy, outcome.cache.tier());
   if (traffic_ != nullptr && traffic_->should_sample_request())
-    traffic_->add_request(request.caller().client_location());
+    traffic_->record_request_sample(request.request_sender().client_location());
   counters.add(stats::kRequestVersions, static_cast<stats::HttpVersion>(exchange.request().version),
                exchange.tls() != nullptr ? stats::Transport::kTls : stats::Transport::kPlain);
   if (outcome.cache.miss_reason() != http::MissReason::kNone)
@@ -119,7 +119,7 @@ void RequestPool::record_metrics(const Request& request, bool completed) {
 
 void RequestPool::finish_trace(Request& request, bool completed) {
   Tracer& tracer = *context_.tracer();
-  RequestSender& caller = request.caller();
+  RequestSender& caller = request.request_sender();
   const http::Exchange& exchange = *request.request_state().exchange;
   const bool is_notable = tracer.is_failed_or_slow(exchange, request.outcome(), completed);
   if (caller.trace() == nullptr) {
@@ -129,32 +129,32 @@ void RequestPool::finish_trace(Request& request, bool completed) {
     caller.begin_trace(is_drawn);
   }
   Trace& trace = *caller.trace();
-  if (!trace.is_sampled() && !(is_notable && tracer.try_consume_budget())) return trace.drop();
+  if (!trace.is_sampled() && !(is_notable && tracer.try_consume_trace_budget())) return trace.drop();
   const RequestRecord record = make_log_record(request, completed);
   tracer.export_trace(trace, record);
-  if (caller.peer_edge() == nullptr) exemplify(record, context_.counters());
+  if (caller.peer_request_header() == nullptr) add_trace_exemplars(record, context_.counters());
 }
 
 RequestRecord RequestPool::make_log_record(const Request& request, bool completed) const {
   const RequestState& request_state = request.request_state();
-  const wire::PeerRequestHeader* const edge = request.caller().peer_edge();
+  const wire::PeerRequestHeader* const edge = request.request_sender().peer_request_header();
   RequestRecord record{*request_state.exchange, request.outcome()};
-  record.client = request.caller().client_address();
+  record.client = request.request_sender().client_ip_text();
   if (edge != nullptr) record.peer = edge->edge;
   if (request_state.site != nullptr) record.site = request_state.site->config.name;
   if (request_state.site != nullptr && request_state.site->access) {
-    record.clean_target = request_state.site->access->without_credentials(record.target());
-    record.clean_referer = request_state.site->access->without_credentials(record.referer());
+    record.clean_target = request_state.site->access->url_without_credentials(record.target());
+    record.clean_referer = request_state.site->access->url_without_credentials(record.referer());
   }
-  record.request_id = request.caller().request_id();
-  if (const Trace* const trace = request.caller().trace()) record.trace_id = trace->id();
+  record.request_id = request.request_sender().request_id();
+  if (const Trace* const trace = request.request_sender().trace()) record.trace_id = trace->id();
   record.wall_ms = context_.loop().wall_ms();
   record.duration_ms = context_.loop().now_ms() - request_state.exchange->started_ms();
   record.completed = completed;
   return record;
 }
 
-void RequestPool::log(const Request& request, bool completed) {
+void RequestPool::write_access_log(const Request& request, bool completed) {
   if (!log_.enabled()) return;
   const std::uint64_t sample = log_.sample_interval();
   const bool is_chosen = sample > 1 && request.outcome().status < 500;
@@ -164,24 +164,24 @@ void RequestPool::log(const Request& request, bool completed) {
   log_line(record);
 }
 
-void RequestPool::log_refused(const http::BadRequest& bad, const SocketAddress& client) {
+void RequestPool::log_rejected_request(const http::BadRequest& bad, const SocketAddress& client) {
   if (log_.enabled())
     log_line(RejectedRequestRecord{client.ip(), bad.status, bad.reason, context_.loop().wall_ms()});
 }
 
-void RequestPool::set_live_queries(const live::ActiveQueries& questions) {
-  if (questions.empty()) return live_.reset();
+void RequestPool::set_live_queries(const live::ActiveQueries& queries) {
+  if (queries.empty()) return live_.reset();
   if (live_ == nullptr) live_ = std::make_unique<LiveRequestCollector>();
-  live_->set_queries(questions);
+  live_->set_queries(queries);
 }
 
-std::vector<live::PartialQueryResult> RequestPool::take_live_results() {
+std::vector<live::PartialQueryResult> RequestPool::take_live_query_results() {
   return live_ == nullptr ? std::vector<live::PartialQueryResult>() : live_->take_results();
 }
 
 void RequestPool::feed_live_queries(const Request& request, bool completed) {
   // Skip peer requests: the requesting edge reports its client's request.
-  if (request.caller().peer_edge() != nullptr) return;
+  if (request.request_sender().peer_request_header() != nullptr) return;
   const RequestState& request_state = request.request_state();
   live::FinishedRequest seen;
   if (request_state.site != nullptr) seen.site = request_state.site->config.name;
@@ -190,14 +190,15 @@ void RequestPool::feed_live_queries(const Request& request, bool completed) {
   std::string clean;
   std::string_view target = request_state.exchange->request().path;
   if (request_state.site != nullptr && request_state.site->access)
-    target = clean = request_state.site->access->without_credentials(target);
+    target = clean = request_state.site->access->url_without_credentials(target);
   seen.path = log_.record_formatter().redacted_target(target, memory);
   seen.status = request.outcome().status;
   seen.result = request.outcome().cache.result();
   seen.duration_ms = context_.loop().now_ms() - request_state.exchange->started_ms();
-  if (!live_->may_match(seen)) return;
+  if (!live_->may_match_any_query(seen)) return;
   live_->add(seen, make_log_record(request, completed),
-             log_.record_formatter().anonymized_client(request.caller().client()), log_.record_formatter());
+             log_.record_formatter().anonymized_client(request.request_sender().client_socket_address()),
+             log_.record_formatter());
 }
 
 template <class Record>

@@ -29,17 +29,17 @@ class RequestPool {
 
   // Sets the counter of traffic by client location. Call this before the first request.
   void set_traffic_counter(ClientTrafficSampler& traffic) { traffic_ = &traffic; }
-  void begin(http::Exchange& exchange);
+  void begin_request(http::Exchange& exchange);
   // Counts and logs a request whose exchange has ended, and returns it to the pool.
   void release(Request& request, bool completed);
   // Logs a request that was rejected before it was fully read.
-  void log_refused(const http::BadRequest& bad, const SocketAddress& client);
+  void log_rejected_request(const http::BadRequest& bad, const SocketAddress& client);
   // Hands the buffered lines to the access log.
   void flush_log();
   // Sets the operators' live queries, which are evaluated on all requests that end from now on.
-  void set_live_queries(const live::ActiveQueries& questions);
+  void set_live_queries(const live::ActiveQueries& queries);
   // Returns the live query results collected since the last call.
-  std::vector<live::PartialQueryResult> take_live_results();
+  std::vector<live::PartialQueryResult> take_live_query_results();
 
   // --- Accessors for Request ---
   PurgeWaitQueue& purge_wait_queue() { return purge_wait_queue_; }
@@ -51,7 +51,7 @@ class RequestPool {
   void finish_trace(Request& request, bool completed);
   RequestRecord make_log_record(const Request& request, bool completed) const;
   void feed_live_queries(const Request& request, bool completed);
-  void log(const Request& request, bool completed);
+  void write_access_log(const Request& request, bool completed);
   template <class Record>
   void log_line(const Record& record);
 
@@ -64,7 +64,7 @@ class RequestPool {
   std::vector<std::unique_ptr<Request>> requests_;
   std::vector<Request*> free_;
   std::unique_ptr<LiveRequestCollector> live_;  // nullptr if there is no live query
-  LogBuffer log_;
+  AccessLogBuffer log_;
   Timer log_timer_;
   std::int64_t flushed_ms_ = INT64_MIN / 2;  // time of the last log flush
 };

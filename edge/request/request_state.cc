@@ -6,7 +6,7 @@
 
 namespace meridian::edge {
 
-http::RequestHead& ClientRequestState::edit_head() {
+http::RequestHead& ClientRequestState::mutable_head() {
   if (head_ != &edited_head_) edited_head_ = *head_;
   head_ = &edited_head_;
   return edited_head_;
@@ -14,14 +14,14 @@ http::RequestHead& ClientRequestState::edit_head() {
 
 void ClientRequestState::set_client_geo(std::string value) {
   client_geo_ = std::move(value);
-  http::FieldList& fields = edit_head().fields;
+  http::FieldList& fields = mutable_head().fields;
   fields.remove(http::FieldId::kClientGeo);
   if (!client_geo_.empty()) fields.add(http::FieldId::kClientGeo, client_geo_);
 }
 
 void ClientRequestState::set_authority(std::string authority) {
   authority_ = std::move(authority);
-  http::RequestHead& head = edit_head();
+  http::RequestHead& head = mutable_head();
   head.authority = authority_;
   head.fields.remove(http::FieldId::kHost);
   head.fields.add(http::FieldId::kHost, authority_);
@@ -30,15 +30,15 @@ void ClientRequestState::set_authority(std::string authority) {
 void ClientRequestState::reset() {
   exchange = nullptr;
   head_ = nullptr;
-  fulfilled = nullptr;
+  met_requirements = nullptr;
   claims.reset();
   identity_lines.clear();
   is_identified = is_private = false;
 }
 
-void RequestRoute::clear_key() {
+void RequestRoute::clear_cache_key() {
   key.text.clear();
-  key.spelled.clear();
+  key.key_with_raw_target.clear();
   is_key_made = false;
   key.host_begin = key.path_begin = 0;
   hash = 0;
@@ -47,7 +47,7 @@ void RequestRoute::clear_key() {
 void RequestRoute::reset() {
   view.reset();
   site = limiting_site = nullptr;
-  clear_key();
+  clear_cache_key();
   bypass = http::MissReason::kNone;
   is_in_region = may_redirect_to_region = false;
 }
@@ -55,7 +55,7 @@ void RequestRoute::reset() {
 bool RequestState::has_no_store() const {
   return cache_config().honour_client &&
          head().fields.present_ids().intersects(http::kRequestDirectiveFields) &&
-         http::request_directives(head().fields).no_store;
+         http::parse_request_directives(head().fields).no_store;
 }
 
 void RequestState::reset() {

@@ -24,7 +24,7 @@ class ClientRequestState {
  public:
   http::Exchange* exchange = nullptr;  // nullptr once the request has ended
   // Indexes of the site's access requirements that the client has met; nullptr if none applied.
-  const std::vector<std::uint32_t>* fulfilled = nullptr;
+  const std::vector<std::uint32_t>* met_requirements = nullptr;
   // Claims of a verified token, or {"sub": name} for a password login.
   std::shared_ptr<const wire::Json> claims;
   bool is_identified = false;  // true if the edge passes the client's identity to the origin
@@ -40,13 +40,13 @@ class ClientRequestState {
   }
   // Returns the request head, including the edge's edits.
   const http::RequestHead& head() const { return *head_; }
-  bool wants_range() const {
+  bool is_range_request() const {
     return head().method == http::Method::kGet && head().fields.has(http::FieldId::kRange);
   }
 
   // Returns a mutable copy of the request head. Values added to it must live as long as the request.
-  http::RequestHead& edit_head();
-  void remove_field(std::string_view name) { edit_head().fields.remove(name); }
+  http::RequestHead& mutable_head();
+  void remove_field(std::string_view name) { mutable_head().fields.remove(name); }
   // Replaces any Client-Geo that the client has sent. An empty value only removes it.
   void set_client_geo(std::string value);
   void set_authority(std::string authority);
@@ -68,7 +68,7 @@ class RequestRoute {
   std::size_t site_index = 0;
   const Site* site = nullptr;           // nullptr before site selection, or if no site serves the host
   const Site* limiting_site = nullptr;  // if set, supplies the rate limits instead of `site`
-  http::TargetKey key;                  // the cache key; empty if the request has none
+  http::UrlCacheKey key;                // the cache key; empty if the request has none
   bool is_key_made = false;
   std::uint64_t hash = 0;  // hash of the cache key, or of the path if there is no key
   http::MissReason bypass = http::MissReason::kNone;  // why the request bypasses the cache
@@ -84,9 +84,9 @@ class RequestRoute {
     return (limiting_site != nullptr ? limiting_site : site)->limits;
   }
   http::RangeLimits range_limits() const { return {cache_config().max_ranges}; }
-  bool has_key() const { return !key.text.empty(); }
+  bool has_cache_key() const { return !key.text.empty(); }
   bool bypasses_cache() const { return bypass != http::MissReason::kNone; }
-  void clear_key();
+  void clear_cache_key();
 
  protected:
   void reset();
@@ -99,17 +99,17 @@ class RequestState : public ClientRequestState, public RequestRoute {
   bool has_no_store() const;
   // Returns true if the response may be user-specific although no response header marks it as such.
   bool may_be_user_specific() const {
-    return http::may_be_personal(head().fields, cache_config().cookies.ignore);
+    return http::may_be_personalized(head().fields, cache_config().cookies.ignore);
   }
-  CacheabilityPredictor::ClientType requester_kind() const {
+  CacheabilityPredictor::ClientType predictor_client_type() const {
     return may_be_user_specific() ? CacheabilityPredictor::ClientType::kCredentialed
                                   : CacheabilityPredictor::ClientType::kAnonymous;
   }
   // Returns true if the request may be served this cached response. A response that is only assumed to be
   // public is not served to requests with credentials.
-  bool may_use_cached(const ObjectMeta& meta) const {
+  bool may_use_cached_response(const ObjectMeta& meta) const {
     return (meta.flags & http::kStoredAssumedPublic) == 0 ||
-           (!may_be_user_specific() && !http::has_token_header(head().fields));
+           (!may_be_user_specific() && !http::has_credential_like_header(head().fields));
   }
   // Prepares for the next request, and keeps the allocated memory.
   void reset();

@@ -26,14 +26,14 @@ namespace step_table {
 using enum Step;
 static_assert(static_cast<unsigned>(kWait) < 32);
 
-constexpr std::uint32_t bits_of(std::initializer_list<Step> steps) {
+constexpr std::uint32_t make_step_bit_set(std::initializer_list<Step> steps) {
   std::uint32_t bits = 0;
   for (const Step step : steps) bits |= 1U << static_cast<unsigned>(step);
   return bits;
 }
 
 inline constexpr StepInfo kRows[] = {
-#define STEP(enumerator, name, description, ...) {name, description, bits_of({__VA_ARGS__})},
+#define STEP(enumerator, name, description, ...) {name, description, make_step_bit_set({__VA_ARGS__})},
 #include "edge/request/steps.def"
 #undef STEP
 };
@@ -42,7 +42,7 @@ inline constexpr StepInfo kRows[] = {
 
 constexpr const StepInfo& step_info(Step step) { return step_table::kRows[static_cast<std::size_t>(step)]; }
 
-constexpr bool may_follow(Step from, Step to) {
+constexpr bool is_valid_step_transition(Step from, Step to) {
   return (step_info(from).successors >> static_cast<unsigned>(to) & 1U) != 0;
 }
 

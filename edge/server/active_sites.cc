@@ -17,7 +17,7 @@ ActiveSites::ActiveSites(const Clock& clock, Logger logger)
       region_outages_(clock) {}
 
 Result<void> ActiveSites::open(const config::EdgeConfig& config) {
-  if (config::joins_cluster(config)) {
+  if (config::is_cluster_member(config)) {
     auto credentials = PeerCredentials::create();
     if (!credentials) return Failure(credentials.error());
     credentials_ = *std::move(credentials);
@@ -25,8 +25,8 @@ Result<void> ActiveSites::open(const config::EdgeConfig& config) {
   auto table = build(config);
   if (!table) return Failure(table.error());
   activate(*std::move(table));
-  update_key_sources();
-  keys_.await_first_fetches();
+  update_access_key_sources();
+  keys_.await_initial_key_fetches();
   return {};
 }
 
@@ -48,7 +48,7 @@ void ActiveSites::replace(std::shared_ptr<const SiteTable> table) {
   metrics_.set_site_table(table_);
 }
 
-std::set<std::uint32_t> ActiveSites::region_bound_sites() const {
+std::set<std::uint32_t> ActiveSites::region_restricted_site_ids() const {
   std::set<std::uint32_t> ids;
   for (std::size_t i = 0; i < table_->size(); ++i) {
     if (!config::allows_all_regions(table_->at(i).config)) ids.insert(table_->at(i).id);
@@ -60,7 +60,7 @@ void ActiveSites::report_metrics(stats::MetricSink& to, std::int64_t now_ms) {
   using stats::SourcedMetric;
   to.set(SourcedMetric::kAccessSourcesFailing, static_cast<double>(keys_.failing_source_count()));
   metrics_.report(to);
-  for (const auto& [file, validity] : client_certificates(*table_))
+  for (const auto& [file, validity] : client_certificate_validities(*table_))
     to.set(SourcedMetric::kCertificateLeft,
            static_cast<double>(validity.not_after_ms - clock_.wall_ms()) / 1000, {file});
   dns_failures_.report_metrics(to, now_ms);

@@ -35,21 +35,21 @@ class ActiveSites {
 
   // These functions reconfigure a background thread from the active table.
   void update_origin_probes() { origin_prober_.configure(config()); }
-  void update_key_sources() { keys_.apply_config(config()); }
+  void update_access_key_sources() { keys_.apply_config(config()); }
   void stop_origin_probes() { origin_prober_.stop(); }
   // Sets whether build() succeeds although a file of keys or users is unreadable.
-  void accept_bad_key_files(bool accept) { keys_.key_registry().accept_bad_files(accept); }
+  void tolerate_unreadable_key_files(bool accept) { keys_.key_registry().set_accepts_bad_files(accept); }
 
   const std::shared_ptr<const SiteTable>& table() const { return table_; }
   const config::EdgeConfig& config() const { return table_->config(); }
   // Returns the IDs of the sites whose content must not leave their regions.
-  std::set<std::uint32_t> region_bound_sites() const;
+  std::set<std::uint32_t> region_restricted_site_ids() const;
   // Returns nullptr unless the edge joins a cluster.
   const std::shared_ptr<PeerCredentials>& credentials() const { return credentials_; }
   DnsFailureTracker& dns_failures() { return dns_failures_; }
   const DnsFailureTracker& dns_failures() const { return dns_failures_; }
   RegionOutageTracker& region_outages() { return region_outages_; }
-  const SiteSeriesRegistry& series() const { return series_; }
+  const SiteSeriesRegistry& metric_series() const { return series_; }
   void report_metrics(stats::MetricSink& to, std::int64_t now_ms);
 
  private:

@@ -77,8 +77,8 @@ Result<std::unique_ptr<CacheStack>> CacheStack::create(EventLoop& main_loop,
         main_loop, ram, cold, SsdCopier::Options{config.ssd->copy_bytes_per_s, config.ssd->copy_every_ms});
     stack->handover_ = std::make_unique<SsdHandover>(main_loop, cold, *stack->copier_);
   }
-  stack->sweep_ = std::make_unique<PurgeSweep>(
-      main_loop, ram, cold, purges.index(), PurgeSweep::Options{config.purge_sweep, config.ssd.has_value()},
+  stack->sweep_ = std::make_unique<PurgeSweeper>(
+      main_loop, ram, cold, purges.index(), PurgeSweeper::Options{config.purge_sweep, config.ssd.has_value()},
       callbacks.find_oldest_fetch);
   return stack;
 }
@@ -111,32 +111,32 @@ void CacheStack::open_ssd() {
   if (ssd_) ssd_->open();
 }
 
-void CacheStack::take_ssd_from(PredecessorProcess& predecessor) {
+void CacheStack::take_over_ssd_tier(PredecessorProcess& predecessor) {
   if (predecessor.request_ssd_release()) {
     if (ssd_->open_after_handover(kSsdTakeoverLimitMs)) {
-      predecessor.fetch_removed_keys([this](std::string_view key) { apply_removal(key); });
+      predecessor.fetch_removed_keys([this](std::string_view key) { apply_predecessor_removal(key); });
       return;
     }
-    predecessor.return_ssd();
+    predecessor.return_ssd_tier();
   }
   ssd_->open();
 }
 
-void CacheStack::follow_predecessor(PredecessorProcess& predecessor) {
+void CacheStack::watch_predecessor_removals(PredecessorProcess& predecessor) {
   predecessor.watch_messages(
       main_loop_,
       [this] {
         if (ssd_) ssd_->begin_writing();
       },
-      [this](std::string_view key) { apply_removal(key); });
+      [this](std::string_view key) { apply_predecessor_removal(key); });
 }
 
 // The predecessor has removed or replaced the key. A worker may be reading it from SSD at this moment, so the
 // steps follow the order that ColdTierLookup::still_valid() relies on.
-void CacheStack::apply_removal(std::string_view key) {
+void CacheStack::apply_predecessor_removal(std::string_view key) {
   const std::uint64_t primary_hash = primary_key_hash(key);
   fills_.invalidate(primary_hash);
-  cold_tiers_.removals().record_removal(primary_hash, main_loop_.clock().wall_ms() / 1000);
+  cold_tiers_.recent_removals().record_removal(primary_hash, main_loop_.clock().wall_ms() / 1000);
   ram_.remove(key);
   cold_tiers_.invalidate_on_ssd(hash_of_key(key), key);
 }
@@ -147,7 +147,7 @@ void CacheStack::stop_opening_ssd() {
 
 void CacheStack::flush_to_ssd(std::int64_t limit_ms, std::function<void()> done) {
   if (!copier_ || !handover_->owns_tier()) return done();
-  copier_->drain(limit_ms, [this, done = std::move(done)] {
+  copier_->copy_all_remaining(limit_ms, [this, done = std::move(done)] {
     const SsdCopier::Counts& counts = copier_->counts(CopyPhase::kDrain);
     logger_.info("cache.ssd: " + std::to_string(counts.written) + " objects were copied from memory, and " +
                  std::to_string(counts.left) + " were left");
@@ -165,16 +165,16 @@ void CacheStack::stop_maintenance() {
 void CacheStack::report_metrics(stats::MetricSink& to) {
   using stats::SourcedMetric;
   const TierStats ram = ram_.stats();
-  edge::report("ram", ram, to);
+  edge::report_tier_stats("ram", ram, to);
   report_miss_ratio("ram", miss_ratio_, ram.capacity_bytes, to);
   if (ssd_) report_ssd(cold_tiers_.ssd(), ssd_->is_recovering(), to);
   if (cold_tiers_.ssd() != nullptr && has_write_budget_)
-    to.set(SourcedMetric::kSsdBudgetLeft, 1 - cold_tiers_.ssd()->budget_pressure());
+    to.set(SourcedMetric::kSsdBudgetLeft, 1 - cold_tiers_.ssd()->used_budget_fraction());
   if (copier_) copier_->report(to);
   variant_encoder_->report_metrics(to);
   to.set(SourcedMetric::kFillBytes, static_cast<double>(fill_bytes_.load(std::memory_order_relaxed)));
   if (const memcached::ServerPool* pool = cold_tiers_.memcached()) {
-    edge::report("memcached", pool->stats(), to);
+    edge::report_tier_stats("memcached", pool->stats(), to);
     pool->report(to, main_loop_.now_ms());
   }
 }

@@ -33,8 +33,8 @@ class CacheStack {
   // Callbacks into the server. All are called on the main thread.
   struct Callbacks {
     std::function<void()> on_ssd_open;
-    PurgeSweep::QueryOldestFetch find_oldest_fetch;
-    HotObjectLister::SecretSites region_bound_sites;
+    PurgeSweeper::QueryOldestFetch find_oldest_fetch;
+    HotObjectLister::RestrictedSitesCallback region_bound_sites;
   };
   // Fails if the list of memcached servers is invalid. The SSD tier stays closed until open_ssd() or
   // take_ssd_from(); a disk that is unavailable is no error, and requests are served without it.
@@ -56,9 +56,9 @@ class CacheStack {
   void open_ssd();
   // Blocks until the predecessor has released its SSD tier and this process has opened it. If that fails, the
   // tier is opened after the predecessor has exited. Requires a configured SSD tier.
-  void take_ssd_from(PredecessorProcess& predecessor);
+  void take_over_ssd_tier(PredecessorProcess& predecessor);
   // Applies the removals that the predecessor reports while it drains.
-  void follow_predecessor(PredecessorProcess& predecessor);
+  void watch_predecessor_removals(PredecessorProcess& predecessor);
   // Stops the attempts to open the SSD tier.
   void stop_opening_ssd();
   // Copies RAM to the SSD tier for at most `limit_ms`, and then calls `done`. Calls it at once if there is no
@@ -82,7 +82,7 @@ class CacheStack {
   CacheStack(EventLoop& main_loop, const config::CacheConfig& config, PurgeState& purges,
              const Callbacks& callbacks, Logger logger);
   RamTier::Options ram_options(const config::CacheConfig& config);
-  void apply_removal(std::string_view key);
+  void apply_predecessor_removal(std::string_view key);
 
   EventLoop& main_loop_;
   PurgeState& purges_;
@@ -102,7 +102,7 @@ class CacheStack {
   std::unique_ptr<SsdTierController> ssd_;
   std::unique_ptr<SsdCopier> copier_;
   std::unique_ptr<SsdHandover> handover_;
-  std::unique_ptr<PurgeSweep> sweep_;
+  std::unique_ptr<PurgeSweeper> sweep_;
 };
 
 }  // namespace meridian::edge

@@ -16,8 +16,9 @@ ConfigLoader::ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCoun
 Result<config::EdgeConfig> ConfigLoader::load() {
   Result<config::EdgeConfig> config = fleet_.load();
   if (!config) return config;
-  sites_.accept_bad_key_files(fleet_.must_apply_config());
-  if (const std::string notice = config::clamp_cache_to_memory(config->cache, config::available_memory());
+  sites_.tolerate_unreadable_key_files(fleet_.must_apply_config());
+  if (const std::string notice =
+          config::clamp_cache_to_memory(config->cache, config::available_memory_bytes());
       !notice.empty())
     logger_.warning(notice);
   if (const std::string warning = config::memcached_weight_warning(*config); !warning.empty())
@@ -28,7 +29,7 @@ Result<config::EdgeConfig> ConfigLoader::load() {
 void ConfigLoader::apply_fleet_config(const std::shared_ptr<const FleetConfigOverlay>& overlay,
                                       const Actions& actions) {
   const std::string subject =
-      "version " + std::to_string(overlay->document.version) + " of the fleet's configuration ";
+      "version " + std::to_string(overlay->fleet_config.version) + " of the fleet's configuration ";
   std::string summary;
   bool has_reloaded = false;
   const Result<void> applied = fleet_.apply(overlay, [&]() -> Result<void> {
@@ -43,19 +44,19 @@ void ConfigLoader::apply_fleet_config(const std::shared_ptr<const FleetConfigOve
       applied ? subject + "is in force: " + summary : subject + "is refused:\n" + applied.error().context);
   // Count the failure here only if no reload ran, because a reload counts its own result.
   if (!has_reloaded) counters_.add(stats::kReloads, stats::ReloadResult::kFailed);
-  if (!applied) enforce_refused_requirements(subject, actions);
+  if (!applied) enforce_rejected_access_rules(subject, actions);
 }
 
 // Avoids a full reload, because the edge's own file may be the reason why the version was rejected.
-void ConfigLoader::enforce_refused_requirements(const std::string& subject, const Actions& actions) {
+void ConfigLoader::enforce_rejected_access_rules(const std::string& subject, const Actions& actions) {
   config::EdgeConfig stricter = sites_.config();
-  if (!fleet_.add_refused_requirements(stricter)) return;
-  sites_.accept_bad_key_files(true);
+  if (!fleet_.add_rejected_access_rules(stricter)) return;
+  sites_.tolerate_unreadable_key_files(true);
   const Result<void> replaced = actions.replace_sites(stricter);
   if (!replaced)
     return logger_.error(subject +
                          "protects paths, but this edge cannot enforce that: " + replaced.error().context);
-  sites_.update_key_sources();
+  sites_.update_access_key_sources();
   logger_.warning(subject +
                   "protects further paths; its `require` holds here although the version is refused");
 }

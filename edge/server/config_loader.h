@@ -33,10 +33,10 @@ class ConfigLoader {
   // Tries to apply a version of the fleet configuration, and logs the result. If the version is rejected, the
   // previous one stays active, together with the `require` rules of the rejected one.
   void apply_fleet_config(const std::shared_ptr<const FleetConfigOverlay>& overlay, const Actions& actions);
-  const FleetConfigLoader& fleet() const { return fleet_; }
+  const FleetConfigLoader& fleet_config_loader() const { return fleet_; }
 
  private:
-  void enforce_refused_requirements(const std::string& subject, const Actions& actions);
+  void enforce_rejected_access_rules(const std::string& subject, const Actions& actions);
 
   FleetConfigLoader fleet_;
   ActiveSites& sites_;

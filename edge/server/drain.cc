@@ -11,8 +11,8 @@ constexpr std::int64_t kUpgradeGraceMs = 5000;
 
 }  // namespace
 
-Drain::Drain(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer, Listeners& listeners,
-             WorkerPool& workers, CacheStack& cache)
+GracefulShutdown::GracefulShutdown(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer,
+                                   Listeners& listeners, WorkerPool& workers, CacheStack& cache)
     : sites_(sites),
       announcer_(announcer),
       listeners_(listeners),
@@ -20,14 +20,14 @@ Drain::Drain(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& ann
       cache_(cache),
       timeout_(main_loop, [this] { on_timeout(); }) {}
 
-void Drain::begin(std::function<void()> done) {
+void GracefulShutdown::begin(std::function<void()> done) {
   if (has_begun_.exchange(true)) return;
   done_ = std::move(done);
   if (!is_replaced_) workers_.set_stopping();
   announcer_.withdraw_gracefully([this] { close_listeners(); });
 }
 
-void Drain::close_listeners() {
+void GracefulShutdown::close_listeners() {
   const config::EdgeConfig& config = sites_.config();
   cache_.stop_opening_ssd();
   timeout_.arm(config.drain_timeout_ms);
@@ -42,18 +42,18 @@ void Drain::close_listeners() {
   cache_.flush_to_ssd(ssd_copy_limit_ms(config), [this] { on_task_done(); });
 }
 
-void Drain::on_task_done() {
+void GracefulShutdown::on_task_done() {
   if (--pending_tasks_ > 0) return;
   timeout_.cancel();
   finish();
 }
 
-void Drain::on_timeout() {
+void GracefulShutdown::on_timeout() {
   workers_.abort_drain();
   finish();
 }
 
-void Drain::finish() {
+void GracefulShutdown::finish() {
   if (done_) std::exchange(done_, nullptr)();
 }
 

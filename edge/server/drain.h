@@ -24,15 +24,15 @@ inline std::int64_t ssd_copy_limit_ms(const config::EdgeConfig& config) {
 //  2. Close the listeners.
 //  3. Finish the running requests, and meanwhile copy RAM to the SSD tier, within `drain_timeout`.
 // Main thread only, unless noted.
-class Drain {
+class GracefulShutdown {
  public:
-  Drain(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer, Listeners& listeners,
-        WorkerPool& workers, CacheStack& cache);
+  GracefulShutdown(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer,
+                   Listeners& listeners, WorkerPool& workers, CacheStack& cache);
 
   // Calls `done` once, when the drain is complete or has timed out. Does nothing if a drain has begun.
   void begin(std::function<void()> done);
   // Records that a successor process serves on the same sockets.
-  void set_replaced() { is_replaced_ = true; }
+  void mark_replaced_by_successor() { is_replaced_ = true; }
   // Returns true once the drain has begun. Thread-safe.
   bool has_begun() const { return has_begun_; }
 

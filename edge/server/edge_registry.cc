@@ -29,7 +29,7 @@ constexpr std::string_view kAccessTokens[] = {
 
 }  // namespace
 
-std::unique_ptr<stats::Registry> create_edge_registry() {
+std::unique_ptr<stats::Registry> create_edge_metrics_registry() {
   std::unique_ptr<stats::Registry> registry = stats::Registry::create(stats::Program::kEdge, build_version());
   registry->register_labels(stats::LabelSet::kBadRequestReason, kBadMessageTokens);
   registry->register_labels(stats::LabelSet::kNotStoredReason, kNotStoredTokens);

@@ -23,7 +23,7 @@ bool lacks_geo_source(const config::EdgeConfig& config) {
 
 std::vector<std::string> site_geo_warnings(const config::EdgeConfig& config, const geo::DataCoverage& files) {
   if (lacks_geo_source(config)) return {kNoGeoSource};
-  return config::missing_field_warnings(config.sites, config.places, files);
+  return config::missing_geo_field_warnings(config.sites, config.places, files);
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ GeoDatabases::GeoDatabases(EventLoop& main_loop, CurrentConfig config,
             log_new_warnings();
           },
           logger_) {
-  reloader_.load_initial(config::geo_sources(config_().geo, config_().places));
+  reloader_.load_at_startup(config::geo_sources(config_().geo, config_().places));
 }
 
 void GeoDatabases::reload() {
@@ -66,7 +66,7 @@ void GeoDatabases::report_metrics(stats::MetricSink& to) const {
 }
 
 std::vector<std::string> geo_warnings(const config::EdgeConfig& config) {
-  const config::GeoInspection files = config::inspect_geo_files(config.geo, system_clock().wall_ms());
+  const config::GeoFileInspection files = config::inspect_geo_files(config.geo, system_clock().wall_ms());
   std::vector<std::string> warnings = files.all_messages();
   for (std::string& warning : site_geo_warnings(config, files.coverage))
     warnings.push_back(std::move(warning));

@@ -18,7 +18,7 @@ void MemoryTrimmer::trim_if_needed() {
   constexpr std::uint64_t kMinPeak = 50;
   constexpr std::int64_t kCheckIntervalMs = 2'000;
   constexpr std::int64_t kMinTrimIntervalMs = 60'000;
-  const std::uint64_t connections = workers_.connections();
+  const std::uint64_t connections = workers_.open_connection_count();
   peak_connections_ = std::max(peak_connections_, connections);
   const bool is_falling = connections < std::exchange(last_connections_, connections);
   const bool is_due = main_loop_.now_ms() >= next_trim_ms_;

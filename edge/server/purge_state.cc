@@ -13,21 +13,21 @@ PurgeState::PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_up
       index_(PurgeIndex::Options{sites->config().cache.purge_records}),
       key_rules_(has_control_ ? sites->config().control->data_folder + "/sites" : std::string()) {
   index_.set_key_rules(std::make_shared<PurgeUrlMapper>(sites));
-  set_process_overlap(is_upgrade, *sites);
+  set_upgrade_in_progress(is_upgrade, *sites);
 }
 
-void PurgeState::record_key_rules(const SiteTable& sites) {
-  index_.invalidate_sites(key_rules_.apply_site_table(sites, index_.newest_purge()));
-  save_key_rules();
+void PurgeState::record_cache_key_rules(const SiteTable& sites) {
+  index_.invalidate_sites(key_rules_.update_key_schemes(sites, index_.newest_purge_seq()));
+  save_cache_key_rules();
 }
 
 void PurgeState::set_sites(const std::shared_ptr<const SiteTable>& sites) {
   index_.set_key_rules(std::make_shared<PurgeUrlMapper>(sites));
-  record_key_rules(*sites);
+  record_cache_key_rules(*sites);
 }
 
 // If the upgrade fails, the previous process continues with the old rules, and the file must still hold them.
-void PurgeState::save_key_rules() {
+void PurgeState::save_cache_key_rules() {
   if (!owns_files_) return;
   if (const auto saved = key_rules_.save(); !saved)
     logger_.error("cannot save the cache-key rules of the sites: " + saved.error().context);
@@ -35,7 +35,7 @@ void PurgeState::save_key_rules() {
 
 // Without `control`, neither process learns of the other's purges, so both revalidate every response. That is
 // unnecessary if no site allows purging.
-void PurgeState::set_process_overlap(bool overlaps, const SiteTable& sites) {
+void PurgeState::set_upgrade_in_progress(bool overlaps, const SiteTable& sites) {
   if (has_control_) return;
   bool may_purge = false;
   for (std::size_t i = 0; i < sites.size(); ++i) may_purge = may_purge || sites.at(i).config.purge;
@@ -44,8 +44,8 @@ void PurgeState::set_process_overlap(bool overlaps, const SiteTable& sites) {
 
 void PurgeState::take_over_from_predecessor(const SiteTable& sites) {
   owns_files_ = true;
-  save_key_rules();
-  set_process_overlap(false, sites);
+  save_cache_key_rules();
+  set_upgrade_in_progress(false, sites);
 }
 
 void PurgeState::hand_over_to_successor() {

@@ -21,12 +21,12 @@ class PurgeState {
   // Compares the sites' cache-key rules with the previous ones. Where they differ, earlier purges may have
   // missed stored responses, and the index is marked accordingly. At the start, call it after the journal has
   // been replayed.
-  void record_key_rules(const SiteTable& sites);
+  void record_cache_key_rules(const SiteTable& sites);
   // Switches to the sites of a reload.
   void set_sites(const std::shared_ptr<const SiteTable>& sites);
 
   // Sets whether another process of this edge serves, or may begin to at any moment.
-  void set_process_overlap(bool overlaps, const SiteTable& sites);
+  void set_upgrade_in_progress(bool overlaps, const SiteTable& sites);
   // Takes ownership of the shared files. Call once this process is certain to serve.
   void take_over_from_predecessor(const SiteTable& sites);
   // Stops accepting local purges. Call once the successor process serves.
@@ -36,14 +36,14 @@ class PurgeState {
   LocalPurges& local_purges() { return local_purges_; }
 
  private:
-  void save_key_rules();
+  void save_cache_key_rules();
 
   const Logger logger_;
   const bool has_control_;
   bool owns_files_;  // false while an upgrade to this process can still fail
   PurgeIndex index_;
   LocalPurges local_purges_{index_};
-  KeySchemeHistory key_rules_;
+  CacheKeySchemeHistory key_rules_;
 };
 
 }  // namespace meridian::edge

@@ -11,24 +11,25 @@ namespace meridian::edge {
 RequestLimits::RequestLimits(EventLoop& main_loop, const config::EdgeConfig& config, CacheStack& cache,
                              Logger logger)
     : logger_(std::move(logger)),
-      rates_(config.rate_limit_keys),
-      overload_(main_loop, logger_,
-                {.held_bytes = [&cache] { return cache.ram().stats().bytes; },
-                 .bound = [&cache](std::uint64_t bytes) { cache.limit_ram(bytes); }}) {}
+      rate_limit_counters_(config.rate_limit_keys),
+      resource_monitor_(main_loop, logger_,
+                        {.held_bytes = [&cache] { return cache.ram().stats().bytes; },
+                         .set_limit = [&cache](std::uint64_t bytes) { cache.limit_ram(bytes); }}) {}
 
 // Counts are sent to the same addresses as peer requests, but on separate connections, so that they neither
 // occupy a fetch's connection nor affect the circuit breaker.
 void RequestLimits::configure(const SiteTable& sites) {
-  overload_.configure(sites.config());
+  resource_monitor_.configure(sites.config());
   std::vector<limits::RateLimitCounters::Peer> others;
-  std::string hop;
+  std::string peer_header;
   const PeerTable* const peers = sites.peers().get();
   if (peers != nullptr && limits::has_regional_limits(sites.config())) {
-    hop = wire::serialize(wire::PeerRequestHeader{.edge = peers->self_name(), .region = peers->region()})
-              .value_or("");
+    peer_header =
+        wire::serialize(wire::PeerRequestHeader{.edge = peers->self_name(), .region = peers->region()})
+            .value_or("");
     for (const PeerEdge& edge : peers->edges()) {
       if (edge.region != peers->region()) continue;
-      const upstream::GroupOptions& options = edge.group->options();
+      const upstream::UpstreamGroupOptions& options = edge.group->options();
       others.push_back({{edge.name, edge.until_ms != 0},
                         {.host = edge.address.ip(),
                          .port = edge.address.port(),
@@ -37,13 +38,13 @@ void RequestLimits::configure(const SiteTable& sites) {
                          .source = options.source}});
     }
   }
-  if (const auto used = rates_.set_peers(std::move(others), std::move(hop)); !used)
+  if (const auto used = rate_limit_counters_.set_peers(std::move(others), std::move(peer_header)); !used)
     logger_.error("cannot send the counts of rate limits to other edges: " + used.error().context);
 }
 
 void RequestLimits::report_metrics(stats::MetricSink& to) const {
-  rates_.report_metrics(to);
-  overload_.report_metrics(to);
+  rate_limit_counters_.report_metrics(to);
+  resource_monitor_.report_metrics(to);
 }
 
 }  // namespace meridian::edge

@@ -20,14 +20,14 @@ class RequestLimits {
   // Applies the overload settings, and exchanges counts with the region's edges if a limit is regional.
   void configure(const SiteTable& sites);
 
-  limits::RateLimitCounters& rates() { return rates_; }
-  limits::ResourceMonitor& overload() { return overload_; }
+  limits::RateLimitCounters& rate_limit_counters() { return rate_limit_counters_; }
+  limits::ResourceMonitor& resource_monitor() { return resource_monitor_; }
   void report_metrics(stats::MetricSink& to) const;
 
  private:
   const Logger logger_;
-  limits::RateLimitCounters rates_;
-  limits::ResourceMonitor overload_;
+  limits::RateLimitCounters rate_limit_counters_;
+  limits::ResourceMonitor resource_monitor_;
 };
 
 }  // namespace meridian::edge

@@ -23,10 +23,10 @@ Result<std::unique_ptr<RequestTelemetry>> RequestTelemetry::open(const config::E
 }
 
 void RequestTelemetry::report_metrics(stats::MetricSink& to) {
-  counters_.add_n(stats::kLogDropped, log_->take_lost_lines());
+  counters_.add_n(stats::kLogDropped, log_->take_lost_line_count());
   if (!tracing_) return;
-  to.set(stats::SourcedMetric::kSpans, static_cast<double>(tracing_->spans().sent_spans()), {"sent"});
-  to.set(stats::SourcedMetric::kSpans, static_cast<double>(tracing_->spans().lost_spans()), {"lost"});
+  to.set(stats::SourcedMetric::kSpans, static_cast<double>(tracing_->span_queue().sent_spans()), {"sent"});
+  to.set(stats::SourcedMetric::kSpans, static_cast<double>(tracing_->span_queue().lost_spans()), {"lost"});
 }
 
 }  // namespace meridian::edge

@@ -20,9 +20,9 @@ class RequestTelemetry {
                                                                       stats::ThreadCounters& counters,
                                                                       Logger logger);
 
-  AccessLog& log() { return *log_; }
+  AccessLog& access_log() { return *log_; }
   // Returns nullptr if tracing is off.
-  TraceExporter* tracing() { return tracing_.get(); }
+  TraceExporter* trace_exporter() { return tracing_.get(); }
   void report_metrics(stats::MetricSink& to);
 
  private:

@@ -50,12 +50,12 @@ bool same_cold_tiers(config::CacheConfig a, const config::CacheConfig& b) {
 
 }  // namespace
 
-RestartCheck::RestartCheck(config::EdgeConfig at_start)
+RestartRequiredCheck::RestartRequiredCheck(config::EdgeConfig at_start)
     : at_start_(std::move(at_start)), workers_(worker_count(at_start_)) {
   at_start_.sites.clear();
 }
 
-void RestartCheck::update(const config::EdgeConfig& config, bool has_other_acme_folder) {
+void RestartRequiredCheck::update(const config::EdgeConfig& config, bool has_other_acme_folder) {
   pending_keys_.clear();
   const auto add_if = [this](bool differs, std::string_view key) {
     if (differs) pending_keys_.emplace_back(key);

@@ -8,15 +8,15 @@
 namespace meridian::edge {
 
 // Finds the settings that a reload has changed but that take effect only at a restart.
-class RestartCheck {
+class RestartRequiredCheck {
  public:
-  explicit RestartCheck(config::EdgeConfig at_start);
+  explicit RestartRequiredCheck(config::EdgeConfig at_start);
 
   // Compares a reloaded configuration with the one at the start. `has_other_acme_folder` is true if it names
   // another certificate folder than the one in use.
   void update(const config::EdgeConfig& config, bool has_other_acme_folder);
   // Returns the configuration keys that need a restart, as of the last update().
-  const std::vector<std::string>& pending_keys() const { return pending_keys_; }
+  const std::vector<std::string>& config_keys_needing_restart() const { return pending_keys_; }
 
  private:
   config::EdgeConfig at_start_;  // the configuration at startup, without its sites

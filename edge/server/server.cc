@@ -20,13 +20,14 @@ void raise_descriptor_limit() {
 }
 
 // Any counter that changes shows that the worker makes progress.
-std::vector<AddressLease::Worker> leasing_workers(const std::vector<EventLoop*>& loops,
-                                                  const WorkerCounters& counters) {
-  std::vector<AddressLease::Worker> workers;
+std::vector<AnnouncedAddressLease::Worker> workers_for_address_lease(const std::vector<EventLoop*>& loops,
+                                                                     const WorkerCounters& counters) {
+  std::vector<AnnouncedAddressLease::Worker> workers;
   for (std::size_t i = 0; i < loops.size(); ++i) {
-    const auto progress = [sheet = counters.all_counters()[i]] {
+    const auto progress = [thread_counters = counters.all_counters()[i]] {
       std::uint64_t sum = 0;
-      for (std::size_t cell = 0; cell < stats::ThreadCounters::kCells; ++cell) sum += sheet->cell(cell);
+      for (std::size_t cell = 0; cell < stats::ThreadCounters::kCells; ++cell)
+        sum += thread_counters->read_cell(cell);
       return sum;
     };
     workers.push_back({loops[i], progress});
@@ -41,7 +42,7 @@ std::vector<AddressLease::Worker> leasing_workers(const std::vector<EventLoop*>&
 Server::Server(EventLoop& main_loop, Load load, Logger logger)
     : main_loop_(main_loop),
       logger_(std::move(logger)),
-      registry_(create_edge_registry()),
+      registry_(create_edge_metrics_registry()),
       main_counters_(registry_->add_thread_counters()),
       sites_(main_loop.clock(), logger_),
       loader_(std::move(load), sites_, main_counters_, logger_),
@@ -61,7 +62,7 @@ Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, I
       server->cache_->ssd() != nullptr && predecessor != nullptr && predecessor->can_reply();
   if (!inherits_ssd) server->cache_->open_ssd();
   if (auto created = server->create_workers(); !created) return Failure(created.error());
-  if (inherits_ssd) server->cache_->take_ssd_from(*predecessor);
+  if (inherits_ssd) server->cache_->take_over_ssd_tier(*predecessor);
   if (auto opened = server->open_listeners(inherited); !opened) return Failure(opened.error());
   server->start_threads();
   return server;
@@ -71,7 +72,7 @@ Result<void> Server::load_sites() {
   const auto loaded = loader_.load();
   if (!loaded) return Failure(loaded.error());
   if (auto opened = sites_.open(*loaded); !opened) return opened;
-  restart_check_ = std::make_unique<RestartCheck>(config());
+  restart_check_ = std::make_unique<RestartRequiredCheck>(config());
   auto telemetry = RequestTelemetry::open(config(), main_counters_, logger_);
   if (!telemetry) return Failure(telemetry.error());
   telemetry_ = *std::move(telemetry);
@@ -79,15 +80,16 @@ Result<void> Server::load_sites() {
 }
 
 Result<void> Server::join_fleet(bool is_upgrade) {
-  const auto on_news = [this] {
-    probe_status_.set_draining(subscriptions_->fleet_update().is_drained);
+  const auto on_update = [this] {
+    probe_status_.set_draining(subscriptions_->fleet_announce_state().is_drained);
     if (const auto announced = announce_addresses(); !announced) logger_.error(announced.error().context);
   };
-  FleetSubscriptions::Callbacks callbacks{.on_config = [this] { apply_fleet_config(); },
-                                          .on_steering = [this] { steering_->update_redirects(config()); },
-                                          .on_fleet_update = on_news,
-                                          .on_draining_regions = [this] { update_prefetch(); },
-                                          .on_credentials = [this] { renew_peer_connections(); }};
+  FleetSubscriptions::Callbacks callbacks{
+      .on_config = [this] { apply_fleet_config(); },
+      .on_steering = [this] { steering_->update_region_redirects(config()); },
+      .on_fleet_update = on_update,
+      .on_draining_regions = [this] { update_drain_prefetch(); },
+      .on_credentials = [this] { renew_peer_connections(); }};
   subscriptions_ = std::make_unique<FleetSubscriptions>(main_loop_, config(), std::move(callbacks));
   counters_ = std::make_unique<WorkerCounters>(worker_count(config()), *registry_,
                                                subscriptions_->has_steering_map());
@@ -100,15 +102,15 @@ Result<void> Server::join_fleet(bool is_upgrade) {
                                    .live_queries = live_queries_,
                                    .credentials = sites_.credentials(),
                                    .counters = *counters_,
-                                   .site_series = sites_.series(),
-                                   .fleet_config = loader_.fleet(),
-                                   .is_draining = [this] { return draining(); },
+                                   .site_series = sites_.metric_series(),
+                                   .fleet_config = loader_.fleet_config_loader(),
+                                   .is_draining = [this] { return is_draining(); },
                                    .version = build_version(),
                                    .logger = logger_});
     if (!agent) return Failure(agent.error());
     agent_ = *std::move(agent);
   }
-  purges_->record_key_rules(sites());
+  purges_->record_cache_key_rules(sites());
   return {};
 }
 
@@ -120,8 +122,10 @@ Result<void> Server::create_cache() {
             if (workers_) workers_->attach_ssd_tier();
           },
       .find_oldest_fetch =
-          [this](std::function<void(std::uint64_t)> done) { workers_->find_oldest_fetch(std::move(done)); },
-      .region_bound_sites = [this] { return sites_.region_bound_sites(); }};
+          [this](std::function<void(std::uint64_t)> done) {
+            workers_->query_min_fetch_purge_seq(std::move(done));
+          },
+      .region_bound_sites = [this] { return sites_.region_restricted_site_ids(); }};
   auto cache = CacheStack::create(main_loop_, config().cache, *purges_, callbacks, logger_);
   if (!cache) return Failure(cache.error());
   cache_ = *std::move(cache);
@@ -140,10 +144,10 @@ Result<void> Server::create_workers() {
   shared.certificates = &certificates_.certificates();
   auto workers = WorkerPool::create(main_loop_,
                                     {.shared = std::move(shared),
-                                     .log = telemetry_->log(),
-                                     .tracing = telemetry_->tracing(),
-                                     .rates = limits_->rates(),
-                                     .overload = limits_->overload(),
+                                     .log = telemetry_->access_log(),
+                                     .tracing = telemetry_->trace_exporter(),
+                                     .rates = limits_->rate_limit_counters(),
+                                     .overload = limits_->resource_monitor(),
                                      .counters = *counters_,
                                      .live_queries = live_queries_,
                                      .probe_status = probe_status_},
@@ -154,32 +158,33 @@ Result<void> Server::create_workers() {
       main_loop_, [this]() -> const config::EdgeConfig& { return config(); },
       [this](const std::shared_ptr<const geo::Locator>& locator) { workers_->set_geo_locator(locator); },
       logger_);
-  steering_ = std::make_unique<SteeringRelay>(*subscriptions_, *workers_);
+  steering_ = std::make_unique<SteeringUpdater>(*subscriptions_, *workers_);
   return {};
 }
 
 Result<void> Server::open_listeners(InheritedSockets& inherited) {
   // An announced address must be local before a socket can bind to it.
-  if (!inherited.empty()) announcer_.share_with_predecessor();
+  if (!inherited.empty()) announcer_.share_devices_with_old_process();
   if (auto prepared = announcer_.add_local_addresses(config().announce); !prepared) return prepared;
   listeners_ = std::make_unique<Listeners>(counters_->worker_count(), sites_.credentials(),
                                            certificate_store_, logger_);
   auto opened = listeners_->open(sites_.table(), inherited);
   if (!opened) return Failure(opened.error());
   listeners_->activate(*std::move(opened));
-  if (auto prepared = certificates_.prepare(config(), control()); !prepared) return prepared;
+  if (auto prepared = certificates_.start_if_needed(config(), control()); !prepared) return prepared;
   certificates_.apply_config(config());
   return {};
 }
 
 void Server::start_threads() {
-  drain_ = std::make_unique<Drain>(main_loop_, sites_, announcer_, *listeners_, *workers_, *cache_);
+  drain_ =
+      std::make_unique<GracefulShutdown>(main_loop_, sites_, announcer_, *listeners_, *workers_, *cache_);
   metrics_source_ = registry_->add_source([this](stats::MetricSink& to) { report_metrics(to); });
   update_peers();
   workers_->start(*listeners_->current());
-  announcer_.watch_workers(leasing_workers(workers_->loops(), *counters_));
+  announcer_.watch_workers(workers_for_address_lease(workers_->loops(), *counters_));
   trimmer_ = std::make_unique<MemoryTrimmer>(main_loop_, *workers_, cache_->cold_tiers());
-  steering_->update_redirects(config());
+  steering_->update_region_redirects(config());
   if (agent_) {
     agent_->start();
     agent_->configure_observer(config());
@@ -192,7 +197,7 @@ void Server::start_threads() {
 Server::~Server() {
   // 1. Stop the main-loop work that calls into the workers or writes to the SSD tier.
   metrics_source_.reset();
-  announcer_.stop_watching();
+  announcer_.stop_renewing_addresses();
   if (cache_) cache_->stop_maintenance();
   // 2. Stop the workers, which call the control thread and queue work for the compression threads.
   if (workers_) workers_->stop();
@@ -201,23 +206,23 @@ Server::~Server() {
   sites_.stop_origin_probes();
   if (agent_) agent_->stop();
   // 4. Destroy the remaining connections and requests, while everything that they refer to still exists.
-  if (workers_) workers_->clear();
+  if (workers_) workers_->destroy_connections();
   // 5. The members are destroyed in reverse order of declaration.
 }
 
 // --- Reload
 
 Result<std::string> Server::reload() {
-  Result<std::string> reloaded = reload_and_count();
+  Result<std::string> reloaded = reload_and_record_result();
   // The new file may have removed the reason for refusing the fleet configuration.
-  if (reloaded && fleet().status().refused) apply_fleet_config();
+  if (reloaded && fleet_config_loader().status().refused) apply_fleet_config();
   return reloaded;
 }
 
-Result<std::string> Server::reload_and_count() {
+Result<std::string> Server::reload_and_record_result() {
   // The log may have been rotated, so it is reopened even if the reload fails.
-  telemetry_->log().reopen();
-  if (draining()) return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, "the edge is draining");
+  telemetry_->access_log().reopen();
+  if (is_draining()) return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, "the edge is draining");
   Result<std::string> reloaded = try_reload();
   main_counters_.add(stats::kReloads, reloaded ? stats::ReloadResult::kOk : stats::ReloadResult::kFailed);
   return reloaded;
@@ -234,7 +239,8 @@ Result<std::string> Server::try_reload() {
   InheritedSockets none;
   auto listeners = listeners_->open(*table, none);
   if (!listeners) return Failure(listeners.error());
-  if (auto prepared = certificates_.prepare(*loaded, control()); !prepared) return Failure(prepared.error());
+  if (auto prepared = certificates_.start_if_needed(*loaded, control()); !prepared)
+    return Failure(prepared.error());
   return commit_reload(*std::move(table), *std::move(listeners));
 }
 
@@ -244,16 +250,16 @@ std::string Server::commit_reload(std::shared_ptr<const SiteTable> table,
   // The purge index must know the new cache-key rules before a worker stores a response under them.
   purges_->set_sites(table);
   sites_.activate(std::move(table));
-  restart_check_->update(config(), certificates_.folder_has_changed(config()));
+  restart_check_->update(config(), certificates_.has_directory_changed(config()));
   certificates_.apply_config(config());
   cache_->reload(config().cache);
   workers_->reload(sites_.table(), listeners_->current(), retired);
   update_peers();
   if (agent_) agent_->configure_observer(config());
   sites_.update_origin_probes();
-  sites_.update_key_sources();
+  sites_.update_access_key_sources();
   geo_->reload();
-  steering_->update_redirects(config());
+  steering_->update_region_redirects(config());
 
   std::string summary = "configuration " + config().version + " is in force";
   for (const std::string& key : keys_needing_restart())
@@ -287,32 +293,32 @@ void Server::update_peers() {
 
 void Server::apply_fleet_config() {
   const std::shared_ptr<const FleetConfigOverlay>& overlay = subscriptions_->desired_config();
-  if (overlay == nullptr || !overlay->has_document() || draining()) return;
+  if (overlay == nullptr || !overlay->has_fleet_config() || is_draining()) return;
   loader_.apply_fleet_config(
       overlay,
-      {.reload = [this] { return reload_and_count(); },
+      {.reload = [this] { return reload_and_record_result(); },
        .replace_sites = [this](const config::EdgeConfig& stricter) { return replace_sites(stricter); }});
-  update_prefetch();
-  agent_->control().report_soon();
+  update_drain_prefetch();
+  agent_->control().schedule_status_report();
 }
 
-void Server::update_prefetch() {
-  if (!draining()) steering_->update_prefetch(sites(), main_loop_.clock().wall_ms());
+void Server::update_drain_prefetch() {
+  if (!is_draining()) steering_->update_drain_prefetch(sites(), main_loop_.clock().wall_ms());
 }
 
 // A new table has new connection pools, so connections that were opened with the previous certificate close
 // long before it expires. Running requests finish on them.
 void Server::renew_peer_connections() {
-  if (draining()) return;
+  if (is_draining()) return;
   if (const auto replaced = replace_sites(config()); !replaced)
     logger_.error("cannot renew the connections to other edges: " + replaced.error().context);
 }
 
 Result<void> Server::announce_addresses() {
   // An edge that still waits for its first fleet configuration has no sites to serve.
-  if (fleet().awaits_first_config()) return {};
+  if (fleet_config_loader().is_awaiting_first_config()) return {};
   return announcer_.announce(config().announce,
-                             compute_announcements(config(), subscriptions_->fleet_update()));
+                             compute_bgp_announcements(config(), subscriptions_->fleet_announce_state()));
 }
 
 // --- Upgrade
@@ -324,9 +330,9 @@ void Server::take_over_from_predecessor() {
 
 void Server::hand_over_to_successor() {
   // This comes first, because RouteAnnouncer::hand_over_devices() continues a drain that has already begun.
-  drain_->set_replaced();
+  drain_->mark_replaced_by_successor();
   announcer_.hand_over_devices();
-  certificates_.release_folder();
+  certificates_.release_directory_lock();
   if (agent_) agent_->control().release_journal();
   purges_->hand_over_to_successor();
 }
@@ -352,8 +358,8 @@ void Server::report_metrics(stats::MetricSink& to) {
   limits_->report_metrics(to);
   announcer_.report_metrics(to);
   report_purges(purges_->index(), agent_ ? agent_->control().status().era : 0, to);
-  to.set(stats::SourcedMetric::kDraining, draining() ? 1 : 0);
-  workers_->report(to);
+  to.set(stats::SourcedMetric::kDraining, is_draining() ? 1 : 0);
+  workers_->report_metrics(to);
 }
 
 }  // namespace meridian::edge

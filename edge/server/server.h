@@ -59,17 +59,19 @@ class Server {
   [[nodiscard]] Result<void> announce_addresses();
   // Starts a graceful shutdown; see Drain.
   void drain(std::function<void()> done) { drain_->begin(std::move(done)); }
-  bool draining() const { return drain_->has_begun(); }
+  bool is_draining() const { return drain_->has_begun(); }
 
   // Upgrade steps in the new process. take_over_from_predecessor() is also called after an ordinary start.
   // After it, this process serves regardless of what happens to its predecessor, and owns the shared files.
   void take_over_from_predecessor();
   // Applies the predecessor's cache removals while it drains. Call after the predecessor has been notified
   // that this process serves.
-  void follow_predecessor(PredecessorProcess& predecessor) { cache_->follow_predecessor(predecessor); }
+  void watch_predecessor_removals(PredecessorProcess& predecessor) {
+    cache_->watch_predecessor_removals(predecessor);
+  }
 
   // Upgrade steps in the old process. Sets whether a successor serves, or may begin to at any moment.
-  void set_successor_may_serve(bool on) { purges_->set_process_overlap(on, sites()); }
+  void set_successor_may_serve(bool on) { purges_->set_upgrade_in_progress(on, sites()); }
   // Leaves new connections to the successor, and then calls `done`.
   void stop_listening(std::function<void()> done) { workers_->stop_listening(std::move(done)); }
   // Leaves the shared files and the network devices to the successor. Call drain() next.
@@ -82,11 +84,13 @@ class Server {
 
   const config::EdgeConfig& config() const { return sites_.config(); }
   const SiteTable& sites() const { return *sites_.table(); }
-  const FleetConfigLoader& fleet() const { return loader_.fleet(); }
+  const FleetConfigLoader& fleet_config_loader() const { return loader_.fleet_config_loader(); }
   // Returns nullptr if the edge has no `control`.
   const ControlThread* control() const { return agent_ ? &agent_->control() : nullptr; }
   // Returns the changed configuration keys that take effect only after a restart.
-  const std::vector<std::string>& keys_needing_restart() const { return restart_check_->pending_keys(); }
+  const std::vector<std::string>& keys_needing_restart() const {
+    return restart_check_->config_keys_needing_restart();
+  }
   stats::Registry& registry() { return *registry_; }
   PurgeIndex& purges() { return purges_->index(); }
   const CacheStack& cache() const { return *cache_; }
@@ -107,7 +111,7 @@ class Server {
   [[nodiscard]] Result<void> open_listeners(InheritedSockets& inherited);
   void start_threads();
 
-  [[nodiscard]] Result<std::string> reload_and_count();
+  [[nodiscard]] Result<std::string> reload_and_record_result();
   [[nodiscard]] Result<std::string> try_reload();
   std::string commit_reload(std::shared_ptr<const SiteTable> table, Listeners::PendingListeners listeners);
   [[nodiscard]] Result<void> replace_sites(const config::EdgeConfig& config);
@@ -115,7 +119,7 @@ class Server {
 
   // Handlers of the control plane's events.
   void apply_fleet_config();
-  void update_prefetch();
+  void update_drain_prefetch();
   void renew_peer_connections();
 
   void report_metrics(stats::MetricSink& to);
@@ -128,9 +132,9 @@ class Server {
   const std::unique_ptr<stats::Registry> registry_;
   stats::ThreadCounters& main_counters_;  // the main thread's counters
   ActiveSites sites_;
-  ProbeStatus probe_status_{sites_.series()};
+  ProbeStatus probe_status_{sites_.metric_series()};
   ConfigLoader loader_;
-  std::unique_ptr<RestartCheck> restart_check_;
+  std::unique_ptr<RestartRequiredCheck> restart_check_;
   RouteAnnouncer announcer_;
   std::unique_ptr<FleetSubscriptions> subscriptions_;
   std::unique_ptr<WorkerCounters> counters_;
@@ -148,8 +152,8 @@ class Server {
   PasswordChecker passwords_;
   CertificateThread certificates_;
   std::unique_ptr<GeoDatabases> geo_;
-  std::unique_ptr<SteeringRelay> steering_;
-  std::unique_ptr<Drain> drain_;
+  std::unique_ptr<SteeringUpdater> steering_;
+  std::unique_ptr<GracefulShutdown> drain_;
   std::unique_ptr<MemoryTrimmer> trimmer_;
   std::unique_ptr<stats::Registry::SourceHandle> metrics_source_;
 };

@@ -15,7 +15,7 @@ void ClientLocationCache::set_locator(std::shared_ptr<const geo::Locator> locato
 ClientLocationCache::Entry& ClientLocationCache::entry_for(SocketAddress client) {
   if (entries_.empty()) entries_.resize(kCapacity);
   client.set_port(0);
-  const std::string_view bytes(reinterpret_cast<const char*>(client.raw()), client.raw_size());
+  const std::string_view bytes(reinterpret_cast<const char*>(client.as_sockaddr()), client.sockaddr_size());
   Entry& entry = entries_[hash_bytes(bytes) % kCapacity];
   if (!(entry.client == client)) entry = {client, locator_->find(client).place, std::nullopt};
   return entry;
@@ -23,7 +23,7 @@ ClientLocationCache::Entry& ClientLocationCache::entry_for(SocketAddress client)
 
 geo::AreaId ClientLocationCache::area(SocketAddress client) {
   Entry& found = entry_for(client);
-  if (!found.area) found.area = geo::nearest_area(found.place.country, found.place.at);
+  if (!found.area) found.area = geo::nearest_area(found.place.country, found.place.coordinates);
   return *found.area;
 }
 

@@ -13,7 +13,7 @@ void add(std::atomic<std::uint64_t>& to, std::uint64_t number) {
 }  // namespace
 
 ClientTrafficSampler::ClientTrafficSampler(const std::atomic<bool>& is_wanted)
-    : is_wanted_(is_wanted), cells_(std::make_unique<AreaCounters[]>(geo::areas().size())) {}
+    : is_wanted_(is_wanted), cells_(std::make_unique<AreaCounters[]>(geo::all_areas().size())) {}
 
 // Randomizes the sampling interval, because pages may always load the same number of resources.
 bool ClientTrafficSampler::schedule_next_sample(std::uint64_t& left) {
@@ -23,15 +23,15 @@ bool ClientTrafficSampler::schedule_next_sample(std::uint64_t& left) {
 }
 
 ClientTrafficSampler::AreaCounters* ClientTrafficSampler::counters_for(const geo::Place& client) {
-  if (client.country.is_unknown() && !client.at) return nullptr;
-  return &cells_[geo::nearest_area(client.country, client.at)];
+  if (client.country.is_unknown() && !client.coordinates) return nullptr;
+  return &cells_[geo::nearest_area(client.country, client.coordinates)];
 }
 
-void ClientTrafficSampler::add_request(const geo::Place& client) {
+void ClientTrafficSampler::record_request_sample(const geo::Place& client) {
   if (AreaCounters* const cell = counters_for(client)) add(cell->requests, kSampleInterval);
 }
 
-void ClientTrafficSampler::add_round_trip(const geo::Place& client, std::uint64_t us) {
+void ClientTrafficSampler::record_rtt_sample(const geo::Place& client, std::uint64_t us) {
   AreaCounters* const cell = us == 0 ? nullptr : counters_for(client);
   if (cell == nullptr) return;
   add(cell->round_trips, 1);
@@ -39,7 +39,7 @@ void ClientTrafficSampler::add_round_trip(const geo::Place& client, std::uint64_
 }
 
 void ClientTrafficSampler::add_totals_to(std::vector<AreaTotals>& areas) const {
-  areas.resize(geo::areas().size());
+  areas.resize(geo::all_areas().size());
   for (std::size_t i = 0; i < areas.size(); ++i) {
     areas[i].requests += cells_[i].requests.load(std::memory_order_relaxed);
     areas[i].round_trips += cells_[i].round_trips.load(std::memory_order_relaxed);

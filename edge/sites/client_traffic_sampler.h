@@ -31,8 +31,8 @@ class ClientTrafficSampler {
     return --connections_left_ == 0 && schedule_next_sample(connections_left_);
   }
   // Record a sampled request or RTT. Clients with an unknown location are not counted.
-  void add_request(const geo::Place& client);
-  void add_round_trip(const geo::Place& client, std::uint64_t us);
+  void record_request_sample(const geo::Place& client);
+  void record_rtt_sample(const geo::Place& client, std::uint64_t us);
 
   // Adds this loop's totals to `areas`, which is indexed by area. Thread-safe.
   void add_totals_to(std::vector<AreaTotals>& areas) const;

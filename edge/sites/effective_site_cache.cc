@@ -9,7 +9,7 @@
 namespace meridian::edge {
 namespace {
 
-std::string name_of_outcome(const Site& site, const RuleSet::Match& match) {
+std::string rule_combination_key(const Site& site, const RuleSet::Match& match) {
   std::string name = std::to_string(site.id);
   for (const std::uint32_t rule : match.rules) name.append(" ").append(std::to_string(rule));
   if (match.is_selective) name += " selective";
@@ -18,14 +18,14 @@ std::string name_of_outcome(const Site& site, const RuleSet::Match& match) {
 }
 
 // Appends the rule's rate limits, skipping those already in `to` so that a request counts once per limit.
-void append_limits_of(const config::RuleConfig& rule, const config::SiteConfig& site,
-                      std::vector<limits::RateLimit>& to) {
+void append_rule_limits(const config::RuleConfig& rule, const config::SiteConfig& site,
+                        std::vector<limits::RateLimit>& to) {
   std::vector<std::string> paths;
   for (const std::string& path : rule.paths) {
-    for (std::string& reading : normalized_patterns(path)) paths.push_back(std::move(reading));
+    for (std::string& reading : normalize_path_pattern(path)) paths.push_back(std::move(reading));
   }
   for (limits::RateLimit& limit :
-       limits::RateLimit::build_for_site(config::site_with_rules(site, {&rule}), &rule)) {
+       limits::RateLimit::build_for_site(config::apply_rules_to_site(site, {&rule}), &rule)) {
     const auto is_same = [&](const limits::RateLimit& other) { return other.id() == limit.id(); };
     if (std::any_of(to.begin(), to.end(), is_same)) continue;
     limit.set_paths(paths);
@@ -33,18 +33,18 @@ void append_limits_of(const config::RuleConfig& rule, const config::SiteConfig& 
   }
 }
 
-bool changes_origins(const config::SiteSettings& settings) {
+bool changes_origins(const config::SiteOverrides& settings) {
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](const std::string& key) {
     return key == "origins" || key == "health_check" || key.starts_with("upstream.");
   });
 }
 
-void add_up(const upstream::TargetState& from, upstream::TargetState& to) {
+void add_up(const upstream::TargetStateSnapshot& from, upstream::TargetStateSnapshot& to) {
   to.running += from.running;
   to.waiting += from.waiting;
   to += from;
   to.ejected = to.ejected || from.ejected;
-  if (to.breaker == upstream::TargetState::Breaker::kClosed) to.breaker = from.breaker;
+  if (to.breaker == upstream::TargetStateSnapshot::Breaker::kClosed) to.breaker = from.breaker;
   if (from.health <= to.health) return;
   to.health = from.health;
   to.why_down = from.why_down;
@@ -66,9 +66,10 @@ EffectiveSiteCache::EffectiveSiteCache(std::shared_ptr<const OutboundAddressRule
 
 Result<void> EffectiveSiteCache::preload_rules(const Site& site) {
   for (std::uint32_t i = 0; i < site.rules->size(); ++i) {
-    const config::SiteSettings& settings = *site.rules->at(i).settings;
+    const config::SiteOverrides& settings = *site.rules->at(i).settings;
     if (!changes_origins(settings) && !settings.has("error_pages.directory")) continue;
-    auto made = make_site(config::site_with_rules(site.config, {&site.rules->at(i)}), address_rules_, files_);
+    auto made =
+        make_site(config::apply_rules_to_site(site.config, {&site.rules->at(i)}), address_rules_, files_);
     if (!made) return Failure(made.error());
     if (auto origins = origin_group_for(site, (*made)->origin_options); !origins)
       return Failure(origins.error());
@@ -76,9 +77,9 @@ Result<void> EffectiveSiteCache::preload_rules(const Site& site) {
   return {};
 }
 
-Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build(const Site& site,
-                                                                     const RuleSet::Match& match) {
-  const std::string name = name_of_outcome(site, match);
+Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build_site(const Site& site,
+                                                                          const RuleSet::Match& match) {
+  const std::string name = rule_combination_key(site, match);
   {
     const MutexLock lock(mutex_);
     if (const auto known = cached_sites_.find(name); known != cached_sites_.end()) return known->second;
@@ -91,32 +92,32 @@ Result<std::shared_ptr<const Site>> EffectiveSiteCache::get_or_build(const Site&
     if (rules.back()->settings->has("redirect")) redirect_paths = rules.back()->paths;
     if (rules.back()->settings->has("limit")) limiting = rules.back();
   }
-  auto made = make_site(config::site_with_rules(site.config, rules), address_rules_, files_);
+  auto made = make_site(config::apply_rules_to_site(site.config, rules), address_rules_, files_);
   if (!made) return Failure(made.error());
   std::shared_ptr<Site> outcome = *std::move(made);
   auto origins = origin_group_for(site, outcome->origin_options);
   if (!origins) return Failure(origins.error());
   outcome->origins = *std::move(origins);
-  upstream::set_budget_share(*outcome->origins, site.budget_share);
+  upstream::set_origin_budget_share(*outcome->origins, site.budget_share);
   outcome->series = site.series;
   outcome->access = site.access;
   outcome->applied_rule_set = site.rules;
   outcome->redirect_paths = std::move(redirect_paths);
   if (limiting != nullptr) {
     outcome->limits.clear();
-    append_limits_of(*limiting, site.config, outcome->limits);
+    append_rule_limits(*limiting, site.config, outcome->limits);
   }
   for (const std::uint32_t rule : match.added_limits)
-    append_limits_of(site.rules->at(rule), site.config, outcome->limits);
+    append_rule_limits(site.rules->at(rule), site.config, outcome->limits);
   if (match.is_selective) outcome->selector = site.rules->cache_variant_key(match);
   outcome->serialized_match = site.rules->serialize_match(match);
   const MutexLock lock(mutex_);
-  if (cached_sites_.size() >= kMaxMade) cached_sites_.clear();
+  if (cached_sites_.size() >= kMaxCachedSites) cached_sites_.clear();
   return cached_sites_.emplace(name, std::move(outcome)).first->second;
 }
 
 Result<std::shared_ptr<upstream::SharedGroup>> EffectiveSiteCache::origin_group_for(
-    const Site& site, const upstream::GroupOptions& options) {
+    const Site& site, const upstream::UpstreamGroupOptions& options) {
   if (same_origin_options(site.origin_options, options)) return site.origins;
   const auto is_same = [&](const Origins& each) { return same_origin_options(each.options, options); };
   {
@@ -141,13 +142,13 @@ Result<std::shared_ptr<upstream::SharedGroup>> EffectiveSiteCache::origin_group_
   return group;
 }
 
-std::vector<upstream::TargetState> EffectiveSiteCache::target_states(const Site& site) const {
-  std::vector<upstream::TargetState> states = upstream::snapshot_targets(*site.origins);
+std::vector<upstream::TargetStateSnapshot> EffectiveSiteCache::origin_target_states(const Site& site) const {
+  std::vector<upstream::TargetStateSnapshot> states = upstream::snapshot_targets(*site.origins);
   if (!site.rules) return states;
   const MutexLock lock(mutex_);
   for (const Origins& origins : origins_) {
     if (origins.options.name != site.config.name) continue;
-    std::vector<upstream::TargetState> more = upstream::snapshot_targets(*origins.group);
+    std::vector<upstream::TargetStateSnapshot> more = upstream::snapshot_targets(*origins.group);
     std::move(more.begin(), more.end(), std::back_inserter(states));
   }
   return states;
@@ -161,12 +162,13 @@ std::vector<std::shared_ptr<upstream::SharedGroup>> EffectiveSiteCache::rule_ori
   return groups;
 }
 
-std::vector<upstream::TargetState> EffectiveSiteCache::merge_by_url(
-    std::vector<upstream::TargetState> targets) {
-  std::vector<upstream::TargetState> states;
-  for (upstream::TargetState& target : targets) {
-    const auto same = std::find_if(states.begin(), states.end(),
-                                   [&](const upstream::TargetState& each) { return each.url == target.url; });
+std::vector<upstream::TargetStateSnapshot> EffectiveSiteCache::merge_by_url(
+    std::vector<upstream::TargetStateSnapshot> targets) {
+  std::vector<upstream::TargetStateSnapshot> states;
+  for (upstream::TargetStateSnapshot& target : targets) {
+    const auto same =
+        std::find_if(states.begin(), states.end(),
+                     [&](const upstream::TargetStateSnapshot& each) { return each.url == target.url; });
     if (same == states.end())
       states.push_back(std::move(target));
     else

@@ -30,29 +30,30 @@ class EffectiveSiteCache {
   // at load time.
   [[nodiscard]] Result<void> preload_rules(const Site& site);
   // Returns `site` with the rules in `match` applied. `match` must come from the site's own rule set.
-  [[nodiscard]] Result<std::shared_ptr<const Site>> get_or_build(const Site& site,
-                                                                 const RuleSet::Match& match);
+  [[nodiscard]] Result<std::shared_ptr<const Site>> get_or_build_site(const Site& site,
+                                                                      const RuleSet::Match& match);
   // Returns the states of the site's own origins and of the origins named by its rules.
-  std::vector<upstream::TargetState> target_states(const Site& site) const EXCLUDES(mutex_);
+  std::vector<upstream::TargetStateSnapshot> origin_target_states(const Site& site) const EXCLUDES(mutex_);
   // Like target_states(), but merges targets that have the same URL.
-  std::vector<upstream::TargetState> origin_states(const Site& site) const {
-    return site.rules ? merge_by_url(target_states(site)) : target_states(site);
+  std::vector<upstream::TargetStateSnapshot> origin_states_by_url(const Site& site) const {
+    return site.rules ? merge_by_url(origin_target_states(site)) : origin_target_states(site);
   }
   // Returns the origin groups created so far for rules that override their site's origins.
   std::vector<std::shared_ptr<upstream::SharedGroup>> rule_origin_groups() const EXCLUDES(mutex_);
-  static std::vector<upstream::TargetState> merge_by_url(std::vector<upstream::TargetState> targets);
+  static std::vector<upstream::TargetStateSnapshot> merge_by_url(
+      std::vector<upstream::TargetStateSnapshot> targets);
 
  private:
   struct Origins {
-    upstream::GroupOptions options;
+    upstream::UpstreamGroupOptions options;
     std::shared_ptr<upstream::SharedGroup> group;
   };
   // The cache is cleared at this many rule combinations: with so many, hardly any two requests share a
   // combination.
-  static constexpr std::size_t kMaxMade = 20'000;
+  static constexpr std::size_t kMaxCachedSites = 20'000;
 
   [[nodiscard]] Result<std::shared_ptr<upstream::SharedGroup>> origin_group_for(
-      const Site& site, const upstream::GroupOptions& options) EXCLUDES(mutex_);
+      const Site& site, const upstream::UpstreamGroupOptions& options) EXCLUDES(mutex_);
 
   const std::shared_ptr<const OutboundAddressRules> address_rules_;
   const std::shared_ptr<upstream::ServerHealthRegistry> health_;

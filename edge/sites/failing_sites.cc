@@ -7,7 +7,7 @@
 
 namespace meridian::edge {
 
-std::vector<std::uint64_t> FailingSites::failing_site_tokens(std::int64_t now_ms) {
+std::vector<std::uint64_t> FailingSiteDetector::failing_site_host_hashes(std::int64_t now_ms) {
   const MutexLock lock(mutex_);
   if (now_ms - refreshed_ms_ >= kRefreshMs) refresh(now_ms);
   std::vector<std::uint64_t> tokens;
@@ -21,7 +21,7 @@ std::vector<std::uint64_t> FailingSites::failing_site_tokens(std::int64_t now_ms
   return tokens;
 }
 
-void FailingSites::refresh(std::int64_t now_ms) {
+void FailingSiteDetector::refresh(std::int64_t now_ms) {
   refreshed_ms_ = now_ms;
   std::erase_if(failed_ms_, [now_ms](const auto& each) { return now_ms - each.second > kKeepMs; });
   std::map<std::string, SiteErrorCounts, std::less<>> counted;

@@ -11,7 +11,7 @@ namespace meridian::edge {
 
 // Finds the sites whose requests often end with 5xx. Responses to health probes list them, so that observers
 // can compare this edge with other regions. Reads the sites' counters only on demand. Thread-safe.
-class FailingSites {
+class FailingSiteDetector {
  public:
   // Minimum interval between reads of the counters.
   static constexpr std::int64_t kRefreshMs = 250;
@@ -19,12 +19,12 @@ class FailingSites {
   static constexpr std::int64_t kKeepMs = 5000;
   static constexpr std::size_t kMaxKept = 256;
 
-  explicit FailingSites(const SiteSeriesRegistry& series) : series_(series) {}
+  explicit FailingSiteDetector(const SiteSeriesRegistry& series) : series_(series) {}
 
   // Returns the config::site_host_hash() of each site for which at least a quarter of the uncached requests
   // between two refreshes ended with 5xx. If there are more than wire::EdgeCondition::kMaxSites, returns a
   // subset that rotates every second.
-  std::vector<std::uint64_t> failing_site_tokens(std::int64_t now_ms) EXCLUDES(mutex_);
+  std::vector<std::uint64_t> failing_site_host_hashes(std::int64_t now_ms) EXCLUDES(mutex_);
 
  private:
   void refresh(std::int64_t now_ms) REQUIRES(mutex_);

@@ -12,9 +12,9 @@ namespace meridian::edge {
 // The paths covered by guards, that is, by `require`, `limit` and `client_certificate`. A guard covers every
 // spelling of its patterns (PathInterpretations), and also trailing path info, because many servers route
 // "/login.php/x" to "/login.php". Immutable.
-class GuardedPaths {
+class ProtectedPathMatcher {
  public:
-  explicit GuardedPaths(const std::vector<PathPatterns::Pattern>& patterns);
+  explicit ProtectedPathMatcher(const std::vector<PathPatternMatcher::Pattern>& patterns);
 
   // Sets `to` to the numbers of the guards that cover any of the path's interpretations in `readings`,
   // ascending and without duplicates.
@@ -24,8 +24,8 @@ class GuardedPaths {
                               std::vector<std::uint32_t>& to) const;
 
  private:
-  PathPatterns spellings_;
-  PathPatterns with_path_info_;  // the patterns of `spellings_`, plus those with trailing path info
+  PathPatternMatcher spellings_;
+  PathPatternMatcher with_path_info_;  // the patterns of `spellings_`, plus those with trailing path info
 };
 
 }  // namespace meridian::edge

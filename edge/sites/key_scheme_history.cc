@@ -21,7 +21,7 @@ std::string reversed_host(const config::HostPattern& host) {
 }
 
 // Returns the reversed host names of all sites, sorted.
-std::vector<std::string> hosts_of(const SiteTable& table) {
+std::vector<std::string> sorted_reversed_hosts(const SiteTable& table) {
   std::vector<std::string> all;
   for (std::size_t i = 0; i < table.size(); ++i) {
     for (const config::HostPattern& host : table.at(i).config.hosts) all.push_back(reversed_host(host));
@@ -42,7 +42,7 @@ void append_host(const config::HostPattern& host, const std::vector<std::string>
     to.append(*at).append(1, '\n');
 }
 
-std::uint64_t digest_of(const Site& site, const std::vector<std::string>& all_hosts) {
+std::uint64_t key_scheme_digest(const Site& site, const std::vector<std::string>& all_hosts) {
   std::string text;
   for (const config::HostPattern& host : site.config.hosts) append_host(host, all_hosts, text);
   text.append(site.uri_policy.sort_query ? "sort" : "").append(site.uri_policy.drop_query ? "drop" : "");
@@ -53,9 +53,9 @@ std::uint64_t digest_of(const Site& site, const std::vector<std::string>& all_ho
 
 }  // namespace
 
-KeySchemeHistory::KeySchemeHistory(std::string file) : file_(std::move(file)) { read(); }
+CacheKeySchemeHistory::CacheKeySchemeHistory(std::string file) : file_(std::move(file)) { read(); }
 
-void KeySchemeHistory::read() {
+void CacheKeySchemeHistory::read() {
   if (file_.empty()) return;
   const auto text = read_private_file(file_, kMaxNamesFileBytes);
   if (!text || !*text) return;
@@ -67,15 +67,15 @@ void KeySchemeHistory::read() {
   schemes_.clear();
 }
 
-std::vector<SitePurgeCutoff> KeySchemeHistory::apply_site_table(const SiteTable& table,
-                                                                std::uint64_t newest) {
-  const std::vector<std::string> all_hosts = hosts_of(table);
+std::vector<SitePurgeCutoff> CacheKeySchemeHistory::update_key_schemes(const SiteTable& table,
+                                                                       std::uint64_t newest) {
+  const std::vector<std::string> all_hosts = sorted_reversed_hosts(table);
   std::map<std::uint32_t, KeyScheme> names;
   std::vector<SitePurgeCutoff> marks;
   for (std::size_t i = 0; i < table.size(); ++i) {
     const Site& site = table.at(i);
     const auto old = schemes_.find(site.id);
-    KeyScheme name{digest_of(site, all_hosts), newest};
+    KeyScheme name{key_scheme_digest(site, all_hosts), newest};
     if (old != schemes_.end() && old->second.digest == name.digest) name.until = old->second.until;
     if (name.until != 0) marks.push_back({site.id, name.until});
     names.emplace(site.id, name);
@@ -85,7 +85,7 @@ std::vector<SitePurgeCutoff> KeySchemeHistory::apply_site_table(const SiteTable&
   return marks;
 }
 
-Result<void> KeySchemeHistory::save() {
+Result<void> CacheKeySchemeHistory::save() {
   if (file_.empty() || is_saved_) return {};
   std::ostringstream text;
   for (const auto& [site, name] : schemes_) text << site << ' ' << name.digest << ' ' << name.until << '\n';

@@ -23,9 +23,9 @@ std::uint64_t load(const char* bytes, std::size_t size) {
 
 }  // namespace
 
-template <PathPatterns::Side kSide>
-std::uint64_t PathPatterns::Index<kSide>::mix(std::uint64_t hash, std::string_view text, std::size_t from,
-                                              std::size_t to) {
+template <PathPatternMatcher::Side kSide>
+std::uint64_t PathPatternMatcher::Index<kSide>::mix(std::uint64_t hash, std::string_view text,
+                                                    std::size_t from, std::size_t to) {
   while (from < to) {
     const std::size_t size = std::min<std::size_t>(to - from, 8);
     const char* const bytes = text.data() + (kSide == Side::kHead ? from : text.size() - from - size);
@@ -35,9 +35,9 @@ std::uint64_t PathPatterns::Index<kSide>::mix(std::uint64_t hash, std::string_vi
   return hash;
 }
 
-template <PathPatterns::Side kSide>
+template <PathPatternMatcher::Side kSide>
 template <class Take>
-void PathPatterns::Index<kSide>::for_each_literal_hash(std::string_view text, const Take& visit) const {
+void PathPatternMatcher::Index<kSide>::for_each_literal_hash(std::string_view text, const Take& visit) const {
   std::uint64_t hash = 0;
   std::size_t at = 0;
   for (const std::uint32_t length : lengths_) {
@@ -48,8 +48,8 @@ void PathPatterns::Index<kSide>::for_each_literal_hash(std::string_view text, co
   }
 }
 
-template <PathPatterns::Side kSide>
-void PathPatterns::Index<kSide>::build(std::vector<IndexedPattern> patterns) {
+template <PathPatternMatcher::Side kSide>
+void PathPatternMatcher::Index<kSide>::build(std::vector<IndexedPattern> patterns) {
   for (const IndexedPattern& indexed : patterns) lengths_.push_back(indexed.literal);
   std::sort(lengths_.begin(), lengths_.end());
   lengths_.erase(std::unique(lengths_.begin(), lengths_.end()), lengths_.end());
@@ -75,8 +75,8 @@ void PathPatterns::Index<kSide>::build(std::vector<IndexedPattern> patterns) {
   for (std::size_t i = 1; i < first_.size(); ++i) first_[i] += first_[i - 1];
 }
 
-template <PathPatterns::Side kSide>
-bool PathPatterns::Index<kSide>::matches(const IndexedPattern& indexed, std::string_view path) const {
+template <PathPatternMatcher::Side kSide>
+bool PathPatternMatcher::Index<kSide>::matches(const IndexedPattern& indexed, std::string_view path) const {
   const std::string_view text = indexed.pattern.text;
   if (indexed.shape == Shape::kExact) return text == path;
   if (indexed.shape == Shape::kOther) return http::matches_pattern(text, path);
@@ -84,8 +84,8 @@ bool PathPatterns::Index<kSide>::matches(const IndexedPattern& indexed, std::str
                               : path.ends_with(text.substr(text.size() - indexed.literal));
 }
 
-template <PathPatterns::Side kSide>
-void PathPatterns::Index<kSide>::find(std::string_view path, std::vector<std::uint32_t>& to) const {
+template <PathPatternMatcher::Side kSide>
+void PathPatternMatcher::Index<kSide>::find(std::string_view path, std::vector<std::uint32_t>& to) const {
   for_each_literal_hash(path, [&](std::uint64_t hash) {
     const std::size_t slot = slot_of(hash);
     for (std::uint32_t i = first_[slot]; i < first_[slot + 1]; ++i) {
@@ -94,7 +94,7 @@ void PathPatterns::Index<kSide>::find(std::string_view path, std::vector<std::ui
   });
 }
 
-PathPatterns::PathPatterns(std::vector<Pattern> patterns) {
+PathPatternMatcher::PathPatternMatcher(std::vector<Pattern> patterns) {
   std::vector<IndexedPattern> heads;
   std::vector<IndexedPattern> tails;
   for (Pattern& pattern : patterns) {
@@ -110,7 +110,7 @@ PathPatterns::PathPatterns(std::vector<Pattern> patterns) {
   tails_.build(std::move(tails));
 }
 
-void PathPatterns::find(std::string_view path, std::vector<std::uint32_t>& to) const {
+void PathPatternMatcher::find(std::string_view path, std::vector<std::uint32_t>& to) const {
   if (!heads_.empty()) heads_.find(path, to);
   if (!tails_.empty()) tails_.find(path, to);
 }

@@ -11,14 +11,14 @@ namespace meridian::edge {
 // Matches a path against many patterns (lib/http/pattern.h). A search costs a few instructions per character
 // of the path, regardless of the number of patterns: each pattern is indexed by its literal prefix or suffix,
 // whichever is longer. Only patterns with neither, such as "*a*", are compared one by one.
-class PathPatterns {
+class PathPatternMatcher {
  public:
   // A pattern and the number that find() reports for it. Several patterns may have the same number.
   struct Pattern {
     std::string text;
     std::uint32_t number = 0;
   };
-  explicit PathPatterns(std::vector<Pattern> patterns);
+  explicit PathPatternMatcher(std::vector<Pattern> patterns);
 
   // Appends the numbers of the matching patterns, in any order. A number is repeated if several of its
   // patterns match.

@@ -39,13 +39,13 @@ std::string PurgeUrlMapper::canonical_host_url(std::string_view url) const {
   return at_own;
 }
 
-bool PurgeUrlMapper::rewrites_query(std::string_view url, std::string& key) const {
+bool PurgeUrlMapper::try_rewrite_query(std::string_view url, std::string& key) const {
   if (url.find('?') == std::string_view::npos) return false;
   const std::optional<PurgeUrl> parts = parts_of(url);
   if (!parts) return false;
   const std::size_t site = table_->find(parts->host);
   if (site >= SiteTable::kRegionHost) return false;
-  http::TargetKey made;
+  http::UrlCacheKey made;
   const auto key_by = [&](const http::UriPolicy& policy) {
     return http::make_cache_key(parts->scheme, parts->authority, parts->path, policy, made);
   };
@@ -53,7 +53,7 @@ bool PurgeUrlMapper::rewrites_query(std::string_view url, std::string& key) cons
   http::UriPolicy policy = named.uri_policy;
   // Rules match the normalized path, as it appears in the cache key.
   if (named.rules && named.rules->has_query_rules() && key_by({}) == http::UriError::kNone)
-    policy = uri_policy_of(named, made.path().substr(0, made.path().find('?')));
+    policy = uri_policy_for_path(named, made.path().substr(0, made.path().find('?')));
   if (!changes_queries(policy)) return false;
   const http::UriError error = key_by(policy);
   // If no cache key can be built, use the URL unchanged: a purge prefix may be cut off at any character.

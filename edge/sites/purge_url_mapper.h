@@ -13,7 +13,7 @@ namespace meridian::edge {
 class PurgeUrlMapper final : public CacheKeyRules {
  public:
   explicit PurgeUrlMapper(std::shared_ptr<const SiteTable> table) : table_(std::move(table)) {}
-  bool rewrites_query(std::string_view url, std::string& key) const override;
+  bool try_rewrite_query(std::string_view url, std::string& key) const override;
   std::string canonical_host_url(std::string_view url) const override;
 
  private:

@@ -119,12 +119,12 @@ bool any_reading_has(std::string_view query, std::string_view name, std::string_
 
 }  // namespace
 
-bool query_may_have(std::string_view query, std::string_view name, std::string_view value,
-                    NameCase name_case) {
+bool query_may_have_parameter(std::string_view query, std::string_view name, std::string_view value,
+                              NameCase name_case) {
   return any_reading_has(query, name, value, name_case, true);
 }
 
-bool query_surely_has(std::string_view query, std::string_view name, std::string_view value) {
+bool query_certainly_has_parameter(std::string_view query, std::string_view name, std::string_view value) {
   const auto is_literal = [&](std::string_view found, std::string_view encoded) {
     return http::matches_pattern(name, found) && value_matches(value, encoded);
   };

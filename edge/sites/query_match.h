@@ -12,10 +12,10 @@ namespace meridian::edge {
 enum class NameCase : std::uint8_t { kExact, kIgnored };
 
 // Returns true if any of these interpretations of the query contains the parameter.
-bool query_may_have(std::string_view query, std::string_view name, std::string_view value,
-                    NameCase name_case);
+bool query_may_have_parameter(std::string_view query, std::string_view name, std::string_view value,
+                              NameCase name_case);
 
 // Returns true if the query has the parameter as written, and no interpretation yields another value for it.
-bool query_surely_has(std::string_view query, std::string_view name, std::string_view value);
+bool query_certainly_has_parameter(std::string_view query, std::string_view name, std::string_view value);
 
 }  // namespace meridian::edge

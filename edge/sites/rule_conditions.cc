@@ -40,7 +40,7 @@ bool has_cookie(const http::FieldList& fields, const NamedValue& wanted) {
                             http::matches_pattern(wanted.value, http::trim(value)));
   };
   for (const http::Field& field : fields) {
-    if (field.id == http::FieldId::kCookie) for_each_pair(field.value, ';', look);
+    if (field.id == http::FieldId::kCookie) for_each_name_value_pair(field.value, ';', look);
   }
   return is_found;
 }
@@ -51,7 +51,7 @@ bool has_cookie(const http::FieldList& fields, const NamedValue& wanted) {
 enum class GuardEffect : std::uint8_t { kNone, kApplies, kLifts };
 
 GuardEffect guard_effect(const config::RuleConfig& rule, const RuleConditionConfig& condition) {
-  const config::SiteSettings& settings = *rule.settings;
+  const config::SiteOverrides& settings = *rule.settings;
   const config::SiteConfig& values = settings.values;
   const bool is_when = &condition == &rule.when;
   const bool sets_optional = settings.has("client_certificate.optional");
@@ -88,11 +88,11 @@ bool has_parameter(const config::RuleConfig& rule, const RuleConditionConfig& co
   const std::string_view query = target.substr(question + 1);
   return std::any_of(condition.query.begin(), condition.query.end(), [&](const std::string& entry) {
     const NamedValue wanted(entry);
-    if (!query_may_have(query, wanted.name, wanted.value, NameCase::kIgnored)) return false;
+    if (!query_may_have_parameter(query, wanted.name, wanted.value, NameCase::kIgnored)) return false;
     const GuardEffect effect = guard_effect(rule, condition);
-    if (effect == GuardEffect::kLifts) return query_surely_has(query, wanted.name, wanted.value);
+    if (effect == GuardEffect::kLifts) return query_certainly_has_parameter(query, wanted.name, wanted.value);
     return effect == GuardEffect::kApplies ||
-           query_may_have(query, wanted.name, wanted.value, NameCase::kExact);
+           query_may_have_parameter(query, wanted.name, wanted.value, NameCase::kExact);
   });
 }
 
@@ -170,7 +170,7 @@ bool rule_conditions_match(const config::RuleConfig& rule, const RuleMatchInput&
          !any_key_evaluates_to(rule, rule.unless, subject, true);
 }
 
-bool has_conditions_beyond_key(const config::RuleConfig& rule) {
+bool has_conditions_outside_cache_key(const config::RuleConfig& rule) {
   return is_set_beyond_key(rule.when) || is_set_beyond_key(rule.unless);
 }
 

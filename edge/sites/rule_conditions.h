@@ -26,6 +26,6 @@ class RuleMatchInput {
 bool rule_conditions_match(const config::RuleConfig& rule, const RuleMatchInput& subject);
 
 // Returns true if the rule's conditions use a request attribute that is not part of the cache key.
-bool has_conditions_beyond_key(const config::RuleConfig& rule);
+bool has_conditions_outside_cache_key(const config::RuleConfig& rule);
 
 }  // namespace meridian::edge

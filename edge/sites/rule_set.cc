@@ -28,7 +28,7 @@ constexpr std::array<std::string_view, 15> kClientFacingKeys = {"body_limit",
                                                                 "shed",
                                                                 "upgrade"};
 
-bool affects_cached_response(const config::SiteSettings& settings) {
+bool affects_cached_response(const config::SiteOverrides& settings) {
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](const std::string& key) {
     // A request whose client certificate is forwarded to the origin bypasses the cache.
     if (key.starts_with("https.") || key.starts_with("client_certificate.")) return false;
@@ -40,14 +40,14 @@ void append_keys(const config::FlatConfig& keys, std::string& to) {
   for (const auto& [key, value] : keys) to.append(key).append("=").append(value) += '\n';
 }
 
-std::string text_of(const config::SiteSettings& settings) {
+std::string serialize_settings(const config::SiteOverrides& settings) {
   std::string text;
   append_keys(config::flatten_site_settings(settings), text);
   return text;
 }
 
-std::vector<PathPatterns::Pattern> patterns_of(const std::vector<config::RuleConfig>& rules) {
-  std::vector<PathPatterns::Pattern> patterns;
+std::vector<PathPatternMatcher::Pattern> collect_path_patterns(const std::vector<config::RuleConfig>& rules) {
+  std::vector<PathPatternMatcher::Pattern> patterns;
   for (std::uint32_t i = 0; i < rules.size(); ++i) {
     if (rules[i].paths.empty()) patterns.push_back({"*", i});
     for (const std::string& path : rules[i].paths) patterns.push_back({path, i});
@@ -69,23 +69,23 @@ bool sets_limit_by_path(const config::RuleConfig& rule) {
   return !rule.paths.empty() && rule.settings->has("limit");
 }
 
-GuardedPaths paths_guarded_by(const std::vector<config::RuleConfig>& rules,
-                              bool (*is_guard)(const config::RuleConfig&)) {
-  std::vector<PathPatterns::Pattern> patterns;
+ProtectedPathMatcher paths_guarded_by(const std::vector<config::RuleConfig>& rules,
+                                      bool (*is_guard)(const config::RuleConfig&)) {
+  std::vector<PathPatternMatcher::Pattern> patterns;
   for (std::uint32_t i = 0; i < rules.size(); ++i) {
     if (!is_guard(rules[i])) continue;
     for (const std::string& path : rules[i].paths) patterns.push_back({path, i});
   }
-  return GuardedPaths(patterns);
+  return ProtectedPathMatcher(patterns);
 }
 
 }  // namespace
 
-RuleSet::Traits RuleSet::traits_of(const config::RuleConfig& rule) {
-  const config::SiteSettings& settings = *rule.settings;
-  Traits traits;
+RuleSet::RuleTraits RuleSet::compute_rule_traits(const config::RuleConfig& rule) {
+  const config::SiteOverrides& settings = *rule.settings;
+  RuleTraits traits;
   traits.is_conditional = config::has_conditions(rule.when) || config::has_conditions(rule.unless);
-  traits.is_selective = has_conditions_beyond_key(rule) && affects_cached_response(settings);
+  traits.is_selective = has_conditions_outside_cache_key(rule) && affects_cached_response(settings);
   traits.changes_query = settings.has("cache.query") || settings.has("cache.query_drop");
   traits.sets_limit = settings.has("limit");
   traits.matches_suffix = std::any_of(rule.paths.begin(), rule.paths.end(), [](const std::string& path) {
@@ -93,28 +93,29 @@ RuleSet::Traits RuleSet::traits_of(const config::RuleConfig& rule) {
   });
   traits.sets_optional = settings.has("client_certificate.optional");
   traits.sets_names = settings.has("client_certificate.names");
-  if (affects_cached_response(settings)) traits.digest = hash_bytes(text_of(settings));
+  if (affects_cached_response(settings)) traits.digest = hash_bytes(serialize_settings(settings));
   return traits;
 }
 
 RuleSet::RuleSet(std::vector<config::RuleConfig> rules)
     : rules_(std::move(rules)),
-      paths_(patterns_of(rules_)),
+      paths_(collect_path_patterns(rules_)),
       limited_paths_(paths_guarded_by(rules_, limits_rate)),
       client_cert_paths_(paths_guarded_by(rules_, demands_certificate)),
       has_path_rate_limits_(std::any_of(rules_.begin(), rules_.end(), sets_limit_by_path)) {
   for (const config::RuleConfig& rule : rules_) {
-    const Traits& traits = traits_.emplace_back(traits_of(rule));
+    const RuleTraits& traits = traits_.emplace_back(compute_rule_traits(rule));
     has_client_cert_rules_ = has_client_cert_rules_ || traits.sets_optional || traits.sets_names;
     if (!traits.changes_query) continue;
     for (const std::string& path : rule.paths) cache_key_digest_.append(path) += '\n';
-    cache_key_digest_ += text_of(*rule.settings);
+    cache_key_digest_ += serialize_settings(*rule.settings);
   }
   version_ = compute_version();
 }
 
 std::string RuleSet::compute_version() const {
-  if (std::none_of(traits_.begin(), traits_.end(), [](const Traits& traits) { return traits.is_selective; }))
+  if (std::none_of(traits_.begin(), traits_.end(),
+                   [](const RuleTraits& traits) { return traits.is_selective; }))
     return {};
   std::string text;
   for (std::size_t i = 0; i < rules_.size(); ++i) {
@@ -128,13 +129,13 @@ std::string RuleSet::compute_version() const {
 }
 
 template <class Applies>
-void RuleSet::match_if(std::string_view path, const Applies& applies, Match& match) const {
+void RuleSet::match_with_predicate(std::string_view path, const Applies& applies, Match& match) const {
   match.rules.clear();
   match.is_selective = match.changes_query = false;
   paths_.find(path, match.rules);
   if (match.rules.empty()) return;
   const auto leaves = [&](std::uint32_t rule) {
-    const Traits& traits = traits_[rule];
+    const RuleTraits& traits = traits_[rule];
     match.is_selective |= traits.is_selective;
     match.changes_query |= traits.changes_query;
     return traits.is_conditional && !applies(rule);
@@ -149,7 +150,7 @@ void RuleSet::match_if(std::string_view path, const Applies& applies, Match& mat
 }
 
 void RuleSet::match(std::string_view path, const RuleMatchInput& subject, Match& match) const {
-  match_if(
+  match_with_predicate(
       path, [&](std::uint32_t rule) { return rule_conditions_match(rules_[rule], subject); }, match);
 }
 
@@ -167,7 +168,7 @@ void RuleSet::match(std::string_view path, std::string_view choice, Match& match
   const auto is_chosen = [choice](std::uint32_t rule) {
     return choice.find("." + std::to_string(rule) + ".") != std::string_view::npos;
   };
-  match_if(path, is_chosen, match);
+  match_with_predicate(path, is_chosen, match);
 }
 
 std::string RuleSet::cache_variant_key(const Match& match) const {
@@ -178,7 +179,7 @@ std::string RuleSet::cache_variant_key(const Match& match) const {
   return selector;
 }
 
-bool RuleSet::conditions_hold(std::uint32_t rule, const RuleMatchInput& subject) const {
+bool RuleSet::matches_rule_conditions(std::uint32_t rule, const RuleMatchInput& subject) const {
   return !traits_[rule].is_conditional || rule_conditions_match(rules_[rule], subject);
 }
 
@@ -199,13 +200,13 @@ bool RuleSet::find_rate_limits(std::span<const std::string_view> readings, const
   limited_paths_.find(readings, to.added_limits);
   std::erase_if(to.added_limits, [&](std::uint32_t rule) {
     return std::binary_search(match.rules.begin(), match.rules.end(), rule) ||
-           !conditions_hold(rule, subject);
+           !matches_rule_conditions(rule, subject);
   });
   if (to.added_limits.empty()) return false;
   bool is_replaced = false;
   limited_paths_.find_without_path_info(readings, scratch);
   for (const std::uint32_t rule : scratch) {
-    if ((!to.rules.empty() && rule <= to.rules[0]) || !conditions_hold(rule, subject)) continue;
+    if ((!to.rules.empty() && rule <= to.rules[0]) || !matches_rule_conditions(rule, subject)) continue;
     choose(rule);
     is_replaced = true;
   }
@@ -218,7 +219,7 @@ bool RuleSet::find_rate_limits(std::span<const std::string_view> readings, const
 bool RuleSet::add_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
                               Match& to, std::vector<std::uint32_t>& scratch) const {
   limited_paths_.find(readings, scratch);
-  std::erase_if(scratch, [&](std::uint32_t rule) { return !conditions_hold(rule, subject); });
+  std::erase_if(scratch, [&](std::uint32_t rule) { return !matches_rule_conditions(rule, subject); });
   to.added_limits.insert(to.added_limits.end(), scratch.begin(), scratch.end());
   return !scratch.empty();
 }
@@ -237,7 +238,7 @@ RuleSet::ClientCertRequirement RuleSet::client_cert_requirement(std::span<const 
   client_cert_paths_.find(readings, scratch);
   ClientCertRequirement demand;
   for (const std::uint32_t rule : scratch) {
-    if (!conditions_hold(rule, subject)) continue;
+    if (!matches_rule_conditions(rule, subject)) continue;
     const config::ClientCertificateConfig& wanted = rules_[rule].settings->values.client_certificate;
     if (rule >= first_optional && traits_[rule].sets_optional && !wanted.is_optional)
       demand.is_required = true;
@@ -248,7 +249,7 @@ RuleSet::ClientCertRequirement RuleSet::client_cert_requirement(std::span<const 
   return demand;
 }
 
-std::vector<const config::RuleConfig*> RuleSet::query_rules(std::string_view path) const {
+std::vector<const config::RuleConfig*> RuleSet::query_normalization_rules(std::string_view path) const {
   if (cache_key_digest_.empty()) return {};
   std::vector<std::uint32_t> found;
   paths_.find(path, found);

@@ -67,7 +67,7 @@ class RuleSet {
 
   // Returns the rules that change how the query string enters the cache key for this path. Such rules have no
   // conditions.
-  std::vector<const config::RuleConfig*> query_rules(std::string_view path) const;
+  std::vector<const config::RuleConfig*> query_normalization_rules(std::string_view path) const;
   bool has_query_rules() const { return !cache_key_digest_.empty(); }
   // Returns a fingerprint of all rule settings that affect the cache keys of the site's URLs.
   const std::string& cache_key_digest() const { return cache_key_digest_; }
@@ -76,7 +76,7 @@ class RuleSet {
   std::size_t size() const { return rules_.size(); }
 
  private:
-  struct Traits {
+  struct RuleTraits {
     bool is_conditional = false;
     bool is_selective = false;
     bool changes_query = false;
@@ -86,18 +86,18 @@ class RuleSet {
     bool sets_names = false;
     std::uint64_t digest = 0;  // hash of the rule's settings; 0 if they do not affect cached responses
   };
-  static Traits traits_of(const config::RuleConfig& rule);
+  static RuleTraits compute_rule_traits(const config::RuleConfig& rule);
   std::string compute_version() const;
-  bool conditions_hold(std::uint32_t rule, const RuleMatchInput& subject) const;
+  bool matches_rule_conditions(std::uint32_t rule, const RuleMatchInput& subject) const;
   // Like match(), but the predicate `applies` decides whether a conditional rule applies.
   template <class Applies>
-  void match_if(std::string_view path, const Applies& applies, Match& match) const;
+  void match_with_predicate(std::string_view path, const Applies& applies, Match& match) const;
 
   std::vector<config::RuleConfig> rules_;
-  std::vector<Traits> traits_;
-  PathPatterns paths_;
-  GuardedPaths limited_paths_;
-  GuardedPaths client_cert_paths_;
+  std::vector<RuleTraits> traits_;
+  PathPatternMatcher paths_;
+  ProtectedPathMatcher limited_paths_;
+  ProtectedPathMatcher client_cert_paths_;
   bool has_path_rate_limits_ = false;
   bool has_client_cert_rules_ = false;
   std::string cache_key_digest_;

@@ -37,15 +37,15 @@ upstream::HealthCheckOptions health_check(const config::SiteConfig& site) {
   return to;
 }
 
-upstream::GroupOptions group_options(const config::SiteConfig& site,
-                                     const std::shared_ptr<const OutboundAddressRules>& reach,
-                                     SiteFileCache& files) {
+upstream::UpstreamGroupOptions group_options(const config::SiteConfig& site,
+                                             const std::shared_ptr<const OutboundAddressRules>& reach,
+                                             SiteFileCache& files) {
   const config::UpstreamConfig& from = site.upstream;
-  upstream::GroupOptions to;
+  upstream::UpstreamGroupOptions to;
   to.name = site.name;
   to.allowed_addresses = reach;
   for (const config::OriginConfig& origin : site.origins) {
-    upstream::TargetOptions target;
+    upstream::UpstreamTargetOptions target;
     target.url = origin.url;
     target.weight = origin.weight;
     target.backup = origin.backup;
@@ -55,15 +55,15 @@ upstream::GroupOptions group_options(const config::SiteConfig& site,
     to.targets.push_back(std::move(target));
   }
   to.balance = from.balance == config::LoadBalancingPolicy::kConsistentHash
-                   ? upstream::GroupOptions::Balance::kConsistentHash
-                   : upstream::GroupOptions::Balance::kLeastOfTwo;
+                   ? upstream::UpstreamGroupOptions::Balance::kConsistentHash
+                   : upstream::UpstreamGroupOptions::Balance::kLeastOfTwo;
   to.connect_timeout_ms = from.connect_timeout_ms;
   to.first_byte_timeout_ms = from.first_byte_timeout_ms;
   to.between_bytes_timeout_ms = from.between_bytes_timeout_ms;
   to.total_timeout_ms = from.total_timeout_ms;
   to.retries = from.retries;
-  to.retry_on = from.retry_on == config::RetryOn::kAny ? upstream::GroupOptions::RetryOn::kAny
-                                                       : upstream::GroupOptions::RetryOn::kConnection;
+  to.retry_on = from.retry_on == config::RetryOn::kAny ? upstream::UpstreamGroupOptions::RetryOn::kAny
+                                                       : upstream::UpstreamGroupOptions::RetryOn::kConnection;
   to.retry_budget = from.retry_budget;
   to.retry_backoff_ms = from.retry_backoff_ms;
   to.connections = from.connections;
@@ -128,13 +128,13 @@ config::HeaderValues::Value https_headers(const config::SiteConfig& site) {
 
 }  // namespace
 
-http::UriPolicy uri_policy_of(const Site& site, std::string_view path) {
-  const std::vector<const config::RuleConfig*> rules = site.rules->query_rules(path);
-  return rules.empty() ? site.uri_policy : uri_policy(config::site_with_rules(site.config, rules).cache);
+http::UriPolicy uri_policy_for_path(const Site& site, std::string_view path) {
+  const std::vector<const config::RuleConfig*> rules = site.rules->query_normalization_rules(path);
+  return rules.empty() ? site.uri_policy : uri_policy(config::apply_rules_to_site(site.config, rules).cache);
 }
 
-bool same_origin_options(const upstream::GroupOptions& a, const upstream::GroupOptions& b) {
-  const auto tie = [](const upstream::GroupOptions& o) {
+bool same_origin_options(const upstream::UpstreamGroupOptions& a, const upstream::UpstreamGroupOptions& b) {
+  const auto tie = [](const upstream::UpstreamGroupOptions& o) {
     return std::tie(o.name, o.balance, o.connect_timeout_ms, o.first_byte_timeout_ms,
                     o.between_bytes_timeout_ms, o.total_timeout_ms, o.retries, o.retry_on, o.retry_budget,
                     o.retry_backoff_ms, o.connections, o.queue, o.queue_timeout_ms, o.max_buffered_body_bytes,
@@ -144,7 +144,8 @@ bool same_origin_options(const upstream::GroupOptions& a, const upstream::GroupO
                     o.tls.key_file, o.tls_files, o.tls_server_name, o.health_check, o.http2, o.streams,
                     o.window_bytes, o.grpc_idle_timeout_ms);
   };
-  const auto same_target = [](const upstream::TargetOptions& x, const upstream::TargetOptions& y) {
+  const auto same_target = [](const upstream::UpstreamTargetOptions& x,
+                              const upstream::UpstreamTargetOptions& y) {
     return x.url == y.url && x.weight == y.weight && x.backup == y.backup &&
            x.requests_per_s == y.requests_per_s && x.connections == y.connections &&
            x.limits.line_bytes == y.limits.line_bytes && x.limits.header_bytes == y.limits.header_bytes &&
@@ -167,13 +168,14 @@ Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
       std::any_of(config.request_headers.begin(), config.request_headers.end(),
                   [](const auto& header) { return http::field_id(header.name) == http::FieldId::kCookie; });
   if (hides_cookies) site->config.cache.cookies.ignore = {"*"};
-  site->id = site_number(config.name);
+  site->id = site_id_from_name(config.name);
   site->uri_policy = uri_policy(config.cache);
   site->request_id_field = http::field_id(config.forwarding.request_id_header);
   site->origin_options = group_options(config, reach, files);
   site->needs_geolocation = config.client_geo || config.region_redirect.enabled;
-  site->compresses = config.compress && std::none_of(config.response_headers.begin(),
-                                                     config.response_headers.end(), forbids_compression);
+  site->is_compression_enabled =
+      config.compress &&
+      std::none_of(config.response_headers.begin(), config.response_headers.end(), forbids_compression);
   site->limits = limits::RateLimit::build_for_site(config, nullptr);
   site->has_base_path = std::any_of(
       config.origins.begin(), config.origins.end(),
@@ -181,11 +183,11 @@ Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
   auto authority =
       files.load_client_ca(config.client_certificate.ca_file, config.client_certificate.crl_file);
   if (!authority) return Failure(authority.error());
-  site->client_authority = *std::move(authority);
-  site->checks_connection = config.https.only || site->client_authority != nullptr;
+  site->client_ca = *std::move(authority);
+  site->checks_connection = config.https.only || site->client_ca != nullptr;
   site->https_headers = https_headers(config);
   site->edits_responses = !site->https_headers.empty();
-  auto pages = files.error_pages(config.error_pages.directory);
+  auto pages = files.load_error_pages(config.error_pages.directory);
   if (!pages) return Failure(pages.error());
   site->error_pages = *std::move(pages);
   return site;

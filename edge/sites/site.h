@@ -29,17 +29,17 @@ struct Site {
   http::FieldId request_id_field = http::FieldId::kOther;
   std::shared_ptr<upstream::SharedGroup> origins;
   std::shared_ptr<SiteMetricSeries> series;  // the metric series that counts this site's requests
-  upstream::GroupOptions origin_options;
-  double budget_share = 1;           // this edge's fraction of the origin budget; see budget_share.h
-  bool needs_geolocation = false;    // every request needs a geolocation lookup
-  bool compresses = false;           // `compress` is on and `response_headers` does not forbid compression
-  bool checks_connection = false;    // `https.only` or `client_certificate` is configured
-  bool edits_responses = false;      // response headers sent to clients may differ from the stored headers
-  bool has_base_path = false;        // an origin URL has a base path, which requests must not escape
-  SiteFileCache::Pages error_pages;  // the site's custom error pages
+  upstream::UpstreamGroupOptions origin_options;
+  double budget_share = 1;              // this edge's fraction of the origin budget; see budget_share.h
+  bool needs_geolocation = false;       // every request needs a geolocation lookup
+  bool is_compression_enabled = false;  // `compress` is on and `response_headers` does not forbid compression
+  bool checks_connection = false;       // `https.only` or `client_certificate` is configured
+  bool edits_responses = false;         // response headers sent to clients may differ from the stored headers
+  bool has_base_path = false;           // an origin URL has a base path, which requests must not escape
+  SiteFileCache::ErrorPages error_pages;      // the site's custom error pages
   config::HeaderValues::Value https_headers;  // `response_headers` plus Strict-Transport-Security
   // CA for client certificates; nullptr if none are requested.
-  std::shared_ptr<const ClientCaStore> client_authority;
+  std::shared_ptr<const ClientCaStore> client_ca;
   std::shared_ptr<const RuleSet> rules;  // nullptr if the site has no rules, or they are already applied
   // Nullptr if neither the site nor its rules require authentication.
   std::shared_ptr<const SiteAccessPolicy> access;
@@ -57,8 +57,8 @@ struct Site {
     const config::SiteConfig& config, const std::shared_ptr<const OutboundAddressRules>& reach,
     SiteFileCache& files);
 // Returns the query normalization policy for cache keys of this path, with the site's rules applied.
-http::UriPolicy uri_policy_of(const Site& site, std::string_view path);
+http::UriPolicy uri_policy_for_path(const Site& site, std::string_view path);
 // Returns true if both option sets are equivalent, so that they can share one origin group.
-bool same_origin_options(const upstream::GroupOptions& a, const upstream::GroupOptions& b);
+bool same_origin_options(const upstream::UpstreamGroupOptions& a, const upstream::UpstreamGroupOptions& b);
 
 }  // namespace meridian::edge

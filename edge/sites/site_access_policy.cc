@@ -31,7 +31,7 @@ void add_once(std::string_view name, std::vector<std::string_view>& to) {
 
 Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
     const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
-    const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& book) {
+    const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& key_registry) {
   const config::RuleConfig whole_site;
   std::vector<std::pair<const config::RequireConfig*, const config::RuleConfig*>> required;
   if (site.require) required.emplace_back(&*site.require, &whole_site);
@@ -42,10 +42,10 @@ Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
   if (required.empty()) return nullptr;
   std::shared_ptr<SiteAccessPolicy> made(new SiteAccessPolicy);
   made->rules_ = std::move(rules);
-  std::vector<PathPatterns::Pattern> patterns;
+  std::vector<PathPatternMatcher::Pattern> patterns;
   std::string demands;
   for (const auto& [require, rule] : required) {
-    Result<AccessRequirement> requirement = make_requirement(*require, reach, book);
+    Result<AccessRequirement> requirement = make_access_requirement(*require, reach, key_registry);
     if (!requirement) return Failure(requirement.error());
     const auto number = static_cast<std::uint32_t>(made->entries_.size());
     const bool is_conditional = config::has_conditions(rule->when) || config::has_conditions(rule->unless);
@@ -54,7 +54,7 @@ Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
     for (const std::string& path : rule->paths) patterns.push_back({path, number});
     append_demands(*require, *rule, demands);
   }
-  made->paths_ = GuardedPaths(patterns);
+  made->paths_ = ProtectedPathMatcher(patterns);
   made->digest_ = std::to_string(hash_bytes(demands));
   for (const Entry& entry : made->entries_) made->collect_credential_names(entry.requirement.config);
   return made;
@@ -72,11 +72,11 @@ void SiteAccessPolicy::collect_credential_names(const config::RequireConfig& req
   if (require.login) add_once(require.login->user_header, identity_headers_);
 }
 
-bool SiteAccessPolicy::find(std::string_view target, PathInterpretations& readings,
-                            std::vector<std::uint32_t>& to) const {
+bool SiteAccessPolicy::find_requirements(std::string_view target, UrlPathInterpretations& readings,
+                                         std::vector<std::uint32_t>& to) const {
   to.clear();
   const std::string_view path = target.substr(0, target.find('?'));
-  if (!readings.interpret(path)) return false;
+  if (!readings.compute_for_path(path)) return false;
   paths_.find(readings.all(), to);
   std::erase_if(
       to, [&](std::uint32_t entry) { return entries_[entry].requirement.is_path_exempt(path, readings); });
@@ -91,9 +91,9 @@ bool SiteAccessPolicy::is_identity_header(std::string_view name) const {
   });
 }
 
-std::string SiteAccessPolicy::without_credentials(std::string_view url) const {
+std::string SiteAccessPolicy::url_without_credentials(std::string_view url) const {
   std::string shown;
-  write_without_parameters(url, parameters_, shown);
+  copy_without_query_parameters(url, parameters_, shown);
   return shown;
 }
 

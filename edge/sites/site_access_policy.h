@@ -24,7 +24,7 @@ class SiteAccessPolicy {
   // make_requirement().
   [[nodiscard]] static Result<std::shared_ptr<const SiteAccessPolicy>> make(
       const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
-      const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& book);
+      const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& key_registry);
   SiteAccessPolicy(const SiteAccessPolicy&) = delete;
   SiteAccessPolicy& operator=(const SiteAccessPolicy&) = delete;
 
@@ -35,18 +35,19 @@ class SiteAccessPolicy {
   };
   // Sets `to` to the ascending indexes of the entries that cover this request target. Returns false if the
   // path is ambiguous.
-  bool find(std::string_view target, PathInterpretations& readings, std::vector<std::uint32_t>& to) const;
+  bool find_requirements(std::string_view target, UrlPathInterpretations& readings,
+                         std::vector<std::uint32_t>& to) const;
   const Entry& at(std::uint32_t entry) const { return entries_[entry]; }
 
   // Returns a hash of the requirements. It excludes key file paths, so edges with the same requirements have
   // the same hash.
-  const std::string& digest() const { return digest_; }
+  const std::string& requirements_digest() const { return digest_; }
   // Returns true if this header passes the authenticated client's identity to the origin. As in CGI, "X-User"
   // and "X_User" are equivalent.
   bool is_identity_header(std::string_view name) const;
   bool has_identity_headers() const { return !identity_headers_.empty(); }
   // Returns the URL without the query parameters that may hold credentials, for logging.
-  std::string without_credentials(std::string_view url) const;
+  std::string url_without_credentials(std::string_view url) const;
 
  private:
   SiteAccessPolicy() = default;
@@ -54,7 +55,7 @@ class SiteAccessPolicy {
 
   std::shared_ptr<const RuleSet> rules_;
   std::vector<Entry> entries_;
-  GuardedPaths paths_{std::vector<PathPatterns::Pattern>()};
+  ProtectedPathMatcher paths_{std::vector<PathPatternMatcher::Pattern>()};
   std::string digest_;
   std::vector<std::string_view> identity_headers_;  // views into `entries_`, as are those in `parameters_`
   std::vector<std::string_view> parameters_;

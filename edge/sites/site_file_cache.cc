@@ -18,8 +18,8 @@ std::uint64_t hash_of_pem_file(const std::string& path) {
   return text ? hash_bytes(*text) : 0;
 }
 
-Result<SiteFileCache::Pages> read_pages(const std::string& folder) {
-  SiteFileCache::Pages pages;
+Result<SiteFileCache::ErrorPages> read_pages(const std::string& folder) {
+  SiteFileCache::ErrorPages pages;
   std::error_code failed;
   for (const auto& entry : std::filesystem::directory_iterator(folder, failed)) {
     const std::string name = entry.path().filename().string();
@@ -56,11 +56,11 @@ std::uint64_t SiteFileCache::content_hash(std::initializer_list<std::string_view
   return hash_bytes(all);
 }
 
-Result<SiteFileCache::Pages> SiteFileCache::error_pages(const std::string& folder) {
-  if (folder.empty()) return Pages();
+Result<SiteFileCache::ErrorPages> SiteFileCache::load_error_pages(const std::string& folder) {
+  if (folder.empty()) return ErrorPages();
   const MutexLock lock(mutex_);
   if (const auto known = pages_.find(folder); known != pages_.end()) return known->second;
-  Result<Pages> read = read_pages(folder);
+  Result<ErrorPages> read = read_pages(folder);
   if (read) pages_.emplace(folder, *read);
   return read;
 }
@@ -69,7 +69,7 @@ Result<std::shared_ptr<const ClientCaStore>> SiteFileCache::load_client_ca(const
                                                                            const std::string& crl_file) {
   if (ca_file.empty()) return std::shared_ptr<const ClientCaStore>();
   const MutexLock lock(mutex_);
-  std::shared_ptr<const ClientCaStore>& known = authorities_[{ca_file, crl_file}];
+  std::shared_ptr<const ClientCaStore>& known = client_cas_[{ca_file, crl_file}];
   if (known != nullptr) return known;
   auto loaded = ClientCaStore::load(ca_file, crl_file);
   if (loaded) known = *loaded;

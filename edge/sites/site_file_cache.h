@@ -19,13 +19,13 @@ namespace meridian::edge {
 class SiteFileCache {
  public:
   // Error pages by status code, or by first digit for a whole status class.
-  using Pages = std::map<int, std::string>;
+  using ErrorPages = std::map<int, std::string>;
 
   // Returns a hash of the files' contents. Unset or unreadable files count as empty: the code that loads them
   // reports the error.
   std::uint64_t content_hash(std::initializer_list<std::string_view> names) EXCLUDES(mutex_);
   // Loads NNN.html and Nxx.html from the directory. Fails if one of these files cannot be read.
-  [[nodiscard]] Result<Pages> error_pages(const std::string& folder) EXCLUDES(mutex_);
+  [[nodiscard]] Result<ErrorPages> load_error_pages(const std::string& folder) EXCLUDES(mutex_);
   // Returns nullptr if `ca_file` is not set.
   [[nodiscard]] Result<std::shared_ptr<const ClientCaStore>> load_client_ca(const std::string& ca_file,
                                                                             const std::string& crl_file)
@@ -36,8 +36,8 @@ class SiteFileCache {
   // served.
   Mutex mutex_;
   std::map<std::string, std::uint64_t, std::less<>> hashes_ GUARDED_BY(mutex_);
-  std::map<std::string, Pages, std::less<>> pages_ GUARDED_BY(mutex_);
-  std::map<std::pair<std::string, std::string>, std::shared_ptr<const ClientCaStore>> authorities_
+  std::map<std::string, ErrorPages, std::less<>> pages_ GUARDED_BY(mutex_);
+  std::map<std::pair<std::string, std::string>, std::shared_ptr<const ClientCaStore>> client_cas_
       GUARDED_BY(mutex_);
 };
 

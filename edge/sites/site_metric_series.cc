@@ -25,7 +25,7 @@ void report(stats::SourcedMetric metric, std::string_view site,
 
 }  // namespace
 
-SiteCounters& SiteMetricSeries::counters_for(const EventLoop& loop) {
+SiteCounters& SiteMetricSeries::counters_for_loop(const EventLoop& loop) {
   const MutexLock lock(mutex_);
   return cells_[&loop];
 }

@@ -60,7 +60,7 @@ struct SiteCounterTotals {
 
 // One origin's counters, accumulated across configuration reloads.
 struct OriginTotals {
-  upstream::TargetCounts counts;
+  upstream::TargetCountersSnapshot counts;
   std::uint64_t probes = 0, failed_probes = 0;
   std::uint64_t probed_round = 0;  // the SiteMetrics round in which probes were last accumulated
 };
@@ -74,7 +74,7 @@ class SiteMetricSeries {
   const std::string& name() const { return name_; }
   bool is_shared() const { return is_shared_; }
   // Returns the event loop's counters, creating them on first use. They live as long as the series.
-  SiteCounters& counters_for(const EventLoop& loop) EXCLUDES(mutex_);
+  SiteCounters& counters_for_loop(const EventLoop& loop) EXCLUDES(mutex_);
   // Returns the counters summed over all event loops. Thread-safe.
   SiteCounterTotals sum_counters() const EXCLUDES(mutex_);
   SiteErrorCounts error_counts() const EXCLUDES(mutex_);

@@ -8,21 +8,21 @@ namespace meridian::edge {
 namespace {
 
 using stats::SourcedMetric;
-using upstream::TargetCounts;
-using upstream::TargetState;
-using Breaker = TargetState::Breaker;
-using Health = TargetState::Health;
+using upstream::TargetCountersSnapshot;
+using upstream::TargetStateSnapshot;
+using Breaker = TargetStateSnapshot::Breaker;
+using Health = TargetStateSnapshot::Health;
 
-constexpr std::pair<SourcedMetric, std::uint64_t TargetCounts::*> kCounters[] = {
-    {SourcedMetric::kOriginRequests, &TargetCounts::requests},
-    {SourcedMetric::kOriginFailures, &TargetCounts::failures},
-    {SourcedMetric::kOriginRetries, &TargetCounts::retries},
-    {SourcedMetric::kOriginRefused, &TargetCounts::refused},
-    {SourcedMetric::kOriginYielded, &TargetCounts::yielded},
-    {SourcedMetric::kOriginForbidden, &TargetCounts::forbidden},
-    {SourcedMetric::kOriginLinesDropped, &TargetCounts::dropped_lines},
-    {SourcedMetric::kOriginConnects, &TargetCounts::connects},
-    {SourcedMetric::kOriginReuses, &TargetCounts::reuses},
+constexpr std::pair<SourcedMetric, std::uint64_t TargetCountersSnapshot::*> kCounters[] = {
+    {SourcedMetric::kOriginRequests, &TargetCountersSnapshot::requests},
+    {SourcedMetric::kOriginFailures, &TargetCountersSnapshot::failures},
+    {SourcedMetric::kOriginRetries, &TargetCountersSnapshot::retries},
+    {SourcedMetric::kOriginRefused, &TargetCountersSnapshot::refused},
+    {SourcedMetric::kOriginYielded, &TargetCountersSnapshot::yielded},
+    {SourcedMetric::kOriginForbidden, &TargetCountersSnapshot::forbidden},
+    {SourcedMetric::kOriginLinesDropped, &TargetCountersSnapshot::dropped_lines},
+    {SourcedMetric::kOriginConnects, &TargetCountersSnapshot::connects},
+    {SourcedMetric::kOriginReuses, &TargetCountersSnapshot::reuses},
 };
 constexpr std::pair<Breaker, std::string_view> kBreakers[] = {
     {Breaker::kClosed, "closed"}, {Breaker::kOpen, "open"}, {Breaker::kHalfOpen, "half-open"}};
@@ -31,7 +31,7 @@ constexpr std::pair<Breaker, std::string_view> kBreakers[] = {
 // in it, so 0 or 1 for a single origin.
 class OriginStates {
  public:
-  void add(const TargetState& state) {
+  void add(const TargetStateSnapshot& state) {
     ++count_;
     running_ += state.running;
     waiting_ += state.waiting;
@@ -73,41 +73,41 @@ void add_delta(std::uint64_t now, std::uint64_t& seen, std::uint64_t& to) {
   to += now - std::exchange(seen, now);
 }
 
-void add_delta(const TargetCounts& now, TargetCounts& seen, TargetCounts& to) {
+void add_delta(const TargetCountersSnapshot& now, TargetCountersSnapshot& seen, TargetCountersSnapshot& to) {
   for (const auto count : upstream::kTargetCounts) add_delta(now.*count, seen.*count, to.*count);
 }
 
 }  // namespace
 
 void SiteMetrics::set_site_table(std::shared_ptr<const SiteTable> table) {
-  const auto nothing = [](const Site&, std::vector<TargetState>&&) {};
+  const auto nothing = [](const Site&, std::vector<TargetStateSnapshot>&&) {};
   // Attribute the counts so far to the series of the old site table.
-  if (table_) accumulate_all(nothing);
+  if (table_) accumulate_origin_counters(nothing);
   table_ = std::move(table);
-  accumulate_all(nothing);
+  accumulate_origin_counters(nothing);
 }
 
 template <class Then>
-void SiteMetrics::accumulate_all(const Then& then) {
+void SiteMetrics::accumulate_origin_counters(const Then& then) {
   // Requests that began before a reload continue on the old origin groups, which no site references any more.
   for (auto at = snapshots_.begin(); at != snapshots_.end();) {
     TargetSnapshot& seen = at->second;
     const bool is_gone = seen.round != round_;
-    const bool is_over = is_gone && seen.counters.use_count() == 1;
+    const bool is_finished = is_gone && seen.counters.use_count() == 1;
     if (is_gone) add_delta(seen.counters->read(), seen.counts, seen.totals->counts);
-    at = is_over ? snapshots_.erase(at) : std::next(at);
+    at = is_finished ? snapshots_.erase(at) : std::next(at);
   }
   ++round_;
   for (std::size_t i = 0; i < table_->size(); ++i) {
     const Site& site = table_->at(i);
-    std::vector<TargetState> targets = table_->effective_sites().target_states(site);
-    for (const TargetState& target : targets) accumulate_target(target, site.series);
+    std::vector<TargetStateSnapshot> targets = table_->effective_sites().origin_target_states(site);
+    for (const TargetStateSnapshot& target : targets) accumulate_origin_server(target, site.series);
     then(site, std::move(targets));
   }
 }
 
-void SiteMetrics::accumulate_target(const TargetState& target,
-                                    const std::shared_ptr<SiteMetricSeries>& series) {
+void SiteMetrics::accumulate_origin_server(const TargetStateSnapshot& target,
+                                           const std::shared_ptr<SiteMetricSeries>& series) {
   const auto [at, is_new] = snapshots_.try_emplace(target.counters.get());
   TargetSnapshot& seen = at->second;
   if (is_new) {
@@ -134,14 +134,14 @@ void SiteMetrics::accumulate_target(const TargetState& target,
 void SiteMetrics::report(stats::MetricSink& to) {
   OriginStates others;
   std::shared_ptr<SiteMetricSeries> shared;
-  accumulate_all([&](const Site& site, std::vector<TargetState>&& targets) {
+  accumulate_origin_counters([&](const Site& site, std::vector<TargetStateSnapshot>&& targets) {
     if (site.series->is_shared()) {
       shared = site.series;
-      for (const TargetState& target : targets) others.add(target);
+      for (const TargetStateSnapshot& target : targets) others.add(target);
       return;
     }
     site.series->report(to);
-    for (const TargetState& origin :
+    for (const TargetStateSnapshot& origin :
          site.rules ? EffectiveSiteCache::merge_by_url(std::move(targets)) : targets) {
       OriginStates states;
       states.add(origin);

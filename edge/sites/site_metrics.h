@@ -24,7 +24,7 @@ class SiteMetrics {
   // Snapshot of a target's counters from when they were last added to the totals of its series.
   struct TargetSnapshot {
     std::shared_ptr<const upstream::TargetCounters> counters;
-    upstream::TargetCounts counts;
+    upstream::TargetCountersSnapshot counts;
     std::uint64_t probes = 0, failed_probes = 0;
     std::shared_ptr<SiteMetricSeries> series;
     std::shared_ptr<OriginTotals> totals;
@@ -33,9 +33,9 @@ class SiteMetrics {
   // Adds the counter increments since the last call to the totals, and calls `then` with each site and its
   // targets.
   template <class Then>
-  void accumulate_all(const Then& then);
-  void accumulate_target(const upstream::TargetState& target,
-                         const std::shared_ptr<SiteMetricSeries>& series);
+  void accumulate_origin_counters(const Then& then);
+  void accumulate_origin_server(const upstream::TargetStateSnapshot& target,
+                                const std::shared_ptr<SiteMetricSeries>& series);
 
   std::shared_ptr<const SiteTable> table_;
   std::unordered_map<const upstream::TargetCounters*, TargetSnapshot> snapshots_;

@@ -29,9 +29,9 @@ Result<std::shared_ptr<const SiteTable>> SiteTable::make(const config::EdgeConfi
   std::vector<std::string> regions;
   regions.reserve(config.fleet_regions.size());
   for (const auto& [region, country] : config.fleet_regions) regions.push_back(region);
-  table->region_hosts_ = config::RegionHosts(config.sites, regions);
+  table->region_hosts_ = config::RegionalHostNames(config.sites, regions);
   auto peers = PeerTable::make(config, previous == nullptr ? nullptr : previous->peers().get(),
-                               parts.credentials, parts.lost);
+                               parts.credentials, parts.region_outages);
   if (!peers) return Failure(std::move(peers.error()));
   table->peers_ = *std::move(peers);
   std::shared_ptr<const OutboundAddressRules> reach;
@@ -68,12 +68,12 @@ Result<std::shared_ptr<const SiteTable>> SiteTable::make(const config::EdgeConfi
     sites.push_back(std::move(site));
   }
   // Modify state shared with the previous table only now, when the reload can no longer fail.
-  SiteSeriesRegistry own_book;
+  SiteSeriesRegistry own_registry;
   std::vector<std::shared_ptr<SiteMetricSeries>> series =
-      (parts.series == nullptr ? own_book : *parts.series).assign_series(config);
+      (parts.series == nullptr ? own_registry : *parts.series).assign_series(config);
   for (std::size_t i = 0; i < sites.size(); ++i) {
     sites[i]->series = std::move(series[i]);
-    upstream::set_budget_share(*sites[i]->origins, sites[i]->budget_share);
+    upstream::set_origin_budget_share(*sites[i]->origins, sites[i]->budget_share);
     table->add(std::move(sites[i]));
   }
   return table;

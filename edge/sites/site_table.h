@@ -21,7 +21,7 @@ struct SiteTableDependencies {
   std::shared_ptr<const PeerCredentials> credentials = {};  // passed on to PeerTable
   // Health state of origins that have `health_check`. If nullptr, origins are not probed.
   std::shared_ptr<upstream::ServerHealthRegistry> health = {};
-  RegionOutageTracker* lost = nullptr;   // passed on to PeerTable; must outlive the table
+  RegionOutageTracker* region_outages = nullptr;  // passed on to PeerTable; must outlive the table
   SiteSeriesRegistry* series = nullptr;  // retains the sites' counters across reloads; may be nullptr
   KeySourceRegistry* keys = nullptr;     // retains keys and user lists across reloads; may be nullptr
 };
@@ -44,7 +44,7 @@ class SiteTable {
   const std::shared_ptr<const Site>& shared_site(std::size_t index) const { return sites_[index]; }
   std::size_t size() const { return sites_.size(); }
   const config::EdgeConfig& config() const { return config_; }
-  const config::RegionHosts& region_hosts() const { return region_hosts_; }
+  const config::RegionalHostNames& region_hosts() const { return region_hosts_; }
   // Returns the table of peer edges, or nullptr if there are none.
   const std::shared_ptr<const PeerTable>& peers() const { return peers_; }
   // Returns the cache of sites with rules applied.
@@ -66,7 +66,7 @@ class SiteTable {
   SiteIndexByHost exact_;
   SiteIndexByHost wildcard_;  // keyed by the suffix after "*."
   std::size_t any_ = kNone;
-  config::RegionHosts region_hosts_;
+  config::RegionalHostNames region_hosts_;
 };
 
 }  // namespace meridian::edge

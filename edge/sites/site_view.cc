@@ -33,13 +33,13 @@ http::VaryPolicy vary_policy(const Site& site) {
   policy.names_max = cache.vary_max_names;
   policy.sort_languages = cache.normalise_accept_language;
   policy.ignored_cookies = cache.cookies.ignore;
-  if (site.compresses && !site.config.deltas.empty()) policy.encodings.emplace_back("dcz");
+  if (site.is_compression_enabled && !site.config.deltas.empty()) policy.encodings.emplace_back("dcz");
   if (!cache.normalise_accept_encoding) policy.encodings.clear();
   return policy;
 }
 
-http::FieldNames hidden_fields(const config::SiteConfig& site) {
-  http::FieldNames hidden;
+http::FieldNameSet hidden_fields(const config::SiteConfig& site) {
+  http::FieldNameSet hidden;
   const config::ForwardingConfig& forwarding = site.forwarding;
   if (forwarding.request_id_response && !forwarding.request_id_header.empty())
     hidden.add(forwarding.request_id_header);
@@ -55,10 +55,10 @@ http::FieldNames hidden_fields(const config::SiteConfig& site) {
 void CurrentSites::set_site_table(std::shared_ptr<const SiteTable> table) {
   auto view = std::make_shared<SiteView>();
   view->table = std::move(table);
-  view->limits = config::server_limits(view->table->config().limits);
+  view->limits = config::to_http_server_limits(view->table->config().limits);
   if (view->table->peers()) {
-    view->peers = std::make_shared<WorkerPeers>(loop_, resolver_, view->table->peers(),
-                                                view_ ? view_->peers.get() : nullptr);
+    view->peers = std::make_shared<WorkerPeerConnections>(loop_, resolver_, view->table->peers(),
+                                                          view_ ? view_->peers.get() : nullptr);
   }
   for (std::size_t i = 0; i < view->table->size(); ++i)
     view->sites.push_back(make_worker_site(view->table->shared_site(i), *view));
@@ -76,17 +76,17 @@ std::unique_ptr<const WorkerSite> CurrentSites::make_worker_site(std::shared_ptr
       !group && view_ && before != view_->groups.end())
     group = before->second;
   if (!group) group = upstream::UpstreamGroup::create(loop_, resolver_, site->origins);
-  auto use = std::make_unique<WorkerSite>();
-  use->counters = &site->series->counters_for(loop_);
-  group->set_phase_histograms({site->series, &use->counters->phases});
-  use->group = group;
-  use->uri_policy = site->uri_policy;
-  use->store_policy = store_policy(site->config.cache);
-  use->vary_policy = vary_policy(*site);
-  use->hidden_fields = hidden_fields(site->config);
-  if (view.peers) use->shield = view.table->peers()->shield_ring(site->config);
-  use->site = std::move(site);
-  return use;
+  auto worker_site = std::make_unique<WorkerSite>();
+  worker_site->counters = &site->series->counters_for_loop(loop_);
+  group->set_phase_histograms({site->series, &worker_site->counters->phases});
+  worker_site->group = group;
+  worker_site->uri_policy = site->uri_policy;
+  worker_site->store_policy = store_policy(site->config.cache);
+  worker_site->vary_policy = vary_policy(*site);
+  worker_site->hidden_fields = hidden_fields(site->config);
+  if (view.peers) worker_site->shield = view.table->peers()->shield_ring(site->config);
+  worker_site->site = std::move(site);
+  return worker_site;
 }
 
 Result<std::size_t> CurrentSites::find_effective_site(SiteView& view, std::size_t site,
@@ -105,7 +105,7 @@ Result<std::size_t> CurrentSites::find_effective_site(SiteView& view, std::size_
     if (const auto found = known.by_rule_combination.find(name); found != known.by_rule_combination.end())
       return found->second;
   }
-  auto made = view.table->effective_sites().get_or_build(*view.sites[site]->site, match);
+  auto made = view.table->effective_sites().get_or_build_site(*view.sites[site]->site, match);
   if (!made) return Failure(made.error());
   const std::size_t index = view.sites.size();
   view.sites.push_back(make_worker_site(*std::move(made), view));

@@ -27,7 +27,7 @@ struct WorkerSite {
   http::UriPolicy uri_policy;
   http::StorePolicy store_policy;
   http::VaryPolicy vary_policy;
-  http::FieldNames hidden_fields;      // origin response headers that are not sent to clients
+  http::FieldNameSet hidden_fields;    // origin response headers that are not sent to clients
   const RegionRing* shield = nullptr;  // shield region; nullptr if there is none or this region is the shield
   SiteCounters* counters = nullptr;    // this worker's request counters; never nullptr
 };
@@ -46,7 +46,7 @@ struct SiteView {
   std::vector<RuleVariantIndex> rule_variants;
   std::unordered_map<const upstream::SharedGroup*, std::shared_ptr<upstream::UpstreamGroup>> groups;
   http::ServerLimits limits;
-  std::shared_ptr<WorkerPeers> peers;  // nullptr if there are no peer edges
+  std::shared_ptr<WorkerPeerConnections> peers;  // nullptr if there are no peer edges
 };
 
 // Holds one event loop's current SiteView. Use only on that loop.

@@ -33,12 +33,12 @@ inline std::optional<BodyEncodingInfo> body_encoding_info(const Object& object) 
 
 // Appends the BodyEncodingInfo to a stored head, replacing any existing one. If the coding is not plain,
 // marks the response as stored compressed; see is_stored_compressed().
-void set_body_encoding_info(const BodyEncodingInfo& note, std::string& stored_head, ObjectMeta& meta);
+void set_body_encoding_info(const BodyEncodingInfo& info, std::string& stored_head, ObjectMeta& meta);
 
 // Returns the size of the response body as the origin sent it.
 inline std::uint64_t original_body_size(const Object& response) {
-  const std::optional<BodyEncodingInfo> note = body_encoding_info(response);
-  return note ? note->plain_bytes : response.body_size();
+  const std::optional<BodyEncodingInfo> info = body_encoding_info(response);
+  return info ? info->plain_bytes : response.body_size();
 }
 
 }  // namespace meridian::edge

@@ -20,7 +20,7 @@ std::optional<SliceForSsd> prepare_slice_for_ssd(const SsdTier& ssd, const Objec
   }
   // An invalidated object has no response head on SSD.
   const std::uint64_t hash = hash_of_key(key.object);
-  if (!ssd.may_have(hash)) return std::nullopt;
+  if (!ssd.may_contain(hash)) return std::nullopt;
   SliceForSsd found{
       {std::string(key.object), hash, key.fill_id, slice.meta(), std::string(), length, ssd.chunk_bytes()},
       key.begin,
@@ -29,9 +29,9 @@ std::optional<SliceForSsd> prepare_slice_for_ssd(const SsdTier& ssd, const Objec
   bool is_there = true;
   for (std::uint64_t at = key.begin; at < key.begin + slice.body_size() && is_there;
        at += found.large.chunk_bytes)
-    is_there = ssd.may_have_chunk(found.large, at / found.large.chunk_bytes);
+    is_there = ssd.may_contain_chunk(found.large, at / found.large.chunk_bytes);
   if (is_there) return std::nullopt;
-  for (std::size_t i = 0; i < slice.piece_count(); ++i) found.body.push_back(slice.piece(i));
+  for (std::size_t i = 0; i < slice.body_piece_count(); ++i) found.body.push_back(slice.body_piece(i));
   return found;
 }
 
@@ -54,7 +54,7 @@ bool ColdTiers::set_ssd(std::unique_ptr<SsdTier> ssd) {
       }
     }
     for (const std::uint64_t hash : missed) {
-      if (ssd->may_have(hash)) ssd->remove(hash);
+      if (ssd->may_contain(hash)) ssd->remove(hash);
     }
   }
 }
@@ -72,7 +72,7 @@ void ColdTiers::remove_from_ssd(std::uint64_t hash) {
       return;
     }
   }
-  if (ssd()->may_have(hash)) ssd()->remove(hash);
+  if (ssd()->may_contain(hash)) ssd()->remove(hash);
 }
 
 void ColdTiers::on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evicted) {
@@ -83,13 +83,14 @@ void ColdTiers::on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evic
   if (object.is_hot_copy() || is_hard_purged(object)) return;
   if (is_slice(object.meta())) {
     const auto slice = prepare_slice_for_ssd(*ssd, object);
-    if (slice) ssd->offer_chunks(slice->large, slice->begin, slice->body, object.key_hash(), evicted.reused);
+    if (slice)
+      ssd->put_chunks_if_admitted(slice->large, slice->begin, slice->body, object.key_hash(), evicted.reused);
     return;
   }
   // The body is already on SSD; RAM held only the response head.
   if (object.detached_body() != nullptr) return;
   // The object was loaded from SSD and is still there.
-  if (object.has_cold_copy() && ssd->may_have(object.key_hash())) return;
+  if (object.has_cold_copy() && ssd->may_contain(object.key_hash())) return;
   SsdTier::PutOptions offer;
   offer.reused = evicted.reused;
   const std::uint64_t primary = primary_key_hash(object.key());
@@ -97,7 +98,7 @@ void ColdTiers::on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evic
   // The object is superseded if it was invalidated or RAM now holds a newer object for its key.
   const auto is_superseded = [&] {
     return removals_.was_removed_since(primary, time_s, false) || is_hard_purged(object) ||
-           ram.has(object.key_hash(), object.key());
+           ram.has_key(object.key_hash(), object.key());
   };
   offer.still_valid = [&] { return !is_superseded(); };
   // Check again after the write to close a race. Invalidations and RAM inserts update their state first and

@@ -41,7 +41,7 @@ class ColdTiers {
   void set_purge_index(PurgeIndex& purges) { purges_ = &purges; }
   PurgeIndex* purges() const { return purges_; }
   // Records that an SSD tier is configured but not open yet. Call before the workers start.
-  void expect_ssd() { expects_ssd_ = true; }
+  void mark_ssd_as_configured() { expects_ssd_ = true; }
   // Installs the SSD tier, after replaying the removals that it missed while closed. Call once; workers pick
   // the tier up with Store::attach_ssd_tier(). Returns false if too many removals were missed; the caller
   // must then reopen the tier with an empty file.
@@ -50,8 +50,8 @@ class ColdTiers {
   SsdTier* ssd() const { return ssd_.load(std::memory_order_acquire); }
   memcached::ServerPool* memcached() const { return memcached_.get(); }
   // Returns the hot-object tracker. Valid only if memcached is configured.
-  memcached::HotObjectTracker& hot_objects() { return *hot_; }
-  RecentRemovals& removals() { return removals_; }
+  memcached::HotObjectTracker& hot_object_tracker() { return *hot_; }
+  RecentRemovals& recent_removals() { return removals_; }
   RemovalFeed& removal_feed() { return removal_feed_; }
 
   // Removes the SSD copy of the key with this hash. If the tier is not open yet, the removal is queued.

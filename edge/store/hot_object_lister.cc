@@ -35,7 +35,7 @@ bool add_fields(std::string_view lines, wire::HotObject& to) {
     fields.add(name, value);
     to.fields.emplace_back(name, value);
   }
-  return !http::may_be_personal(fields, {}) && !http::has_token_header(fields);
+  return !http::may_be_personalized(fields, {}) && !http::has_credential_like_header(fields);
 }
 
 }  // namespace
@@ -55,11 +55,12 @@ std::optional<wire::HotObject> to_hot_object(const Object& object) {
   to.url = key.substr(0, primary_end);
   if (!is_spelled) return to;
   to.url.resize(http::split_url(to.url).origin.size());
-  to.url += http::original_target_of(key.substr(0, entry_end));
+  to.url += http::extract_original_target(key.substr(0, entry_end));
   return to;
 }
 
-HotObjectLister::HotObjectLister(EventLoop& loop, RamTier& ram, PurgeIndex& purges, SecretSites secret_sites)
+HotObjectLister::HotObjectLister(EventLoop& loop, RamTier& ram, PurgeIndex& purges,
+                                 RestrictedSitesCallback secret_sites)
     : loop_(loop),
       ram_(ram),
       purges_(purges),
@@ -68,7 +69,7 @@ HotObjectLister::HotObjectLister(EventLoop& loop, RamTier& ram, PurgeIndex& purg
 
 HotObjectLister::~HotObjectLister() { cancellation_.cancel(); }
 
-void HotObjectLister::request_list(EventLoop& loop, Done done) {
+void HotObjectLister::request_hot_list(EventLoop& loop, Done done) {
   loop_.post([this, token = cancellation_.token(), &loop, done = std::move(done)]() mutable {
     if (!token.is_cancelled()) handle_request({loop, std::move(done)});
   });
@@ -87,16 +88,16 @@ void HotObjectLister::handle_request(Requester requester) {
 
 void HotObjectLister::on_timer() {
   if (phase_ == Phase::kWatch) phase_ = Phase::kCollect;
-  if (phase_ == Phase::kCollect) return collect();
+  if (phase_ == Phase::kCollect) return collect_hot_objects();
   for (int i = 0; i < kStepsPerIteration; ++i) {
-    if (ram_.decay_saturated_counts(scan_cursor_)) continue;
+    if (ram_.decay_saturated_hit_counts(scan_cursor_)) continue;
     phase_ = Phase::kWatch;
     return timer_.arm(kWatchMs);
   }
   timer_.arm(0);
 }
 
-void HotObjectLister::collect() {
+void HotObjectLister::collect_hot_objects() {
   for (int i = 0; i < kStepsPerIteration; ++i) {
     batch_.clear();
     if (!ram_.scan_step(scan_cursor_, batch_, static_cast<unsigned>(frequency_))) --frequency_;
@@ -109,15 +110,16 @@ void HotObjectLister::collect() {
 void HotObjectLister::add_if_eligible(const Object& object) {
   // Local copies of a peer's hot objects are listed by their owner edge.
   if (count_ == kMaxObjects || object.is_hot_copy() || secret_sites_.contains(object.meta().site)) return;
-  const PurgeCheckResult judged = check_purges(purges_, object);
-  if (!judged.is_unpurged() ||
-      !is_worth_copying(object.meta(), judged, loop_.wall_ms() / 1000, CopyPhase::kBackground, false))
+  const PurgeCheckResult purge_check = check_purges(purges_, object);
+  if (!purge_check.is_unpurged() ||
+      !is_worth_copying_to_ssd(object.meta(), purge_check, loop_.wall_ms() / 1000, CopyPhase::kBackground,
+                               false))
     return;
   const std::optional<wire::HotObject> hot = to_hot_object(object);
   if (!hot) return;
   const std::size_t before = text_.size();
   if (!append_hot_object_line(*hot, text_)) return;
-  if (text_.size() > wire::HotObject::kMaxAnswerBytes) {
+  if (text_.size() > wire::HotObject::kMaxListBytes) {
     text_.resize(before);
     count_ = kMaxObjects;
   } else {

@@ -31,8 +31,8 @@ class HotObjectLister {
   static constexpr std::size_t kMaxObjects = 10'000;
   // Returns the ids (ObjectMeta::site) of sites that must not be disclosed to other regions. Called once per
   // list.
-  using SecretSites = std::function<std::set<std::uint32_t>()>;
-  HotObjectLister(EventLoop& loop, RamTier& ram, PurgeIndex& purges, SecretSites secret_sites);
+  using RestrictedSitesCallback = std::function<std::set<std::uint32_t>()>;
+  HotObjectLister(EventLoop& loop, RamTier& ram, PurgeIndex& purges, RestrictedSitesCallback secret_sites);
   ~HotObjectLister();
   HotObjectLister(const HotObjectLister&) = delete;
   HotObjectLister& operator=(const HotObjectLister&) = delete;
@@ -41,7 +41,7 @@ class HotObjectLister {
   // serialized list (see wire::HotObject). Callers within a few seconds of each other get the same list.
   using Text = std::shared_ptr<const std::string>;
   using Done = std::function<void(const Text&)>;
-  void request_list(EventLoop& loop, Done done);
+  void request_hot_list(EventLoop& loop, Done done);
 
  private:
   struct Requester {
@@ -52,14 +52,14 @@ class HotObjectLister {
 
   void handle_request(Requester requester);
   void on_timer();
-  void collect();
+  void collect_hot_objects();
   void add_if_eligible(const Object& object);
   void finish();
 
   EventLoop& loop_;
   RamTier& ram_;
   PurgeIndex& purges_;
-  const SecretSites find_secret_sites_;
+  const RestrictedSitesCallback find_secret_sites_;
   std::set<std::uint32_t> secret_sites_;
   Phase phase_ = Phase::kIdle;
   RamTier::ScanCursor scan_cursor_;

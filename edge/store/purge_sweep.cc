@@ -19,8 +19,8 @@ constexpr std::int64_t kSweepAgainMs = 60'000;
 
 }  // namespace
 
-PurgeSweep::PurgeSweep(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges, Options options,
-                       QueryOldestFetch query_oldest_fetch)
+PurgeSweeper::PurgeSweeper(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges,
+                           Options options, QueryOldestFetch query_oldest_fetch)
     : loop_(loop),
       ram_(ram),
       cold_(cold),
@@ -31,62 +31,63 @@ PurgeSweep::PurgeSweep(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeInde
   timer_.arm(kIdleMs);
 }
 
-PurgeSweep::~PurgeSweep() { cancellation_.cancel(); }
+PurgeSweeper::~PurgeSweeper() { cancellation_.cancel(); }
 
-void PurgeSweep::tick() {
-  const bool has_new = purges_.newest_purge() > std::max(walked_seq_, purges_.floor());
+void PurgeSweeper::tick() {
+  const bool has_new = purges_.newest_purge_seq() > std::max(walked_seq_, purges_.purge_floor_seq());
   const bool has_old = purges_.record_count() > 0 && loop_.now_ms() - walked_ms_ >= kSweepAgainMs;
-  if (!walking_ && !query_pending_ && (has_new || has_old)) begin_scan();
-  if (walking_) scan_batch();
-  timer_.arm(walking_ ? kTickMs : kIdleMs);
+  if (!is_scanning_ && !query_pending_ && (has_new || has_old)) begin_scan();
+  if (is_scanning_) scan_batch();
+  timer_.arm(is_scanning_ ? kTickMs : kIdleMs);
 }
 
 // Objects stored from now on are fetched or validated by an edge that has applied at least the current
 // purges.
-void PurgeSweep::begin_scan() {
-  walked_seq_ = purges_.newest_purge();
+void PurgeSweeper::begin_scan() {
+  walked_seq_ = purges_.newest_purge_seq();
   min_fill_seq_ = std::min(purges_.applied_seq(), min_ssd_fill_seq());
   query_pending_ = true;
   query_oldest_fetch_([this, token = cancellation_.token()](std::uint64_t running) {
     if (token.is_cancelled()) return;
     min_fill_seq_ = std::min(min_fill_seq_, running);
     query_pending_ = false;
-    walking_ = true;
+    is_scanning_ = true;
     timer_.arm(0);
   });
 }
 
-void PurgeSweep::scan_batch() {
+void PurgeSweeper::scan_batch() {
   const std::uint64_t most = std::max<std::uint64_t>(options_.objects_per_s / kTicksPerS, 1);
-  for (std::uint64_t looked = 0; looked < most && walking_;) {
+  for (std::uint64_t looked = 0; looked < most && is_scanning_;) {
     batch_.clear();
-    walking_ = ram_.scan_step(scan_cursor_, batch_);
+    is_scanning_ = ram_.scan_step(scan_cursor_, batch_);
     looked += batch_.size() + 1;
-    for (const Ref<const Object>& object : batch_) check_object(*object);
+    for (const Ref<const Object>& object : batch_) remove_if_purged(*object);
   }
   batch_.clear();
-  if (!walking_) end_scan();
+  if (!is_scanning_) end_scan();
 }
 
-void PurgeSweep::check_object(const Object& object) {
-  const PurgeCheckResult judged = check_purges(purges_, object);
-  if (judged.status == PurgeStatus::kHardPurged) return remove_purged(ram_, &cold_, purges_, object, judged);
+void PurgeSweeper::remove_if_purged(const Object& object) {
+  const PurgeCheckResult purge_check = check_purges(purges_, object);
+  if (purge_check.status == PurgeStatus::kHardPurged)
+    return remove_purged(ram_, &cold_, purges_, object, purge_check);
   // Slices and encoded variants are purged through their response, and a variant list is never served.
   if (is_slice(object.meta()) || is_marker(object.meta())) return;
   std::uint64_t seq = object.meta().fill_seq;
-  if (seq < min_fill_seq_) seq = std::max(seq, parse_edge_only_fields(object).vouched_seq);
+  if (seq < min_fill_seq_) seq = std::max(seq, parse_edge_only_fields(object).purge_checked_seq);
   min_fill_seq_ = std::min(min_fill_seq_, seq);
 }
 
 // Check SSD again: an object moving between SSD and RAM during the scan is then seen in at least one of them.
-void PurgeSweep::end_scan() {
+void PurgeSweeper::end_scan() {
   ++completed_scans_;
   walked_ms_ = loop_.now_ms();
   min_fill_seq_ = std::min(min_fill_seq_, min_ssd_fill_seq());
-  if (min_fill_seq_ > purges_.floor()) purges_.mark_unknown_up_to(min_fill_seq_);
+  if (min_fill_seq_ > purges_.purge_floor_seq()) purges_.mark_purges_unknown_up_to(min_fill_seq_);
 }
 
-std::uint64_t PurgeSweep::min_ssd_fill_seq() const {
+std::uint64_t PurgeSweeper::min_ssd_fill_seq() const {
   if (!options_.has_ssd) return UINT64_MAX;
   return cold_.ssd() == nullptr ? 0 : cold_.ssd()->min_fill_seq();
 }

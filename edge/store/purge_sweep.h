@@ -17,7 +17,7 @@ namespace meridian::edge {
 // in-flight fetch is older than a purge, the sweep raises the floor of the purge index, which can then
 // discard that purge. Purged objects on SSD are removed when a request finds them or their segment is
 // reclaimed; SSD only reports the age of its objects. Runs on the main event loop.
-class PurgeSweep {
+class PurgeSweeper {
  public:
   struct Options {
     std::uint64_t objects_per_s = 0;
@@ -25,11 +25,11 @@ class PurgeSweep {
   };
   // Calls `done`, on the same loop, with the minimum began_seq() of all in-flight fetches.
   using QueryOldestFetch = std::function<void(std::function<void(std::uint64_t)> done)>;
-  PurgeSweep(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges, Options options,
-             QueryOldestFetch query_oldest_fetch);
-  ~PurgeSweep();
-  PurgeSweep(const PurgeSweep&) = delete;
-  PurgeSweep& operator=(const PurgeSweep&) = delete;
+  PurgeSweeper(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges, Options options,
+               QueryOldestFetch query_oldest_fetch);
+  ~PurgeSweeper();
+  PurgeSweeper(const PurgeSweeper&) = delete;
+  PurgeSweeper& operator=(const PurgeSweeper&) = delete;
 
   // Returns the number of completed scans. For tests.
   std::uint64_t completed_scans() const { return completed_scans_; }
@@ -38,7 +38,7 @@ class PurgeSweep {
   void tick();
   void begin_scan();
   void scan_batch();
-  void check_object(const Object& object);
+  void remove_if_purged(const Object& object);
   void end_scan();
   std::uint64_t min_ssd_fill_seq() const;
 
@@ -48,7 +48,7 @@ class PurgeSweep {
   PurgeIndex& purges_;
   const Options options_;
   const QueryOldestFetch query_oldest_fetch_;
-  bool walking_ = false;
+  bool is_scanning_ = false;
   bool query_pending_ = false;
   std::uint64_t walked_seq_ = 0;    // the newest purge when the last scan began
   std::int64_t walked_ms_ = 0;      // when the last scan ended

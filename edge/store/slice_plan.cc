@@ -28,13 +28,13 @@ bool SliceGrid::has_whole_slice(const ByteSpan& part) const {
   return first < part.end && std::min(first + slice_bytes_, length_) <= part.end;
 }
 
-std::uint64_t SliceGrid::count_overlapping(const ByteSpan& wanted) const {
+std::uint64_t SliceGrid::count_overlapping_slices(const ByteSpan& wanted) const {
   if (wanted.size() == 0) return 0;
   return (wanted.end - 1) / slice_bytes_ - wanted.begin / slice_bytes_ + 1;
 }
 
 std::string_view strong_validator(const http::FieldList& fields, std::int64_t received_s) {
-  const http::Validators validators = http::validators_of(200, fields);
+  const http::Validators validators = http::response_validators(200, fields);
   if (!validators.etag.empty()) {
     // With a weak entity tag, Last-Modified is not treated as a strong validator either.
     const std::optional<http::EntityTag> tag = http::parse_etag(validators.etag);
@@ -81,7 +81,7 @@ SliceResponseKind classify_slice_response(const http::ResponseHead& answer, cons
   return as_asked ? SliceResponseKind::kGood : SliceResponseKind::kNotSliced;
 }
 
-void append_slice_request(const ByteSpan& requested, std::string_view validator, std::string& block) {
+void append_slice_request_headers(const ByteSpan& requested, std::string_view validator, std::string& block) {
   block.append("Range: bytes=").append(std::to_string(requested.begin)).append("-");
   block.append(std::to_string(requested.end - 1)).append("\r\n");
   http::append_field(block, "If-Range", validator);
@@ -91,24 +91,24 @@ namespace {
 
 // Cannot collide with other keys: a primary key contains no line feed, and no Vary name is empty. See also
 // part_key().
-constexpr std::string_view kMark = "\n\nslice ";
+constexpr std::string_view kSliceKeySeparator = "\n\nslice ";
 constexpr int kHex = 16;
 
 }  // namespace
 
-void slice_key(std::string_view key, std::uint64_t fill_id, std::uint64_t begin, std::string& to) {
+void make_slice_key(std::string_view key, std::uint64_t fill_id, std::uint64_t begin, std::string& to) {
   std::array<char, 40> numbers;
   char* end = std::to_chars(numbers.data(), numbers.data() + 16, fill_id, kHex).ptr;
   *end++ = ' ';
   end = std::to_chars(end, numbers.data() + numbers.size(), begin).ptr;
-  to.assign(key).append(kMark).append(numbers.data(), end);
+  to.assign(key).append(kSliceKeySeparator).append(numbers.data(), end);
 }
 
 bool parse_slice_key(std::string_view text, SliceKey& to) {
-  const std::size_t mark = text.rfind(kMark);
+  const std::size_t mark = text.rfind(kSliceKeySeparator);
   if (mark == std::string_view::npos) return false;
   to.object = text.substr(0, mark);
-  const char* at = text.data() + mark + kMark.size();
+  const char* at = text.data() + mark + kSliceKeySeparator.size();
   const char* const end = text.data() + text.size();
   const auto id = std::from_chars(at, end, to.fill_id, kHex);
   if (id.ec != std::errc() || id.ptr == end || *id.ptr != ' ') return false;

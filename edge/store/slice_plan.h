@@ -30,7 +30,7 @@ class SliceGrid {
   // Returns true if `part` fully contains at least one slice.
   bool has_whole_slice(const ByteSpan& part) const;
   // Returns the number of slices that overlap `wanted`.
-  std::uint64_t count_overlapping(const ByteSpan& wanted) const;
+  std::uint64_t count_overlapping_slices(const ByteSpan& wanted) const;
 
  private:
   std::uint64_t length_;
@@ -60,11 +60,11 @@ SliceResponseKind classify_slice_response(const http::ResponseHead& answer, cons
 
 // Appends the Range and If-Range headers of a slice request. With If-Range, a changed representation yields a
 // 200, whose body is not read; If-Match would bypass every intermediate cache.
-void append_slice_request(const ByteSpan& requested, std::string_view validator, std::string& block);
+void append_slice_request_headers(const ByteSpan& requested, std::string_view validator, std::string& block);
 
 // Builds the RAM cache key for a slice of the object at `key`. `fill_id` is unique per fill, so slices of
 // different versions are never mixed.
-void slice_key(std::string_view key, std::uint64_t fill_id, std::uint64_t begin, std::string& to);
+void make_slice_key(std::string_view key, std::uint64_t fill_id, std::uint64_t begin, std::string& to);
 // The parts of a slice's key. parse_slice_key() returns false if the text is not such a key.
 struct SliceKey {
   std::string_view object;

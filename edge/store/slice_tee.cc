@@ -7,8 +7,9 @@
 
 namespace meridian::edge {
 
-SliceTee::SliceTee(Store& store, Ref<const Object> object, const SliceGrid& grid, const ByteSpan& part,
-                   const ObjectMeta& meta, std::function<bool()> still_valid)
+SliceCacheWriter::SliceCacheWriter(Store& store, Ref<const Object> object, const SliceGrid& grid,
+                                   const ByteSpan& part, const ObjectMeta& meta,
+                                   std::function<bool()> still_valid)
     : store_(store),
       object_(std::move(object)),
       grid_(grid),
@@ -18,7 +19,7 @@ SliceTee::SliceTee(Store& store, Ref<const Object> object, const SliceGrid& grid
       slice_(grid.slice_containing(part.begin)),
       at_(part.begin) {}
 
-void SliceTee::append(SharedBytes bytes) {
+void SliceCacheWriter::append(SharedBytes bytes) {
   CHECK(can_accept(bytes.size));
   while (bytes.size > 0) {
     const std::uint64_t part = std::min<std::uint64_t>(bytes.size, slice_.end - at_);
@@ -35,7 +36,7 @@ void SliceTee::append(SharedBytes bytes) {
   }
 }
 
-void SliceTee::store_slice() {
+void SliceCacheWriter::store_slice() {
   const bool kept = store_.put_slice(*object_, slice_.begin, meta_, pieces_, still_valid_);
   ++(kept ? stored_slices_ : rejected_slices_);
   pieces_.clear();

@@ -11,12 +11,12 @@ namespace meridian::edge {
 
 // Caches the slices of a streaming body: each slice that lies fully within the received range is stored as
 // soon as its last byte arrives. Buffers at most one slice. Runs on the worker's event loop.
-class SliceTee {
+class SliceCacheWriter {
  public:
   // The incoming bytes are the range `part` of the detached body of `object`. `meta` belongs to the response
   // that delivers them.
-  SliceTee(Store& store, Ref<const Object> object, const SliceGrid& grid, const ByteSpan& part,
-           const ObjectMeta& meta, std::function<bool()> still_valid);
+  SliceCacheWriter(Store& store, Ref<const Object> object, const SliceGrid& grid, const ByteSpan& part,
+                   const ObjectMeta& meta, std::function<bool()> still_valid);
   // Returns true if `bytes` more bytes still fit within the expected range.
   bool can_accept(std::uint64_t bytes) const { return bytes <= part_.end - at_; }
   void append(SharedBytes bytes);

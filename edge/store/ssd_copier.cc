@@ -18,9 +18,9 @@ constexpr std::size_t kStepsInDrain = 20'000;
 // Maximum body bytes written in one step.
 constexpr std::uint64_t kStepBytes = 256 << 10;
 // The disk counts as busy above this write backlog. One batch being filled and one being written are normal.
-constexpr std::uint64_t kQuietBytes = 3 << 20;
+constexpr std::uint64_t kMaxBackgroundBacklogBytes = 3 << 20;
 // Maximum write backlog during a drain, which bounds the work left at its deadline.
-constexpr std::uint64_t kWaitingInDrain = 8 << 20;
+constexpr std::uint64_t kMaxDrainBacklogBytes = 8 << 20;
 // Share of the SSD write budget for background copies; the rest is reserved for RAM evictions.
 constexpr double kBudgetShare = 0.5;
 constexpr std::int64_t kMinFreshS = 30;
@@ -29,18 +29,19 @@ constexpr std::int64_t kMinServedS = 5;
 
 }  // namespace
 
-bool is_worth_copying(const ObjectMeta& meta, const PurgeCheckResult& judged, std::int64_t now_s,
-                      CopyPhase when, bool is_outdated) {
-  if (judged.status == PurgeStatus::kHardPurged || is_hit_for_miss(meta)) return false;
+bool is_worth_copying_to_ssd(const ObjectMeta& meta, const PurgeCheckResult& purge_check, std::int64_t now_s,
+                             CopyPhase when, bool is_outdated) {
+  if (purge_check.status == PurgeStatus::kHardPurged || is_hit_for_miss(meta)) return false;
   // Slices and variant lists live as long as the responses they belong to.
   if (is_slice(meta) || (meta.flags & kObjectVaryIndex) != 0) return true;
   if (is_outdated && when == CopyPhase::kDrain) return true;
   // An unknown purge state, as after an upgrade, is ignored here: the process that loads the copy checks it
   // again.
-  const bool is_unsure = judged.status == PurgeStatus::kUnknown;
-  const http::StoredFreshness times = stored_times(meta, is_unsure ? PurgeCheckResult() : judged, now_s);
+  const bool is_unsure = purge_check.status == PurgeStatus::kUnknown;
+  const http::StoredFreshness times =
+      stored_freshness(meta, is_unsure ? PurgeCheckResult() : purge_check, now_s);
   if (times.has(http::kStoredNoCache)) return false;
-  const std::int64_t fresh_s = times.ttl_at(now_s);
+  const std::int64_t fresh_s = times.remaining_ttl_s(now_s);
   if (when == CopyPhase::kBackground) return fresh_s >= kMinFreshS;
   const bool may_be_stale = !times.has(http::kStoredMustRevalidate);
   const std::int64_t stale_s = std::max(times.stale_revalidate_s, times.stale_error_s);
@@ -56,7 +57,7 @@ SsdCopier::~SsdCopier() { cancellation_.cancel(); }
 
 void SsdCopier::resume() {
   renew_callback_guard();
-  walking_ = false;
+  is_scanning_ = false;
   if (options_.bytes_per_s > 0) timer_.arm(options_.pause_ms);
 }
 
@@ -67,7 +68,7 @@ void SsdCopier::renew_callback_guard() {
   flushes_ = 0;
 }
 
-void SsdCopier::drain(std::int64_t max_ms, std::function<void()> done) {
+void SsdCopier::copy_all_remaining(std::int64_t max_ms, std::function<void()> done) {
   if (is_draining()) {
     done_ = [first = std::move(done_), second = std::move(done)] {
       first();
@@ -86,11 +87,11 @@ void SsdCopier::on_timer() {
   SsdTier* const ssd = cold_.ssd();
   if (is_draining()) return continue_drain(ssd);
   if (ssd == nullptr) return timer_.arm(kSsdPollMs);
-  if (!walking_) begin_scan();
+  if (!is_scanning_) begin_scan();
   const auto share_bytes = static_cast<std::int64_t>(options_.bytes_per_s) * kCopyTickMs / 1000 + 1;
   credit_bytes_ = std::min(credit_bytes_ + share_bytes, share_bytes);
   continue_scan(*ssd);
-  walking_ ? timer_.arm(kCopyTickMs) : flush(*ssd);
+  is_scanning_ ? timer_.arm(kCopyTickMs) : flush(*ssd);
 }
 
 // Flushes the SSD tier: copies count as written only once they are on disk.
@@ -105,7 +106,7 @@ void SsdCopier::flush(SsdTier& ssd) {
 
 void SsdCopier::on_flushed(bool is_written) {
   // A drain may have begun while the previous scan's flush was outstanding.
-  if (--flushes_ > 0 || (is_draining() && walking_)) return;
+  if (--flushes_ > 0 || (is_draining() && is_scanning_)) return;
   if (is_draining()) return end_drain(is_written);
   if (is_written) ++completed_scans_;
   timer_.arm(options_.pause_ms);
@@ -114,17 +115,17 @@ void SsdCopier::on_flushed(bool is_written) {
 void SsdCopier::continue_drain(SsdTier* ssd) {
   if (ssd == nullptr || ssd->are_writes_failing() || loop_.now_ms() >= until_ms_)
     return end_drain(ssd != nullptr && ssd->state() == ssd::DiskHealth::State::kOk);
-  if (walking_) {
+  if (is_scanning_) {
     continue_scan(*ssd);
-    if (!walking_) flush(*ssd);
+    if (!is_scanning_) flush(*ssd);
   }
-  timer_.arm(walking_ ? 0 : kCopyTickMs);
+  timer_.arm(is_scanning_ ? 0 : kCopyTickMs);
 }
 
 void SsdCopier::begin_scan() {
   const std::uint64_t evictions = ram_.stats().evictions;
   const bool evicts = evictions != std::exchange(evictions_, evictions);
-  walking_ = true;
+  is_scanning_ = true;
   frequency_ = EvictionPolicy::kMaxFrequency;
   min_frequency_ = evicts && !is_draining() ? 1 : 0;
   scan_cursor_ = {};
@@ -139,7 +140,7 @@ void SsdCopier::end_drain(bool is_written) {
   timer_.cancel();
   cancellation_.cancel();
   Counts& counts = this->counts();
-  const std::uint64_t objects = walking_ ? ram_.stats().objects : 0;
+  const std::uint64_t objects = is_scanning_ ? ram_.stats().objects : 0;
   counts.left += objects - std::min(objects, seen_) + (copy_ ? 1 : 0);
   if (!is_written) counts.left += std::exchange(counts.written, 0);
   copy_.reset();
@@ -149,20 +150,20 @@ void SsdCopier::end_drain(bool is_written) {
 
 void SsdCopier::continue_scan(SsdTier& ssd) {
   const std::size_t most = is_draining() ? kStepsInDrain : kStepsInBackground;
-  for (std::size_t step = 0; step < most && may_write(ssd); ++step) {
+  for (std::size_t step = 0; step < most && may_write_to_ssd(ssd); ++step) {
     if (copy_) {
       if (!continue_copy()) return;
     } else if (next_ < batch_.size()) {
       ++seen_;
       copy_if_eligible(ssd, batch_[next_++]);
-    } else if (!next_batch(ssd)) {
-      walking_ = false;
+    } else if (!load_next_batch(ssd)) {
+      is_scanning_ = false;
       return;
     }
   }
 }
 
-bool SsdCopier::next_batch(const SsdTier& ssd) {
+bool SsdCopier::load_next_batch(const SsdTier& ssd) {
   batch_.clear();
   next_ = 0;
   // Stop at half the SSD capacity: more would overwrite the hotter objects written first.
@@ -171,26 +172,27 @@ bool SsdCopier::next_batch(const SsdTier& ssd) {
   return true;
 }
 
-bool SsdCopier::may_write(SsdTier& ssd) const {
+bool SsdCopier::may_write_to_ssd(SsdTier& ssd) const {
   if (ssd.state() != ssd::DiskHealth::State::kOk) return false;
-  if (is_draining()) return ssd.pending_write_bytes() < kWaitingInDrain;
-  return credit_bytes_ > 0 && ssd.pending_write_bytes() < kQuietBytes && ssd.is_cleaner_idle() &&
-         ssd.budget_pressure() < kBudgetShare;
+  if (is_draining()) return ssd.pending_write_bytes() < kMaxDrainBacklogBytes;
+  return credit_bytes_ > 0 && ssd.pending_write_bytes() < kMaxBackgroundBacklogBytes &&
+         ssd.is_cleaner_idle() && ssd.used_budget_fraction() < kBudgetShare;
 }
 
 void SsdCopier::copy_if_eligible(SsdTier& ssd, const Ref<const Object>& object) {
   // Skip objects that another edge owns, or whose body is already on SSD.
   if (object->is_hot_copy() || object->detached_body() != nullptr) return;
   const ObjectMeta& meta = object->meta();
-  const bool is_there = !is_slice(meta) && ssd.may_have(object->key_hash());
+  const bool is_there = !is_slice(meta) && ssd.may_contain(object->key_hash());
   const bool is_copied = is_there && object->has_cold_copy();
-  const PurgeCheckResult judged =
+  const PurgeCheckResult purge_check =
       cold_.purges() != nullptr ? check_purges(*cold_.purges(), *object) : PurgeCheckResult();
   const CopyPhase when = is_draining() ? CopyPhase::kDrain : CopyPhase::kBackground;
-  if (!is_worth_copying(meta, judged, loop_.wall_ms() / 1000, when, is_there && !is_copied)) return;
+  if (!is_worth_copying_to_ssd(meta, purge_check, loop_.wall_ms() / 1000, when, is_there && !is_copied))
+    return;
   const std::uint64_t bytes = object->key().size() + object->head().size() + object->body_size();
   kept_bytes_ += bytes;
-  if (is_copied || !is_current(*object)) return;
+  if (is_copied || !is_still_cached(*object)) return;
   if (is_slice(meta)) return copy_slice(ssd, *object, bytes);
   if (!ssd.can_store(object->key(), object->head(), object->body_size())) {
     ++counts().left;
@@ -208,7 +210,7 @@ void SsdCopier::copy_slice(SsdTier& ssd, const Object& object, std::uint64_t byt
 }
 
 bool SsdCopier::charge_write_budget(SsdTier& ssd, std::uint64_t bytes) {
-  const bool has_budget = ssd.budget_pressure() < 1;
+  const bool has_budget = ssd.used_budget_fraction() < 1;
   if (has_budget) {
     ssd.charge_write_budget(bytes);
   } else {
@@ -223,8 +225,8 @@ bool SsdCopier::continue_copy() {
   ActiveCopy& copy = *copy_;
   const Object& object = *copy.object;
   Write written = Write::kDone;
-  if (copy.piece < object.piece_count()) {
-    const SharedBytes piece = object.piece(copy.piece);
+  if (copy.piece < object.body_piece_count()) {
+    const SharedBytes piece = object.body_piece(copy.piece);
     const std::uint64_t bytes = std::min<std::uint64_t>(kStepBytes, piece.size - copy.offset);
     written = copy.fill.append(piece.subrange(copy.offset, bytes));
     credit_bytes_ -= static_cast<std::int64_t>(bytes);
@@ -232,7 +234,7 @@ bool SsdCopier::continue_copy() {
     if (copy.offset == piece.size) ++copy.piece, copy.offset = 0;
     if (written != Write::kFailed) return written == Write::kDone;
   } else {
-    written = copy.fill.commit([&] { return is_current(object); });
+    written = copy.fill.commit([&] { return is_still_cached(object); });
     if (written == Write::kFull) return false;
   }
   if (written == Write::kDone) {
@@ -247,10 +249,10 @@ bool SsdCopier::continue_copy() {
 
 // Removing or replacing an object in RAM checks SSD afterwards, and the SSD log calls this both before and
 // after publishing the copy, so one side always sees the other's change.
-bool SsdCopier::is_current(const Object& object) const {
+bool SsdCopier::is_still_cached(const Object& object) const {
   return ram_.holds_instance(object) && !cold_.is_hard_purged(object) &&
-         !cold_.removals().was_removed_since(primary_key_hash(object.key()), object.meta().response_time_s,
-                                             false);
+         !cold_.recent_removals().was_removed_since(primary_key_hash(object.key()),
+                                                    object.meta().response_time_s, false);
 }
 
 void SsdCopier::report(stats::MetricSink& to) const {

@@ -23,8 +23,8 @@ enum class CopyPhase : std::uint8_t { kBackground, kDrain };
 // Returns true if an SSD copy is likely to serve a request after a restart. Background copying covers only
 // objects that stay fresh for a while; others would be rewritten constantly. `is_outdated` means that SSD has
 // an older response head, which must not be served after a restart.
-bool is_worth_copying(const ObjectMeta& meta, const PurgeCheckResult& judged, std::int64_t now_s,
-                      CopyPhase when, bool is_outdated);
+bool is_worth_copying_to_ssd(const ObjectMeta& meta, const PurgeCheckResult& purge_check, std::int64_t now_s,
+                             CopyPhase when, bool is_outdated);
 
 // Copies RAM-only objects to SSD so that they survive a restart, most requested first, up to half of the SSD
 // tier's capacity. In the background it scans slowly and pauses while the disk has other writes; while RAM is
@@ -47,7 +47,7 @@ class SsdCopier {
 
   // Copies the remaining objects within `max_ms`. Calls `done` once, never synchronously. Copying then stops
   // until resume() or drain() is called. A call during a drain completes with that drain.
-  void drain(std::int64_t max_ms, std::function<void()> done);
+  void copy_all_remaining(std::int64_t max_ms, std::function<void()> done);
   // Resumes background copying after a cancelled shutdown.
   void resume();
 
@@ -78,15 +78,15 @@ class SsdCopier {
   void end_drain(bool is_written);
   void continue_scan(SsdTier& ssd);
   // Loads the next batch of objects. Returns false at the end of the scan.
-  bool next_batch(const SsdTier& ssd);
-  bool may_write(SsdTier& ssd) const;
+  bool load_next_batch(const SsdTier& ssd);
+  bool may_write_to_ssd(SsdTier& ssd) const;
   void copy_if_eligible(SsdTier& ssd, const Ref<const Object>& object);
   void copy_slice(SsdTier& ssd, const Object& object, std::uint64_t bytes);
   // Charges `bytes` to the SSD write budget. Returns false, and counts the object as not copied, if the
   // budget is exhausted.
   bool charge_write_budget(SsdTier& ssd, std::uint64_t bytes);
   bool continue_copy();
-  bool is_current(const Object& object) const;
+  bool is_still_cached(const Object& object) const;
   bool is_draining() const { return done_ != nullptr; }
   Counts& counts() { return counts_[is_draining() ? 1 : 0]; }
 
@@ -98,7 +98,7 @@ class SsdCopier {
   std::uint64_t completed_scans_ = 0;
 
   // State of the current scan.
-  bool walking_ = false;
+  bool is_scanning_ = false;
   int flushes_ = 0;        // number of outstanding disk flushes
   int frequency_ = 0;      // hit count of the objects being scanned now
   int min_frequency_ = 0;  // the scan ends after this hit count

@@ -16,12 +16,12 @@ namespace {
 // and not logged.
 constexpr std::int64_t kQuickRetryMs = 25;
 constexpr int kQuickRetries = 20;
-constexpr std::int64_t kBusyMs = 500;
-constexpr std::int64_t kBrokenMs = 10'000;
+constexpr std::int64_t kBusyRetryMs = 500;
+constexpr std::int64_t kOpenErrorRetryMs = 10'000;
 // Assumed average object size, used to size the SSD admission policy's frequency table.
 constexpr std::uint64_t kUsualObjectBytes = 32 * 1024;
 
-SsdOptions options_of(const config::SsdConfig& ssd) {
+SsdOptions make_ssd_options(const config::SsdConfig& ssd) {
   SsdOptions options;
   options.path = ssd.path;
   options.size_bytes = ssd.size_bytes;
@@ -44,11 +44,11 @@ SsdOptions options_of(const config::SsdConfig& ssd) {
 }  // namespace
 
 SsdTierController::SsdTierController(EventLoop& loop, ColdTiers& cold, const config::SsdConfig& config,
-                                     std::function<void()> is_open)
-    : loop_(loop), cold_(cold), config_(config), is_open_(std::move(is_open)), retry_(loop, [this] {
+                                     std::function<void()> on_opened)
+    : loop_(loop), cold_(cold), config_(config), on_opened_(std::move(on_opened)), retry_(loop, [this] {
         open();
       }) {
-  cold_.expect_ssd();
+  cold_.mark_ssd_as_configured();
 }
 
 void SsdTierController::set_logger(Logger logger) { logger_ = std::move(logger); }
@@ -65,9 +65,9 @@ void SsdTierController::stop() {
 }
 
 SsdOptions SsdTierController::options() const {
-  SsdOptions options = options_of(config_);
+  SsdOptions options = make_ssd_options(config_);
   if (const PurgeIndex* const purges = cold_.purges()) {
-    options.is_dead = [purges](std::string_view key, const ObjectMeta& meta, std::string_view head) {
+    options.is_purged = [purges](std::string_view key, const ObjectMeta& meta, std::string_view head) {
       return check_purges(*purges, key, meta, head).status == PurgeStatus::kHardPurged;
     };
   }
@@ -84,17 +84,17 @@ void SsdTierController::open() {
 bool SsdTierController::open_after_handover(std::int64_t max_ms) {
   SsdOpenProgress progress;
   SsdOptions options = this->options();
-  options.held = true;
+  options.defer_writes = true;
   options.progress = &progress;
   auto opening = std::async(std::launch::async, [&options] { return SsdTier::open(std::move(options)); });
   if (opening.wait_for(std::chrono::milliseconds(max_ms)) != std::future_status::ready) progress.stop = true;
   Result<std::unique_ptr<SsdTier>> opened = opening.get();
-  is_held_ = opened && cold_.set_ssd(*std::move(opened));
-  return is_held_;
+  awaits_write_start_ = opened && cold_.set_ssd(*std::move(opened));
+  return awaits_write_start_;
 }
 
 void SsdTierController::begin_writing() {
-  if (std::exchange(is_held_, false)) cold_.ssd()->begin_writing();
+  if (std::exchange(awaits_write_start_, false)) cold_.ssd()->begin_writing();
 }
 
 void SsdTierController::on_open_result(Result<std::unique_ptr<SsdTier>> opened) {
@@ -109,12 +109,12 @@ void SsdTierController::on_open_result(Result<std::unique_ptr<SsdTier>> opened) 
   cold_.ssd()->set_write_budget(config_.write_budget_bytes);
   last_error_.clear();
   if (!logged_error_.empty()) logger_.info("cache.ssd is " + state());
-  is_open_();
+  on_opened_();
 }
 
 void SsdTierController::on_open_error(const Error& error) {
   if (error.retryable && ++tries_ <= kQuickRetries) return retry_.arm(kQuickRetryMs);
-  retry_.arm(error.retryable ? kBusyMs : kBrokenMs);
+  retry_.arm(error.retryable ? kBusyRetryMs : kOpenErrorRetryMs);
   last_error_ = error.context;
   if (last_error_ == logged_error_) return;
   logged_error_ = last_error_;
@@ -128,7 +128,7 @@ bool SsdTierController::is_recovering() const {
 
 std::string SsdTierController::state() const {
   if (const SsdTier* ssd = cold_.ssd()) {
-    const std::string reason = ssd->reason();
+    const std::string reason = ssd->failure_reason();
     return std::string(name_of(ssd->state())) + (reason.empty() ? "" : ": " + reason);
   }
   return is_recovering() ? "recovering" : "off: " + last_error_;

@@ -20,7 +20,7 @@ class SsdTierController {
   // `is_open` is called once the workers may use the tier. Only the write budget in `config` can change after
   // startup. Call open() or open_after_handover() next.
   SsdTierController(EventLoop& loop, ColdTiers& cold, const config::SsdConfig& config,
-                    std::function<void()> is_open);
+                    std::function<void()> on_opened);
   void open();
   // Opens a tier that another process has released, blocking for at most `max_ms`. Call before the workers
   // start. The tier is read-only until begin_writing(). Returns false on failure.
@@ -44,7 +44,7 @@ class SsdTierController {
   EventLoop& loop_;
   ColdTiers& cold_;
   config::SsdConfig config_;
-  const std::function<void()> is_open_;
+  const std::function<void()> on_opened_;
   Logger logger_;
   std::unique_ptr<SsdOpenOperation> opening_;
   Timer retry_;
@@ -52,7 +52,7 @@ class SsdTierController {
   std::string logged_error_;  // the last error that was logged
   int tries_ = 0;
   bool start_empty_ = false;
-  bool is_held_ = false;
+  bool awaits_write_start_ = false;
 };
 
 }  // namespace meridian::edge

@@ -17,15 +17,15 @@ constexpr std::uint64_t kMaxChunksSampled = 256;
 constexpr std::uint64_t kWindowShare = 4;
 // Minimum freshness lifetime for rewriting a revalidated object to a cold tier. With less, it would be stale
 // again before it is read from there.
-constexpr std::uint32_t kWorthRewritingS = 60;
+constexpr std::uint32_t kMinRewriteLifetimeS = 60;
 
 // Returns a copy of the object in its own memory, because the tier's read buffer is needed for the next read.
-Ref<const Object> own_copy(const Object& object, const std::shared_ptr<PageFile>& pages) {
+Ref<const Object> deep_copy(const Object& object, const std::shared_ptr<PageFile>& pages) {
   std::vector<SharedBytes> body;
   std::optional<PageWriter> writer;
   if (pages && object.body_size() > Object::kInlineBody) writer.emplace(pages, object.body_size());
-  for (std::size_t i = 0; i < object.piece_count(); ++i) {
-    SharedBytes piece = object.piece(i);
+  for (std::size_t i = 0; i < object.body_piece_count(); ++i) {
+    SharedBytes piece = object.body_piece(i);
     if (!writer && object.body_size() > Object::kInlineBody) {
       body.push_back(SharedBytes::copy_of(piece.view()));
       continue;
@@ -39,7 +39,7 @@ Ref<const Object> own_copy(const Object& object, const std::shared_ptr<PageFile>
     if (!writer) body.push_back(std::move(piece));
   }
   writer.reset();
-  Ref<Object> copy = Object::from_fill(object.key(), object.meta(), object.head(), body);
+  Ref<Object> copy = Object::from_fetched_body(object.key(), object.meta(), object.head(), body);
   if (copy && object.has_cold_copy()) copy->mark_cold_copy();
   return copy;
 }
@@ -47,13 +47,13 @@ Ref<const Object> own_copy(const Object& object, const std::shared_ptr<PageFile>
 // Returns the object in RAM that is the same response with a differently encoded body, if a compression
 // thread has replaced it.
 Ref<const Object> find_reencoded(RamTier& ram, const Object& response) {
-  if (!ram.has(response.key_hash(), response.key())) return {};
+  if (!ram.has_key(response.key_hash(), response.key())) return {};
   Ref<const Object> now = ram.find(response.key_hash(), response.key());
-  const std::optional<BodyEncodingInfo> note = now ? body_encoding_info(*now) : std::nullopt;
-  if (!note || note->plain_bytes != original_body_size(response)) return {};
+  const std::optional<BodyEncodingInfo> encoding_info = now ? body_encoding_info(*now) : std::nullopt;
+  if (!encoding_info || encoding_info->plain_bytes != original_body_size(response)) return {};
   ObjectMeta meta = response.meta();
   std::string head(response.head());
-  set_body_encoding_info(*note, head, meta);
+  set_body_encoding_info(*encoding_info, head, meta);
   const bool is_same = head == now->head() && meta.fill_seq == now->meta().fill_seq &&
                        meta.response_time_s == now->meta().response_time_s;
   return is_same ? now : Ref<const Object>();
@@ -92,8 +92,8 @@ bool Store::put_if(const Ref<const Object>& object, const std::function<bool()>&
   const std::uint64_t hash = object->key_hash();
   if (cold_ != nullptr) cold_->invalidate_on_ssd(hash, object->key());
   if (!memcached_) return stored;
-  const bool was_shared = cold_->hot_objects().is_in_memcached(hash, 0);
-  if (cold_->hot_objects().on_store(hash, memcached::content_bytes(*object))) {
+  const bool was_shared = cold_->hot_object_tracker().is_in_memcached(hash, 0);
+  if (cold_->hot_object_tracker().on_store(hash, memcached::object_content_bytes(*object))) {
     put_in_memcached(object);
   } else if (was_shared) {
     memcached_->remove(object->key());
@@ -106,14 +106,14 @@ Ref<Object> Store::with_updated_head(const Object& stale, const ObjectMeta& meta
   // The body is unchanged, so keep its BodyEncodingInfo.
   ObjectMeta noted_meta = meta;
   std::string noted_head(head);
-  if (const std::optional<BodyEncodingInfo> note = body_encoding_info(stale))
-    set_body_encoding_info(*note, noted_head, noted_meta);
+  if (const std::optional<BodyEncodingInfo> encoding_info = body_encoding_info(stale))
+    set_body_encoding_info(*encoding_info, noted_head, noted_meta);
   Ref<Object> fresh = stale.with_new_head(noted_meta, noted_head);
   // Unless it is written through below, SSD gets the new head on eviction from RAM.
   if (!fresh) return fresh;
   const bool writes_through =
-      ssd_ && fresh->detached_body() == nullptr && meta.lifetime_s >= kWorthRewritingS &&
-      fresh->body_size() <= cold_->ssd()->chunk_bytes() && cold_->ssd()->may_have(stale.key_hash());
+      ssd_ && fresh->detached_body() == nullptr && meta.lifetime_s >= kMinRewriteLifetimeS &&
+      fresh->body_size() <= cold_->ssd()->chunk_bytes() && cold_->ssd()->may_contain(stale.key_hash());
   if (writes_through) fresh->mark_cold_copy();
   return fresh;
 }
@@ -125,29 +125,30 @@ void Store::replace(const Object& stale, const Ref<const Object>& fresh,
     if (!stale.has_cold_copy()) return;
     // The object was revalidated from a cold tier without being in RAM.
     const bool borrows = fresh->detached_body() == nullptr && fresh->body_size() <= ram_.max_object_bytes();
-    if (borrows) kept = own_copy(*fresh, pages_);
+    if (borrows) kept = deep_copy(*fresh, pages_);
     if (!ram_.put_if_absent(kept, still_valid)) return;
   }
   // Update the cold tiers only if no newer object has entered RAM meanwhile.
   const Object* const expected = kept->footprint_bytes() <= ram_.max_object_bytes() ? kept.get() : nullptr;
-  freshen_cold_tiers(
+  update_cold_tier_heads(
       fresh, [&] { return still_valid() && ram_.find(fresh->key_hash(), fresh->key()).get() == expected; });
   if (!fresh->has_cold_copy()) kept->clear_cold_copy();
 }
 
 // Updates the response head in the cold tiers, whose stale copies would otherwise be revalidated again after
 // eviction from RAM.
-void Store::freshen_cold_tiers(const Ref<const Object>& fresh, const std::function<bool()>& still_valid) {
+void Store::update_cold_tier_heads(const Ref<const Object>& fresh, const std::function<bool()>& still_valid) {
   const std::uint64_t hash = fresh->key_hash();
-  if (ssd_ && fresh->has_cold_copy() && cold_->ssd()->may_have(hash)) {
+  if (ssd_ && fresh->has_cold_copy() && cold_->ssd()->may_contain(hash)) {
     if (fresh->detached_body() == nullptr) {
       if (!cold_->ssd()->update_head(*fresh, still_valid)) fresh->clear_cold_copy();
-    } else if (detached_body_of(*fresh).on_ssd()) {
-      cold_->ssd()->update_head(ssd_object_of(*fresh), fresh->meta(), fresh->head(), still_valid);
+    } else if (get_detached_body(*fresh).on_ssd()) {
+      cold_->ssd()->update_head(get_ssd_object(*fresh), fresh->meta(), fresh->head(), still_valid);
     }
   }
   if (memcached_ && fresh->detached_body() == nullptr &&
-      cold_->hot_objects().is_in_memcached(hash, memcached::content_bytes(*fresh)) && still_valid()) {
+      cold_->hot_object_tracker().is_in_memcached(hash, memcached::object_content_bytes(*fresh)) &&
+      still_valid()) {
     put_in_memcached(fresh);
   }
 }
@@ -163,8 +164,8 @@ void Store::remove_if_current(const Object& object) {
     remove_from_cold_tiers(object.key());
 }
 
-void Store::remove_purged(const Object& object, const PurgeCheckResult& judged) {
-  if (purges_ != nullptr) edge::remove_purged(ram_, cold_, *purges_, object, judged);
+void Store::remove_purged(const Object& object, const PurgeCheckResult& purge_result) {
+  if (purges_ != nullptr) edge::remove_purged(ram_, cold_, *purges_, object, purge_result);
 }
 
 void Store::remove_from_cold_tiers(std::string_view key) {
@@ -173,7 +174,7 @@ void Store::remove_from_cold_tiers(std::string_view key) {
 }
 
 void Store::put_in_memcached_if_hot(const Ref<const Object>& object) {
-  if (cold_->hot_objects().on_hit(object->key_hash(), memcached::content_bytes(*object)))
+  if (cold_->hot_object_tracker().on_hit(object->key_hash(), memcached::object_content_bytes(*object)))
     put_in_memcached(object);
 }
 
@@ -184,17 +185,17 @@ void Store::put_in_memcached(const Ref<const Object>& object) {
 }
 
 bool Store::was_invalidated(const Object& object) const {
-  return cold_ != nullptr && cold_->removals().was_removed_since(primary_key_hash(object.key()),
-                                                                 object.meta().response_time_s, true);
+  return cold_ != nullptr && cold_->recent_removals().was_removed_since(primary_key_hash(object.key()),
+                                                                        object.meta().response_time_s, true);
 }
 
 // Tries SSD before memcached: the local disk is faster than the network, and its in-memory index makes a miss
 // free.
 void Store::lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLookupCallback done) {
-  if (!ssd_ || !cold_->ssd()->may_have(hash)) return lookup_memcached(std::string(key), std::move(done));
+  if (!ssd_ || !cold_->ssd()->may_contain(hash)) return lookup_memcached(std::string(key), std::move(done));
   std::string wanted(memcached_ ? key : std::string_view());
-  auto take = [this, wanted = std::move(wanted),
-               done = std::move(done)](const SsdLookupResult& found) mutable {
+  auto on_ssd_result = [this, wanted = std::move(wanted),
+                        done = std::move(done)](const SsdLookupResult& found) mutable {
     if (!found) return lookup_memcached(std::move(wanted), std::move(done));
     if (found.object) return done(found.object);
     const SsdChunkedObject& large = *found.large;
@@ -203,12 +204,12 @@ void Store::lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLook
     done(Object::make_detached(large.key, large.meta, large.head, large.length,
                                DetachedBody::create(found.large)));
   };
-  ssd_->find(hash, key, std::move(take)).detach();
+  ssd_->find(hash, key, std::move(on_ssd_result)).detach();
 }
 
 void Store::read_whole_from_ssd(std::shared_ptr<const SsdChunkedObject> large, ColdLookupCallback done) {
   ssd_->read_whole_object(std::move(large), [this, done = std::move(done)](const Ref<const Object>& whole) {
-    done(whole ? own_copy(*whole, pages_) : Ref<const Object>());
+    done(whole ? deep_copy(*whole, pages_) : Ref<const Object>());
   });
 }
 
@@ -227,21 +228,22 @@ void Store::on_ssd_fill_committed(std::string_view key) {
   if (memcached_) memcached_->remove(key);
 }
 
-bool Store::has_body(const Object& object) const {
-  if (!ssd_ || !detached_body_of(object).on_ssd()) return false;
-  const SsdChunkedObject& large = ssd_object_of(object);
+bool Store::has_whole_body_on_ssd(const Object& object) const {
+  if (!ssd_ || !get_detached_body(object).on_ssd()) return false;
+  const SsdChunkedObject& large = get_ssd_object(object);
   // The SSD log evicts adjacent chunks together, so sampling suffices for a very large body. A missing chunk
   // that the sample overlooks truncates the response.
   const std::uint64_t last = large.chunk_count() - 1;
   const std::uint64_t step = std::max<std::uint64_t>(1, last / kMaxChunksSampled);
   for (std::uint64_t chunk = 0; chunk < last; chunk += step) {
-    if (!cold_->ssd()->may_have_chunk(large, chunk)) return false;
+    if (!cold_->ssd()->may_contain_chunk(large, chunk)) return false;
   }
-  return cold_->ssd()->may_have_chunk(large, last);
+  return cold_->ssd()->may_contain_chunk(large, last);
 }
 
-SsdReadHandle Store::read_body(const SsdChunkedObject& large, std::uint64_t chunk, SsdReader::OnChunk done) {
-  if (ssd_) return ssd_->read_chunk(large, chunk, std::move(done), BusyPolicy::kWait);
+SsdReadHandle Store::read_body_chunk(const SsdChunkedObject& large, std::uint64_t chunk,
+                                     SsdReader::OnChunk done) {
+  if (ssd_) return ssd_->read_chunk(large, chunk, std::move(done), BusyReadPolicy::kWait);
   done({});
   return {};
 }
@@ -252,26 +254,28 @@ bool Store::is_reused_soon(const Object& object) {
 }
 
 void Store::record_detached_hit(const Ref<const Object>& object) {
-  if (!ssd_ || !detached_body_of(*object).on_ssd() || object->body_size() > ram_.max_object_bytes()) return;
+  if (!ssd_ || !get_detached_body(*object).on_ssd() || object->body_size() > ram_.max_object_bytes()) return;
   if (!is_reused_soon(*object)) return;
   const std::uint64_t hash = object->key_hash();
   if (!promoting_.insert(hash).second) return;
-  ssd_->read_whole_object(detached_body_of(*object).shared_ssd_object(), [this, hash, detached = object](
-                                                                             const Ref<const Object>& whole) {
-    promoting_.erase(hash);
-    if (!whole) return;
-    // Keep the response head from RAM, which may have been revalidated since the SSD write. If another object
-    // entered RAM meanwhile, it is newer and stays.
-    const Ref<const Object> copy = own_copy(*whole, pages_);
-    if (copy) ram_.replace(*detached, copy->with_new_head(detached->meta(), detached->head()));
-  });
+  ssd_->read_whole_object(get_detached_body(*object).shared_ssd_object(),
+                          [this, hash, detached = object](const Ref<const Object>& whole) {
+                            promoting_.erase(hash);
+                            if (!whole) return;
+                            // Keep the response head from RAM, which may have been revalidated since the SSD
+                            // write. If another object entered RAM meanwhile, it is newer and stays.
+                            const Ref<const Object> copy = deep_copy(*whole, pages_);
+                            if (copy)
+                              ram_.replace(*detached,
+                                           copy->with_new_head(detached->meta(), detached->head()));
+                          });
 }
 
 void Store::lookup_memcached(std::string key, ColdLookupCallback done) {
   if (!memcached_) return done({});
   memcached_->get(key, [this, done = std::move(done)](Ref<const Object> found) {
     if (found && was_invalidated(*found)) found.reset();
-    if (found) cold_->hot_objects().on_memcached_hit(found->key_hash());
+    if (found) cold_->hot_object_tracker().on_memcached_hit(found->key_hash());
     done(std::move(found));
   });
 }
@@ -287,7 +291,7 @@ Ref<const Object> Store::promote_to_ram(Ref<const Object> object, const std::fun
   const bool is_list = (object->meta().flags & kObjectVaryIndex) != 0;
   if (from_ssd && !is_list && !is_reused_soon(*object)) return object;
   if (object->body_size() > ram_.max_object_bytes()) return object;
-  Ref<const Object> copy = own_copy(*object, pages_);
+  Ref<const Object> copy = deep_copy(*object, pages_);
   if (!copy) return object;
   ram_.put_if_absent(copy, still_valid);
   return copy;

@@ -65,14 +65,14 @@ class Store {
     return purges_ == nullptr ? PurgeCheckResult() : edge::check_purges(*purges_, object);
   }
   // Removes a hard-purged object that was found in RAM.
-  void remove_purged(const Object& object, const PurgeCheckResult& judged);
+  void remove_purged(const Object& object, const PurgeCheckResult& purge_result);
 
   VariantListCache& variant_lists() { return variant_lists_; }
 
   // Looks up a key in RAM only.
   Ref<const Object> find(std::uint64_t hash, std::string_view key) const { return ram_.find(hash, key); }
   // Returns true if RAM has any object under this object's key.
-  bool has_key_in_ram(const Object& object) const { return ram_.has(object.key_hash(), object.key()); }
+  bool has_key_in_ram(const Object& object) const { return ram_.has_key(object.key_hash(), object.key()); }
   // Returns true if RAM holds this exact object instance.
   bool holds_instance(const Object& object) const { return ram_.holds_instance(object); }
   // Stores a marker or a variant list in RAM.
@@ -100,19 +100,19 @@ class Store {
   void on_ssd_fill_committed(std::string_view key);
 
   // The following functions access bodies on SSD, and require an object with detached_body().
-  static const DetachedBody& detached_body_of(const Object& object) {
+  static const DetachedBody& get_detached_body(const Object& object) {
     return *static_cast<const DetachedBody*>(object.detached_body());
   }
-  static const SsdChunkedObject& ssd_object_of(const Object& object) {
-    return detached_body_of(object).ssd_object();
+  static const SsdChunkedObject& get_ssd_object(const Object& object) {
+    return get_detached_body(object).ssd_object();
   }
   // Returns false if part of the body is no longer on SSD.
-  bool has_body(const Object& object) const;
+  bool has_whole_body_on_ssd(const Object& object) const;
   // Returns true if the disk is stalled, so that a body would be read late or not at all.
   bool is_disk_stalled() const { return ssd_ && ssd_->is_disk_stalled(); }
   // Reads one chunk of a body; the read is queued if the disk is busy. Calls `done` once, possibly
   // synchronously, and without data on failure.
-  SsdReadHandle read_body(const SsdChunkedObject& large, std::uint64_t chunk, SsdReader::OnChunk done);
+  SsdReadHandle read_body_chunk(const SsdChunkedObject& large, std::uint64_t chunk, SsdReader::OnChunk done);
   // Counts a request for an object with a detached body. If the body is on SSD and fits in RAM, a second
   // request soon after the first copies the whole object to RAM.
   void record_detached_hit(const Ref<const Object>& object);
@@ -126,9 +126,9 @@ class Store {
                                         std::uint64_t length, std::uint64_t slice_bytes,
                                         const Object* replaces, const std::function<bool()>& still_valid);
   // Returns true if the object was created while SSD was closed and should now be stored there.
-  bool belongs_on_ssd(const Object& object) const;
+  bool should_move_to_ssd(const Object& object) const;
   // Stores the head of an object whose body is partly on SSD.
-  void put_detached(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
+  void put_detached_head(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
     if (object) ram_.put_if(object, still_valid);
   }
   // Returns the slice that starts at offset `begin`, as an object of its own, if it is in RAM.
@@ -138,7 +138,7 @@ class Store {
   // Returns true if SSD has the chunk that contains offset `at`.
   bool has_chunk_at(const Object& object, std::uint64_t at) const;
   // Returns true if SSD has the chunk that contains offset `at` and the disk is not stalled.
-  bool may_read_chunk_at(const Object& object, std::uint64_t at) const;
+  bool can_read_chunk_at(const Object& object, std::uint64_t at) const;
   // Stores a slice in RAM, from where it moves to SSD on eviction. A slice too large for RAM goes straight to
   // SSD.
   bool put_slice(const Object& object, std::uint64_t begin, const ObjectMeta& meta,
@@ -152,12 +152,13 @@ class Store {
   void remove_if_current(const Object& object);
   // Records that the resource with this primary key was invalidated. Call before removing its objects.
   void record_removal(std::uint64_t primary_hash, std::int64_t now_s) {
-    if (cold_ != nullptr) cold_->removals().record_removal(primary_hash, now_s);
+    if (cold_ != nullptr) cold_->recent_removals().record_removal(primary_hash, now_s);
   }
 
   // Returns true if the key was invalidated at or after `response_time_s`.
-  bool was_removed(std::uint64_t primary_hash, std::int64_t response_time_s) const {
-    return cold_ != nullptr && cold_->removals().was_removed_since(primary_hash, response_time_s, false);
+  bool was_removed_since(std::uint64_t primary_hash, std::int64_t response_time_s) const {
+    return cold_ != nullptr &&
+           cold_->recent_removals().was_removed_since(primary_hash, response_time_s, false);
   }
 
   // Returns true if a stored object, under any derived key, may predate an invalidation of its resource.
@@ -165,14 +166,14 @@ class Store {
 
   // Returns the time of the key's invalidation, if it was recent.
   std::optional<std::int64_t> removal_time_s(std::uint64_t primary_hash) const {
-    return cold_ == nullptr ? std::nullopt : cold_->removals().removal_time_s(primary_hash);
+    return cold_ == nullptr ? std::nullopt : cold_->recent_removals().removal_time_s(primary_hash);
   }
 
   // Returns true if an SSD or memcached tier is available.
   bool has_cold_tier() const { return memcached_ != nullptr || ssd_ != nullptr; }
   // Returns false if a cold-tier lookup would certainly miss, so the request need not wait for one.
   bool may_be_in_cold_tier(std::uint64_t hash) const {
-    return memcached_ != nullptr || (ssd_ != nullptr && cold_->ssd()->may_have(hash));
+    return memcached_ != nullptr || (ssd_ != nullptr && cold_->ssd()->may_contain(hash));
   }
   // Callback with the result of a cold-tier lookup; an object with has_cold_copy() came from SSD. Called
   // once, possibly from within lookup_cold_tiers(), and never after the store is destroyed.
@@ -184,7 +185,7 @@ class Store {
 
  private:
   void remove_from_cold_tiers(std::string_view key);
-  void freshen_cold_tiers(const Ref<const Object>& fresh, const std::function<bool()>& still_valid);
+  void update_cold_tier_heads(const Ref<const Object>& fresh, const std::function<bool()>& still_valid);
   void put_in_memcached_if_hot(const Ref<const Object>& object);
   void put_in_memcached(const Ref<const Object>& object);
   void lookup_memcached(std::string key, ColdLookupCallback done);

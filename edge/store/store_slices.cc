@@ -13,7 +13,7 @@ namespace meridian::edge {
 namespace {
 
 // Slice alignment when there is no SSD tier.
-constexpr std::uint64_t kRamUnit = 64 << 10;
+constexpr std::uint64_t kRamSliceAlignment = 64 << 10;
 
 }  // namespace
 
@@ -28,8 +28,8 @@ Ref<const Object> Store::begin_sliced_object(std::string_view key, const ObjectM
     if (slice_bytes > ram_.max_object_bytes()) return {};
     std::random_device random;
     const std::uint64_t id = (std::uint64_t{random()} << 32U) | random();
-    large = std::make_shared<const SsdChunkedObject>(
-        SsdChunkedObject{std::string(key), hash_of_key(key), id, meta, std::string(head), length, kRamUnit});
+    large = std::make_shared<const SsdChunkedObject>(SsdChunkedObject{
+        std::string(key), hash_of_key(key), id, meta, std::string(head), length, kRamSliceAlignment});
   }
   Ref<const Object> made =
       Object::make_detached(key, meta, head, length, DetachedBody::create(large, on_ssd));
@@ -47,62 +47,63 @@ Ref<const Object> Store::begin_sliced_object(std::string_view key, const ObjectM
   return made;
 }
 
-bool Store::belongs_on_ssd(const Object& object) const {
-  const DetachedBody& body = detached_body_of(object);
+bool Store::should_move_to_ssd(const Object& object) const {
+  const DetachedBody& body = get_detached_body(object);
   return ssd_ && !body.on_ssd() && cold_->ssd()->can_store(object.key(), object.head(), object.body_size());
 }
 
 Ref<const Object> Store::find_slice(const Object& object, std::uint64_t begin) {
-  slice_key(object.key(), ssd_object_of(object).fill_id, begin, slice_key_);
+  make_slice_key(object.key(), get_ssd_object(object).fill_id, begin, slice_key_);
   return ram_.find(hash_of_key(slice_key_), slice_key_);
 }
 
 bool Store::has_slice_range(const Object& object, std::uint64_t begin, const ByteSpan& wanted) {
   const Ref<const Object> in_ram = find_slice(object, begin);
   if (in_ram && wanted.end <= begin + in_ram->body_size()) return true;
-  const std::uint64_t chunk_bytes = ssd_object_of(object).chunk_bytes;
+  const std::uint64_t chunk_bytes = get_ssd_object(object).chunk_bytes;
   for (std::uint64_t at = wanted.begin; at < wanted.end; at += chunk_bytes - at % chunk_bytes) {
-    if (!may_read_chunk_at(object, at)) return false;
+    if (!can_read_chunk_at(object, at)) return false;
   }
   return true;
 }
 
 // Treats the chunk as missing while the disk is stalled; otherwise the request would wait in vain for every
 // chunk.
-bool Store::may_read_chunk_at(const Object& object, std::uint64_t at) const {
+bool Store::can_read_chunk_at(const Object& object, std::uint64_t at) const {
   return has_chunk_at(object, at) && !is_disk_stalled();
 }
 
 bool Store::has_chunk_at(const Object& object, std::uint64_t at) const {
-  const DetachedBody& body = detached_body_of(object);
+  const DetachedBody& body = get_detached_body(object);
   return ssd_ && body.on_ssd() &&
-         cold_->ssd()->may_have_chunk(body.ssd_object(), at / body.ssd_object().chunk_bytes);
+         cold_->ssd()->may_contain_chunk(body.ssd_object(), at / body.ssd_object().chunk_bytes);
 }
 
 bool Store::put_slice(const Object& object, std::uint64_t begin, const ObjectMeta& meta,
                       std::span<const SharedBytes> body, const std::function<bool()>& still_valid) {
-  const DetachedBody& detached = detached_body_of(object);
+  const DetachedBody& detached = get_detached_body(object);
   std::uint64_t bytes = 0;
   for (const SharedBytes& piece : body) bytes += piece.size;
-  slice_key(object.key(), detached.ssd_object().fill_id, begin, slice_key_);
+  make_slice_key(object.key(), detached.ssd_object().fill_id, begin, slice_key_);
   if (bytes <= ram_.max_object_bytes()) {
     ObjectMeta own;
     own.fill_seq = meta.fill_seq;
     own.response_time_s = meta.response_time_s;
     own.site = meta.site;
     const std::string length = std::to_string(object.body_size());
-    const Ref<const Object> slice = Object::from_fill(slice_key_, own, length, body);
+    const Ref<const Object> slice = Object::from_fetched_body(slice_key_, own, length, body);
     return slice && ram_.put_if(slice, still_valid);
   }
   if (!ssd_ || !detached.on_ssd() || !still_valid()) return false;
-  return cold_->ssd()->offer_chunks(detached.ssd_object(), begin, body, hash_of_key(slice_key_), false);
+  return cold_->ssd()->put_chunks_if_admitted(detached.ssd_object(), begin, body, hash_of_key(slice_key_),
+                                              false);
 }
 
 void Store::remove_sliced_object(const Object& object) {
   const Ref<const Object> now = ram_.find(object.key_hash(), object.key());
   // Compare fill ids rather than objects, because a 304 may have replaced the response head.
   const bool another = now && (now->detached_body() == nullptr ||
-                               ssd_object_of(*now).fill_id != ssd_object_of(object).fill_id);
+                               get_ssd_object(*now).fill_id != get_ssd_object(object).fill_id);
   if (!another) remove(object.key());
 }
 

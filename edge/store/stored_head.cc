@@ -88,17 +88,18 @@ bool pop_record(std::string_view& stored_head, RecordType& what, std::string_vie
 
 std::string encode_stored_head(std::string_view head, const EdgeOnlyFields& own, std::string_view via_name,
                                ObjectMeta& meta) {
-  std::string packed(head);
+  std::string encoded(head);
   meta.flags = static_cast<std::uint16_t>(meta.flags & ~(kObjectDateMask | kObjectOwnVia));
-  strip_date_line(packed, meta);
+  strip_date_line(encoded, meta);
   const std::string via = std::string(kViaStart).append(via_name).append(kLineEnd);
-  const bool begins_line = packed.size() == via.size() || packed.ends_with(std::string(kLineEnd).append(via));
-  if (packed.ends_with(via) && begins_line) {
-    packed.resize(packed.size() - via.size());
+  const bool begins_line =
+      encoded.size() == via.size() || encoded.ends_with(std::string(kLineEnd).append(via));
+  if (encoded.ends_with(via) && begins_line) {
+    encoded.resize(encoded.size() - via.size());
     meta.flags = static_cast<std::uint16_t>(meta.flags | kObjectOwnVia);
   }
-  append_edge_only_fields(own, packed);
-  return packed;
+  append_edge_only_fields(own, encoded);
+  return encoded;
 }
 
 void append_edge_only_fields(const EdgeOnlyFields& own, std::string& stored_head) {
@@ -110,9 +111,9 @@ void append_edge_only_fields(const EdgeOnlyFields& own, std::string& stored_head
     append_record(more ? RecordType::kTagsAndMore : RecordType::kTags, fits ? own.tags : std::string_view(),
                   stored_head);
   }
-  if (own.vouched_seq == 0) return;
-  char bytes[sizeof own.vouched_seq];
-  std::memcpy(bytes, &own.vouched_seq, sizeof bytes);
+  if (own.purge_checked_seq == 0) return;
+  char bytes[sizeof own.purge_checked_seq];
+  std::memcpy(bytes, &own.purge_checked_seq, sizeof bytes);
   append_record(RecordType::kVouched, {bytes, sizeof bytes}, stored_head);
 }
 
@@ -132,8 +133,8 @@ EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head) {
     if (what == RecordType::kLines) own.lines = bytes;
     if (what == RecordType::kTags || what == RecordType::kTagsAndMore)
       own.tags = {bytes, what == RecordType::kTagsAndMore};
-    if (what == RecordType::kVouched && bytes.size() == sizeof own.vouched_seq)
-      std::memcpy(&own.vouched_seq, bytes.data(), bytes.size());
+    if (what == RecordType::kVouched && bytes.size() == sizeof own.purge_checked_seq)
+      std::memcpy(&own.purge_checked_seq, bytes.data(), bytes.size());
   }
   return own;
 }
@@ -143,17 +144,21 @@ EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head) {
 std::optional<BodyEncodingInfo> body_encoding_info(std::string_view stored_head) {
   RecordType what{};
   std::string_view bytes;
-  BodyEncodingInfo note;
-  if (!pop_record(stored_head, what, bytes) || what != RecordType::kVouched || bytes.size() != sizeof note)
+  BodyEncodingInfo encoding_info;
+  if (!pop_record(stored_head, what, bytes) || what != RecordType::kVouched ||
+      bytes.size() != sizeof encoding_info)
     return std::nullopt;
-  std::memcpy(&note, bytes.data(), sizeof note);
-  return note;
+  std::memcpy(&encoding_info, bytes.data(), sizeof encoding_info);
+  return encoding_info;
 }
 
-void set_body_encoding_info(const BodyEncodingInfo& note, std::string& stored_head, ObjectMeta& meta) {
-  if (body_encoding_info(stored_head)) stored_head.resize(stored_head.size() - sizeof note - kTailBytes);
-  append_record(RecordType::kVouched, {reinterpret_cast<const char*>(&note), sizeof note}, stored_head);
-  if (meta.status != 0 && note.coding != coding::Coding::kPlain) meta.flags |= kObjectHitForMiss;
+void set_body_encoding_info(const BodyEncodingInfo& encoding_info, std::string& stored_head,
+                            ObjectMeta& meta) {
+  if (body_encoding_info(stored_head))
+    stored_head.resize(stored_head.size() - sizeof encoding_info - kTailBytes);
+  append_record(RecordType::kVouched, {reinterpret_cast<const char*>(&encoding_info), sizeof encoding_info},
+                stored_head);
+  if (meta.status != 0 && encoding_info.coding != coding::Coding::kPlain) meta.flags |= kObjectHitForMiss;
 }
 
 std::string_view restore_full_head(const Object& object, std::string_view via_name, std::string& buffer) {
@@ -161,9 +166,9 @@ std::string_view restore_full_head(const Object& object, std::string_view via_na
   const std::string_view lines = stored_header_lines(object.head());
   if ((meta.flags & (kObjectDateMask | kObjectOwnVia)) == 0) return lines;
   // Hot path: every cache hit reuses this buffer. It only grows, to avoid zero-filling.
-  const std::size_t most =
+  const std::size_t max_bytes =
       kDateLineBytes + lines.size() + kViaStart.size() + via_name.size() + kLineEnd.size();
-  if (buffer.size() < most) buffer.resize(most);
+  if (buffer.size() < max_bytes) buffer.resize(max_bytes);
   char* to = buffer.data();
   const std::int64_t code = (meta.flags & kObjectDateMask) >> kDateShift;
   if (code != 0) to = write_date_line(meta.response_time_s - (code - 1), to);
@@ -178,13 +183,13 @@ std::string_view restore_full_head(const Object& object, std::string_view via_na
 
 void merge_edge_only_fields(const EdgeOnlyFieldsView& other, std::size_t max_tags, EdgeOnlyFields& to) {
   TagList tags(max_tags);
-  for (const TagHashes& words : {to.tag_words(), other.tags}) {
+  for (const TagHashes& words : {to.tag_hashes(), other.tags}) {
     for (std::size_t i = 0; i < words.size(); ++i) tags.add_hash(words[i]);
     if (words.is_incomplete()) tags.set_incomplete();
   }
   to.tags = tags.view().bytes();
   to.more_tags = tags.view().is_incomplete();
-  to.vouched_seq = std::min(to.vouched_seq, other.vouched_seq);
+  to.purge_checked_seq = std::min(to.purge_checked_seq, other.purge_checked_seq);
 }
 
 void append_tag_hash_header(const TagHashes& tags, std::string& lines) {

@@ -21,18 +21,18 @@ struct EdgeOnlyFields {
   bool more_tags = false;  // the tag list was truncated
   // For a response from a peer: the last event that the peer had applied when it checked the response against
   // purges. Otherwise 0.
-  std::uint64_t vouched_seq = 0;
+  std::uint64_t purge_checked_seq = 0;
 
-  TagHashes tag_words() const { return {tags, more_tags}; }
+  TagHashes tag_hashes() const { return {tags, more_tags}; }
 };
 // A view of the EdgeOnlyFields in a stored head.
 struct EdgeOnlyFieldsView {
   std::string_view lines;
   TagHashes tags;
-  std::uint64_t vouched_seq = 0;
+  std::uint64_t purge_checked_seq = 0;
 
   EdgeOnlyFields copy() const {
-    return {std::string(lines), std::string(tags.bytes()), tags.is_incomplete(), vouched_seq};
+    return {std::string(lines), std::string(tags.bytes()), tags.is_incomplete(), purge_checked_seq};
   }
 };
 

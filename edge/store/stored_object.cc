@@ -6,25 +6,25 @@
 
 namespace meridian::edge {
 
-http::StoredFreshness stored_times(const ObjectMeta& meta) {
+http::StoredFreshness stored_freshness(const ObjectMeta& meta) {
   return {meta.response_time_s,    meta.initial_age_s, meta.lifetime_s,
           meta.stale_revalidate_s, meta.stale_error_s, meta.flags};
 }
 
-http::StoredFreshness stored_times(const ObjectMeta& meta, const PurgeCheckResult& judged,
-                                   std::int64_t now_s) {
-  http::StoredFreshness times = stored_times(meta);
-  if (judged.status == PurgeStatus::kSoftPurged) {
+http::StoredFreshness stored_freshness(const ObjectMeta& meta, const PurgeCheckResult& purge_result,
+                                       std::int64_t now_s) {
+  http::StoredFreshness times = stored_freshness(meta);
+  if (purge_result.status == PurgeStatus::kSoftPurged) {
     // The purge's timestamp may come from a clock that is ahead of ours.
-    const std::int64_t age_s = times.age_at(std::min(judged.stale_since_s, now_s));
+    const std::int64_t age_s = times.current_age_s(std::min(purge_result.stale_since_s, now_s));
     times.lifetime_s = static_cast<std::uint32_t>(std::min<std::int64_t>(times.lifetime_s, age_s));
-  } else if (judged.status == PurgeStatus::kUnknown) {
+  } else if (purge_result.status == PurgeStatus::kUnknown) {
     times.flags |= http::kStoredNoCache;
   }
   return times;
 }
 
-void set_times(ObjectMeta& meta, const http::StoredFreshness& times) {
+void set_stored_freshness(ObjectMeta& meta, const http::StoredFreshness& times) {
   meta.response_time_s = times.response_time_s;
   meta.initial_age_s = times.initial_age_s;
   meta.lifetime_s = times.lifetime_s;
@@ -43,37 +43,38 @@ namespace {
 // The context of a lookup for one primary key.
 struct LookupContext {
   Store& tier;
-  std::span<const Ref<const Object>> recalled;
+  std::span<const Ref<const Object>> cold_objects;
   std::string_view primary;
   std::uint64_t primary_hash;
 };
 
 struct CheckedObject {
   Ref<const Object> object;
-  PurgeCheckResult judged;
+  PurgeCheckResult purge_check;
 };
 
-CheckedObject find_in(const LookupContext& place, std::uint64_t hash, std::string_view key, bool& purged) {
+CheckedObject find_unpurged(const LookupContext& place, std::uint64_t hash, std::string_view key,
+                            bool& purged) {
   CheckedObject found{place.tier.find(hash, key), {}};
   if (found.object) {
-    found.judged = place.tier.check_purges(*found.object, place.primary, place.primary_hash);
-    if (found.judged.status != PurgeStatus::kHardPurged) return found;
-    place.tier.remove_purged(*found.object, found.judged);
+    found.purge_check = place.tier.check_purges(*found.object, place.primary, place.primary_hash);
+    if (found.purge_check.status != PurgeStatus::kHardPurged) return found;
+    place.tier.remove_purged(*found.object, found.purge_check);
     found.object.reset();
     purged = true;
   }
-  for (const Ref<const Object>& cold_results : place.recalled) {
+  for (const Ref<const Object>& cold_results : place.cold_objects) {
     if (cold_results->key() != key) continue;
-    found.judged = place.tier.check_purges(*cold_results, place.primary, place.primary_hash);
-    if (found.judged.status != PurgeStatus::kHardPurged) return {cold_results, found.judged};
+    found.purge_check = place.tier.check_purges(*cold_results, place.primary, place.primary_hash);
+    if (found.purge_check.status != PurgeStatus::kHardPurged) return {cold_results, found.purge_check};
     purged = true;
   }
   return {};
 }
 
-std::string body_of(const Object& object) {
+std::string copy_body(const Object& object) {
   std::string body;
-  for (std::size_t i = 0; i < object.piece_count(); ++i) body.append(object.piece(i).view());
+  for (std::size_t i = 0; i < object.body_piece_count(); ++i) body.append(object.body_piece(i).view());
   return body;
 }
 
@@ -97,9 +98,9 @@ CacheLookupResult look_up_variant(const LookupContext& place, const Ref<const Ob
     if (!http::is_vary_list_usable(names, policy)) continue;
     variant.assign(index->key());
     http::append_variant_key(names, request, policy, variant);
-    CheckedObject one = find_in(place, hash_of_key(variant), variant, found.purged);
+    CheckedObject one = find_unpurged(place, hash_of_key(variant), variant, found.purged);
     found.object = std::move(one.object);
-    found.purge_result = one.judged;
+    found.purge_result = one.purge_check;
     if (found.object && !is_hit_for_miss(found.object->meta()) && !lists_variant(place.tier, index, variant))
       found.object.reset();
     if (first.empty()) first = variant;
@@ -112,14 +113,14 @@ CacheLookupResult look_up_variant(const LookupContext& place, const Ref<const Ob
 }
 
 bool marker_alive(const Object& marker, std::int64_t now_s) {
-  return stored_times(marker.meta()).ttl_at(now_s) > 0;
+  return stored_freshness(marker.meta()).remaining_ttl_s(now_s) > 0;
 }
 
 // Extends a hit-for-miss marker past half its lifetime. If it expired, requests would be collapsed and wait
 // for one fetch again. A cacheable response replaces the marker.
 void renew_marker(Store& tier, const Object& marker, std::int64_t now_s) {
   ObjectMeta meta = marker.meta();
-  if (2 * stored_times(meta).ttl_at(now_s) >= std::int64_t{meta.lifetime_s}) return;
+  if (2 * stored_freshness(meta).remaining_ttl_s(now_s) >= std::int64_t{meta.lifetime_s}) return;
   meta.response_time_s = now_s;
   tier.replace(marker, Object::make(marker.key(), meta, marker.head(), {}), [] { return true; });
 }
@@ -132,10 +133,10 @@ CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>
   const LookupContext place{tier, cold_results, key, hash};
   CacheLookupResult found;
   const bool is_primary = variant.empty();
-  CheckedObject one =
-      find_in(place, is_primary ? hash : hash_of_key(variant), is_primary ? key : variant, found.purged);
+  CheckedObject one = find_unpurged(place, is_primary ? hash : hash_of_key(variant),
+                                    is_primary ? key : variant, found.purged);
   found.object = std::move(one.object);
-  found.purge_result = one.judged;
+  found.purge_result = one.purge_check;
   found.absent = !found.object;
   if (!found.object) return found;
   if (!is_marker(found.object->meta())) {
@@ -156,7 +157,7 @@ CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>
   return found;
 }
 
-bool is_allowed_by_policy(const Object& object, const http::StorePolicy& policy) {
+bool is_allowed_by_store_policy(const Object& object, const http::StorePolicy& policy) {
   using enum http::SetCookiePolicy;
   if (is_marker(object.meta())) return true;
   const bool guesses =
@@ -170,7 +171,7 @@ bool is_allowed_by_policy(const Object& object, const http::StorePolicy& policy)
 
 namespace {
 
-void remove_with_part(Store& tier, std::string_view key) {
+void remove_with_partial(Store& tier, std::string_view key) {
   tier.remove(key);
   std::string part;
   partial_response_key(key, part);
@@ -213,16 +214,16 @@ std::size_t add_variant(Store& tier, std::string_view key, std::string_view name
   meta.fill_seq = with.fill_seq;
   if (old && (old->meta().flags & kObjectVaryIndex) != 0) {
     lists = old->head();
-    body_of_old = body_of(*old);
+    body_of_old = copy_body(*old);
     variants = body_of_old;
     meta.fill_seq = std::max(meta.fill_seq, old->meta().fill_seq);
   }
   // Anything stored under an unlisted variant key is left over from an older index.
-  if (!has_item(variants, variant)) remove_with_part(tier, variant);
+  if (!contains_list_item(variants, variant)) remove_with_partial(tier, variant);
   std::size_t dropped = 0;
   const std::string head = move_to_front(names, lists, '\n', kMaxVaryLists, [](std::string_view) {});
   const std::string body = move_to_front(variant, variants, '\0', with.max, [&](std::string_view oldest) {
-    remove_with_part(tier, oldest);
+    remove_with_partial(tier, oldest);
     ++dropped;
   });
   if (head == lists && body == variants) return 0;
@@ -236,13 +237,13 @@ std::size_t add_variant(Store& tier, std::string_view key, std::string_view name
 
 void remove_with_variants(Store& tier, std::string_view key) {
   const Ref<const Object> index = tier.find(hash_of_key(key), key);
-  remove_with_part(tier, key);
+  remove_with_partial(tier, key);
   if (!index || (index->meta().flags & kObjectVaryIndex) == 0) return;
-  const std::string variants = body_of(*index);
+  const std::string variants = copy_body(*index);
   for (std::string_view rest = variants; !rest.empty();) {
     const std::string_view variant = rest.substr(0, rest.find('\0'));
     rest.remove_prefix(std::min(rest.size(), variant.size() + 1));
-    remove_with_part(tier, variant);
+    remove_with_partial(tier, variant);
   }
 }
 

@@ -51,12 +51,12 @@ inline bool is_stored_compressed(const ObjectMeta& meta) {
   return (meta.flags & kObjectHitForMiss) != 0 && meta.status != 0;
 }
 
-http::StoredFreshness stored_times(const ObjectMeta& meta);
+http::StoredFreshness stored_freshness(const ObjectMeta& meta);
 // Returns the object's freshness times, adjusted for purges. A soft purge ends freshness at the time of the
 // purge. An object whose purge state is unknown must be revalidated before any use.
-http::StoredFreshness stored_times(const ObjectMeta& meta, const PurgeCheckResult& judged,
-                                   std::int64_t now_s);
-void set_times(ObjectMeta& meta, const http::StoredFreshness& times);
+http::StoredFreshness stored_freshness(const ObjectMeta& meta, const PurgeCheckResult& purge_result,
+                                       std::int64_t now_s);
+void set_stored_freshness(ObjectMeta& meta, const http::StoredFreshness& times);
 
 // Builds the cache key for a partial (206) response of the object at `key`.
 void partial_response_key(std::string_view key, std::string& to);
@@ -86,7 +86,7 @@ CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>
 // Returns true if the site's current policy allows serving an object from a cold tier, which may predate an
 // upgrade. Rejects a heuristic lifetime if heuristics are off, and a Set-Cookie header that would not be
 // stored today.
-bool is_allowed_by_policy(const Object& object, const http::StorePolicy& policy);
+bool is_allowed_by_store_policy(const Object& object, const http::StorePolicy& policy);
 
 // add_variant() records `names` as the key's newest Vary list and `variant` as its newest variant. It removes
 // the oldest variants beyond `max` and returns their number.

@@ -24,7 +24,7 @@ std::string_view name_of(ssd::DiskHealth::State state) {
   return "off";
 }
 
-void report(std::string_view tier, const TierStats& stats, stats::MetricSink& to) {
+void report_tier_stats(std::string_view tier, const TierStats& stats, stats::MetricSink& to) {
   to.set(SourcedMetric::kCacheObjects, static_cast<double>(stats.objects), {tier});
   to.set(SourcedMetric::kCacheBytes, static_cast<double>(stats.bytes), {tier});
   to.set(SourcedMetric::kCacheCapacity, static_cast<double>(stats.capacity_bytes), {tier});
@@ -59,7 +59,7 @@ void report_ssd(const SsdTier* ssd, bool is_recovering, stats::MetricSink& to) {
        {name_of(State::kOk), name_of(State::kReadOnly), kRecovering, name_of(State::kOff)})
     to.set(SourcedMetric::kSsdState, state == now ? 1 : 0, {state});
   if (ssd == nullptr) return;
-  report("ssd", ssd->stats(), to);
+  report_tier_stats("ssd", ssd->stats(), to);
   const ssd::Counters& counters = ssd->counters();
   const auto value = [](const ssd::Counters::Count& count) {
     return static_cast<double>(count.load(std::memory_order_relaxed));
@@ -80,7 +80,7 @@ void report_ssd(const SsdTier* ssd, bool is_recovering, stats::MetricSink& to) {
   to.set(SourcedMetric::kSsdBytes, value(counters.read_bytes), {"read"});
   to.set(SourcedMetric::kSsdChunks, value(counters.chunk_hits), {"hit"});
   to.set(SourcedMetric::kSsdChunks, value(counters.chunk_misses), {"miss"});
-  to.set(SourcedMetric::kSsdIndexBytes, static_cast<double>(ssd->index_bytes()));
+  to.set(SourcedMetric::kSsdIndexBytes, static_cast<double>(ssd->index_memory_bytes()));
   to.set(SourcedMetric::kSsdMemory, static_cast<double>(ssd->used_read_buffer_bytes()), {"read"});
   to.set(SourcedMetric::kSsdMemory, static_cast<double>(ssd->pending_write_bytes()), {"write"});
 }
@@ -88,9 +88,9 @@ void report_ssd(const SsdTier* ssd, bool is_recovering, stats::MetricSink& to) {
 void report_purges(const PurgeIndex& purges, std::uint64_t era, stats::MetricSink& to) {
   const auto value = [](std::uint64_t number) { return static_cast<double>(number); };
   const auto entry = [&](std::uint64_t number) { return value(number - std::min(number, era)); };
-  to.set(SourcedMetric::kPurgeApplied, value(purges.applied_purges()));
+  to.set(SourcedMetric::kPurgeApplied, value(purges.applied_purge_count()));
   to.set(SourcedMetric::kPurgeSeq, entry(purges.applied_seq()), {"applied"});
-  to.set(SourcedMetric::kPurgeSeq, entry(purges.floor()), {"floor"});
+  to.set(SourcedMetric::kPurgeSeq, entry(purges.purge_floor_seq()), {"floor"});
   to.set(SourcedMetric::kPurgeRecords, value(purges.record_count()));
   to.set(SourcedMetric::kPurgeBytes, value(purges.footprint_bytes()));
   to.set(SourcedMetric::kPurgeOverflows, value(purges.overflow_count()));

@@ -11,7 +11,7 @@
 namespace meridian::edge {
 
 // Reports the state of the tiers as metrics.
-void report(std::string_view tier, const TierStats& stats, stats::MetricSink& to);
+void report_tier_stats(std::string_view tier, const TierStats& stats, stats::MetricSink& to);
 // Reports the SSD tier's metrics. `ssd` is nullptr if the tier is configured but not open.
 void report_ssd(const SsdTier* ssd, bool is_recovering, stats::MetricSink& to);
 // Reports the estimated miss ratio of the tier at other capacities.

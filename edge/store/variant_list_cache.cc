@@ -7,13 +7,13 @@ namespace {
 
 std::string joined_pieces(const Object& list) {
   std::string text;
-  for (std::size_t i = 0; i < list.piece_count(); ++i) text.append(list.piece(i).view());
+  for (std::size_t i = 0; i < list.body_piece_count(); ++i) text.append(list.body_piece(i).view());
   return text;
 }
 
 }  // namespace
 
-bool has_item(std::string_view items, std::string_view item) {
+bool contains_list_item(std::string_view items, std::string_view item) {
   for (std::size_t at = items.find(item); at != std::string_view::npos; at = items.find(item, at + 1)) {
     const bool begins = at == 0 || items[at - 1] == '\0';
     if (begins && at + item.size() < items.size() && items[at + item.size()] == '\0') return true;
@@ -23,21 +23,22 @@ bool has_item(std::string_view items, std::string_view item) {
 
 bool VariantListCache::contains_variant(const Ref<const Object>& list, std::uint64_t hash,
                                         std::string_view variant) {
-  const bool is_inline = list->piece_count() == 1;
+  const bool is_inline = list->body_piece_count() == 1;
   if (is_inline && list->body_size() <= kLongBytes) {
-    ++full_scans_;
-    return has_item(list->piece(0).view(), variant);
+    ++full_scan_count_;
+    return contains_list_item(list->body_piece(0).view(), variant);
   }
-  const auto found = std::find_if(long_.begin(), long_.end(),
-                                  [&](const IndexedList& known) { return known.list.get() == list.get(); });
-  if (found == long_.end()) {
+  const auto found =
+      std::find_if(indexed_lists_.begin(), indexed_lists_.end(),
+                   [&](const IndexedList& indexed) { return indexed.list.get() == list.get(); });
+  if (found == indexed_lists_.end()) {
     // Do not index a list on first use: while variants are being added, each list is queried only once or
     // twice.
-    IndexedList& known = long_[next_];
-    next_ = (next_ + 1) % long_.size();
-    known = {list, is_inline ? std::string() : joined_pieces(*list), {}};
-    ++full_scans_;
-    return has_item(known.items(), variant);
+    IndexedList& indexed = indexed_lists_[next_];
+    next_ = (next_ + 1) % indexed_lists_.size();
+    indexed = {list, is_inline ? std::string() : joined_pieces(*list), {}};
+    ++full_scan_count_;
+    return contains_list_item(indexed.items(), variant);
   }
   if (found->places.empty()) build_hash_index(*found);
   const std::string_view items = found->items();
@@ -49,15 +50,15 @@ bool VariantListCache::contains_variant(const Ref<const Object>& list, std::uint
   return false;
 }
 
-void VariantListCache::build_hash_index(IndexedList& known) {
-  ++full_scans_;
-  const std::string_view items = known.items();
+void VariantListCache::build_hash_index(IndexedList& indexed) {
+  ++full_scan_count_;
+  const std::string_view items = indexed.items();
   for (std::size_t at = 0; at < items.size();) {
     const std::size_t end = std::min(items.find('\0', at), items.size());
-    known.places.emplace_back(hash_of_key(items.substr(at, end - at)), static_cast<std::uint32_t>(at));
+    indexed.places.emplace_back(hash_of_key(items.substr(at, end - at)), static_cast<std::uint32_t>(at));
     at = end + 1;
   }
-  std::sort(known.places.begin(), known.places.end());
+  std::sort(indexed.places.begin(), indexed.places.end());
 }
 
 }  // namespace meridian::edge

@@ -16,10 +16,10 @@ Result<std::unique_ptr<AccessLog>> AccessLog::open(const config::AccessLogConfig
       config, RequestLogFormatter(std::move(edge), std::move(region), config), std::move(writer)));
 }
 
-std::uint64_t LogBuffer::flush() {
+std::uint64_t AccessLogBuffer::flush() {
   if (lines_.empty()) return 0;
   const std::uint64_t count = std::exchange(count_, 0);
-  const bool is_taken = log_.submit(lines_);
+  const bool is_taken = log_.submit_lines(lines_);
   lines_.clear();
   return is_taken ? 0 : count;
 }

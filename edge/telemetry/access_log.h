@@ -32,10 +32,10 @@ class AccessLog {
     if (enabled()) writer_->reopen();
   }
   // Returns the number of lines lost to write errors since the last call.
-  std::uint64_t take_lost_lines() { return enabled() ? writer_->take_lost_lines() : 0; }
+  std::uint64_t take_lost_line_count() { return enabled() ? writer_->reset_lost_line_count() : 0; }
   // Queues a worker's lines; the log must be enabled. Returns false if the buffer is full and the lines were
   // dropped.
-  bool submit(std::string_view lines) { return writer_->write(lines); }
+  bool submit_lines(std::string_view lines) { return writer_->write(lines); }
 
  private:
   AccessLog(const config::AccessLogConfig& config, RequestLogFormatter records,
@@ -53,16 +53,16 @@ class AccessLog {
 
 // Batches one worker's access log lines, which are flushed when the batch is large or after a few
 // milliseconds.
-class LogBuffer {
+class AccessLogBuffer {
  public:
-  explicit LogBuffer(AccessLog& log) : log_(log) {}
+  explicit AccessLogBuffer(AccessLog& log) : log_(log) {}
   // Adds the log line of a finished request. Returns the number of lines dropped.
   template <class Record>
   std::uint64_t add(const Record& record) {
     if (log_.format() == config::LogFormat::kJson)
       log_.record_formatter().append_json(record, lines_);
     else
-      log_.record_formatter().append_combined_line(record, lines_);
+      log_.record_formatter().append_combined_log_line(record, lines_);
     lines_.push_back('\n');
     ++count_;
     return lines_.size() >= kFlushBytes ? flush() : 0;

@@ -72,7 +72,7 @@ class CacheOutcome {
     http::CacheStatus status;
     status.detail = detail_;
     if (is_forwarded_) {
-      status.fwd = miss_;
+      status.forward_reason = miss_;
       status.fwd_status = fetch_.status;
       status.stored = is_stored_;
       status.collapsed = fetch_.is_collapsed;

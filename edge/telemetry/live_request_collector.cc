@@ -14,7 +14,8 @@ namespace {
 constexpr std::size_t kKeyCounters = 4 * live::kMaxKeys;
 
 // Returns the request's contribution to a top list, or 0 if it does not belong there.
-std::uint64_t amount_of(live::TopBy by, const live::FinishedRequest& request, const RequestRecord& record) {
+std::uint64_t top_list_amount(live::TopBy by, const live::FinishedRequest& request,
+                              const RequestRecord& record) {
   switch (by) {
     case live::TopBy::kMissedUrl:
       return request.result == stats::CacheResult::kMiss ? 1 : 0;
@@ -29,8 +30,8 @@ std::uint64_t amount_of(live::TopBy by, const live::FinishedRequest& request, co
 
 // Returns the request's key in a top list. Omits the query string, which may hold secrets and would split one
 // page into many keys.
-std::string key_of(live::TopBy by, const live::FinishedRequest& request, const RequestRecord& record,
-                   const RequestLogFormatter& writer) {
+std::string top_list_key(live::TopBy by, const live::FinishedRequest& request, const RequestRecord& record,
+                         const RequestLogFormatter& writer) {
   if (by == live::TopBy::kClient) {
     std::string address = writer.anonymized_ip(record.client);
     return address.empty() ? "-" : address;
@@ -42,42 +43,44 @@ std::string key_of(live::TopBy by, const live::FinishedRequest& request, const R
 
 }  // namespace
 
-void LiveRequestCollector::set_queries(const live::ActiveQueries& questions) {
+void LiveRequestCollector::set_queries(const live::ActiveQueries& queries) {
   std::vector<QueryState> open;
-  open.reserve(questions.size());
+  open.reserve(queries.size());
   statuses_.reset();
-  for (const std::shared_ptr<const live::ActiveQuery>& asked : questions) {
-    statuses_ |= asked->filter.statuses();
-    const auto known =
-        std::find_if(open_.begin(), open_.end(), [&](const QueryState& each) { return each.asked == asked; });
+  for (const std::shared_ptr<const live::ActiveQuery>& active_query : queries) {
+    statuses_ |= active_query->filter.statuses();
+    const auto known = std::find_if(open_.begin(), open_.end(), [&](const QueryState& each) {
+      return each.active_query == active_query;
+    });
     if (known != open_.end()) {
       open.push_back(std::move(*known));
       continue;
     }
-    open.push_back({asked, live::PartialQueryResult(asked->question, system_random().u64()), std::nullopt});
-    if (asked->question.top) open.back().keys.emplace(kKeyCounters, system_random().u64());
+    open.push_back({active_query, live::PartialQueryResult(active_query->query, system_random().next_u64()),
+                    std::nullopt});
+    if (active_query->query.top) open.back().keys.emplace(kKeyCounters, system_random().next_u64());
   }
   open_ = std::move(open);
 }
 
-bool LiveRequestCollector::may_match(const live::FinishedRequest& request) const {
+bool LiveRequestCollector::may_match_any_query(const live::FinishedRequest& request) const {
   if (!statuses_[static_cast<std::size_t>(request.status) % live::RequestFilter::kStatuses]) return false;
   return std::any_of(open_.begin(), open_.end(),
-                     [&](const QueryState& open) { return open.asked->filter.matches(request); });
+                     [&](const QueryState& open) { return open.active_query->filter.matches(request); });
 }
 
 void LiveRequestCollector::add(const live::FinishedRequest& request, const RequestRecord& record,
                                const SocketAddress& client, const RequestLogFormatter& writer) {
   std::string line;
   for (QueryState& open : open_) {
-    const live::RequestFilter& filter = open.asked->filter;
+    const live::RequestFilter& filter = open.active_query->filter;
     if (!filter.matches(request) || !filter.matches_client(client)) continue;
     if (open.keys) {
-      const live::TopBy by = *open.asked->question.top;
-      const std::uint64_t amount = amount_of(by, request, record);
+      const live::TopBy by = *open.active_query->query.top;
+      const std::uint64_t amount = top_list_amount(by, request, record);
       ++open.part.requests;
-      if (amount > 0) open.keys->add(key_of(by, request, record, writer), amount);
-    } else if (open.part.lines.count_request()) {
+      if (amount > 0) open.keys->add(top_list_key(by, request, record, writer), amount);
+    } else if (open.part.lines.count_and_sample_request()) {
       if (line.empty()) {
         writer.append_json(record, line);
         line = live::truncate_log_line(std::move(line));
@@ -91,12 +94,13 @@ std::vector<live::PartialQueryResult> LiveRequestCollector::take_results() {
   std::vector<live::PartialQueryResult> parts;
   parts.reserve(open_.size());
   for (QueryState& open : open_) {
-    const live::LiveQuery& question = open.asked->question;
+    const live::LiveQuery& question = open.active_query->query;
     if (open.keys) {
       open.part.top = open.keys->top_keys(static_cast<std::size_t>(question.limit));
       parts.push_back(open.part);
     } else {
-      parts.push_back(std::exchange(open.part, live::PartialQueryResult(question, system_random().u64())));
+      parts.push_back(
+          std::exchange(open.part, live::PartialQueryResult(question, system_random().next_u64())));
     }
   }
   return parts;

@@ -18,10 +18,10 @@ namespace meridian::edge {
 class LiveRequestCollector {
  public:
   // Sets the active queries. Queries that were already active keep their results.
-  void set_queries(const live::ActiveQueries& questions);
+  void set_queries(const live::ActiveQueries& queries);
 
   // Returns true if any query may match the request. Client address filters are not checked yet.
-  bool may_match(const live::FinishedRequest& request) const;
+  bool may_match_any_query(const live::FinishedRequest& request) const;
   // Adds a finished request to the matching queries. `writer` applies the configured redaction.
   void add(const live::FinishedRequest& request, const RequestRecord& record, const SocketAddress& client,
            const RequestLogFormatter& writer);
@@ -31,7 +31,7 @@ class LiveRequestCollector {
 
  private:
   struct QueryState {
-    std::shared_ptr<const live::ActiveQuery> asked;
+    std::shared_ptr<const live::ActiveQuery> active_query;
     live::PartialQueryResult part;
     std::optional<live::TopKeys> keys;
   };

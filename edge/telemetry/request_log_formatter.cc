@@ -16,12 +16,12 @@ void append_number(std::string& to, std::int64_t number) {
   to.append(text, end.ptr);
 }
 
-void member(std::string& to, std::string_view name, std::string_view value) {
+void append_json_member(std::string& to, std::string_view name, std::string_view value) {
   to.append(",\"").append(name).append("\":");
   wire::append_json_string(value, to);
 }
 
-void member(std::string& to, std::string_view name, std::int64_t value) {
+void append_json_member(std::string& to, std::string_view name, std::int64_t value) {
   to.append(",\"").append(name).append("\":");
   append_number(to, value);
 }
@@ -75,13 +75,13 @@ std::string RequestLogFormatter::anonymized_ip(const std::string& ip) const {
 }
 
 void RequestLogFormatter::append_json_client(const std::string& ip, std::string& to) const {
-  if (addresses_ == config::LogAddressMode::kWhole) return member(to, "client", ip);
-  if (const std::string shown = anonymized_ip(ip); !shown.empty()) member(to, "client", shown);
+  if (addresses_ == config::LogAddressMode::kWhole) return append_json_member(to, "client", ip);
+  if (const std::string shown = anonymized_ip(ip); !shown.empty()) append_json_member(to, "client", shown);
 }
 
-void RequestLogFormatter::append_json_location(std::string& to) const {
-  if (!edge_.empty()) member(to, "edge", edge_);
-  if (!region_.empty()) member(to, "region", region_);
+void RequestLogFormatter::append_json_edge_and_region(std::string& to) const {
+  if (!edge_.empty()) append_json_member(to, "edge", edge_);
+  if (!region_.empty()) append_json_member(to, "region", region_);
 }
 
 void RequestLogFormatter::append_json(const RequestRecord& record, std::string& to) const {
@@ -91,54 +91,55 @@ void RequestLogFormatter::append_json(const RequestRecord& record, std::string& 
   std::string memory;
   append_json_time(to, record.wall_ms);
   append_json_client(record.client, to);
-  if (!record.peer.empty()) member(to, "peer", record.peer);
-  member(to, "site", record.site);
-  member(to, "method", head.method_name);
-  member(to, "scheme", head.scheme);
-  member(to, "host", head.authority);
-  member(to, "path", redactor_.redact(record.target(), memory));
-  member(to, "protocol", http::version_name(head.version));
-  member(to, "status", outcome.status);
-  member(to, "bytes", static_cast<std::int64_t>(exchange.bytes_sent()));
-  member(to, "duration_ms", record.duration_ms);
-  member(to, "first_byte_ms", outcome.first_byte_ms);
-  member(to, "cache", text_of(outcome.cache.result()));
-  member(to, "tier", text_of(outcome.cache.tier()));
+  if (!record.peer.empty()) append_json_member(to, "peer", record.peer);
+  append_json_member(to, "site", record.site);
+  append_json_member(to, "method", head.method_name);
+  append_json_member(to, "scheme", head.scheme);
+  append_json_member(to, "host", head.authority);
+  append_json_member(to, "path", redactor_.redact(record.target(), memory));
+  append_json_member(to, "protocol", http::version_name(head.version));
+  append_json_member(to, "status", outcome.status);
+  append_json_member(to, "bytes", static_cast<std::int64_t>(exchange.bytes_sent()));
+  append_json_member(to, "duration_ms", record.duration_ms);
+  append_json_member(to, "first_byte_ms", outcome.first_byte_ms);
+  append_json_member(to, "cache", label_text(outcome.cache.result()));
+  append_json_member(to, "tier", label_text(outcome.cache.tier()));
   if (outcome.cache.miss_reason() != http::MissReason::kNone)
-    member(to, "miss", http::token_of(outcome.cache.miss_reason()));
-  if (outcome.cache.origin_status() != 0) member(to, "origin_status", outcome.cache.origin_status());
-  if (outcome.grpc) member(to, "grpc", text_of(*outcome.grpc));
-  if (!outcome.cache.detail().empty()) member(to, "detail", outcome.cache.detail());
-  if (!outcome.limit.empty()) member(to, "limit", outcome.limit);
+    append_json_member(to, "miss", http::bad_message_name(outcome.cache.miss_reason()));
+  if (outcome.cache.origin_status() != 0)
+    append_json_member(to, "origin_status", outcome.cache.origin_status());
+  if (outcome.grpc) append_json_member(to, "grpc", label_text(*outcome.grpc));
+  if (!outcome.cache.detail().empty()) append_json_member(to, "detail", outcome.cache.detail());
+  if (!outcome.limit.empty()) append_json_member(to, "limit", outcome.limit);
   if (outcome.compression_limit)
-    member(to, "compression_skipped", text_of(*outcome.compression_limit));
+    append_json_member(to, "compression_skipped", label_text(*outcome.compression_limit));
   else if (outcome.compression_skipped)
-    member(to, "compression_skipped", text_of(*outcome.compression_skipped));
-  if (!outcome.error.empty()) member(to, "error", outcome.error);
+    append_json_member(to, "compression_skipped", label_text(*outcome.compression_skipped));
+  if (!outcome.error.empty()) append_json_member(to, "error", outcome.error);
   if (!record.completed) to.append(",\"aborted\":true");
-  if (!record.request_id.empty()) member(to, "request_id", record.request_id);
-  if (exchange.tls() != nullptr) member(to, "tls", exchange.tls()->version);
-  member(to, "referer", redactor_.redact(record.referer(), memory));
-  member(to, "user_agent", head.fields.value(http::FieldId::kUserAgent));
+  if (!record.request_id.empty()) append_json_member(to, "request_id", record.request_id);
+  if (exchange.tls() != nullptr) append_json_member(to, "tls", exchange.tls()->version);
+  append_json_member(to, "referer", redactor_.redact(record.referer(), memory));
+  append_json_member(to, "user_agent", head.fields.value(http::FieldId::kUserAgent));
   const upstream::PhaseDurations& phases = outcome.phases;
-  if (phases.wait_us > 0) member(to, "origin_wait_us", phases.wait_us);
-  if (phases.connect_us > 0) member(to, "origin_connect_us", phases.connect_us);
-  if (phases.tls_us > 0) member(to, "origin_tls_us", phases.tls_us);
-  if (phases.first_byte_us > 0) member(to, "origin_first_byte_us", phases.first_byte_us);
-  append_json_location(to);
-  if (!record.trace_id.empty()) member(to, "trace_id", record.trace_id);
-  if (record.weight > 1) member(to, "weight", record.weight);
+  if (phases.wait_us > 0) append_json_member(to, "origin_wait_us", phases.wait_us);
+  if (phases.connect_us > 0) append_json_member(to, "origin_connect_us", phases.connect_us);
+  if (phases.tls_us > 0) append_json_member(to, "origin_tls_us", phases.tls_us);
+  if (phases.first_byte_us > 0) append_json_member(to, "origin_first_byte_us", phases.first_byte_us);
+  append_json_edge_and_region(to);
+  if (!record.trace_id.empty()) append_json_member(to, "trace_id", record.trace_id);
+  if (record.weight > 1) append_json_member(to, "weight", record.weight);
   to.push_back('}');
 }
 
 void RequestLogFormatter::append_json(const RejectedRequestRecord& record, std::string& to) const {
   append_json_time(to, record.wall_ms);
   append_json_client(record.client, to);
-  member(to, "status", record.status);
-  member(to, "cache", text_of(stats::CacheResult::kLocal));
-  member(to, "detail", record.reason);
-  member(to, "error", "the request was refused before it was read whole");
-  append_json_location(to);
+  append_json_member(to, "status", record.status);
+  append_json_member(to, "cache", label_text(stats::CacheResult::kLocal));
+  append_json_member(to, "detail", record.reason);
+  append_json_member(to, "error", "the request was refused before it was read whole");
+  append_json_edge_and_region(to);
   to.push_back('}');
 }
 
@@ -148,8 +149,8 @@ SocketAddress RequestLogFormatter::anonymized_client(const SocketAddress& client
   return Cidr::containing(client, client.family() == AF_INET ? 24 : 48).base_address();
 }
 
-void RequestLogFormatter::append_combined_prefix(const std::string& ip, std::int64_t wall_ms,
-                                                 std::string& to) const {
+void RequestLogFormatter::append_combined_log_prefix(const std::string& ip, std::int64_t wall_ms,
+                                                     std::string& to) const {
   if (addresses_ == config::LogAddressMode::kWhole && !ip.empty()) {
     to.append(ip);
   } else {
@@ -161,11 +162,11 @@ void RequestLogFormatter::append_combined_prefix(const std::string& ip, std::int
   to.append("] \"");
 }
 
-void RequestLogFormatter::append_combined_line(const RequestRecord& record, std::string& to) const {
+void RequestLogFormatter::append_combined_log_line(const RequestRecord& record, std::string& to) const {
   const http::Exchange& exchange = record.exchange;
   const http::RequestHead& head = exchange.request();
   std::string memory;
-  append_combined_prefix(record.client, record.wall_ms, to);
+  append_combined_log_prefix(record.client, record.wall_ms, to);
   append_combined(to, head.method_name);
   to.push_back(' ');
   append_combined(to, redactor_.redact(record.target(), memory));
@@ -180,8 +181,9 @@ void RequestLogFormatter::append_combined_line(const RequestRecord& record, std:
   to.append("\"");
 }
 
-void RequestLogFormatter::append_combined_line(const RejectedRequestRecord& record, std::string& to) const {
-  append_combined_prefix(record.client, record.wall_ms, to);
+void RequestLogFormatter::append_combined_log_line(const RejectedRequestRecord& record,
+                                                   std::string& to) const {
+  append_combined_log_prefix(record.client, record.wall_ms, to);
   to.append("-\" ");
   append_number(to, record.status);
   to.append(" 0 \"-\" \"-\"");

@@ -25,8 +25,8 @@ class RequestLogFormatter {
   void append_json(const RequestRecord& record, std::string& to) const;
   void append_json(const RejectedRequestRecord& record, std::string& to) const;
   // Appends the record in Combined Log Format.
-  void append_combined_line(const RequestRecord& record, std::string& to) const;
-  void append_combined_line(const RejectedRequestRecord& record, std::string& to) const;
+  void append_combined_log_line(const RequestRecord& record, std::string& to) const;
+  void append_combined_log_line(const RejectedRequestRecord& record, std::string& to) const;
 
   const std::string& edge() const { return edge_; }
   const std::string& region() const { return region_; }
@@ -41,8 +41,8 @@ class RequestLogFormatter {
 
  private:
   void append_json_client(const std::string& ip, std::string& to) const;
-  void append_json_location(std::string& to) const;
-  void append_combined_prefix(const std::string& ip, std::int64_t wall_ms, std::string& to) const;
+  void append_json_edge_and_region(std::string& to) const;
+  void append_combined_log_prefix(const std::string& ip, std::int64_t wall_ms, std::string& to) const;
 
   const std::string edge_;
   const std::string region_;

@@ -10,12 +10,12 @@ void SpanQueue::add(std::string span) {
   {
     MutexLock lock(mutex_);
     const std::uint64_t bytes = span.size() + kOverhead;
-    if (held_bytes_ + bytes > max_bytes_) {
+    if (pending_bytes_ + bytes > max_bytes_) {
       lost_.fetch_add(1, std::memory_order_relaxed);
       return;
     }
     was_empty = spans_.empty();
-    held_bytes_ += bytes;
+    pending_bytes_ += bytes;
     spans_.push_back(std::move(span));
   }
   if (was_empty && filled_) filled_();
@@ -42,16 +42,16 @@ SpanQueue::Batch SpanQueue::take_batch(std::uint64_t max_bytes) {
 void SpanQueue::complete_batch(const Batch& batch, std::uint64_t lost) {
   {
     MutexLock lock(mutex_);
-    held_bytes_ -= batch.bytes;
+    pending_bytes_ -= batch.bytes;
   }
   lost = std::min(lost, batch.spans);
   lost_.fetch_add(lost, std::memory_order_relaxed);
   sent_.fetch_add(batch.spans - lost, std::memory_order_relaxed);
 }
 
-std::uint64_t SpanQueue::held_bytes() const {
+std::uint64_t SpanQueue::pending_bytes() const {
   MutexLock lock(mutex_);
-  return held_bytes_;
+  return pending_bytes_;
 }
 
 }  // namespace meridian::edge

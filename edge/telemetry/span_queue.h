@@ -35,7 +35,7 @@ class SpanQueue {
   std::uint64_t sent_spans() const { return sent_.load(std::memory_order_relaxed); }
   std::uint64_t lost_spans() const { return lost_.load(std::memory_order_relaxed); }
   // Returns the size of the spans that are queued or being sent.
-  std::uint64_t held_bytes() const EXCLUDES(mutex_);
+  std::uint64_t pending_bytes() const EXCLUDES(mutex_);
 
  private:
   // Memory overhead per span, in addition to its text.
@@ -46,7 +46,7 @@ class SpanQueue {
   // Guards the queued spans. Held while a span is added or a batch is dequeued.
   mutable Mutex mutex_;
   std::deque<std::string> spans_ GUARDED_BY(mutex_);
-  std::uint64_t held_bytes_ GUARDED_BY(mutex_) = 0;
+  std::uint64_t pending_bytes_ GUARDED_BY(mutex_) = 0;
   std::atomic<std::uint64_t> sent_{0};
   std::atomic<std::uint64_t> lost_{0};
 };

@@ -51,8 +51,8 @@ void SpanSender::send() {
   request.method = "POST";
   request.target = options_.target;
   request.fields = options_.fields;
-  request.body.reserve(options_.before.size() + batch_.json.size() + options_.behind.size());
-  request.body.append(options_.before).append(batch_.json).append(options_.behind);
+  request.body.reserve(options_.body_prefix.size() + batch_.json.size() + options_.body_suffix.size());
+  request.body.append(options_.body_prefix).append(batch_.json).append(options_.body_suffix);
   request.timeout_ms = options_.timeout_ms;
   operation_ = client_.send(std::move(request),
                             [this](const Result<http::ClientResponse>& answer) { on_response(answer); });
@@ -90,7 +90,7 @@ std::int64_t SpanSender::retry_after_ms(const http::ClientResponse& answer) cons
 void SpanSender::schedule_retry(std::int64_t min_ms, const std::string& why) {
   backoff_ms_ = std::clamp(2 * backoff_ms_, kFirstBackoffMs, kMaxBackoffMs);
   // Add jitter, so that edges do not all retry the same collector at once.
-  const auto jitter_ms = static_cast<std::int64_t>(loop_.random().u64() % kFirstBackoffMs) / 2;
+  const auto jitter_ms = static_cast<std::int64_t>(loop_.random().next_u64() % kFirstBackoffMs) / 2;
   const std::int64_t pause_ms = std::max(backoff_ms_, min_ms) + jitter_ms;
   if (finished_ || loop_.now_ms() + pause_ms > give_up_ms_) finish_batch(batch_.spans, why);
   if (finished_) return complete_shutdown();
@@ -105,7 +105,7 @@ void SpanSender::finish_batch(std::uint64_t lost, const std::string& why) {
 }
 
 void SpanSender::schedule_next_batch() {
-  const std::uint64_t held_bytes = queue_.held_bytes();
+  const std::uint64_t held_bytes = queue_.pending_bytes();
   if (finished_) return held_bytes > 0 ? send() : complete_shutdown();
   if (held_bytes > 0) timer_.arm(held_bytes < kBatchBytes ? kBatchDelayMs : 1);
 }

@@ -28,9 +28,9 @@ class SpanSender {
   struct Options {
     http::ServerEndpoint server;
     std::string target = {};
-    std::string fields = {};  // serialized request headers, including Content-Type
-    std::string before = {};  // JSON envelope before and after the spans
-    std::string behind = {};
+    std::string fields = {};       // serialized request headers, including Content-Type
+    std::string body_prefix = {};  // JSON envelope before and after the spans
+    std::string body_suffix = {};
     std::int64_t timeout_ms = 5000;
     Logger logger = {};
   };

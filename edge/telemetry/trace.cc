@@ -59,7 +59,7 @@ Trace::Trace(TraceExporter& tracing, QuickRandom& ids, const http::RequestHead& 
     request_span_.trace_id = start_.parent->trace_id;
   } else {
     ids_.write_hex_digits(request_span_.trace_id.data());
-    ids_.write_hex_digits(request_span_.trace_id.data() + QuickRandom::kDigits);
+    ids_.write_hex_digits(request_span_.trace_id.data() + QuickRandom::kHexDigitCount);
   }
   ids_.write_hex_digits(request_span_.span_id.data());
 }
@@ -101,8 +101,8 @@ void Trace::export_spans(const RequestRecord& record, std::int64_t ended_us, Tra
                         .span_id = request_span_.span_id_view(),
                         .parent_id = start_.parent ? start_.parent->span_id_view() : std::string_view(),
                         .state = start_.state,
-                        .began_ns = unix_ns(start_.began_us),
-                        .ended_ns = unix_ns(ended_us)},
+                        .began_ns = to_unix_ns(start_.began_us),
+                        .ended_ns = to_unix_ns(ended_us)},
                        SpanJsonBuilder::Kind::kServer, name_of_span(method_));
   add_method(method_, span);
   const std::string_view path = path_;
@@ -115,10 +115,10 @@ void Trace::export_spans(const RequestRecord& record, std::int64_t ended_us, Tra
   span.add_string("network.protocol.version", http::version_name(head.version).substr(5));
   span.add_string("user_agent.original", head.fields.value(http::FieldId::kUserAgent));
   span.add_string("meridian.site", record.site).add_string("meridian.peer", record.peer);
-  span.add_string("meridian.cache", text_of(outcome.cache.result()))
-      .add_string("meridian.tier", text_of(outcome.cache.tier()));
+  span.add_string("meridian.cache", label_text(outcome.cache.result()))
+      .add_string("meridian.tier", label_text(outcome.cache.tier()));
   if (outcome.cache.miss_reason() != http::MissReason::kNone)
-    span.add_string("meridian.miss", http::token_of(outcome.cache.miss_reason()));
+    span.add_string("meridian.miss", http::bad_message_name(outcome.cache.miss_reason()));
   span.add_string("meridian.detail", outcome.cache.detail())
       .add_string("meridian.request_id", record.request_id);
   span.add_string("meridian.traced_for", reason_text(reason));
@@ -126,7 +126,7 @@ void Trace::export_spans(const RequestRecord& record, std::int64_t ended_us, Tra
     span.add_string("error.type", std::to_string(outcome.status)).set_error(outcome.error);
   else if (!record.completed && !outcome.error.empty())
     span.add_string("error.type", "aborted").set_error(outcome.error);
-  tracing_.spans().add(span.finish_json());
+  tracing_.span_queue().add(span.finish_json());
 }
 
 void Trace::export_attempt_span(const http::TraceParent& parent, const upstream::AttemptRecord& attempt) {
@@ -134,8 +134,8 @@ void Trace::export_attempt_span(const http::TraceParent& parent, const upstream:
                         .span_id = parent.span_id_view(),
                         .parent_id = request_span_.span_id_view(),
                         .state = start_.state,
-                        .began_ns = unix_ns(attempt.began_us),
-                        .ended_ns = unix_ns(attempt.ended_us)},
+                        .began_ns = to_unix_ns(attempt.began_us),
+                        .ended_ns = to_unix_ns(attempt.ended_us)},
                        SpanJsonBuilder::Kind::kClient, name_of_span(method_));
   add_method(method_, span);
   const http::UrlParts parts = http::split_url(attempt.target);
@@ -152,7 +152,7 @@ void Trace::export_attempt_span(const http::TraceParent& parent, const upstream:
     span.add_string("error.type", name_of(*attempt.error)).set_error({});
   else if (attempt.status >= 400)
     span.add_string("error.type", std::to_string(attempt.status)).set_error({});
-  tracing_.spans().add(span.finish_json());
+  tracing_.span_queue().add(span.finish_json());
 }
 
 }  // namespace meridian::edge

@@ -60,7 +60,7 @@ class Trace final : public upstream::AttemptTracer {
     upstream::AttemptRecord attempt;  // its target view is invalid; use `target`
   };
   void export_attempt_span(const http::TraceParent& parent, const upstream::AttemptRecord& attempt);
-  std::int64_t unix_ns(std::int64_t loop_us) const { return (start_.unix_epoch_us + loop_us) * 1000; }
+  std::int64_t to_unix_ns(std::int64_t loop_us) const { return (start_.unix_epoch_us + loop_us) * 1000; }
 
   TraceExporter& tracing_;
   const StartContext start_;

@@ -11,7 +11,7 @@
 namespace meridian::edge {
 namespace {
 
-std::vector<std::string> all_hidden(const config::EdgeConfig& config) {
+std::vector<std::string> redacted_query_names(const config::EdgeConfig& config) {
   std::vector<std::string> names = config.tracing->hide_query;
   names.insert(names.end(), config.access_log.hide_query.begin(), config.access_log.hide_query.end());
   return names;
@@ -21,7 +21,7 @@ std::vector<std::string> all_hidden(const config::EdgeConfig& config) {
 // resource attributes.
 void write_envelope(const RequestLogFormatter& records, std::string_view service, std::string_view version,
                     SpanSender::Options& to) {
-  wire::JsonWriter json(to.before);
+  wire::JsonWriter json(to.body_prefix);
   const auto attribute = [&json](std::string_view key, std::string_view value) {
     if (value.empty()) return;
     json.begin_object().key("key").string(key).key("value").begin_object();
@@ -37,7 +37,7 @@ void write_envelope(const RequestLogFormatter& records, std::string_view service
   json.key("scopeSpans").begin_array().begin_object();
   json.key("scope").begin_object().key("name").string("meridian").end_object();
   json.key("spans").begin_array();
-  to.behind = "]}]}]}";
+  to.body_suffix = "]}]}]}";
 }
 
 // Splits an endpoint such as "http://host:4318/v1/traces" into server and request target.
@@ -63,8 +63,8 @@ Result<void> choose_server(const config::TracingConfig& config, SpanSender::Opti
 TraceExporter::TraceExporter(const config::EdgeConfig& config, const RequestLogFormatter& records)
     : config_(*config.tracing),
       records_(records),
-      query_redactor_(all_hidden(config)),
-      spans_(config.tracing->buffer_bytes) {}
+      query_redactor_(redacted_query_names(config)),
+      span_queue_(config.tracing->buffer_bytes) {}
 
 Result<std::unique_ptr<TraceExporter>> TraceExporter::start(const config::EdgeConfig& config,
                                                             const RequestLogFormatter& records,
@@ -81,10 +81,10 @@ Result<std::unique_ptr<TraceExporter>> TraceExporter::start(const config::EdgeCo
   auto loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   tracing->loop_ = *std::move(loop);
-  tracing->resolver_ = Resolver::create(*tracing->loop_, config::resolver_options(config.resolver));
-  tracing->sender_ =
-      std::make_unique<SpanSender>(*tracing->loop_, *tracing->resolver_, tracing->spans_, std::move(options));
-  tracing->spans_.set_non_empty_callback([loop = tracing->loop_.get(), sender = tracing->sender_.get()] {
+  tracing->resolver_ = Resolver::create(*tracing->loop_, config::to_resolver_options(config.resolver));
+  tracing->sender_ = std::make_unique<SpanSender>(*tracing->loop_, *tracing->resolver_, tracing->span_queue_,
+                                                  std::move(options));
+  tracing->span_queue_.set_non_empty_callback([loop = tracing->loop_.get(), sender = tracing->sender_.get()] {
     loop->post([sender] { sender->schedule_send(); });
   });
   tracing->thread_ = std::thread([loop = tracing->loop_.get()] { loop->run(); });
@@ -97,7 +97,7 @@ TraceExporter::~TraceExporter() {
   thread_.join();
 }
 
-bool TraceExporter::try_consume_budget(std::int64_t now_ms) {
+bool TraceExporter::try_consume_trace_budget(std::int64_t now_ms) {
   constexpr unsigned kCountBits = 20;
   static_assert((1U << kCountBits) > 100'000, "the most that `budget` can be");
   const std::uint64_t second = static_cast<std::uint64_t>(now_ms / 1000) << kCountBits;

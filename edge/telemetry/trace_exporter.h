@@ -34,10 +34,10 @@ class TraceExporter {
   const config::TracingConfig& config() const { return config_; }
   const RequestLogFormatter& record_formatter() const { return records_; }
   const QueryRedactor& query_redactor() const { return query_redactor_; }
-  SpanQueue& spans() { return spans_; }
+  SpanQueue& span_queue() { return span_queue_; }
   // Consumes one unit of the per-second budget for traces not sampled by `ratio`. Returns false if it is
   // exhausted.
-  bool try_consume_budget(std::int64_t now_ms);
+  bool try_consume_trace_budget(std::int64_t now_ms);
 
  private:
   TraceExporter(const config::EdgeConfig& config, const RequestLogFormatter& records);
@@ -45,7 +45,7 @@ class TraceExporter {
   const config::TracingConfig config_;
   const RequestLogFormatter& records_;
   const QueryRedactor query_redactor_;
-  SpanQueue spans_;
+  SpanQueue span_queue_;
   std::atomic<std::uint64_t> used_{0};  // packs the current second and the budget used in it
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;

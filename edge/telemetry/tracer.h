@@ -21,12 +21,13 @@ class Tracer {
   // the gap to the next sample is drawn in advance.
   bool should_sample() {
     if (--requests_until_sample_ > 0) return false;
-    requests_until_sample_ = next_sample_gap();
+    requests_until_sample_ = draw_sample_interval();
     return true;
   }
   // Begins a trace, or continues that of the request's traceparent if its sender is trusted, together with
   // that trace's sampling decision.
-  std::shared_ptr<Trace> begin_trace(const http::Exchange& exchange, bool is_trusted, bool is_drawn);
+  std::shared_ptr<Trace> begin_trace(const http::Exchange& exchange, bool is_trusted,
+                                     bool is_sampled_locally);
 
   // Returns true if a finished request should be traced regardless of sampling, because it failed or was
   // slow.
@@ -35,13 +36,13 @@ class Tracer {
     return outcome.status >= 500 || (!completed && !outcome.error.empty()) || is_slow(exchange, outcome);
   }
   // Consumes one unit of the budget for tracing failed or slow requests. Returns false if it is exhausted.
-  bool try_consume_budget() { return tracing_.try_consume_budget(loop_.now_ms()); }
+  bool try_consume_trace_budget() { return tracing_.try_consume_trace_budget(loop_.now_ms()); }
   // Exports the trace of a finished request.
   void export_trace(Trace& trace, const RequestRecord& record);
 
  private:
-  std::int64_t next_sample_gap();
-  std::int64_t unix_epoch_us();
+  std::int64_t draw_sample_interval();
+  std::int64_t unix_clock_offset_us();
   // Returns true if the time to first byte reached the slow threshold. Without a response, the whole duration
   // counts.
   bool is_slow(const http::Exchange& exchange, const RequestOutcome& outcome) const {
@@ -55,7 +56,7 @@ class Tracer {
   QuickRandom ids_;
   const std::int64_t slow_ms_;
   std::int64_t requests_until_sample_;
-  std::int64_t unix_epoch_us_ = 0;
+  std::int64_t unix_clock_offset_us_ = 0;
 };
 
 }  // namespace meridian::edge

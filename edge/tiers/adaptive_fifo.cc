@@ -11,10 +11,10 @@ namespace {
 constexpr std::size_t kMinRemembered = 64;
 // Ghost entries per stored object, at two bytes each. More entries detect more returning objects, but also
 // more that are not worth caching.
-constexpr std::size_t kGhostsPerHeld = 2;
+constexpr std::size_t kGhostEntriesPerObject = 2;
 // Stored objects per history entry for objects refused by or evicted from the main queue. The history is
 // short, so that the admission bonus adapts quickly.
-constexpr std::size_t kHeldPerMistake = 10;
+constexpr std::size_t kObjectsPerHistoryEntry = 10;
 // The admission test applies only once the main queue is at least this full.
 constexpr double kNearlyFull = 0.8;
 
@@ -27,7 +27,7 @@ void AdaptiveFifo::set_capacity(std::uint64_t bytes) {
 
 void AdaptiveFifo::insert(EntryId id, EntryAccessor& entries) {
   links_.grow_to_include(id);
-  resize_history();
+  resize_eviction_history();
   const std::uint64_t hash = entries.hash(id);
   sketch_.add(hash);
   adapt_admission_bonus(hash);
@@ -39,11 +39,11 @@ void AdaptiveFifo::insert(EntryId id, EntryAccessor& entries) {
   push(to_main ? main_ : small_, id, entries.bytes(id));
 }
 
-void AdaptiveFifo::resize_history() {
+void AdaptiveFifo::resize_eviction_history() {
   const auto held = std::max(static_cast<std::size_t>(small_.count + main_.count), kMinRemembered);
   sketch_.reserve_objects(held);
-  ghosts_.set_limit(kGhostsPerHeld * held);
-  const std::size_t mistakes = std::max(held / kHeldPerMistake, kMinRemembered);
+  ghosts_.set_limit(kGhostEntriesPerObject * held);
+  const std::size_t mistakes = std::max(held / kObjectsPerHistoryEntry, kMinRemembered);
   refused_by_main_.set_limit(mistakes);
   displaced_.set_limit(mistakes);
 }
@@ -69,23 +69,25 @@ double AdaptiveFifo::retention_score(EntryId id, EntryAccessor& entries) const {
   return sketch_.estimate(entries.hash(id)) * std::pow(beside_mean, -options_.size_weight);
 }
 
-void AdaptiveFifo::erase(EntryId id, std::uint64_t bytes) { unlink(queue_of(id), id, bytes); }
+void AdaptiveFifo::erase(EntryId id, std::uint64_t bytes) { unlink(queue_containing(id), id, bytes); }
 
 void AdaptiveFifo::resize(EntryId id, std::uint64_t old_bytes, std::uint64_t new_bytes) {
-  queue_of(id).bytes += new_bytes - old_bytes;
+  queue_containing(id).bytes += new_bytes - old_bytes;
 }
 
 std::optional<EvictionPolicy::Victim> AdaptiveFifo::evict(EntryAccessor& entries) {
   for (unsigned rounds = 0; small_.count + main_.count > 0; ++rounds) {
     const bool from_small = small_.count > 0 && (small_.bytes >= small_target_bytes_ || main_.count == 0);
-    const bool spare = rounds < kMaxRounds;
-    const auto victim = from_small ? try_evict_small(entries, spare) : try_evict_main(entries, spare);
+    const bool may_retain = rounds < kMaxRounds;
+    const auto victim = from_small ? try_evict_from_small_queue(entries, may_retain)
+                                   : try_evict_from_main_queue(entries, may_retain);
     if (victim) return victim;
   }
   return std::nullopt;
 }
 
-std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_small(EntryAccessor& entries, bool spare) {
+std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_from_small_queue(EntryAccessor& entries,
+                                                                               bool may_retain) {
   const EntryId id = small_.oldest;
   const std::uint64_t bytes = entries.bytes(id);
   const std::uint64_t hash = entries.hash(id);
@@ -95,7 +97,7 @@ std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_small(EntryAccesso
     sketch_.add(hash, frequency);
     adapt_admission_bonus(hash);
   }
-  if (frequency > 0 && spare) {
+  if (frequency > 0 && may_retain) {
     entries.set_frequency(id, 0);
     push(main_, id, bytes);
     return std::nullopt;
@@ -104,12 +106,13 @@ std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_small(EntryAccesso
   return Victim{id, frequency > 0};
 }
 
-std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_main(EntryAccessor& entries, bool spare) {
+std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_from_main_queue(EntryAccessor& entries,
+                                                                              bool may_retain) {
   const EntryId id = main_.oldest;
   const std::uint64_t bytes = entries.bytes(id);
   const unsigned frequency = entries.frequency(id);
   unlink(main_, id, bytes);
-  if (frequency == 0 || !spare) {
+  if (frequency == 0 || !may_retain) {
     displaced_.add(entries.hash(id));
     return Victim{id, true};
   }

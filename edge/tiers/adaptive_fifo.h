@@ -37,8 +37,8 @@ class AdaptiveFifo final : public EvictionPolicy {
   std::optional<Victim> evict(EntryAccessor& entries) override;
   std::size_t footprint_bytes() const override;
 
-  std::uint64_t small_bytes() const { return small_.bytes; }
-  std::uint64_t main_bytes() const { return main_.bytes; }
+  std::uint64_t small_queue_bytes() const { return small_.bytes; }
+  std::uint64_t main_queue_bytes() const { return main_.bytes; }
   // Returns the bonus added to the score of an object that returns from the ghost queue.
   double admission_bonus() const { return admission_bonus_; }
 
@@ -65,15 +65,15 @@ class AdaptiveFifo final : public EvictionPolicy {
     std::uint32_t mark = 0;
   };
 
-  Queue& queue_of(EntryId id) { return (links_[id].newer & kInMain) != 0 ? main_ : small_; }
+  Queue& queue_containing(EntryId id) { return (links_[id].newer & kInMain) != 0 ? main_ : small_; }
   void push(Queue& queue, EntryId id, std::uint64_t bytes);
   void unlink(Queue& queue, EntryId id, std::uint64_t bytes);
   // Pops the small queue's oldest object and either promotes it to the main queue (returning nullopt) or
   // evicts it. Without `spare` it is evicted regardless of its hits.
-  std::optional<Victim> try_evict_small(EntryAccessor& entries, bool spare);
-  std::optional<Victim> try_evict_main(EntryAccessor& entries, bool spare);
+  std::optional<Victim> try_evict_from_small_queue(EntryAccessor& entries, bool may_retain);
+  std::optional<Victim> try_evict_from_main_queue(EntryAccessor& entries, bool may_retain);
 
-  void resize_history();
+  void resize_eviction_history();
   // Adjusts the admission bonus when an evicted object is requested again.
   void adapt_admission_bonus(std::uint64_t hash);
   bool should_admit_to_main(EntryId newcomer, EntryAccessor& entries) const;

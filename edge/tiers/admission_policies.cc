@@ -15,7 +15,8 @@ constexpr double kMinRequests = 2;
 constexpr double kMaxRequests = FrequencySketch::kMax;
 
 // Counts are small integers; adding a per-key fraction makes the threshold continuous.
-bool often_enough(FrequencySketch& sketch, const AdmissionPolicy::Candidate& offer, double threshold) {
+bool count_and_test_frequency(FrequencySketch& sketch, const AdmissionPolicy::Candidate& offer,
+                              double threshold) {
   sketch.add(offer.hash, offer.reused ? kSeenAndReused : kSeen);
   return sketch.estimate(offer.hash) + hash_to_unit_interval(offer.hash) >= threshold;
 }
@@ -36,7 +37,8 @@ bool SecondHitAdmission::admit(const Candidate& offer, double scarcity) {
 }
 
 bool FrequencyAdmission::admit(const Candidate& offer, double scarcity) {
-  return often_enough(sketch_, offer, kMinRequests + scarcity * (kMaxRequests + 1 - kMinRequests));
+  return count_and_test_frequency(sketch_, offer,
+                                  kMinRequests + scarcity * (kMaxRequests + 1 - kMinRequests));
 }
 
 bool SizeAwareAdmission::admit(const Candidate& offer, double scarcity) {
@@ -48,7 +50,7 @@ bool SizeAwareAdmission::admit(const Candidate& offer, double scarcity) {
   const double more = scarcity * (kMaxRequests + 1 - kMinRequests) * beside_usual;
   // When the write budget is nearly exhausted, the threshold rises for small objects too.
   const double min_more = scarcity * scarcity * (kMaxRequests + 1 - kMinRequests);
-  return often_enough(sketch_, offer, kMinRequests + std::max(more, min_more));
+  return count_and_test_frequency(sketch_, offer, kMinRequests + std::max(more, min_more));
 }
 
 std::unique_ptr<AdmissionPolicy> make_admission_policy(AdmissionKind kind, std::size_t objects) {

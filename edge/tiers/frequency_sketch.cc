@@ -4,7 +4,7 @@
 
 namespace meridian {
 
-std::uint64_t FrequencySketch::mix(std::uint64_t hash) {
+std::uint64_t FrequencySketch::mix_hash(std::uint64_t hash) {
   hash *= 0x9E3779B97F4A7C15ULL;
   return hash ^ (hash >> 32U);
 }
@@ -28,9 +28,9 @@ void FrequencySketch::reserve_objects(std::size_t objects) {
 
 void FrequencySketch::add(std::uint64_t hash, unsigned times) {
   if (blocks_.empty()) return;
-  const std::uint64_t mixed = mix(hash);
+  const std::uint64_t mixed = mix_hash(hash);
   const unsigned wanted = std::min(estimate(hash) + times, kMax);
-  Block& block = blocks_[block_of(mixed)];
+  Block& block = blocks_[block_index(mixed)];
   // Conservative update: raise only the counters below the new count, since the others are shared with other
   // keys.
   for (std::size_t row = 0; row < kRows; ++row) {
@@ -54,14 +54,14 @@ void FrequencySketch::halve_next_block() {
 
 unsigned FrequencySketch::estimate(std::uint64_t hash) const {
   if (blocks_.empty()) return 0;
-  const std::uint64_t mixed = mix(hash);
-  const Block& block = blocks_[block_of(mixed)];
-  unsigned least = kMax;
+  const std::uint64_t mixed = mix_hash(hash);
+  const Block& block = blocks_[block_index(mixed)];
+  unsigned min_count = kMax;
   for (std::size_t row = 0; row < kRows; ++row) {
     const CounterPosition at = counter_position(mixed, row);
-    least = std::min(least, static_cast<unsigned>(block.words[at.word] >> at.shift) & kMax);
+    min_count = std::min(min_count, static_cast<unsigned>(block.words[at.word] >> at.shift) & kMax);
   }
-  return least;
+  return min_count;
 }
 
 }  // namespace meridian

@@ -40,9 +40,9 @@ class FrequencySketch {
     std::size_t word;
     unsigned shift;
   };
-  static std::uint64_t mix(std::uint64_t hash);
+  static std::uint64_t mix_hash(std::uint64_t hash);
   static CounterPosition counter_position(std::uint64_t mixed, std::size_t row);
-  std::size_t block_of(std::uint64_t mixed) const { return mixed & (blocks_.size() - 1); }
+  std::size_t block_index(std::uint64_t mixed) const { return mixed & (blocks_.size() - 1); }
   void halve_next_block();
 
   std::size_t window_;

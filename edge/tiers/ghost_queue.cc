@@ -4,7 +4,7 @@
 
 namespace meridian {
 
-std::uint16_t GhostQueue::fingerprint_of(std::uint64_t hash) {
+std::uint16_t GhostQueue::make_fingerprint(std::uint64_t hash) {
   // Use the high bits, because the low bits select the bucket. 0 is reserved for empty slots.
   return static_cast<std::uint16_t>(std::max<std::uint64_t>(hash >> 48U, 1));
 }
@@ -23,17 +23,17 @@ void GhostQueue::set_limit(std::size_t entries) {
 
 void GhostQueue::add(std::uint64_t hash) {
   if (ways_ == 0) return;
-  auto& prints = bucket_of(hash).fingerprints;
+  auto& prints = bucket_for_hash(hash).fingerprints;
   std::copy_backward(prints.begin(), prints.begin() + static_cast<std::ptrdiff_t>(ways_ - 1),
                      prints.begin() + static_cast<std::ptrdiff_t>(ways_));
-  prints[0] = fingerprint_of(hash);
+  prints[0] = make_fingerprint(hash);
 }
 
 bool GhostQueue::test_and_remove(std::uint64_t hash) {
   if (ways_ == 0) return false;
-  auto& prints = bucket_of(hash).fingerprints;
+  auto& prints = bucket_for_hash(hash).fingerprints;
   const auto end = prints.begin() + static_cast<std::ptrdiff_t>(ways_);
-  const auto found = std::find(prints.begin(), end, fingerprint_of(hash));
+  const auto found = std::find(prints.begin(), end, make_fingerprint(hash));
   if (found == end) return false;
   std::copy(found + 1, end, found);
   *(end - 1) = 0;

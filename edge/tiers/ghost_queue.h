@@ -27,8 +27,8 @@ class GhostQueue {
   struct alignas(64) Bucket {
     std::array<std::uint16_t, kWays> fingerprints{};
   };
-  static std::uint16_t fingerprint_of(std::uint64_t hash);
-  Bucket& bucket_of(std::uint64_t hash) { return buckets_[hash & (buckets_.size() - 1)]; }
+  static std::uint16_t make_fingerprint(std::uint64_t hash);
+  Bucket& bucket_for_hash(std::uint64_t hash) { return buckets_[hash & (buckets_.size() - 1)]; }
 
   std::vector<Bucket> buckets_;  // size is zero or a power of two
   std::size_t ways_ = 0;         // number of slots in use per bucket

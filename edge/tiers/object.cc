@@ -96,8 +96,8 @@ const RefCounted* Object::detached_body() const {
   return body_buffers()[0].owner.get();
 }
 
-SharedBytes Object::piece(std::size_t index) const {
-  DCHECK(index < piece_count());
+SharedBytes Object::body_piece(std::size_t index) const {
+  DCHECK(index < body_piece_count());
   if (is_large()) return body_buffers()[index];
   const std::string_view body = inline_body();
   return {Ref<const RefCounted>::share(this), body.data(), body.size()};

@@ -39,8 +39,8 @@ class Object final : public RefCounted {
 
   // Creates an object from a fetched body. A body up to kInlineBody is copied into one exact allocation. For
   // a larger body, well-filled blocks are shared and the rest is copied into new blocks.
-  static Ref<Object> from_fill(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                               std::span<const SharedBytes> body);
+  static Ref<Object> from_fetched_body(std::string_view key, const ObjectMeta& meta, std::string_view head,
+                                       std::span<const SharedBytes> body);
   // Creates an object whose key, head and body share one allocation.
   static Ref<Object> make(std::string_view key, const ObjectMeta& meta, std::string_view head,
                           std::span<const SharedBytes> body);
@@ -64,10 +64,10 @@ class Object final : public RefCounted {
   const RefCounted* detached_body() const;
   // Returns the number of body pieces: 0 for a detached body, and exactly 1 for an inline body, even an empty
   // one. A piece keeps its bytes alive.
-  std::size_t piece_count() const {
+  std::size_t body_piece_count() const {
     return !is_large() ? 1 : detached_body() != nullptr ? 0 : large_body_header().count;
   }
-  SharedBytes piece(std::size_t index) const;
+  SharedBytes body_piece(std::size_t index) const;
   // Returns the inline body without taking a reference, so it is valid only while the caller holds the
   // object. Empty for a large body.
   std::string_view inline_body() const;
@@ -85,8 +85,8 @@ class Object final : public RefCounted {
   bool is_hot_copy() const { return (packed_ & kHotCopyBit) != 0; }
   // A value that the purge check caches on the object. Thread-safe, initially 0, and never persisted.
   std::uint64_t purge_check_stamp() const { return purge_check_stamp_.load(std::memory_order_relaxed); }
-  void set_purge_check_stamp(std::uint64_t note) const {
-    purge_check_stamp_.store(note, std::memory_order_relaxed);
+  void set_purge_check_stamp(std::uint64_t stamp) const {
+    purge_check_stamp_.store(stamp, std::memory_order_relaxed);
   }
   // Returns the size of the object's allocation plus the blocks that it keeps alive, each counted once.
   std::size_t footprint_bytes() const noexcept override;

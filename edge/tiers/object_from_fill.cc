@@ -29,14 +29,14 @@ bool worth_keeping(const RefCounted* owner, std::size_t used, std::size_t slices
 class BodyPacker {
  public:
   explicit BodyPacker(std::span<const SharedBytes> body) {
-    while (!body.empty()) body = body.subspan(take_run(body));
+    while (!body.empty()) body = body.subspan(consume_block_run(body));
     copy_pending();
   }
   std::vector<SharedBytes> packed;
 
  private:
   // Processes one run of buffers that share a block. Returns the number of buffers consumed.
-  std::size_t take_run(std::span<const SharedBytes> body) {
+  std::size_t consume_block_run(std::span<const SharedBytes> body) {
     const RefCounted* owner = body[0].owner.get();
     std::size_t count = 0;
     std::size_t used = 0;
@@ -44,14 +44,14 @@ class BodyPacker {
     if (used == 0) return count;
     if (worth_keeping(owner, used, count)) {
       copy_pending();
-      for (const SharedBytes& slice : body.first(count)) keep(slice);
+      for (const SharedBytes& slice : body.first(count)) retain_buffer(slice);
     } else {
-      for (const SharedBytes& slice : body.first(count)) pend(slice.view());
+      for (const SharedBytes& slice : body.first(count)) queue_for_copy(slice.view());
     }
     return count;
   }
 
-  void keep(const SharedBytes& slice) {
+  void retain_buffer(const SharedBytes& slice) {
     if (slice.size == 0) return;
     const bool adjoins = !packed.empty() && packed.back().owner.get() == slice.owner.get() &&
                          packed.back().data + packed.back().size == slice.data;
@@ -62,7 +62,7 @@ class BodyPacker {
     }
   }
 
-  void pend(std::string_view bytes) {
+  void queue_for_copy(std::string_view bytes) {
     while (!bytes.empty()) {
       const std::size_t part = std::min(bytes.size(), kCopyBlock - pending_bytes_);
       pending_.push_back(bytes.substr(0, part));
@@ -92,8 +92,8 @@ class BodyPacker {
 
 }  // namespace
 
-Ref<Object> Object::from_fill(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                              std::span<const SharedBytes> body) {
+Ref<Object> Object::from_fetched_body(std::string_view key, const ObjectMeta& meta, std::string_view head,
+                                      std::span<const SharedBytes> body) {
   std::uint64_t size = 0;
   for (const SharedBytes& slice : body) size += slice.size;
   if (size <= kInlineBody) return make(key, meta, head, body);

@@ -11,7 +11,7 @@ namespace meridian {
 
 Ref<const Object> ObjectShard::find(std::uint64_t hash, std::string_view key) {
   MutexLock lock(mutex_);
-  const Link link = find_link(fingerprint_of(hash), key);
+  const Link link = find_link(make_fingerprint(hash), key);
   if (link == 0) {
     ++lookups_.misses;
     return {};
@@ -32,7 +32,7 @@ ObjectShard::LookupCounts ObjectShard::lookup_counts() const {
 
 ObjectShard::Link ObjectShard::find_link(std::uint32_t print, std::string_view key) const {
   if (bucket_count_ == 0) return 0;
-  Link link = buckets_[bucket_of(print)];
+  Link link = buckets_[bucket_index(print)];
   while (link != 0) {
     const Node& node = nodes_[link - 1];
     if (node.fingerprint() == print && node.object->key() == key) return link;
@@ -41,24 +41,24 @@ ObjectShard::Link ObjectShard::find_link(std::uint32_t print, std::string_view k
   return 0;
 }
 
-std::optional<ObjectShard::NodeId> ObjectShard::locate(std::uint64_t hash, std::string_view key) const {
+std::optional<ObjectShard::NodeId> ObjectShard::find_node(std::uint64_t hash, std::string_view key) const {
   MutexLock lock(mutex_);
-  const Link link = find_link(fingerprint_of(hash), key);
+  const Link link = find_link(make_fingerprint(hash), key);
   if (link == 0) return std::nullopt;
   return link - 1;
 }
 
 ObjectShard::InsertResult ObjectShard::insert(std::uint64_t hash, Ref<const Object> object) {
   MutexLock lock(mutex_);
-  const std::size_t before = footprint();
+  const std::size_t before = footprint_bytes_locked();
   if (object_count_ == bucket_count_) add_bucket();
   const NodeId id = allocate_node();
-  const std::uint32_t print = fingerprint_of(hash);
-  Link& head = buckets_[bucket_of(print)];
+  const std::uint32_t print = make_fingerprint(hash);
+  Link& head = buckets_[bucket_index(print)];
   nodes_[id] = {object.release(), head, print << kFrequencyBits};
   head = id + 1;
   ++object_count_;
-  return {id, footprint() - before};
+  return {id, footprint_bytes_locked() - before};
 }
 
 ObjectShard::NodeId ObjectShard::allocate_node() {
@@ -81,7 +81,7 @@ void ObjectShard::add_bucket() {
   Link* to = &buckets_[fresh];
   while (*from != 0) {
     Node& node = nodes_[*from - 1];
-    if (bucket_of(node.fingerprint()) != fresh) {
+    if (bucket_index(node.fingerprint()) != fresh) {
       from = &node.next;
       continue;
     }
@@ -90,7 +90,7 @@ void ObjectShard::add_bucket() {
   }
 }
 
-Ref<const Object> ObjectShard::exchange(NodeId node, Ref<const Object> object) {
+Ref<const Object> ObjectShard::replace_object(NodeId node, Ref<const Object> object) {
   MutexLock lock(mutex_);
   return Ref<const Object>::adopt(std::exchange(nodes_[node].object, object.release()));
 }
@@ -98,7 +98,7 @@ Ref<const Object> ObjectShard::exchange(NodeId node, Ref<const Object> object) {
 Ref<const Object> ObjectShard::extract(NodeId id) {
   MutexLock lock(mutex_);
   Node& node = nodes_[id];
-  Link* link = &buckets_[bucket_of(node.fingerprint())];
+  Link* link = &buckets_[bucket_index(node.fingerprint())];
   while (*link != id + 1) {
     CHECK(*link != 0);
     link = &nodes_[*link - 1].next;
@@ -127,13 +127,13 @@ void ObjectShard::set_frequency(NodeId node, unsigned frequency) {
 
 bool ObjectShard::holds_instance(std::uint64_t hash, const Object& object) const {
   MutexLock lock(mutex_);
-  const Link link = find_link(fingerprint_of(hash), object.key());
+  const Link link = find_link(make_fingerprint(hash), object.key());
   return link != 0 && nodes_[link - 1].object == &object;
 }
 
-ObjectShard::NodeId ObjectShard::collect(NodeId from, std::size_t max_nodes,
-                                         std::optional<unsigned> frequency,
-                                         std::vector<Ref<const Object>>& to) const {
+ObjectShard::NodeId ObjectShard::collect_objects(NodeId from, std::size_t max_nodes,
+                                                 std::optional<unsigned> frequency,
+                                                 std::vector<Ref<const Object>>& to) const {
   MutexLock lock(mutex_);
   const NodeId end = static_cast<NodeId>(std::min<std::size_t>(std::size_t{from} + max_nodes, fresh_node_));
   for (NodeId id = from; id < end; ++id) {
@@ -145,7 +145,7 @@ ObjectShard::NodeId ObjectShard::collect(NodeId from, std::size_t max_nodes,
   return end < fresh_node_ ? end : 0;
 }
 
-ObjectShard::NodeId ObjectShard::decay_saturated_counts(NodeId from, std::size_t max_nodes) {
+ObjectShard::NodeId ObjectShard::decay_saturated_hit_counts(NodeId from, std::size_t max_nodes) {
   MutexLock lock(mutex_);
   const NodeId end = static_cast<NodeId>(std::min<std::size_t>(std::size_t{from} + max_nodes, fresh_node_));
   for (NodeId id = from; id < end; ++id) {
@@ -159,7 +159,7 @@ ObjectShard::NodeId ObjectShard::decay_saturated_counts(NodeId from, std::size_t
 
 std::size_t ObjectShard::footprint_bytes() const {
   MutexLock lock(mutex_);
-  return footprint();
+  return footprint_bytes_locked();
 }
 
 void ObjectShard::clear() {

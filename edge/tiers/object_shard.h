@@ -38,10 +38,10 @@ class alignas(64) ObjectShard {
   LookupCounts lookup_counts() const EXCLUDES(mutex_);
 
   // The following functions are for writers, which the caller must serialise.
-  std::optional<NodeId> locate(std::uint64_t hash, std::string_view key) const EXCLUDES(mutex_);
+  std::optional<NodeId> find_node(std::uint64_t hash, std::string_view key) const EXCLUDES(mutex_);
   InsertResult insert(std::uint64_t hash, Ref<const Object> object) EXCLUDES(mutex_);
   // Replaces the node's object by another of the same key; its hits are kept.
-  Ref<const Object> exchange(NodeId node, Ref<const Object> object) EXCLUDES(mutex_);
+  Ref<const Object> replace_object(NodeId node, Ref<const Object> object) EXCLUDES(mutex_);
   Ref<const Object> extract(NodeId node) EXCLUDES(mutex_);
   // Returns the node's object. The reference is valid until a writer changes the node.
   const Object& object(NodeId node) const EXCLUDES(mutex_);
@@ -49,11 +49,11 @@ class alignas(64) ObjectShard {
   void set_frequency(NodeId node, unsigned frequency) EXCLUDES(mutex_);
   // Adds the objects of up to `max_nodes` nodes, beginning at `from`, to `to`; if a frequency is given, only
   // those that have it. Returns the node to continue with; 0 after the last one.
-  NodeId collect(NodeId from, std::size_t max_nodes, std::optional<unsigned> frequency,
-                 std::vector<Ref<const Object>>& to) const EXCLUDES(mutex_);
+  NodeId collect_objects(NodeId from, std::size_t max_nodes, std::optional<unsigned> frequency,
+                         std::vector<Ref<const Object>>& to) const EXCLUDES(mutex_);
   // Decrements the counts that are at their maximum, of up to `max_nodes` nodes from `from` on. Returns the
   // node to continue with; 0 after the last one. Any thread.
-  NodeId decay_saturated_counts(NodeId from, std::size_t max_nodes) EXCLUDES(mutex_);
+  NodeId decay_saturated_hit_counts(NodeId from, std::size_t max_nodes) EXCLUDES(mutex_);
   // Returns true if the object's key maps to this exact instance. Thread-safe.
   bool holds_instance(std::uint64_t hash, const Object& object) const EXCLUDES(mutex_);
   // Removes all objects and frees the index memory.
@@ -72,17 +72,17 @@ class alignas(64) ObjectShard {
     std::uint32_t fingerprint() const { return fingerprint_and_frequency >> kFrequencyBits; }
   };
 
-  static std::uint32_t fingerprint_of(std::uint64_t hash) {
+  static std::uint32_t make_fingerprint(std::uint64_t hash) {
     return static_cast<std::uint32_t>(hash) >> kFrequencyBits;
   }
-  std::size_t bucket_of(std::uint32_t print) const REQUIRES(mutex_) {
+  std::size_t bucket_index(std::uint32_t print) const REQUIRES(mutex_) {
     const std::size_t bucket = print & (2 * round_ - 1);
     return bucket < bucket_count_ ? bucket : bucket & (round_ - 1);
   }
   Link find_link(std::uint32_t print, std::string_view key) const REQUIRES(mutex_);
   NodeId allocate_node() REQUIRES(mutex_);
   void add_bucket() REQUIRES(mutex_);
-  std::size_t footprint() const REQUIRES(mutex_) {
+  std::size_t footprint_bytes_locked() const REQUIRES(mutex_) {
     return nodes_.footprint_bytes() + buckets_.footprint_bytes();
   }
 

@@ -43,13 +43,17 @@ class RamTier::Entries final : public EvictionPolicy::EntryAccessor {
   explicit Entries(const RamTier& tier) : tier_(tier) {}
   std::uint64_t bytes(EntryId id) override { return object(id).footprint_bytes(); }
   std::uint64_t hash(EntryId id) override { return object(id).key_hash(); }
-  unsigned frequency(EntryId id) override { return tier_.shard_of(id).frequency(tier_.node_of(id)); }
+  unsigned frequency(EntryId id) override {
+    return tier_.shard_for_entry(id).frequency(tier_.node_for_entry(id));
+  }
   void set_frequency(EntryId id, unsigned frequency) override {
-    tier_.shard_of(id).set_frequency(tier_.node_of(id), frequency);
+    tier_.shard_for_entry(id).set_frequency(tier_.node_for_entry(id), frequency);
   }
 
  private:
-  const Object& object(EntryId id) const { return tier_.shard_of(id).object(tier_.node_of(id)); }
+  const Object& object(EntryId id) const {
+    return tier_.shard_for_entry(id).object(tier_.node_for_entry(id));
+  }
   const RamTier& tier_;
 };
 
@@ -91,7 +95,7 @@ bool RamTier::put_if(const Ref<const Object>& object, const std::function<bool()
   EvictedList evicted;
   Ref<const Object> replaced;
   {
-    MutexLock lock(writers_);
+    MutexLock lock(writer_mutex_);
     if (!still_valid()) return false;
     if (!object) {
       ++counts_.rejections;
@@ -106,10 +110,12 @@ bool RamTier::put_if(const Ref<const Object>& object, const std::function<bool()
 bool RamTier::put_if_absent(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
   if (!object) return false;
   const KeyLocation place = locate_key(object->key_hash());
-  return put_if(object, [&] { return !has(place, object->key()) && still_valid(); });
+  return put_if(object, [&] { return !has_key(place, object->key()) && still_valid(); });
 }
 
-bool RamTier::has(std::uint64_t hash, std::string_view key) const { return has(locate_key(hash), key); }
+bool RamTier::has_key(std::uint64_t hash, std::string_view key) const {
+  return has_key(locate_key(hash), key);
+}
 
 bool RamTier::holds_instance(const Object& object) const {
   const KeyLocation place = locate_key(object.key_hash());
@@ -120,16 +126,16 @@ Ref<const Object> RamTier::put_locked(const Ref<const Object>& object, std::uint
                                       EvictedList& evicted) {
   const KeyLocation place = locate_key(object->key_hash());
   ObjectShard& shard = shards_[place.shard];
-  const auto held = shard.locate(place.hash, object->key());
+  const auto held = shard.find_node(place.hash, object->key());
   Ref<const Object> replaced;
   if (bytes > max_object_bytes()) {
     ++counts_.rejections;
-    if (held) replaced = erase(id_of(place.shard, *held));
+    if (held) replaced = erase(make_entry_id(place.shard, *held));
     return replaced;
   }
   ++counts_.inserts;
   if (held) {
-    replaced = exchange(id_of(place.shard, *held), object, bytes);
+    replaced = replace_entry_object(make_entry_id(place.shard, *held), object, bytes);
   } else {
     evict_to_fit(bytes, evicted);
     insert(place, object, bytes);
@@ -141,7 +147,7 @@ Ref<const Object> RamTier::put_locked(const Ref<const Object>& object, std::uint
 
 void RamTier::insert(const KeyLocation& place, const Ref<const Object>& object, std::uint64_t bytes) {
   const auto [node, grown_bytes] = shards_[place.shard].insert(place.hash, object);
-  const EntryId id = id_of(place.shard, node);
+  const EntryId id = make_entry_id(place.shard, node);
   CHECK(id < EvictionPolicy::kMaxEntries);
   index_bytes_ += grown_bytes;
   object_bytes_ += bytes;
@@ -150,8 +156,8 @@ void RamTier::insert(const KeyLocation& place, const Ref<const Object>& object, 
   policy_->insert(id, entries);
 }
 
-Ref<const Object> RamTier::exchange(EntryId id, Ref<const Object> object, std::uint64_t bytes) {
-  Ref<const Object> old = shard_of(id).exchange(node_of(id), std::move(object));
+Ref<const Object> RamTier::replace_entry_object(EntryId id, Ref<const Object> object, std::uint64_t bytes) {
+  Ref<const Object> old = shard_for_entry(id).replace_object(node_for_entry(id), std::move(object));
   const std::uint64_t old_bytes = old->footprint_bytes();
   policy_->resize(id, old_bytes, bytes);
   object_bytes_ += bytes - old_bytes;
@@ -159,7 +165,7 @@ Ref<const Object> RamTier::exchange(EntryId id, Ref<const Object> object, std::u
 }
 
 Ref<const Object> RamTier::extract_entry(EntryId id) {
-  Ref<const Object> object = shard_of(id).extract(node_of(id));
+  Ref<const Object> object = shard_for_entry(id).extract(node_for_entry(id));
   object_bytes_ -= object->footprint_bytes();
   --counts_.objects;
   return object;
@@ -185,7 +191,7 @@ void RamTier::evict_to_fit(std::uint64_t bytes, EvictedList& evicted) {
   }
 }
 
-void RamTier::rebuild(EvictedList& evicted) {
+void RamTier::rebuild_index(EvictedList& evicted) {
   Entries entries(*this);
   EvictedList all;
   while (const auto victim = policy_->evict(entries)) {
@@ -215,20 +221,20 @@ void RamTier::notify_evicted(EvictedList evicted) const {
 void RamTier::remove(std::string_view key) {
   const KeyLocation place = locate_key(hash_of_key(key));
   Ref<const Object> removed;
-  MutexLock lock(writers_);
-  const auto held = shards_[place.shard].locate(place.hash, key);
-  if (held) removed = erase(id_of(place.shard, *held));
+  MutexLock lock(writer_mutex_);
+  const auto held = shards_[place.shard].find_node(place.hash, key);
+  if (held) removed = erase(make_entry_id(place.shard, *held));
 }
 
 bool RamTier::remove_if_current(const Object& object) {
   const KeyLocation place = locate_key(object.key_hash());
   ObjectShard& shard = shards_[place.shard];
   Ref<const Object> removed;
-  MutexLock lock(writers_);
-  const auto held = shard.locate(place.hash, object.key());
+  MutexLock lock(writer_mutex_);
+  const auto held = shard.find_node(place.hash, object.key());
   if (!held) return true;
   if (&shard.object(*held) != &object) return false;
-  removed = erase(id_of(place.shard, *held));
+  removed = erase(make_entry_id(place.shard, *held));
   return true;
 }
 
@@ -241,11 +247,11 @@ bool RamTier::replace(const Object& expected, Ref<const Object> next) {
   EvictedList evicted;
   Ref<const Object> replaced;
   {
-    MutexLock lock(writers_);
-    const auto held = shard.locate(place.hash, expected.key());
+    MutexLock lock(writer_mutex_);
+    const auto held = shard.find_node(place.hash, expected.key());
     if (!held || &shard.object(*held) != &expected) return false;
     ++counts_.inserts;
-    replaced = exchange(id_of(place.shard, *held), std::move(next), bytes);
+    replaced = replace_entry_object(make_entry_id(place.shard, *held), std::move(next), bytes);
     evict_to_fit(0, evicted);
   }
   notify_evicted(std::move(evicted));
@@ -255,13 +261,13 @@ bool RamTier::replace(const Object& expected, Ref<const Object> next) {
 void RamTier::set_capacity(std::uint64_t capacity_bytes) {
   EvictedList evicted;
   {
-    MutexLock lock(writers_);
+    MutexLock lock(writer_mutex_);
     capacity_bytes_ = capacity_bytes;
     max_object_bytes_.store(
         static_cast<std::uint64_t>(static_cast<double>(capacity_bytes) * options_.max_object_share),
         std::memory_order_relaxed);
     policy_->set_capacity(capacity_bytes);
-    if (overhead_bytes() > capacity_bytes / kMaxOverheadShare) rebuild(evicted);
+    if (overhead_bytes() > capacity_bytes / kMaxOverheadShare) rebuild_index(evicted);
     evict_to_fit(0, evicted);
   }
   notify_evicted(std::move(evicted));
@@ -269,12 +275,12 @@ void RamTier::set_capacity(std::uint64_t capacity_bytes) {
 
 bool RamTier::scan_step(ScanCursor& place, std::vector<Ref<const Object>>& to,
                         std::optional<unsigned> frequency) const {
-  place.node = shards_[place.shard].collect(place.node, kWalkStep, frequency, to);
+  place.node = shards_[place.shard].collect_objects(place.node, kWalkStep, frequency, to);
   return advance_cursor(place);
 }
 
-bool RamTier::decay_saturated_counts(ScanCursor& place) {
-  place.node = shards_[place.shard].decay_saturated_counts(place.node, kWalkStep);
+bool RamTier::decay_saturated_hit_counts(ScanCursor& place) {
+  place.node = shards_[place.shard].decay_saturated_hit_counts(place.node, kWalkStep);
   return advance_cursor(place);
 }
 
@@ -288,7 +294,7 @@ bool RamTier::advance_cursor(ScanCursor& place) const {
 TierStats RamTier::stats() const {
   TierStats stats;
   {
-    MutexLock lock(writers_);
+    MutexLock lock(writer_mutex_);
     stats = counts_;
     stats.bytes = used_bytes();
     stats.capacity_bytes = capacity_bytes_;

@@ -45,7 +45,7 @@ class RamTier final : public Tier {
   // Removes the key only if it still maps to this exact object. Returns false if it maps to another object.
   bool remove_if_current(const Object& object);
   // Returns true if the key is present. Does not count as a lookup.
-  bool has(std::uint64_t hash, std::string_view key) const;
+  bool has_key(std::uint64_t hash, std::string_view key) const;
   // Returns true if the object's key maps to this exact instance. Does not count as a lookup.
   bool holds_instance(const Object& object) const;
   // Replaces `expected` by `next`, which has the same key. Returns false, and changes nothing, if the key has
@@ -68,7 +68,7 @@ class RamTier final : public Tier {
                  std::optional<unsigned> frequency = {}) const;
   // Scans like scan_step() and decrements each saturated hit count, so that objects requested again soon
   // stand out. The others lose one reinsertion before eviction.
-  bool decay_saturated_counts(ScanCursor& place);
+  bool decay_saturated_hit_counts(ScanCursor& place);
 
   std::string_view name() const override { return "ram"; }
   void get(std::string_view key, std::function<void(Ref<const Object>)> done) override;
@@ -88,30 +88,33 @@ class RamTier final : public Tier {
   using EvictedList = std::vector<Evicted>;
 
   KeyLocation locate_key(std::uint64_t hash) const;
-  EntryId id_of(unsigned shard, ObjectShard::NodeId node) const { return node << shard_bits_ | shard; }
-  ObjectShard& shard_of(EntryId id) const { return shards_[id & (shard_count_ - 1)]; }
-  ObjectShard::NodeId node_of(EntryId id) const { return id >> shard_bits_; }
+  EntryId make_entry_id(unsigned shard, ObjectShard::NodeId node) const {
+    return node << shard_bits_ | shard;
+  }
+  ObjectShard& shard_for_entry(EntryId id) const { return shards_[id & (shard_count_ - 1)]; }
+  ObjectShard::NodeId node_for_entry(EntryId id) const { return id >> shard_bits_; }
 
   // Advances the cursor to the next shard if the current one is finished. Returns false after the last shard.
   bool advance_cursor(ScanCursor& place) const;
-  std::uint64_t overhead_bytes() const REQUIRES(writers_);
-  std::uint64_t used_bytes() const REQUIRES(writers_) { return overhead_bytes() + object_bytes_; }
-  bool has(const KeyLocation& place, std::string_view key) const {
-    return shards_[place.shard].locate(place.hash, key).has_value();
+  std::uint64_t overhead_bytes() const REQUIRES(writer_mutex_);
+  std::uint64_t used_bytes() const REQUIRES(writer_mutex_) { return overhead_bytes() + object_bytes_; }
+  bool has_key(const KeyLocation& place, std::string_view key) const {
+    return shards_[place.shard].find_node(place.hash, key).has_value();
   }
   // The caller must release the returned reference outside the lock.
   Ref<const Object> put_locked(const Ref<const Object>& object, std::uint64_t bytes, EvictedList& evicted)
-      REQUIRES(writers_);
+      REQUIRES(writer_mutex_);
   void insert(const KeyLocation& place, const Ref<const Object>& object, std::uint64_t bytes)
-      REQUIRES(writers_);
+      REQUIRES(writer_mutex_);
   // Rebuilds the index and the queues for the newest objects that fit, because they were sized for far more
   // objects.
-  void rebuild(EvictedList& evicted) REQUIRES(writers_);
-  Ref<const Object> exchange(EntryId id, Ref<const Object> object, std::uint64_t bytes) REQUIRES(writers_);
-  Ref<const Object> extract_entry(EntryId id) REQUIRES(writers_);
-  Ref<const Object> erase(EntryId id) REQUIRES(writers_);
-  void evict_to_fit(std::uint64_t bytes, EvictedList& evicted) REQUIRES(writers_);
-  void notify_evicted(EvictedList evicted) const EXCLUDES(writers_);
+  void rebuild_index(EvictedList& evicted) REQUIRES(writer_mutex_);
+  Ref<const Object> replace_entry_object(EntryId id, Ref<const Object> object, std::uint64_t bytes)
+      REQUIRES(writer_mutex_);
+  Ref<const Object> extract_entry(EntryId id) REQUIRES(writer_mutex_);
+  Ref<const Object> erase(EntryId id) REQUIRES(writer_mutex_);
+  void evict_to_fit(std::uint64_t bytes, EvictedList& evicted) REQUIRES(writer_mutex_);
+  void notify_evicted(EvictedList evicted) const EXCLUDES(writer_mutex_);
 
   const Options options_;
   const std::uint64_t seed_;
@@ -123,11 +126,11 @@ class RamTier final : public Tier {
 
   // Guards the eviction order and the byte totals. Held for one insertion or removal. Acquired before any
   // shard lock.
-  mutable Mutex writers_;
-  std::unique_ptr<EvictionPolicy> policy_ GUARDED_BY(writers_);  // identifies objects by id_of()
-  std::uint64_t object_bytes_ GUARDED_BY(writers_) = 0;
-  std::uint64_t index_bytes_ GUARDED_BY(writers_) = 0;
-  TierStats counts_ GUARDED_BY(writers_);
+  mutable Mutex writer_mutex_;
+  std::unique_ptr<EvictionPolicy> policy_ GUARDED_BY(writer_mutex_);  // identifies objects by id_of()
+  std::uint64_t object_bytes_ GUARDED_BY(writer_mutex_) = 0;
+  std::uint64_t index_bytes_ GUARDED_BY(writer_mutex_) = 0;
+  TierStats counts_ GUARDED_BY(writer_mutex_);
 };
 
 }  // namespace meridian

@@ -30,13 +30,13 @@ class WriteAdmission {
   // Returns true if the object is admitted, and then charges `offer.bytes` to the write budget.
   bool admit(const AdmissionPolicy::Candidate& offer, std::int64_t now_ms);
   // Charges the write budget for bytes written without admission control.
-  void charge(std::uint64_t bytes, std::int64_t now_ms) { budget_.charge(bytes, now_ms); }
+  void charge_budget(std::uint64_t bytes, std::int64_t now_ms) { budget_.charge(bytes, now_ms); }
   void set_budget(std::uint64_t bytes_per_day, std::int64_t now_ms) {
     budget_.set_rate(bytes_per_day, now_ms);
   }
   // Returns the used fraction of the write budget, from 0 to 1. A tier may stop reinserting before it reaches
   // 1.
-  double budget_pressure(std::int64_t now_ms) { return budget_.used_fraction(now_ms); }
+  double used_budget_fraction(std::int64_t now_ms) { return budget_.used_fraction(now_ms); }
 
   const AdmissionPolicy& policy() const { return *policy_; }
   const Counts& counts() const { return counts_; }

@@ -16,7 +16,7 @@
 namespace meridian::edge {
 namespace {
 
-std::string take_variable(const char* name) {
+std::string read_and_unset_env(const char* name) {
   const char* const text = std::getenv(name);
   std::string value = text == nullptr ? "" : text;
   ::unsetenv(name);
@@ -32,8 +32,8 @@ bool can_answer(int fd) {
 
 }  // namespace
 
-PredecessorProcess::PredecessorProcess() : sockets_(take_variable(Upgrade::kSocketsVariable)) {
-  const std::string text = take_variable(Upgrade::kReadyVariable);
+PredecessorProcess::PredecessorProcess() : sockets_(read_and_unset_env(BinaryUpgrade::kSocketsVariable)) {
+  const std::string text = read_and_unset_env(BinaryUpgrade::kReadyVariable);
   if (std::from_chars(text.data(), text.data() + text.size(), fd_).ec != std::errc()) fd_ = -1;
   if (fd_ < 0) return;
   ::fcntl(fd_, F_SETFD, FD_CLOEXEC);
@@ -54,7 +54,8 @@ void PredecessorProcess::send_message(UpgradeMessage message) {
   static_cast<void>(ignored);
 }
 
-bool PredecessorProcess::wait_for(UpgradeMessage expected, UpgradeMessage other, const Removed& removed) {
+bool PredecessorProcess::wait_for_message(UpgradeMessage expected, UpgradeMessage other,
+                                          const KeyRemovedCallback& removed) {
   const auto packet = std::make_unique<std::array<char, kMaxPacketBytes>>();
   while (can_reply_) {
     pollfd ready{fd_, POLLIN, 0};
@@ -75,20 +76,20 @@ bool PredecessorProcess::wait_for(UpgradeMessage expected, UpgradeMessage other,
 bool PredecessorProcess::request_ssd_release() {
   if (!can_reply_) return false;
   send_message(UpgradeMessage::kRequestSsd);
-  return wait_for(UpgradeMessage::kSsdReleased, UpgradeMessage::kSsdKept, [](std::string_view) {});
+  return wait_for_message(UpgradeMessage::kSsdReleased, UpgradeMessage::kSsdKept, [](std::string_view) {});
 }
 
 // Removals are ignored here, because the predecessor applies them to the tier itself.
-void PredecessorProcess::return_ssd() {
+void PredecessorProcess::return_ssd_tier() {
   if (!can_reply_) return;
   send_message(UpgradeMessage::kReturnSsd);
-  wait_for(UpgradeMessage::kSsdKept, UpgradeMessage::kSsdKept, [](std::string_view) {});
+  wait_for_message(UpgradeMessage::kSsdKept, UpgradeMessage::kSsdKept, [](std::string_view) {});
 }
 
-void PredecessorProcess::fetch_removed_keys(const Removed& removed) {
+void PredecessorProcess::fetch_removed_keys(const KeyRemovedCallback& removed) {
   if (!can_reply_) return;
   send_message(UpgradeMessage::kRequestRemovals);
-  wait_for(UpgradeMessage::kEndOfRemovals, UpgradeMessage::kEndOfRemovals, removed);
+  wait_for_message(UpgradeMessage::kEndOfRemovals, UpgradeMessage::kEndOfRemovals, removed);
 }
 
 void PredecessorProcess::announce_ready() {
@@ -97,7 +98,8 @@ void PredecessorProcess::announce_ready() {
   if (!can_reply_) close();
 }
 
-void PredecessorProcess::watch_messages(EventLoop& loop, std::function<void()> may_write, Removed removed) {
+void PredecessorProcess::watch_messages(EventLoop& loop, std::function<void()> may_write,
+                                        KeyRemovedCallback removed) {
   if (!can_reply_) return may_write();
   may_write_ = std::move(may_write);
   removed_ = std::move(removed);

@@ -16,7 +16,7 @@ namespace meridian::edge {
 // every call behaves as if the predecessor had ended. On the main thread.
 class PredecessorProcess final : public FdHandler {
  public:
-  using Removed = std::function<void(std::string_view key)>;
+  using KeyRemovedCallback = std::function<void(std::string_view key)>;
   // Reads and unsets the environment variables of an upgrade.
   PredecessorProcess();
   ~PredecessorProcess();
@@ -24,7 +24,7 @@ class PredecessorProcess final : public FdHandler {
   PredecessorProcess& operator=(const PredecessorProcess&) = delete;
 
   // Returns the listening sockets inherited from the predecessor.
-  InheritedSockets sockets() const { return InheritedSockets::parse(sockets_); }
+  InheritedSockets inherited_sockets() const { return InheritedSockets::parse(sockets_); }
 
   // Returns false if there is no predecessor, or if its release is too old to reply.
   bool can_reply() const { return can_reply_; }
@@ -34,21 +34,21 @@ class PredecessorProcess final : public FdHandler {
   // they block until the predecessor replies or exits.
   bool request_ssd_release();
   // Returns the SSD tier to the predecessor. This process must have closed it.
-  void return_ssd();
+  void return_ssd_tier();
   // Calls `removed` for each key that the predecessor has removed since it released the tier.
-  void fetch_removed_keys(const Removed& removed);
+  void fetch_removed_keys(const KeyRemovedCallback& removed);
 
   // Notifies the predecessor that this process serves, so that it drains.
   void announce_ready();
   // Calls `may_write` once, perhaps inside this call, when this process finally owns the SSD tier. Calls
   // `removed` on the loop for keys that the other process removes while it drains.
-  void watch_messages(EventLoop& loop, std::function<void()> may_write, Removed removed);
+  void watch_messages(EventLoop& loop, std::function<void()> may_write, KeyRemovedCallback removed);
 
  private:
   void on_fd_ready(bool readable, bool writable) override;
   void send_message(UpgradeMessage message);
   // Waits for one of the two messages. Returns false for `other`, or if the predecessor has exited.
-  bool wait_for(UpgradeMessage expected, UpgradeMessage other, const Removed& removed);
+  bool wait_for_message(UpgradeMessage expected, UpgradeMessage other, const KeyRemovedCallback& removed);
   void close();
 
   std::string sockets_;
@@ -56,7 +56,7 @@ class PredecessorProcess final : public FdHandler {
   bool can_reply_ = false;
   std::unique_ptr<FdWatch> watch_;
   std::function<void()> may_write_;
-  Removed removed_;
+  KeyRemovedCallback removed_;
 };
 
 }  // namespace meridian::edge

@@ -20,14 +20,14 @@ SsdHandover::SsdHandover(EventLoop& loop, ColdTiers& cold, SsdCopier& copier)
 
 SsdHandover::~SsdHandover() {
   cancellation_.cancel();
-  removals().stop_recording();
+  removed_key_feed().stop_recording();
   if (writer_.joinable()) writer_.join();
 }
 
-void SsdHandover::release(std::int64_t copy_ms, std::function<void(bool)> done) {
+void SsdHandover::release_tier(std::int64_t copy_ms, std::function<void(bool)> done) {
   if (state_ != State::kOurs) {
     // The tier is still being reclaimed from a failed successor; release it again afterwards.
-    taken_back_ = [this, copy_ms, done = std::move(done)] { release(copy_ms, done); };
+    taken_back_ = [this, copy_ms, done = std::move(done)] { release_tier(copy_ms, done); };
     return;
   }
   released_ = std::move(done);
@@ -39,7 +39,7 @@ void SsdHandover::release(std::int64_t copy_ms, std::function<void(bool)> done) 
     return;
   }
   state_ = State::kCopying;
-  copier_.drain(copy_ms, [this] { flush(); });
+  copier_.copy_all_remaining(copy_ms, [this] { flush_tier(); });
 }
 
 // Replies to the successor's request, at most once.
@@ -49,33 +49,33 @@ void SsdHandover::reply_to_successor(bool is_released) {
   if (released_) std::exchange(released_, nullptr)(is_released);
 }
 
-void SsdHandover::flush() {
-  if (!is_wanted_) return resume();
+void SsdHandover::flush_tier() {
+  if (!is_wanted_) return resume_using_tier();
   state_ = State::kReleasing;
   timeout_.arm(kDiskFlushTimeoutMs);
   // The feed starts before the log is closed, so that every later removal reaches the log, the successor, or
   // both.
-  removals().start_recording([this, &loop = loop_, token = cancellation_.token()] {
+  removed_key_feed().start_recording([this, &loop = loop_, token = cancellation_.token()] {
     loop.post([this, token] {
       if (!token.is_cancelled() && removed_) removed_();
     });
   });
   writer_ = std::thread([this, &loop = loop_, token = cancellation_.token(), ssd = cold_.ssd()] {
-    loop.post([this, token, is_written = ssd->stop_writing()] {
-      if (!token.is_cancelled()) on_written(is_written);
+    loop.post([this, token, is_written = ssd->stop_writing_for_handover()] {
+      if (!token.is_cancelled()) on_tier_flushed(is_written);
     });
   });
 }
 
-void SsdHandover::on_written(bool is_written) {
+void SsdHandover::on_tier_flushed(bool is_written) {
   writer_.join();
   if (!is_written) {
-    resume();
+    resume_using_tier();
     return reply_to_successor(false);
   }
   state_ = State::kReleased;
   if (!is_wanted_) return try_reclaim_tier();
-  cold_.ssd()->release_file();
+  cold_.ssd()->release_file_lock();
   reply_to_successor(true);
 }
 
@@ -85,17 +85,17 @@ void SsdHandover::reclaim_tier(std::function<void()> done) {
   is_wanted_ = false;
   taken_back_ = std::move(done);
   if (state_ == State::kReleased) return try_reclaim_tier();
-  if (state_ == State::kOurs) resume();
+  if (state_ == State::kOurs) resume_using_tier();
 }
 
 void SsdHandover::try_reclaim_tier() {
   if (!cold_.ssd()->reclaim_after_handover()) return retry_.arm(kSsdRetryMs);
-  resume();
+  resume_using_tier();
 }
 
-void SsdHandover::resume() {
+void SsdHandover::resume_using_tier() {
   if (std::exchange(state_, State::kOurs) != State::kOurs) copier_.resume();
-  removals().stop_recording();
+  removed_key_feed().stop_recording();
   if (taken_back_) std::exchange(taken_back_, nullptr)();
 }
 

@@ -26,20 +26,20 @@ class SsdHandover {
   bool owns_tier() const { return state_ == State::kOurs; }
   // Copies RAM objects to the tier for at most `copy_ms`, then releases the tier. Calls `done` once, never
   // synchronously, unless reclaim_tier() comes first. The argument is false if this process keeps the tier.
-  void release(std::int64_t copy_ms, std::function<void(bool)> done);
+  void release_tier(std::int64_t copy_ms, std::function<void(bool)> done);
   // Reclaims the tier and calls `done`, possibly synchronously, once this process owns it again.
   void reclaim_tier(std::function<void()> done);
   // `removed` is called on the loop when the removal feed has keys for the successor.
   void set_removals_callback(std::function<void()> removed) { removed_ = std::move(removed); }
-  RemovalFeed& removals() { return cold_.removal_feed(); }
+  RemovalFeed& removed_key_feed() { return cold_.removal_feed(); }
 
  private:
   enum class State : std::uint8_t { kOurs, kCopying, kReleasing, kReleased };
-  void flush();
-  void on_written(bool is_written);
+  void flush_tier();
+  void on_tier_flushed(bool is_written);
   void reply_to_successor(bool is_released);
   void try_reclaim_tier();
-  void resume();
+  void resume_using_tier();
 
   EventLoop& loop_;
   ColdTiers& cold_;

@@ -40,8 +40,8 @@ std::vector<std::string> environment_with(const std::vector<std::string>& added)
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text(*variable);
     // WATCHDOG_PID is dropped, because the successor's PID is not known yet.
-    if (!text.starts_with(Upgrade::kSocketsVariable) && !text.starts_with(Upgrade::kReadyVariable) &&
-        !text.starts_with("WATCHDOG_PID="))
+    if (!text.starts_with(BinaryUpgrade::kSocketsVariable) &&
+        !text.starts_with(BinaryUpgrade::kReadyVariable) && !text.starts_with("WATCHDOG_PID="))
       variables.emplace_back(text);
   }
   return variables;
@@ -64,32 +64,33 @@ void kill_and_wait(int end) {
 
 }  // namespace
 
-Upgrade::Upgrade(EventLoop& loop, std::string program, std::vector<std::string> arguments, SsdHandover* ssd)
+BinaryUpgrade::BinaryUpgrade(EventLoop& loop, std::string program, std::vector<std::string> arguments,
+                             SsdHandover* ssd)
     : loop_(loop),
       program_(std::move(program)),
       arguments_(std::move(arguments)),
       ssd_(ssd),
       timeout_(loop, [this] { finish(false); }) {
-  if (ssd_ != nullptr) ssd_->set_removals_callback([this] { send_removals(); });
+  if (ssd_ != nullptr) ssd_->set_removals_callback([this] { send_removals_unless_full(); });
 }
 
-Upgrade::~Upgrade() {
+BinaryUpgrade::~BinaryUpgrade() {
   if (ssd_ != nullptr) ssd_->set_removals_callback(nullptr);
   close();
 }
 
-void Upgrade::close() {
+void BinaryUpgrade::close() {
   watch_.reset();
   unsent_.clear();
-  if (ssd_ != nullptr) ssd_->removals().stop_recording();
+  if (ssd_ != nullptr) ssd_->removed_key_feed().stop_recording();
   for (int* const fd : {&socket_, &child_pidfd_}) {
     if (*fd >= 0) ::close(std::exchange(*fd, -1));
   }
 }
 
-Result<void> Upgrade::start(const std::vector<const ListenSocket*>& sockets, std::int64_t copy_ms,
-                            std::function<void(bool)> ended) {
-  if (running())
+Result<void> BinaryUpgrade::start(const std::vector<const ListenSocket*>& sockets, std::int64_t copy_ms,
+                                  std::function<void(bool)> ended) {
+  if (is_in_progress())
     return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, "an upgrade is under way already");
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) != 0) {
@@ -134,16 +135,16 @@ Result<void> Upgrade::start(const std::vector<const ListenSocket*>& sockets, std
   return {};
 }
 
-void Upgrade::on_fd_ready(bool readable, bool writable) {
-  if (writable) send();
+void BinaryUpgrade::on_fd_ready(bool readable, bool writable) {
+  if (writable) send_queued_packets();
   while (readable && socket_ >= 0) {
     auto message = UpgradeMessage{};
     const ssize_t bytes = ::recv(socket_, &message, 1, 0);
     if (bytes < 0 && errno == EINTR) continue;
     if (bytes < 0 && errno == EAGAIN) return;
     if (bytes > 0) {
-      handle(message);
-    } else if (running()) {
+      handle_message(message);
+    } else if (is_in_progress()) {
       finish(false);
     } else {
       close();
@@ -151,47 +152,47 @@ void Upgrade::on_fd_ready(bool readable, bool writable) {
   }
 }
 
-void Upgrade::handle(UpgradeMessage message) {
-  if (message == UpgradeMessage::kServing && running()) return finish(true);
+void BinaryUpgrade::handle_message(UpgradeMessage message) {
+  if (message == UpgradeMessage::kServing && is_in_progress()) return finish(true);
   if (message == UpgradeMessage::kRequestSsd) return release_ssd();
   if (message == UpgradeMessage::kReturnSsd && ssd_ != nullptr)
     return ssd_->reclaim_tier([this] { send_message(UpgradeMessage::kSsdKept); });
   if (message != UpgradeMessage::kRequestRemovals) return;
-  send_all_removals();
+  send_removed_keys();
   send_message(UpgradeMessage::kEndOfRemovals);
 }
 
 // The successor blocks until the reply arrives, so its timeout is suspended meanwhile.
-void Upgrade::release_ssd() {
+void BinaryUpgrade::release_ssd() {
   if (ssd_ == nullptr) return send_message(UpgradeMessage::kSsdKept);
   timeout_.cancel();
-  ssd_->release(copy_ms_, [this](bool is_released) {
-    if (!running()) return;
+  ssd_->release_tier(copy_ms_, [this](bool is_released) {
+    if (!is_in_progress()) return;
     timeout_.arm(kSuccessorTimeoutMs);
     send_message(is_released ? UpgradeMessage::kSsdReleased : UpgradeMessage::kSsdKept);
   });
 }
 
-void Upgrade::send_removals() {
-  if (unsent_.size() < kMaxUnsent) send_all_removals();
+void BinaryUpgrade::send_removals_unless_full() {
+  if (unsent_.size() < kMaxUnsent) send_removed_keys();
 }
 
-void Upgrade::send_all_removals() {
+void BinaryUpgrade::send_removed_keys() {
   if (socket_ < 0 || ssd_ == nullptr) return;
-  const std::optional<std::vector<std::string>> keys = ssd_->removals().take_queued_keys();
+  const std::optional<std::vector<std::string>> keys = ssd_->removed_key_feed().take_queued_keys();
   // The feed has overflowed, so the successor would serve outdated responses.
-  if (!keys) return running() ? finish(false) : close();
+  if (!keys) return is_in_progress() ? finish(false) : close();
   for (const std::string& key : *keys) send_message(UpgradeMessage::kRemoved, key);
 }
 
-void Upgrade::send_message(UpgradeMessage message, std::string_view key) {
+void BinaryUpgrade::send_message(UpgradeMessage message, std::string_view key) {
   if (socket_ < 0) return;
   unsent_.push_back(static_cast<char>(message) + std::string(key));
-  if (unsent_.size() == 1) send();
+  if (unsent_.size() == 1) send_queued_packets();
 }
 
 // Send errors are ignored: on_fd_ready() detects a successor that has exited.
-void Upgrade::send() {
+void BinaryUpgrade::send_queued_packets() {
   const bool was_full = unsent_.size() >= kMaxUnsent;
   while (!unsent_.empty()) {
     const std::string& packet = unsent_.front();
@@ -199,10 +200,10 @@ void Upgrade::send() {
     unsent_.pop_front();
   }
   watch_->set_interest(true, !unsent_.empty());
-  if (was_full) send_removals();
+  if (was_full) send_removals_unless_full();
 }
 
-void Upgrade::finish(bool serves) {
+void BinaryUpgrade::finish(bool serves) {
   timeout_.cancel();
   if (serves) {
     // Without MAINPID, systemd treats the exit of this process as the end of the service. The empty STATUS
@@ -215,15 +216,15 @@ void Upgrade::finish(bool serves) {
   std::exchange(ended_, nullptr)(serves);
 }
 
-void Upgrade::abandon() {
-  if (!running()) return;
+void BinaryUpgrade::abandon() {
+  if (!is_in_progress()) return;
   timeout_.cancel();
   ended_ = nullptr;
   kill_successor();
 }
 
 // The successor never received kMayWrite, so the SSD tier is unchanged and can be taken back.
-void Upgrade::kill_successor() {
+void BinaryUpgrade::kill_successor() {
   kill_and_wait(child_pidfd_);
   close();
   if (ssd_ != nullptr) ssd_->reclaim_tier({});

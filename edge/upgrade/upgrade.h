@@ -19,19 +19,19 @@ namespace meridian::edge {
 // passes it the listening sockets. When the successor is ready to listen, it requests the SSD tier. Once it
 // is serving, the old process drains and forwards the keys that it removes meanwhile. Runs on the main event
 // loop.
-class Upgrade final : public FdHandler {
+class BinaryUpgrade final : public FdHandler {
  public:
   // `program` and `arguments` are those that this process was started with; the program is looked up again by
   // its path, so that it is the new binary. `ssd` is nullptr if there is no SSD tier.
-  Upgrade(EventLoop& loop, std::string program, std::vector<std::string> arguments, SsdHandover* ssd);
-  ~Upgrade();
+  BinaryUpgrade(EventLoop& loop, std::string program, std::vector<std::string> arguments, SsdHandover* ssd);
+  ~BinaryUpgrade();
 
   // Starts a successor. Calls `ended(true)` when the successor serves, or `ended(false)` if it exits or hangs
   // before that, in which case nothing has changed. RAM is copied to the SSD tier for at most `copy_ms`
   // before the tier is released.
   [[nodiscard]] Result<void> start(const std::vector<const ListenSocket*>& sockets, std::int64_t copy_ms,
                                    std::function<void(bool)> ended);
-  bool running() const { return ended_ != nullptr; }
+  bool is_in_progress() const { return ended_ != nullptr; }
   // Kills a successor that does not serve yet. No callback is called.
   void abandon();
   // Returns the PID of the latest successor.
@@ -43,12 +43,12 @@ class Upgrade final : public FdHandler {
 
  private:
   void on_fd_ready(bool readable, bool writable) override;
-  void handle(UpgradeMessage message);
+  void handle_message(UpgradeMessage message);
   void release_ssd();
   void send_message(UpgradeMessage message, std::string_view key = {});
-  void send_removals();
-  void send_all_removals();
-  void send();
+  void send_removals_unless_full();
+  void send_removed_keys();
+  void send_queued_packets();
   void finish(bool serves);
   void kill_successor();
   void close();

@@ -16,7 +16,7 @@ struct Gathered {
 };
 
 // Results are matched by ID, because a query may not have reached every worker yet.
-void join(std::vector<live::PartialQueryResult> parts, std::vector<live::PartialQueryResult>& to) {
+void merge_results(std::vector<live::PartialQueryResult> parts, std::vector<live::PartialQueryResult>& to) {
   for (live::PartialQueryResult& part : parts) {
     const auto same = std::find_if(to.begin(), to.end(),
                                    [&](const live::PartialQueryResult& each) { return each.id == part.id; });
@@ -33,17 +33,17 @@ void join(std::vector<live::PartialQueryResult> parts, std::vector<live::Partial
 
 }  // namespace
 
-void LiveQueryDispatcher::set_queries(const live::ActiveQueries& questions) {
+void LiveQueryDispatcher::set_queries(const live::ActiveQueries& queries) {
   for (const Target& target : workers_)
-    target.loop->post([worker = target.worker, questions] { worker->set_live_queries(questions); });
+    target.loop->post([worker = target.worker, queries] { worker->set_live_queries(queries); });
 }
 
 void LiveQueryDispatcher::collect_results(EventLoop& loop, Done done) {
   const auto gathered = std::make_shared<Gathered>(Gathered{workers_.size(), {}, std::move(done)});
   for (const Target& target : workers_) {
     target.loop->post([worker = target.worker, &loop, gathered] {
-      loop.post([gathered, parts = worker->take_live_results()]() mutable {
-        join(std::move(parts), gathered->parts);
+      loop.post([gathered, parts = worker->take_live_query_results()]() mutable {
+        merge_results(std::move(parts), gathered->parts);
         if (--gathered->left == 0) gathered->done(std::move(gathered->parts));
       });
     });

@@ -13,9 +13,9 @@ namespace meridian::edge {
 class LiveQueryDispatcher final : public live::LiveRequestSource {
  public:
   // Registers a worker. Call before the first query.
-  void add(EventLoop& loop, Worker& worker) { workers_.push_back({&loop, &worker}); }
+  void add_worker(EventLoop& loop, Worker& worker) { workers_.push_back({&loop, &worker}); }
 
-  void set_queries(const live::ActiveQueries& questions) override;
+  void set_queries(const live::ActiveQueries& queries) override;
   void collect_results(EventLoop& loop, Done done) override;
 
  private:

@@ -15,13 +15,13 @@ class ProbeStatus {
 
   // Sets whether an operator is draining this edge.
   void set_draining(bool is_draining) { is_draining_.store(is_draining, std::memory_order_relaxed); }
-  wire::EdgeCondition condition(std::int64_t now_ms) {
-    return {is_draining_.load(std::memory_order_relaxed), failing_.failing_site_tokens(now_ms)};
+  wire::EdgeCondition edge_condition(std::int64_t now_ms) {
+    return {is_draining_.load(std::memory_order_relaxed), failing_.failing_site_host_hashes(now_ms)};
   }
 
  private:
   std::atomic<bool> is_draining_{false};
-  FailingSites failing_;
+  FailingSiteDetector failing_;
 };
 
 }  // namespace meridian::edge

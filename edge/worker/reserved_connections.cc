@@ -15,7 +15,7 @@ std::uint64_t ReservedConnections::add(http::ServerConnection& connection) {
 
 // Drains connections past their lifetime; otherwise an HTTP/2 client would keep getting 503 after descriptors
 // become free. Each connection is drained only once, because every call restarts its grace period.
-void ReservedConnections::drain_expired() {
+void ReservedConnections::drain_expired_connections() {
   for (auto next = entries_.upper_bound(last_drained_);
        next != entries_.end() && loop_.now_ms() - next->second.since_ms >= kReservedLifetimeMs;
        next = entries_.upper_bound(last_drained_)) {

@@ -18,7 +18,10 @@ class ReservedConnections final : public http::ConnectionHost {
  public:
   // `pressure` is the load-shedding state that the worker's requests read.
   ReservedConnections(EventLoop& loop, http::ConnectionHost& worker, limits::ShedLevel& pressure)
-      : loop_(loop), worker_(worker), pressure_(pressure), timer_(loop, [this] { drain_expired(); }) {}
+      : loop_(loop),
+        worker_(worker),
+        pressure_(pressure),
+        timer_(loop, [this] { drain_expired_connections(); }) {}
 
   // Registers a connection and returns its ID, which is never 0.
   std::uint64_t add(http::ServerConnection& connection);
@@ -34,13 +37,15 @@ class ReservedConnections final : public http::ConnectionHost {
     http::ServerConnection* connection;
     std::int64_t since_ms;
   };
-  void drain_expired();
+  void drain_expired_connections();
   // Implementation of http::ConnectionHost.
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override {
     return worker_.on_bad_request(bad, peer);
   }
-  void on_silent_timeout(SilentTimeout timeout) override { worker_.on_silent_timeout(timeout); }
+  void on_timeout_without_response(TimeoutKind timeout) override {
+    worker_.on_timeout_without_response(timeout);
+  }
   bool is_overloaded() override { return true; }
   void on_connection_closed(http::ServerConnection& connection) override {
     worker_.on_connection_closed(connection);

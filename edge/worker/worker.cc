@@ -40,15 +40,15 @@ Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
       context_(loop, shared, counters, config.resolver, [this] { check_drained(); }),
       tunnels_(loop, counters, connections, [this] { check_drained(); }),
       requests_(context_, log, tunnels_),
-      reserved_(loop, *this, context_.pressure()),
+      reserved_(loop, *this, context_.shed_level()),
       descriptor_limit_(descriptor_limit()),
       workers_(worker_count(config)),
       fleet_health_(shared.fleet_health),
       grace_timer_(loop, [this] { drain_connections(); }) {}
 
-Worker::~Worker() { clear(); }
+Worker::~Worker() { destroy_connections(); }
 
-void Worker::clear() {
+void Worker::destroy_connections() {
   listeners_.clear();
   prefetches_.clear();
   tunnels_.clear();
@@ -61,7 +61,7 @@ void Worker::clear() {
 }
 
 void Worker::listen(const ListenSocket& socket, Protocols protocols) {
-  DescriptorReserve* const keeper = this;
+  DescriptorReserve* const reserve = this;
   const auto on_socket = [this, spoken = std::make_shared<const Protocols>(std::move(protocols))](
                              int fd, const SocketAddress& peer) {
     if (fd >= first_reserved_fd()) {
@@ -75,14 +75,15 @@ void Worker::listen(const ListenSocket& socket, Protocols protocols) {
     }
     const auto has_peer = [&](const Cidr& network) { return network.contains(peer); };
     if (std::none_of(spoken->proxy_protocol.begin(), spoken->proxy_protocol.end(), has_peer))
-      return begin_stream(fd, peer, *spoken, false);
+      return accept_client_socket(fd, peer, *spoken, false);
     read_proxy_header(fd, peer, spoken);
     return true;
   };
-  listeners_.push_back(std::make_unique<Listener>(loop_, socket, on_socket, keeper));
+  listeners_.push_back(std::make_unique<Listener>(loop_, socket, on_socket, reserve));
 }
 
-bool Worker::begin_stream(int fd, const SocketAddress& client, const Protocols& protocols, bool is_proxied) {
+bool Worker::accept_client_socket(int fd, const SocketAddress& client, const Protocols& protocols,
+                                  bool is_proxied) {
   std::unique_ptr<Stream> stream = protocols.sni ? protocols.sni->accept(loop_, fd, client, *this)
                                    : protocols.edge_tls
                                        ? make_tls_server_stream(loop_, fd, client, protocols.edge_tls)
@@ -95,21 +96,21 @@ bool Worker::begin_stream(int fd, const SocketAddress& client, const Protocols& 
 
 void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
                                std::shared_ptr<const Protocols> protocols) {
-  const std::uint64_t limit = context_.view()->table->config().limits.connections;
+  const std::uint64_t limit = context_.current_site_view()->table->config().limits.connections;
   if (limit > 0 && open_connections_.load(std::memory_order_relaxed) >= limit) {
-    reject(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
+    record_rejected_connection(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
     ::close(fd);
     return;
   }
   open_connections_.fetch_add(1, std::memory_order_relaxed);
-  RejectionListener& watcher = *this;
+  ConnectionRejectionListener& watcher = *this;
   auto reader = std::make_unique<ProxyHeaderReader>(
-      loop_, fd, balancer, context_.view()->limits.header_timeout_ms, watcher,
+      loop_, fd, balancer, context_.current_site_view()->limits.header_timeout_ms, watcher,
       [this, protocols = std::move(protocols)](ProxyHeaderReader& done, int its_fd,
                                                const SocketAddress& client) {
         proxied_.erase(&done);
         open_connections_.fetch_sub(1, std::memory_order_relaxed);
-        if (its_fd >= 0) begin_stream(its_fd, client, *protocols, true);
+        if (its_fd >= 0) accept_client_socket(its_fd, client, *protocols, true);
         // The other connections are draining already, or will be when the grace period ends.
         if (drained_ && !grace_timer_.armed()) drain_connections();
         check_drained();
@@ -131,11 +132,11 @@ void Worker::attach(TraceExporter& tracing) {
 void Worker::attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload) {
   context_.attach(rates);
   inbox_ = std::make_unique<limits::RateCountReceiver>(rates);
-  overload_ = std::make_unique<limits::WorkerLagMonitor>(loop_, overload, counters_, context_.pressure(),
+  overload_ = std::make_unique<limits::WorkerLagMonitor>(loop_, overload, counters_, context_.shed_level(),
                                                          [this] { close_largest_connections(); });
 }
 
-void Worker::prefetch_from(const std::set<DrainTarget>& places, const Logger& logger) {
+void Worker::prefetch_for_drains(const std::set<DrainTarget>& places, const Logger& logger) {
   const bool has_new_edge = std::any_of(places.begin(), places.end(), [this](const DrainTarget& place) {
     return !place.edge.empty() && !prefetches_.contains(place);
   });
@@ -153,9 +154,9 @@ void Worker::prefetch_from(const std::set<DrainTarget>& places, const Logger& lo
 void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2, bool is_proxied,
                     bool is_reserved) {
   const stats::Transport transport = is_tls ? stats::Transport::kTls : stats::Transport::kPlain;
-  const std::uint64_t limit = context_.view()->table->config().limits.connections;
+  const std::uint64_t limit = context_.current_site_view()->table->config().limits.connections;
   if (limit > 0 && open_connections_.load(std::memory_order_relaxed) >= limit) {
-    reject(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
+    record_rejected_connection(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
     stream->reset_on_close();
     return;
   }
@@ -163,18 +164,18 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
   if (is_reserved && reserved_.size() >= max_reserved_connections()) detach_connection(reserved_.oldest());
   open_connections_.fetch_add(1, std::memory_order_relaxed);
   counters_.add(stats::kAccepted, transport);
-  counters_.change(stats::kConnections, +1, transport);
+  counters_.adjust_gauge(stats::kConnections, +1, transport);
   // The TCP handshake has provided a first RTT sample.
   if (traffic_ != nullptr && !is_proxied && traffic_->should_sample_connection())
-    traffic_->add_round_trip(context_.client_locations().find(stream->peer()), round_trip_us(stream->fd()));
-  const http::ServerLimits& limits = context_.view()->limits;
+    traffic_->record_rtt_sample(context_.client_locations().find(stream->peer()), tcp_rtt_us(stream->fd()));
+  const http::ServerLimits& limits = context_.current_site_view()->limits;
   http::ConnectionHost& host = is_reserved ? static_cast<http::ConnectionHost&>(reserved_) : *this;
-  auto server =
-      offers_http2
-          ? http::h2::negotiate_http_version(
-                loop_, std::move(stream), limits, http2_limits(context_.view()->table->config().http2), host,
-                [this](auto& old, auto chosen) { replace_connection(old, std::move(chosen)); })
-          : http::ServerConnection::create(loop_, std::move(stream), limits, host);
+  auto server = offers_http2
+                    ? http::h2::negotiate_http_version(
+                          loop_, std::move(stream), limits,
+                          http2_limits(context_.current_site_view()->table->config().http2), host,
+                          [this](auto& old, auto chosen) { replace_connection(old, std::move(chosen)); })
+                    : http::ServerConnection::create(loop_, std::move(stream), limits, host);
   http::ServerConnection* key = server.get();
   connections_.emplace(key, Connection{std::move(server), is_tls, is_reserved ? reserved_.add(*key) : 0});
 }
@@ -193,10 +194,10 @@ void Worker::replace_connection(http::ServerConnection& old, std::unique_ptr<htt
 std::unique_ptr<http::ServerConnection> Worker::detach_connection(http::ServerConnection& connection) {
   const auto found = connections_.find(&connection);
   CHECK(found != connections_.end());
-  counters_.change(stats::kConnections, -1,
-                   found->second.is_tls ? stats::Transport::kTls : stats::Transport::kPlain);
+  counters_.adjust_gauge(stats::kConnections, -1,
+                         found->second.is_tls ? stats::Transport::kTls : stats::Transport::kPlain);
   open_connections_.fetch_sub(1, std::memory_order_relaxed);
-  counters_.add_n(stats::kBytesIn, connection.take_bytes_received());
+  counters_.add_n(stats::kBytesIn, connection.collect_received_byte_count());
   std::unique_ptr<http::ServerConnection> server = std::move(found->second.server);
   if (found->second.reserved_id != 0) reserved_.remove(found->second.reserved_id);
   connections_.erase(found);
@@ -211,14 +212,14 @@ void Worker::on_connection_closed(http::ServerConnection& connection) {
 
 // Connection and descriptor limits.
 
-void Worker::reject(stats::Limit limit, const std::string& why) {
+void Worker::record_rejected_connection(stats::Limit limit, const std::string& why) {
   counters_.add(stats::kConnectionsRefused);
   counters_.add(stats::kLimits, limit);
   if (rejections_ != nullptr) rejections_->record_rejection(loop_.now_ms(), why);
 }
 
 int Worker::first_reserved_fd() const {
-  const double share = context_.view()->table->config().reserve_share;
+  const double share = context_.current_site_view()->table->config().reserve_share;
   return descriptor_limit_ - static_cast<int>(share * descriptor_limit_);
 }
 
@@ -229,20 +230,21 @@ std::size_t Worker::max_reserved_connections() const {
 }
 
 void Worker::on_client_rejected() {
-  reject(stats::Limit::kReserve, "too few file descriptors are left of the limit of " +
-                                     std::to_string(descriptor_limit_) +
-                                     ": raise the limit on open files (ulimit -n, LimitNOFILE)");
+  record_rejected_connection(stats::Limit::kReserve,
+                             "too few file descriptors are left of the limit of " +
+                                 std::to_string(descriptor_limit_) +
+                                 ": raise the limit on open files (ulimit -n, LimitNOFILE)");
 }
 
 // Closes the connections that have been idle longest, several at once because more clients are likely to
 // arrive. If none is idle, the new client gets a reserved connection.
-void Worker::free_descriptors() {
+void Worker::close_expendable_connections() {
   constexpr std::size_t kAtOnce = 32;
   constexpr std::int64_t kPauseMs = 100;
   const std::int64_t now_ms = loop_.now_ms();
   if (now_ms < next_idle_scan_ms_) return;
   // A recent connection is spared, because its first request may be in flight.
-  const std::int64_t before_ms = now_ms - context_.view()->limits.header_timeout_ms;
+  const std::int64_t before_ms = now_ms - context_.current_site_view()->limits.header_timeout_ms;
   std::vector<std::pair<std::int64_t, http::ServerConnection*>> idle;
   for (const auto& [connection, owned] : connections_) {
     const std::optional<std::int64_t> since_ms = connection->idle_since_ms();
@@ -274,42 +276,45 @@ void Worker::close_largest_connections() {
 
 bool Worker::try_handle_peer_rate_counts(http::Exchange& exchange) {
   return exchange.request().method == http::Method::kPost && inbox_ &&
-         context_.view()->peers->table().is_authenticated_peer(exchange, loop_.wall_ms()) &&
-         inbox_->try_handle(exchange);
+         context_.current_site_view()->peers->table().is_authenticated_peer(exchange, loop_.wall_ms()) &&
+         inbox_->try_handle_count_message(exchange);
 }
 
 void Worker::answer_health_check(http::Exchange& exchange) {
-  const std::shared_ptr<const SiteTable> table = context_.view()->table;
+  const std::shared_ptr<const SiteTable> table = context_.current_site_view()->table;
   const auto find_site = [&](std::string_view host) {
     const std::size_t index = table->find(host);
     return index < SiteTable::kRegionHost ? &table->at(index).config : nullptr;
   };
   counters_.add(stats::kHealthUrlAnswers);
-  answer_health_url(exchange, {table->config(), find_site, fleet_health_, context_.control(), is_stopping_});
+  respond_to_health_url(exchange,
+                        {table->config(), find_site, fleet_health_, context_.control(), is_stopping_});
 }
 
 void Worker::on_request(http::Exchange& exchange) {
   if (drained_) exchange.close_after_response();
-  if (context_.view()->peers && try_handle_peer_rate_counts(exchange)) return;
+  if (context_.current_site_view()->peers && try_handle_peer_rate_counts(exchange)) return;
   if (is_health_url(exchange.request())) return answer_health_check(exchange);
-  if (!is_probe(exchange.request())) return requests_.begin(exchange);
-  answer_probe(exchange,
-               probe_status_ != nullptr ? probe_status_->condition(loop_.now_ms()) : wire::EdgeCondition());
+  if (!is_health_probe(exchange.request())) return requests_.begin_request(exchange);
+  respond_to_health_probe(exchange, probe_status_ != nullptr ? probe_status_->edge_condition(loop_.now_ms())
+                                                             : wire::EdgeCondition());
   counters_.add(stats::kObserverAnswers);
 }
 
 namespace {
 
-http::BadMessage reason_of(std::string_view token) {
+http::BadMessageReason reason_of(std::string_view token) {
   std::size_t i = 0;
-  while (i + 1 < http::kBadMessageCount && http::token_of(static_cast<http::BadMessage>(i)) != token) ++i;
-  return static_cast<http::BadMessage>(i);
+  while (i + 1 < http::kBadMessageCount &&
+         http::bad_message_name(static_cast<http::BadMessageReason>(i)) != token)
+    ++i;
+  return static_cast<http::BadMessageReason>(i);
 }
 
 }  // namespace
 
 std::string_view Worker::on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) {
-  requests_.log_refused(bad, peer);
+  requests_.log_rejected_request(bad, peer);
   count_limit_violation(bad.reason);
   counters_.add(stats::kBadRequests, stats::label<stats::BadRequestReason>(reason_of(bad.reason)));
   bad_request_page_.assign("The request was refused: ").append(bad.reason).append("\n");
@@ -317,13 +322,13 @@ std::string_view Worker::on_bad_request(const http::BadRequest& bad, const Socke
 }
 
 void Worker::on_rejected(std::string_view reason, const SocketAddress& peer) {
-  on_bad_request({http::status_of(reason_of(reason)), reason}, peer);
+  on_bad_request({http::bad_message_status(reason_of(reason)), reason}, peer);
 }
 
-void Worker::on_silent_timeout(SilentTimeout timeout) {
-  counters_.add(stats::kLimits, timeout == SilentTimeout::kIdle    ? stats::Limit::kIdleTimeout
-                                : timeout == SilentTimeout::kWrite ? stats::Limit::kWriteTimeout
-                                                                   : stats::Limit::kWriteRate);
+void Worker::on_timeout_without_response(TimeoutKind timeout) {
+  counters_.add(stats::kLimits, timeout == TimeoutKind::kIdle    ? stats::Limit::kIdleTimeout
+                                : timeout == TimeoutKind::kWrite ? stats::Limit::kWriteTimeout
+                                                                 : stats::Limit::kWriteRate);
 }
 
 // If the request was rejected because of a configured limit, also counts it in the limits metric.
@@ -344,7 +349,7 @@ void Worker::drain(std::int64_t grace_ms, std::function<void()> empty) {
   listeners_.clear();
   prefetches_.clear();
   drained_ = std::move(empty);
-  const std::int64_t left_ms = context_.view()->table->config().drain_timeout_ms;
+  const std::int64_t left_ms = context_.current_site_view()->table->config().drain_timeout_ms;
   for (const auto& [connection, owned] : connections_) connection->announce_shutdown(left_ms);
   if (grace_ms == 0) return drain_connections();
   grace_timer_.arm(grace_ms);

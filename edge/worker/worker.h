@@ -34,7 +34,9 @@ unsigned worker_count(const config::EdgeConfig& config);
 
 // The client connections of one event loop, and the requests on them. Use it only on that loop's thread, or
 // before the loop runs.
-class Worker final : public http::ConnectionHost, private DescriptorReserve, private RejectionListener {
+class Worker final : public http::ConnectionHost,
+                     private DescriptorReserve,
+                     private ConnectionRejectionListener {
  public:
   // `connections` counts the open connections of all workers, including tunnels.
   Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
@@ -50,12 +52,12 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   void set_geo_locator(std::shared_ptr<const geo::Locator> locator) {
     context_.client_locations().set_locator(std::move(locator));
   }
-  void set_steered_regions(std::shared_ptr<const SteeredRegions> regions) {
+  void set_steered_regions(std::shared_ptr<const RegionSteeringState> regions) {
     context_.attach(std::move(regions));
   }
   // The protocols of a listener. At most one of `sni` and `edge_tls` is set.
   struct Protocols {
-    std::shared_ptr<SniContext> sni;
+    std::shared_ptr<SniTlsContext> sni;
     std::shared_ptr<TlsServerContext> edge_tls;
     bool offers_http2 = false;
     std::vector<Cidr> proxy_protocol;
@@ -72,10 +74,12 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   // Sets the rate limit counters and the overload gauge. Call before the worker runs.
   void attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload);
   // Prefetches the responses that clients moving here from these draining regions or edges will request.
-  void prefetch_from(const std::set<DrainTarget>& places, const Logger& logger);
+  void prefetch_for_drains(const std::set<DrainTarget>& places, const Logger& logger);
   // Sets the operators' active queries about live requests.
-  void set_live_queries(const live::ActiveQueries& questions) { requests_.set_live_queries(questions); }
-  std::vector<live::PartialQueryResult> take_live_results() { return requests_.take_live_results(); }
+  void set_live_queries(const live::ActiveQueries& queries) { requests_.set_live_queries(queries); }
+  std::vector<live::PartialQueryResult> take_live_query_results() {
+    return requests_.take_live_query_results();
+  }
   // Serves a new client connection. `is_proxied` is true if its TCP peer is a load balancer, and
   // `is_reserved` if its descriptor belongs to the reserve.
   void accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2 = false, bool is_proxied = false,
@@ -89,17 +93,17 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   // Aborts the tunnels and flushes the access log when a drain has timed out.
   void abort_drain();
   // Destroys all connections, requests and fetches. The loop must be stopped.
-  void clear();
+  void destroy_connections();
 
   Store& store() { return context_.store(); }
   // Returns the minimum began_seq() of the in-flight fetches; see RunningFetches.
-  std::uint64_t min_running_fetch_seq() { return context_.fetches().min_start_purge_seq(); }
+  std::uint64_t min_fetch_purge_seq() { return context_.fetches().min_start_purge_seq(); }
 
  private:
-  bool begin_stream(int fd, const SocketAddress& client, const Protocols& protocols, bool is_proxied);
+  bool accept_client_socket(int fd, const SocketAddress& client, const Protocols& protocols, bool is_proxied);
   void read_proxy_header(int fd, const SocketAddress& balancer, std::shared_ptr<const Protocols> protocols);
   void count_limit_violation(std::string_view refusal);
-  void reject(stats::Limit limit, const std::string& why);
+  void record_rejected_connection(stats::Limit limit, const std::string& why);
   void replace_connection(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen);
   std::unique_ptr<http::ServerConnection> detach_connection(http::ServerConnection& connection);
   bool try_handle_peer_rate_counts(http::Exchange& exchange);
@@ -110,15 +114,15 @@ class Worker final : public http::ConnectionHost, private DescriptorReserve, pri
   void on_rejected(std::string_view reason, const SocketAddress& peer) override;
   // Implementation of DescriptorReserve.
   int first_reserved_fd() const override;
-  void free_descriptors() override;
+  void close_expendable_connections() override;
   void on_client_rejected() override;
   void drain_connections();
   void check_drained();
   // Implementation of http::ConnectionHost.
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override;
-  void on_silent_timeout(SilentTimeout timeout) override;
-  bool is_overloaded() override { return context_.pressure().fewer_streams; }
+  void on_timeout_without_response(TimeoutKind timeout) override;
+  bool is_overloaded() override { return context_.shed_level().fewer_streams; }
   void on_connection_closed(http::ServerConnection& connection) override;
 
   struct Connection {

@@ -20,21 +20,21 @@ class WorkerCounters {
   WorkerCounters(std::size_t workers, stats::Registry& registry, const std::atomic<bool>& samples_traffic) {
     for (std::size_t i = 0; i < workers; ++i) {
       counters_.push_back(&registry.add_thread_counters());
-      traffic_.emplace_back(samples_traffic);
+      traffic_samplers_.emplace_back(samples_traffic);
     }
   }
 
   std::size_t worker_count() const { return counters_.size(); }
-  stats::ThreadCounters& counters_of(std::size_t worker) { return *counters_[worker]; }
-  ClientTrafficSampler& traffic_of(std::size_t worker) { return traffic_[worker]; }
+  stats::ThreadCounters& counters_for_worker(std::size_t worker) { return *counters_[worker]; }
+  ClientTrafficSampler& traffic_sampler_for_worker(std::size_t worker) { return traffic_samplers_[worker]; }
   std::span<const stats::ThreadCounters* const> all_counters() const {
     return {counters_.data(), counters_.size()};
   }
-  const std::deque<ClientTrafficSampler>& traffic() const { return traffic_; }
+  const std::deque<ClientTrafficSampler>& traffic_samplers() const { return traffic_samplers_; }
 
  private:
   std::vector<stats::ThreadCounters*> counters_;
-  std::deque<ClientTrafficSampler> traffic_;
+  std::deque<ClientTrafficSampler> traffic_samplers_;
 };
 
 }  // namespace meridian::edge

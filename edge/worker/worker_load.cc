@@ -7,7 +7,7 @@
 
 namespace meridian::edge {
 
-void WorkerLoad::add(std::thread& worker) {
+void WorkerCpuMonitor::add_worker_thread(std::thread& worker) {
   clockid_t clock{};
   if (pthread_getcpuclockid(worker.native_handle(), &clock) != 0) return;
   clocks_.push_back(clock);
@@ -15,7 +15,7 @@ void WorkerLoad::add(std::thread& worker) {
   sample();
 }
 
-void WorkerLoad::sample() {
+void WorkerCpuMonitor::sample() {
   timer_.arm(kStepMs);
   Sample now{loop_.clock().mono_ns(), {}};
   for (const clockid_t clock : clocks_) {
@@ -28,7 +28,7 @@ void WorkerLoad::sample() {
   if (samples_.size() > kSteps + 1) samples_.pop_front();
 }
 
-std::optional<double> WorkerLoad::max_utilization() const {
+std::optional<double> WorkerCpuMonitor::max_utilization() const {
   if (samples_.size() < 2) return std::nullopt;
   const Sample& first = samples_.front();
   const Sample& last = samples_.back();

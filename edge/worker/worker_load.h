@@ -11,15 +11,15 @@
 namespace meridian::edge {
 
 // Measures the CPU utilization of the worker threads. On the main thread's loop.
-class WorkerLoad {
+class WorkerCpuMonitor {
  public:
   static constexpr std::int64_t kStepMs = 1000;
   static constexpr std::size_t kSteps = 10;
 
-  explicit WorkerLoad(EventLoop& loop) : loop_(loop), timer_(loop, [this] { sample(); }) {}
+  explicit WorkerCpuMonitor(EventLoop& loop) : loop_(loop), timer_(loop, [this] { sample(); }) {}
 
   // Starts measuring a worker thread, which must be running.
-  void add(std::thread& worker);
+  void add_worker_thread(std::thread& worker);
   // Returns the utilization of the busiest worker over the last ten seconds, from 0 to 1, or nullopt before
   // the second sample.
   std::optional<double> max_utilization() const;

@@ -22,22 +22,23 @@ Result<std::unique_ptr<WorkerPool>> WorkerPool::create(EventLoop& main_loop, con
     thread.loop = *std::move(loop);
     thread.loop->enable_send_batching();
     thread.loop->set_min_sendfile_bytes(min_file_bytes);
-    thread.worker = std::make_unique<Worker>(*thread.loop, parts.shared, parts.log, pool->connections_,
-                                             parts.counters.counters_of(i), sites->config());
+    thread.worker =
+        std::make_unique<Worker>(*thread.loop, parts.shared, parts.log, pool->open_connection_count_,
+                                 parts.counters.counters_for_worker(i), sites->config());
     thread.worker->attach(pool->rejections_);
     thread.worker->attach(parts.probe_status);
     thread.worker->attach(parts.rates, parts.overload);
     if (parts.tracing != nullptr) thread.worker->attach(*parts.tracing);
-    thread.worker->attach(parts.counters.traffic_of(i));
+    thread.worker->attach(parts.counters.traffic_sampler_for_worker(i));
     thread.worker->set_site_table(sites);
-    parts.live_queries.add(*thread.loop, *thread.worker);
+    parts.live_queries.add_worker(*thread.loop, *thread.worker);
   }
   return pool;
 }
 
 WorkerPool::~WorkerPool() {
   stop();
-  clear();
+  destroy_connections();
 }
 
 void WorkerPool::start(const std::vector<BoundListener>& listeners) {
@@ -48,7 +49,7 @@ void WorkerPool::start(const std::vector<BoundListener>& listeners) {
       worker->store().attach_ssd_tier();
       loop->run();
     });
-    load_.add(thread.thread);
+    load_.add_worker_thread(thread.thread);
   }
 }
 
@@ -61,8 +62,8 @@ void WorkerPool::stop() {
 }
 
 // A request of one worker may read a fill of another, so all requests end before any worker is destroyed.
-void WorkerPool::clear() {
-  for (Thread& thread : threads_) thread.worker->clear();
+void WorkerPool::destroy_connections() {
+  for (Thread& thread : threads_) thread.worker->destroy_connections();
 }
 
 // An address has one socket for each worker. Surplus sockets, inherited from a process with more workers, are
@@ -76,7 +77,7 @@ void WorkerPool::listen(std::size_t index, const std::vector<BoundListener>& lis
   }
 }
 
-void WorkerPool::post_to_all(const std::function<void(Worker&)>& work) {
+void WorkerPool::post_to_all_workers(const std::function<void(Worker&)>& work) {
   for (Thread& thread : threads_) thread.loop->post([work, worker = thread.worker.get()] { work(*worker); });
 }
 
@@ -93,7 +94,7 @@ std::function<void()> WorkerPool::make_completion_barrier(std::function<void()> 
 }
 
 void WorkerPool::set_site_table(const std::shared_ptr<const SiteTable>& sites) {
-  post_to_all([sites](Worker& worker) { worker.set_site_table(sites); });
+  post_to_all_workers([sites](Worker& worker) { worker.set_site_table(sites); });
 }
 
 void WorkerPool::reload(const std::shared_ptr<const SiteTable>& sites, const Listeners::Set& listeners,
@@ -108,48 +109,47 @@ void WorkerPool::reload(const std::shared_ptr<const SiteTable>& sites, const Lis
 }
 
 void WorkerPool::set_geo_locator(const std::shared_ptr<const geo::Locator>& locator) {
-  if (is_started_) return post_to_all([locator](Worker& worker) { worker.set_geo_locator(locator); });
+  if (is_started_) return post_to_all_workers([locator](Worker& worker) { worker.set_geo_locator(locator); });
   for (Thread& thread : threads_) thread.worker->set_geo_locator(locator);
 }
 
-void WorkerPool::set_steered_regions(const std::shared_ptr<const SteeredRegions>& regions) {
-  post_to_all([regions](Worker& worker) { worker.set_steered_regions(regions); });
+void WorkerPool::set_steered_regions(const std::shared_ptr<const RegionSteeringState>& regions) {
+  post_to_all_workers([regions](Worker& worker) { worker.set_steered_regions(regions); });
 }
 
 void WorkerPool::attach_ssd_tier() {
-  post_to_all([](Worker& worker) { worker.store().attach_ssd_tier(); });
+  post_to_all_workers([](Worker& worker) { worker.store().attach_ssd_tier(); });
 }
 
-void WorkerPool::prefetch_from(std::set<DrainTarget> places) {
+void WorkerPool::prefetch_for_drains(std::set<DrainTarget> places) {
   threads_.front().loop->post(
-      [this, places = std::move(places)] { threads_.front().worker->prefetch_from(places, logger_); });
+      [this, places = std::move(places)] { threads_.front().worker->prefetch_for_drains(places, logger_); });
 }
 
-void WorkerPool::find_oldest_fetch(std::function<void(std::uint64_t)> done) {
+void WorkerPool::query_min_fetch_purge_seq(std::function<void(std::uint64_t)> done) {
   // Only the main loop reads and writes the minimum.
   const auto oldest = std::make_shared<std::uint64_t>(UINT64_MAX);
   const auto answered = make_completion_barrier([oldest, done = std::move(done)] { done(*oldest); });
-  post_to_all([this, oldest, answered](Worker& worker) {
-    main_loop_.post([oldest, seq = worker.min_running_fetch_seq()] { *oldest = std::min(*oldest, seq); });
+  post_to_all_workers([this, oldest, answered](Worker& worker) {
+    main_loop_.post([oldest, seq = worker.min_fetch_purge_seq()] { *oldest = std::min(*oldest, seq); });
     answered();
   });
 }
 
 void WorkerPool::stop_listening(std::function<void()> done) {
-  post_to_all([stopped = make_completion_barrier(std::move(done))](Worker& worker) {
+  post_to_all_workers([stopped = make_completion_barrier(std::move(done))](Worker& worker) {
     worker.stop_listening();
     stopped();
   });
 }
 
 void WorkerPool::drain(const Listeners::Set& retired, std::int64_t grace_ms, std::function<void()> done) {
-  post_to_all([retired, grace_ms, drained = make_completion_barrier(std::move(done))](Worker& worker) {
-    worker.drain(grace_ms, drained);
-  });
+  post_to_all_workers([retired, grace_ms, drained = make_completion_barrier(std::move(done))](
+                          Worker& worker) { worker.drain(grace_ms, drained); });
 }
 
 void WorkerPool::abort_drain() {
-  post_to_all([](Worker& worker) { worker.abort_drain(); });
+  post_to_all_workers([](Worker& worker) { worker.abort_drain(); });
 }
 
 std::vector<EventLoop*> WorkerPool::loops() const {
@@ -159,7 +159,7 @@ std::vector<EventLoop*> WorkerPool::loops() const {
   return loops;
 }
 
-void WorkerPool::report(stats::MetricSink& to) const {
+void WorkerPool::report_metrics(stats::MetricSink& to) const {
   if (const std::optional<double> busiest = load_.max_utilization())
     to.set(stats::SourcedMetric::kWorkerBusy, *busiest);
   to.set(stats::SourcedMetric::kWorkers, static_cast<double>(threads_.size()));

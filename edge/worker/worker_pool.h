@@ -50,7 +50,7 @@ class WorkerPool {
   // Stops and joins the threads. Their loops still accept posted work, but never run it.
   void stop();
   // Destroys all connections, requests and fetches. Call it after stop().
-  void clear();
+  void destroy_connections();
 
   void set_site_table(const std::shared_ptr<const SiteTable>& sites);
   // Each worker switches to the new sites and listeners in one step. The sockets of `retired` stay open until
@@ -60,17 +60,17 @@ class WorkerPool {
   // Sets the geolocation database. Before start() this takes effect at once, so that the first request can
   // use it.
   void set_geo_locator(const std::shared_ptr<const geo::Locator>& locator);
-  void set_steered_regions(const std::shared_ptr<const SteeredRegions>& regions);
+  void set_steered_regions(const std::shared_ptr<const RegionSteeringState>& regions);
   // Notifies the workers that the SSD tier has been opened.
   void attach_ssd_tier();
   // Starts prefetching for draining regions or edges. One worker does this for the whole edge.
-  void prefetch_from(std::set<DrainTarget> places);
+  void prefetch_for_drains(std::set<DrainTarget> places);
   // Calls `done` with the lowest purge number at which a running fetch began, or UINT64_MAX if none runs.
-  void find_oldest_fetch(std::function<void(std::uint64_t)> done);
+  void query_min_fetch_purge_seq(std::function<void(std::uint64_t)> done);
 
   // Makes the health URL report that this edge is draining.
   void set_stopping() {
-    post_to_all([](Worker& worker) { worker.set_stopping(); });
+    post_to_all_workers([](Worker& worker) { worker.set_stopping(); });
   }
   // Calls `done` when no worker accepts connections any more.
   void stop_listening(std::function<void()> done);
@@ -82,8 +82,10 @@ class WorkerPool {
 
   std::vector<EventLoop*> loops() const;
   // Returns the number of open client connections of all workers, including tunnels.
-  std::uint64_t connections() const { return connections_.load(std::memory_order_relaxed); }
-  void report(stats::MetricSink& to) const;
+  std::uint64_t open_connection_count() const {
+    return open_connection_count_.load(std::memory_order_relaxed);
+  }
+  void report_metrics(stats::MetricSink& to) const;
 
  private:
   struct Thread {
@@ -93,7 +95,7 @@ class WorkerPool {
   };
 
   WorkerPool(EventLoop& main_loop, Logger logger);
-  void post_to_all(const std::function<void(Worker&)>& work);
+  void post_to_all_workers(const std::function<void(Worker&)>& work);
   // Returns a function that each worker calls once. After the last call, `done` runs on the main loop.
   std::function<void()> make_completion_barrier(std::function<void()> done);
   void listen(std::size_t index, const std::vector<BoundListener>& listeners);
@@ -101,10 +103,10 @@ class WorkerPool {
   EventLoop& main_loop_;
   const Logger logger_;
   RejectionLogger rejections_;
-  std::atomic<std::uint64_t> connections_{0};
+  std::atomic<std::uint64_t> open_connection_count_{0};
   std::vector<Thread> threads_;  // not resized after create(), so the workers may read it
   bool is_started_ = false;
-  WorkerLoad load_;
+  WorkerCpuMonitor load_;
 };
 
 }  // namespace meridian::edge

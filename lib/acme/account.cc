@@ -17,29 +17,29 @@ constexpr std::int64_t kSkewDayMs = 86'400'000;
 
 }  // namespace
 
-Account::Account(EventLoop& loop, Resolver& resolver, const Settings& settings, CaSettings authority,
-                 AccountKey key)
+Account::Account(EventLoop& loop, Resolver& resolver, const Settings& settings, CaSettings ca, AccountKey key)
     : loop_(loop),
-      authority_(std::move(authority)),
+      ca_settings_(std::move(ca)),
       contact_(settings.contact),
       key_(std::move(key)),
-      http_client_(loop, resolver, authority_.ca_file, settings.timeout_ms),
-      soon_(loop, [this] { run_next_step(); }) {}
+      http_client_(loop, resolver, ca_settings_.ca_file, settings.timeout_ms),
+      soon_(loop, [this] { send_next_request(); }) {}
 
 Account::RequestHandle Account::new_order(std::string name, std::string replaces, std::int64_t due_ms,
                                           Done done) {
-  return enqueue({Call::Kind::kOrder, std::move(name), std::move(replaces), due_ms}, std::move(done));
+  return enqueue({QueuedRequest::Kind::kOrder, std::move(name), std::move(replaces), due_ms},
+                 std::move(done));
 }
 
 Account::RequestHandle Account::post(std::string url, std::string payload, Done done) {
-  return enqueue({Call::Kind::kPost, std::move(url), std::move(payload)}, std::move(done));
+  return enqueue({QueuedRequest::Kind::kPost, std::move(url), std::move(payload)}, std::move(done));
 }
 
-Account::RequestHandle Account::renewal_info(std::string id, Done done) {
-  return enqueue({Call::Kind::kRenewalInfo, std::move(id), ""}, std::move(done));
+Account::RequestHandle Account::fetch_renewal_info(std::string id, Done done) {
+  return enqueue({QueuedRequest::Kind::kRenewalInfo, std::move(id), ""}, std::move(done));
 }
 
-Account::RequestHandle Account::enqueue(Call call, Done done) {
+Account::RequestHandle Account::enqueue(QueuedRequest call, Done done) {
   auto ticket = std::make_shared<Done>(std::move(done));
   call.done = ticket;
   calls_.push_back(std::move(call));
@@ -47,46 +47,48 @@ Account::RequestHandle Account::enqueue(Call call, Done done) {
   return ticket;
 }
 
-void Account::run_next_step() {
+void Account::send_next_request() {
   if (running_ != nullptr) return;
   while (!calls_.empty() && calls_.front().done.expired()) calls_.pop_front();
   if (calls_.empty()) return;
-  const Call& call = calls_.front();
+  const QueuedRequest& call = calls_.front();
   if (directory_.is(wire::Json::Kind::kNull))
-    return send("GET", authority_.directory, "", &Account::on_directory);
-  if (call.kind == Call::Kind::kRenewalInfo) {
+    return send("GET", ca_settings_.directory, "", &Account::on_directory);
+  if (call.kind == QueuedRequest::Kind::kRenewalInfo) {
     std::string url = string_member(directory_, "renewalInfo");
     if (!url.empty())
-      return send("GET", url.append(url.ends_with('/') ? "" : "/") + call.subject, "", &Account::finish_call);
+      return send("GET", url.append(url.ends_with('/') ? "" : "/") + call.subject, "",
+                  &Account::complete_request);
     HttpResult none = failed_http_result("the authority offers no renewal information");
     none.status = 404;
-    return finish_call(none);
+    return complete_request(none);
   }
   if (nonce_.empty()) return send("HEAD", string_member(directory_, "newNonce"), "", &Account::on_nonce);
   if (url_.empty()) return find_account();
-  if (call.kind == Call::Kind::kPost)
+  if (call.kind == QueuedRequest::Kind::kPost)
     return send_signed(call.subject, call.payload, &Account::on_signed_response);
   send_order(call);
 }
 
 // Refuses to order if the local clock is far ahead: each new certificate would be due for renewal at once,
 // which would exhaust the CA's rate limits.
-void Account::send_order(const Call& call) {
+void Account::send_order(const QueuedRequest& call) {
   if (clock_offset_ms_) {
     const std::int64_t its_ms = loop_.now_ms() + *clock_offset_ms_;
     const std::int64_t days = (loop_.wall_ms() - its_ms) / kSkewDayMs;
     if (days > 0 && call.due_ms > its_ms) {
       // The next request samples the CA's clock again.
-      return finish_call(failed_http_result("the renewal is not due: the clock of this machine is " +
-                                            std::to_string(days) + " d ahead of the authority's; set it"));
+      return complete_request(failed_http_result("the renewal is not due: the clock of this machine is " +
+                                                 std::to_string(days) +
+                                                 " d ahead of the authority's; set it"));
     }
   }
   send_signed(string_member(directory_, "newOrder"), order_payload(call), &Account::on_signed_response);
 }
 
-void Account::send(std::string method, const std::string& url, std::string body, Step next) {
+void Account::send(std::string method, const std::string& url, std::string body, ResponseHandler next) {
   if (!url.starts_with("https://"))
-    return finish_call(
+    return complete_request(
         failed_http_result("the authority names '" + sanitize_text(url) + "', which is not an https url"));
   running_ =
       http_client_.send(std::move(method), url, std::move(body), [this, next](const HttpResult& answer) {
@@ -98,34 +100,35 @@ void Account::send(std::string method, const std::string& url, std::string body,
       });
 }
 
-void Account::send_signed(const std::string& url, std::string_view payload, Step next) {
-  send("POST", url, signed_request(key_, url_, std::exchange(nonce_, ""), url, payload), next);
+void Account::send_signed(const std::string& url, std::string_view payload, ResponseHandler next) {
+  send("POST", url, make_signed_request(key_, url_, std::exchange(nonce_, ""), url, payload), next);
 }
 
 // Returns true if the request should be retried immediately (RFC 8555 section 6.5).
 bool Account::should_retry(const HttpResult& answer) {
-  Call& call = calls_.front();
+  QueuedRequest& call = calls_.front();
   if (answer.was_closed) return !std::exchange(call.was_cut, true);
   return answer.is_acme_error("badNonce") && ++call.repeats <= kMaxCallRetries;
 }
 
 void Account::on_directory(const HttpResult& answer) {
-  if (!answer.error.empty()) return finish_call(answer);
+  if (!answer.error.empty()) return complete_request(answer);
   if (string_member(answer.json, "newOrder").empty())
-    return finish_call(failed_http_result("this is not an ACME directory"));
+    return complete_request(failed_http_result("this is not an ACME directory"));
   directory_ = answer.json;
 }
 
 void Account::on_nonce(const HttpResult& answer) {
   if (nonce_.empty())
-    finish_call(answer.error.empty() ? failed_http_result("the authority's response has no nonce") : answer);
+    complete_request(answer.error.empty() ? failed_http_result("the authority's response has no nonce")
+                                          : answer);
 }
 
 // Looks up the account before registering, because some CAs accept an external account binding only once.
 void Account::find_account() {
   const Result<std::string> payload =
       needs_registration_ ? registration_payload() : Result<std::string>(R"({"onlyReturnExisting":true})");
-  if (!payload) return finish_call(failed_http_result(payload.error().context));
+  if (!payload) return complete_request(failed_http_result(payload.error().context));
   send_signed(string_member(directory_, "newAccount"), *payload, &Account::on_account);
 }
 
@@ -135,23 +138,24 @@ void Account::on_account(const HttpResult& answer) {
     needs_registration_ = true;
     return;
   }
-  if (!answer.error.empty()) return finish_call(answer);
+  if (!answer.error.empty()) return complete_request(answer);
   if (answer.location.empty())
-    return finish_call(failed_http_result("the authority's response has no account URL (Location header)"));
+    return complete_request(
+        failed_http_result("the authority's response has no account URL (Location header)"));
   url_ = answer.location;
 }
 
 void Account::on_signed_response(const HttpResult& answer) {
-  Call& call = calls_.front();
+  QueuedRequest& call = calls_.front();
   if (answer.is_acme_error("accountDoesNotExist") && ++call.repeats <= kMaxCallRetries) return url_.clear();
   // Retry without "replaces": an abandoned order may already have replaced the certificate.
-  if (call.kind == Call::Kind::kOrder && !call.payload.empty() && !answer.error.empty() &&
+  if (call.kind == QueuedRequest::Kind::kOrder && !call.payload.empty() && !answer.error.empty() &&
       !answer.is_transient())
     return call.payload.clear();
-  finish_call(answer);
+  complete_request(answer);
 }
 
-void Account::finish_call(const HttpResult& answer) {
+void Account::complete_request(const HttpResult& answer) {
   const RequestHandle done = calls_.front().done.lock();
   calls_.pop_front();
   soon_.schedule();
@@ -160,14 +164,14 @@ void Account::finish_call(const HttpResult& answer) {
   if (done != nullptr) (*done)(answer);
 }
 
-std::string Account::order_payload(const Call& call) const {
+std::string Account::order_payload(const QueuedRequest& call) const {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("identifiers").begin_array().begin_object();
   writer.key("type").string("dns").key("value").string(call.subject).end_object().end_array();
   if (!call.payload.empty() && directory_.find("renewalInfo") != nullptr)
     writer.key("replaces").string(call.payload);
-  if (!authority_.profile.empty()) writer.key("profile").string(authority_.profile);
+  if (!ca_settings_.profile.empty()) writer.key("profile").string(ca_settings_.profile);
   writer.end_object();
   return text;
 }
@@ -177,19 +181,20 @@ Result<std::string> Account::registration_payload() const {
   wire::JsonWriter writer(text);
   writer.begin_object().key("termsOfServiceAgreed").boolean(true);
   if (!contact_.empty()) writer.key("contact").begin_array().string("mailto:" + contact_).end_array();
-  if (!authority_.eab_id.empty()) {
+  if (!ca_settings_.eab_id.empty()) {
     std::string line;
     // The fleet configuration may name any path, and reading a device or a pipe would block the event loop.
     std::error_code error;
-    if (std::filesystem::is_regular_file(authority_.eab_key_file, error))
-      std::ifstream(authority_.eab_key_file) >> std::setw(kMaxBindingKeyBytes) >> line;
+    if (std::filesystem::is_regular_file(ca_settings_.eab_key_file, error))
+      std::ifstream(ca_settings_.eab_key_file) >> std::setw(kMaxBindingKeyBytes) >> line;
     const std::optional<std::string> secret = decode_base64url(line);
     if (!secret || secret->empty()) {
       return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
-                  "cannot read a key in base64url from " + authority_.eab_key_file);
+                  "cannot read a key in base64url from " + ca_settings_.eab_key_file);
     }
     writer.key("externalAccountBinding")
-        .raw(account_binding(key_, authority_.eab_id, *secret, string_member(directory_, "newAccount")));
+        .raw_json(external_account_binding(key_, ca_settings_.eab_id, *secret,
+                                           string_member(directory_, "newAccount")));
   }
   writer.end_object();
   return text;

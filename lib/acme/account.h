@@ -17,8 +17,7 @@ namespace meridian::acme {
 // key is stored. Use from one event loop only.
 class Account {
  public:
-  Account(EventLoop& loop, Resolver& resolver, const Settings& settings, CaSettings authority,
-          AccountKey key);
+  Account(EventLoop& loop, Resolver& resolver, const Settings& settings, CaSettings ca, AccountKey key);
 
   // Completion callback. Called once, never synchronously, and must not destroy the account.
   using Done = std::function<void(const HttpResult&)>;
@@ -32,15 +31,15 @@ class Account {
   // Sends a signed POST. An empty payload makes it a POST-as-GET.
   [[nodiscard]] RequestHandle post(std::string url, std::string payload, Done done);
   // Fetches the suggested renewal window (RFC 9773). Status 404 means that the CA has no suggestion.
-  [[nodiscard]] RequestHandle renewal_info(std::string id, Done done);
+  [[nodiscard]] RequestHandle fetch_renewal_info(std::string id, Done done);
 
-  const CaSettings& authority() const { return authority_; }
+  const CaSettings& ca_settings() const { return ca_settings_; }
   const AccountKey& key() const { return key_; }
   // Returns the account URL, which is empty before the first signed request.
   const std::string& url() const { return url_; }
 
  private:
-  struct Call {
+  struct QueuedRequest {
     enum class Kind : std::uint8_t { kOrder, kPost, kRenewalInfo } kind = Kind::kPost;
     std::string subject;  // host name, URL or renewal id, depending on `kind`
     std::string payload;  // request body; for an order, the id of the certificate it replaces
@@ -49,24 +48,24 @@ class Account {
     unsigned repeats = 0;
     bool was_cut = false;
   };
-  using Step = void (Account::*)(const HttpResult&);
-  RequestHandle enqueue(Call call, Done done);
-  void run_next_step();
-  void send(std::string method, const std::string& url, std::string body, Step next);
-  void send_signed(const std::string& url, std::string_view payload, Step next);
+  using ResponseHandler = void (Account::*)(const HttpResult&);
+  RequestHandle enqueue(QueuedRequest call, Done done);
+  void send_next_request();
+  void send(std::string method, const std::string& url, std::string body, ResponseHandler next);
+  void send_signed(const std::string& url, std::string_view payload, ResponseHandler next);
   bool should_retry(const HttpResult& answer);
-  void send_order(const Call& call);
+  void send_order(const QueuedRequest& call);
   void on_directory(const HttpResult& answer);
   void on_nonce(const HttpResult& answer);
   void find_account();
   void on_account(const HttpResult& answer);
   void on_signed_response(const HttpResult& answer);
-  void finish_call(const HttpResult& answer);
-  std::string order_payload(const Call& call) const;
+  void complete_request(const HttpResult& answer);
+  std::string order_payload(const QueuedRequest& call) const;
   [[nodiscard]] Result<std::string> registration_payload() const;
 
   EventLoop& loop_;
-  const CaSettings authority_;
+  const CaSettings ca_settings_;
   const std::string contact_;
   const AccountKey key_;
   UrlClient http_client_;
@@ -75,7 +74,7 @@ class Account {
   std::string url_;
   std::optional<std::int64_t> clock_offset_ms_;  // the CA's last Date header minus the local steady clock
   bool needs_registration_ = false;              // the CA reported that no account has this key
-  std::deque<Call> calls_;                       // request queue; the front entry is in flight
+  std::deque<QueuedRequest> calls_;              // request queue; the front entry is in flight
   std::unique_ptr<Operation> running_;
   DeferredCall soon_;
 };

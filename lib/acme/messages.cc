@@ -15,7 +15,7 @@ constexpr std::int64_t kMaxRetryAfterS = 7 * 86'400;
 constexpr std::string_view kDigits = "0123456789";
 
 // Returns the JWK, with its members in the order that a thumbprint requires.
-std::string public_key_of(const AccountKey& key) {
+std::string public_jwk(const AccountKey& key) {
   return R"({"crv":"P-256","kty":"EC","x":")" + to_base64url(key.x()) + R"(","y":")" + to_base64url(key.y()) +
          R"("})";
 }
@@ -69,15 +69,15 @@ bool is_challenge_token(std::string_view text) {
          });
 }
 
-std::string jwk_thumbprint(const AccountKey& key) { return to_base64url(sha256(public_key_of(key))); }
+std::string jwk_thumbprint(const AccountKey& key) { return to_base64url(sha256(public_jwk(key))); }
 
-std::string signed_request(const AccountKey& key, std::string_view account, std::string_view nonce,
-                           std::string_view url, std::string_view payload) {
+std::string make_signed_request(const AccountKey& key, std::string_view account, std::string_view nonce,
+                                std::string_view url, std::string_view payload) {
   std::string header;
   wire::JsonWriter writer(header);
   writer.begin_object().key("alg").string("ES256").key("nonce").string(nonce).key("url").string(url);
   if (account.empty()) {
-    writer.key("jwk").raw(public_key_of(key));
+    writer.key("jwk").raw_json(public_jwk(key));
   } else {
     writer.key("kid").string(account);
   }
@@ -85,18 +85,18 @@ std::string signed_request(const AccountKey& key, std::string_view account, std:
   return signed_object(header, payload, [&key](const std::string& bytes) { return key.sign(bytes); });
 }
 
-std::string account_binding(const AccountKey& key, std::string_view id, std::string_view secret,
-                            std::string_view url) {
+std::string external_account_binding(const AccountKey& key, std::string_view id, std::string_view secret,
+                                     std::string_view url) {
   std::string header;
   wire::JsonWriter writer(header);
   writer.begin_object().key("alg").string("HS256").key("kid").string(id).key("url").string(url).end_object();
-  return signed_object(header, public_key_of(key),
+  return signed_object(header, public_jwk(key),
                        [secret](const std::string& bytes) { return sign_hs256(secret, bytes); });
 }
 
-std::string renewal_id(std::string_view chain) {
-  const CertificateId id = certificate_id_of(chain);
-  return id.authority_key.empty() ? "" : to_base64url(id.authority_key) + "." + to_base64url(id.serial);
+std::string certificate_renewal_id(std::string_view chain) {
+  const CertificateId id = read_certificate_id(chain);
+  return id.authority_key_id.empty() ? "" : to_base64url(id.authority_key_id) + "." + to_base64url(id.serial);
 }
 
 std::string string_member(const wire::Json& object, std::string_view name) {
@@ -104,7 +104,7 @@ std::string string_member(const wire::Json& object, std::string_view name) {
   return member != nullptr && member->is(wire::Json::Kind::kString) ? member->text() : "";
 }
 
-std::string problem_text(const wire::Json& problem) {
+std::string format_problem_document(const wire::Json& problem) {
   const std::string type = string_member(problem, "type");
   if (type.empty()) return "";
   std::string text = type.substr(type.rfind(':') + 1) + ": " + string_member(problem, "detail");

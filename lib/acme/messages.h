@@ -23,19 +23,19 @@ bool is_challenge_token(std::string_view text);
 std::string jwk_thumbprint(const AccountKey& key);
 // Returns the JWS body of a POST (RFC 8555 section 6.2). `account` is the account URL; if it is empty, the
 // request carries the public key.
-std::string signed_request(const AccountKey& key, std::string_view account, std::string_view nonce,
-                           std::string_view url, std::string_view payload);
+std::string make_signed_request(const AccountKey& key, std::string_view account, std::string_view nonce,
+                                std::string_view url, std::string_view payload);
 // Returns the value of "externalAccountBinding" (RFC 8555 section 7.3.4).
-std::string account_binding(const AccountKey& key, std::string_view id, std::string_view secret,
-                            std::string_view url);
+std::string external_account_binding(const AccountKey& key, std::string_view id, std::string_view secret,
+                                     std::string_view url);
 // Returns the RFC 9773 identifier of the chain's first certificate, or "" if it has none.
-std::string renewal_id(std::string_view chain);
+std::string certificate_renewal_id(std::string_view chain);
 
 // Returns the named string member of a JSON object, or "" if it is missing or not a string.
 std::string string_member(const wire::Json& object, std::string_view name);
 // Formats a problem document (RFC 8555 section 6.7) as one line, such as "rateLimited: too many
 // certificates".
-std::string problem_text(const wire::Json& problem);
+std::string format_problem_document(const wire::Json& problem);
 // Sanitizes untrusted text for storage and display: truncates it and keeps only printable ASCII.
 std::string sanitize_text(std::string_view text);
 

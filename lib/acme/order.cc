@@ -24,44 +24,45 @@ const std::vector<wire::Json>& items_in(const wire::Json& object, std::string_vi
 
 std::string error_in(const wire::Json& object) {
   const wire::Json* const error = object.find("error");
-  return error == nullptr ? "" : problem_text(*error);
+  return error == nullptr ? "" : format_problem_document(*error);
 }
 
 }  // namespace
 
 Order::Order(Dependencies parts, Record record)
-    : parts_(std::move(parts)),
+    : dependencies_(std::move(parts)),
       record_(std::move(record)),
-      poll_(parts_.loop, [this] { poll_order(); }),
-      propagation_timer_(parts_.loop, [this] { request_validation(); }),
-      deadline_(parts_.loop,
+      poll_(dependencies_.loop, [this] { poll_order(); }),
+      propagation_timer_(dependencies_.loop, [this] { request_validation(); }),
+      deadline_(dependencies_.loop,
                 [this] { fail_attempt("the order did not complete within five minutes", true); }) {
   deadline_.arm(kTimeoutMs);
-  const std::string& directory = parts_.account.authority().directory;
-  if (record_.order.authority == directory) {
+  const std::string& directory = dependencies_.account.ca_settings().directory;
+  if (record_.order.ca_url == directory) {
     poll_order();
     return;
   }
-  const std::string replaces = record_.authority == directory ? renewal_id(record_.chain) : "";
-  call_ = parts_.account.new_order(record_.name, replaces, record_.renew_ms,
-                                   on_success_call(&Order::on_order_created));
+  const std::string replaces = record_.ca_url == directory ? certificate_renewal_id(record_.chain) : "";
+  call_ = dependencies_.account.new_order(record_.name, replaces, record_.renew_ms,
+                                          make_response_callback(&Order::on_order_created));
 }
 
-Account::Done Order::on_success_call(Step next) {
+Account::Done Order::make_response_callback(ResponseHandler next) {
   return [this, next](const HttpResult& answer) {
     if (answer.error.empty()) return (this->*next)(answer);
     fail_attempt(answer.error, answer.is_transient(), answer.retry_after_ms);
   };
 }
 
-void Order::fail_attempt(std::string why, bool is_passing, std::int64_t retry_after_ms) {
+void Order::fail_attempt(std::string why, bool is_transient, std::int64_t retry_after_ms) {
   call_.reset();
-  const auto failed = parts_.failed;
-  failed({parts_.account.authority().directory + ": " + std::move(why), is_passing, retry_after_ms});
+  const auto failed = dependencies_.failed;
+  failed(
+      {dependencies_.account.ca_settings().directory + ": " + std::move(why), is_transient, retry_after_ms});
 }
 
 void Order::poll_order() {
-  call_ = parts_.account.post(record_.order.url, "", on_success_call(&Order::on_order));
+  call_ = dependencies_.account.post(record_.order.url, "", make_response_callback(&Order::on_order_status));
 }
 
 void Order::schedule_poll(const HttpResult& last) {
@@ -74,15 +75,15 @@ void Order::on_order_created(const HttpResult& answer) {
     return fail_attempt("the authority's response has no valid order URL (Location header)");
   Result<std::string> key = make_private_key();
   if (!key) return fail_attempt(key.error().context);
-  record_.order = {answer.location, parts_.account.authority().directory, *std::move(key), "", 0};
-  parts_.save(record_, [this, answer] { on_order(answer); });
+  record_.order = {answer.location, dependencies_.account.ca_settings().directory, *std::move(key), "", 0};
+  dependencies_.save(record_, [this, answer] { on_order_status(answer); });
 }
 
-void Order::on_order(const HttpResult& answer) {
+void Order::on_order_status(const HttpResult& answer) {
   const std::string status = string_member(answer.json, "status");
   if (status == "valid") {
-    call_ = parts_.account.post(string_member(answer.json, "certificate"), "",
-                                on_success_call(&Order::on_certificate));
+    call_ = dependencies_.account.post(string_member(answer.json, "certificate"), "",
+                                       make_response_callback(&Order::on_certificate));
     return;
   }
   if (status == "ready" && !has_finalized_) return finalize(string_member(answer.json, "finalize"));
@@ -94,7 +95,8 @@ void Order::on_order(const HttpResult& answer) {
   const std::vector<wire::Json>& authorizations = items_in(answer.json, "authorizations");
   if (authorizations.empty()) return fail_attempt(is_invalid_ ? refusal_ : "the order has no authorization");
   // Fetch the authorization even if the order is invalid, because it holds the failure reason.
-  call_ = parts_.account.post(authorizations.front().text(), "", on_success_call(&Order::on_authorization));
+  call_ = dependencies_.account.post(authorizations.front().text(), "",
+                                     make_response_callback(&Order::on_authorization));
 }
 
 void Order::on_authorization(const HttpResult& answer) {
@@ -105,34 +107,34 @@ void Order::on_authorization(const HttpResult& answer) {
   const bool is_running = std::any_of(offered.begin(), offered.end(), [](const wire::Json& challenge) {
     return string_member(challenge, "status") == "processing";
   });
-  if (status == "valid" || has_proven_ || is_running) return schedule_poll(answer);
-  for (const std::string_view type : parts_.challenges) {
+  if (status == "valid" || has_started_challenge_ || is_running) return schedule_poll(answer);
+  for (const std::string_view type : dependencies_.challenges) {
     for (const wire::Json& challenge : offered) {
       if (string_member(challenge, "type") == type) return prepare_challenge(challenge);
     }
   }
-  fail_attempt("the authority does not offer the challenge " + std::string(parts_.challenges.front()));
+  fail_attempt("the authority does not offer the challenge " + std::string(dependencies_.challenges.front()));
 }
 
 void Order::prepare_challenge(const wire::Json& challenge) {
-  has_proven_ = true;
+  has_started_challenge_ = true;
   challenge_url_ = string_member(challenge, "url");
   // Only TLS-ALPN-01 needs stored state: edges answer HTTP-01 from the thumbprint, and the DNS record is
   // permanent.
   if (string_member(challenge, "type") != kTlsChallenge) return propagation_timer_.arm(0);
   const std::string token = string_member(challenge, "token");
   if (!is_challenge_token(token)) return fail_attempt("the token of the challenge is malformed");
-  record_.order.challenge = token + "." + jwk_thumbprint(parts_.account.key());
-  parts_.save(record_, [this] { propagation_timer_.arm(0); });
+  record_.order.challenge = token + "." + jwk_thumbprint(dependencies_.account.key());
+  dependencies_.save(record_, [this] { propagation_timer_.arm(0); });
 }
 
 void Order::request_validation() {
-  if (waited_ms_ < kMaxPropagationWaitMs && !parts_.has_propagated(record_)) {
+  if (waited_ms_ < kMaxPropagationWaitMs && !dependencies_.has_propagated(record_)) {
     waited_ms_ += kPropagationPollMs;
     return propagation_timer_.arm(kPropagationPollMs);
   }
-  call_ =
-      parts_.account.post(challenge_url_, "{}", [this](const HttpResult& sent) { on_step_response(sent); });
+  call_ = dependencies_.account.post(challenge_url_, "{}",
+                                     [this](const HttpResult& sent) { on_step_response(sent); });
 }
 
 void Order::finalize(const std::string& url) {
@@ -140,8 +142,8 @@ void Order::finalize(const std::string& url) {
   refusal_.clear();
   const Result<std::string> request = make_host_csr(record_.order.key, record_.name);
   if (!request) return fail_attempt(request.error().context);
-  call_ = parts_.account.post(url, R"({"csr":")" + to_base64url(*request) + R"("})",
-                              [this](const HttpResult& sent) { on_step_response(sent); });
+  call_ = dependencies_.account.post(url, R"({"csr":")" + to_base64url(*request) + R"("})",
+                                     [this](const HttpResult& sent) { on_step_response(sent); });
 }
 
 // The CA rejects a step that an earlier process already performed, so poll the order status before treating
@@ -159,13 +161,13 @@ void Order::on_certificate(const HttpResult& answer) {
   if (!info || chain.size() > wire::kMaxChainBytes || !wire::is_utf8(chain) || !split_certificates(chain))
     return fail_attempt("the certificate cannot be read", false, kRefusedPauseMs);
   if (std::find(info->names.begin(), info->names.end(), record_.name) == info->names.end() ||
-      !certificate_matches_key(chain, record_.order.key))
+      !is_certificate_for_key(chain, record_.order.key))
     return fail_attempt("the certificate is for another name or another key", false, kRefusedPauseMs);
-  const std::int64_t now_ms = parts_.loop.wall_ms();
+  const std::int64_t now_ms = dependencies_.loop.wall_ms();
   if (info->not_after_ms <= std::max(now_ms, info->not_before_ms) || info->not_before_ms < 0)
     return fail_attempt("the certificate has expired; check the clock of this machine", false,
                         kRefusedPauseMs);
-  const auto issued = parts_.issued;
+  const auto issued = dependencies_.issued;
   issued(record_after_issuance(record_, chain, info->not_before_ms, info->not_after_ms, now_ms));
 }
 
@@ -179,7 +181,7 @@ std::string Order::failure_reason(const wire::Json& authorization) const {
     const std::vector<wire::Json>& issuers = items_in(challenge, "issuer-domain-names");
     if (type != kDnsChallenge || issuers.empty()) return why;
     why.append("; publish this record: _validation-persist").append(record_.name, 1).append(". TXT \"");
-    why.append(issuers.front().text()).append("; accounturi=").append(parts_.account.url());
+    why.append(issuers.front().text()).append("; accounturi=").append(dependencies_.account.url());
     return why.append("; policy=wildcard\"");
   }
   return refusal_.empty() ? "the authorization is '" + string_member(authorization, "status") + "'"

@@ -36,12 +36,12 @@ class Order {
   Order(Dependencies parts, Record record);
 
  private:
-  using Step = void (Order::*)(const HttpResult&);
-  Account::Done on_success_call(Step next);
+  using ResponseHandler = void (Order::*)(const HttpResult&);
+  Account::Done make_response_callback(ResponseHandler next);
   void poll_order();
   void schedule_poll(const HttpResult& last);
   void on_order_created(const HttpResult& answer);
-  void on_order(const HttpResult& answer);
+  void on_order_status(const HttpResult& answer);
   void on_authorization(const HttpResult& answer);
   void prepare_challenge(const wire::Json& challenge);
   void request_validation();
@@ -49,11 +49,11 @@ class Order {
   void on_step_response(const HttpResult& answer);
   void on_certificate(const HttpResult& answer);
   std::string failure_reason(const wire::Json& authorization) const;
-  void fail_attempt(std::string why, bool is_passing = false, std::int64_t retry_after_ms = 0);
+  void fail_attempt(std::string why, bool is_transient = false, std::int64_t retry_after_ms = 0);
 
-  const Dependencies parts_;
+  const Dependencies dependencies_;
   Record record_;
-  bool has_proven_ = false;
+  bool has_started_challenge_ = false;
   bool has_finalized_ = false;
   bool is_invalid_ = false;
   std::string refusal_;  // the CA's error for the order or for one of its steps

@@ -19,15 +19,14 @@ RenewalController::RenewalController(Environment parts, std::shared_ptr<const Se
     : parts_(std::move(parts)),
       settings_(std::move(settings)),
       permission_client_(parts_.loop, parts_.resolver, "", settings_->timeout_ms),
-      timer_(parts_.loop, [this] { run_due_work(); }) {
-  for (const CaSettings& authority : settings_->authorities) {
-    accounts_[authority.directory] =
-        std::make_unique<Account>(parts_.loop, parts_.resolver, *settings_, authority, key);
+      timer_(parts_.loop, [this] { start_due_orders_and_polls(); }) {
+  for (const CaSettings& ca : settings_->cas) {
+    accounts_[ca.directory] = std::make_unique<Account>(parts_.loop, parts_.resolver, *settings_, ca, key);
   }
 }
 
 bool RenewalController::update_settings(std::shared_ptr<const Settings> settings) {
-  if (settings->authorities != settings_->authorities || settings->contact != settings_->contact ||
+  if (settings->cas != settings_->cas || settings->contact != settings_->contact ||
       settings->timeout_ms != settings_->timeout_ms)
     return false;
   settings_ = std::move(settings);
@@ -39,66 +38,66 @@ bool RenewalController::update_settings(std::shared_ptr<const Settings> settings
 void RenewalController::add_record(Record record) {
   const std::string name = record.name;
   if (!hosts_.try_emplace(name, Host{std::move(record)}).second) return;
-  enqueue(name);
+  enqueue_host(name);
   timer_.arm(0);
 }
 
-void RenewalController::dequeue(std::string_view name) {
+void RenewalController::dequeue_host(std::string_view name) {
   const Host& host = hosts_.find(name)->second;
   due_.erase({host.rank, name});
   waiting_.erase({host.attempt_ms, name});
   renewal_polls_.erase({host.next_poll_ms, name});
 }
 
-void RenewalController::enqueue(std::string_view name) {
-  dequeue(name);
+void RenewalController::enqueue_host(std::string_view name) {
+  dequeue_host(name);
   auto& [key, host] = *hosts_.find(name);
   const Record& record = host.record;
   if (jobs_.contains(key) || !needs_certificate(record, *settings_)) return;
   const std::int64_t now_ms = parts_.loop.wall_ms();
-  host.attempt_ms = next_attempt(record, *settings_, now_ms).at_ms;
+  host.attempt_ms = plan_next_order_attempt(record, *settings_, now_ms).at_ms;
   if (host.attempt_ms > now_ms) {
     waiting_.emplace(host.attempt_ms, key);
-    if (accounts_.contains(record.authority)) renewal_polls_.emplace(host.next_poll_ms, key);
+    if (accounts_.contains(record.ca_url)) renewal_polls_.emplace(host.next_poll_ms, key);
     return;
   }
   // Hosts that keep failing sort last. Hosts with a waiting client sort first, then those that expire
   // soonest. A host finishes its pass over the CAs before another host starts a pass.
-  const std::size_t count = settings_->authorities.size();
+  const std::size_t count = settings_->cas.size();
   host.rank = {record.failures / count, record.failures % count == 0, record.not_after_ms,
                !record.is_on_demand};
   due_.emplace(host.rank, key);
 }
 
-void RenewalController::sweep_hosts() {
+void RenewalController::rescan_hosts() {
   const std::int64_t steady_ms = parts_.loop.now_ms();
   sweep_ms_ = steady_ms + kHostSweepMs;
   for (auto each = hosts_.begin(); each != hosts_.end();) {
     const auto host = each++;
     const std::string& name = host->first;
     if (jobs_.contains(name)) continue;
-    if (!grace_.may_drop(host->second.record, *settings_, parts_.loop.wall_ms(), steady_ms)) {
-      enqueue(name);
+    if (!grace_.can_remove_record(host->second.record, *settings_, parts_.loop.wall_ms(), steady_ms)) {
+      enqueue_host(name);
       continue;
     }
-    dequeue(name);
+    dequeue_host(name);
     parts_.record_store.remove(name);
     hosts_.erase(host);
   }
 }
 
-void RenewalController::run_due_work() {
+void RenewalController::start_due_orders_and_polls() {
   const std::int64_t steady_ms = parts_.loop.now_ms();
-  if (steady_ms >= sweep_ms_) sweep_hosts();
+  if (steady_ms >= sweep_ms_) rescan_hosts();
   while (!waiting_.empty() && waiting_.begin()->first <= parts_.loop.wall_ms())
-    enqueue(waiting_.begin()->second);
+    enqueue_host(waiting_.begin()->second);
   while (!due_.empty() && jobs_.size() < kMaxOrders) {
     const std::string_view name = due_.begin()->second;
     const Record& record = hosts_.find(name)->second.record;
-    const OrderAttempt attempt = next_attempt(record, *settings_, parts_.loop.wall_ms());
+    const OrderAttempt attempt = plan_next_order_attempt(record, *settings_, parts_.loop.wall_ms());
     // Check again, because the wall clock may have been set back.
-    if (attempt.at_ms <= parts_.loop.wall_ms()) start_job(record, attempt);
-    enqueue(name);
+    if (attempt.at_ms <= parts_.loop.wall_ms()) start_renewal_job(record, attempt);
+    enqueue_host(name);
   }
   if (running_poll_ == nullptr && !renewal_polls_.empty() && renewal_polls_.begin()->first <= steady_ms)
     poll_renewal_info(hosts_.find(renewal_polls_.begin()->second)->second.record);
@@ -109,24 +108,24 @@ void RenewalController::run_due_work() {
   timer_.arm(std::max<std::int64_t>(sleep_ms, 0));
 }
 
-void RenewalController::end_job(const std::string& name) {
+void RenewalController::end_renewal_job(const std::string& name) {
   jobs_.erase(name);
-  enqueue(name);
+  enqueue_host(name);
   timer_.arm(0);
 }
 
 // Starts an order. An on-demand renewal first queries the permission endpoint (the edge did so for the first
 // order). Only an explicit denial stops it, so that customers keep their certificates while the endpoint is
 // down.
-void RenewalController::start_job(const Record& record, const OrderAttempt& attempt) {
-  Job& job = *(jobs_[record.name] = std::make_shared<Job>());
-  job.authority = attempt.authority->directory;
+void RenewalController::start_renewal_job(const Record& record, const OrderAttempt& attempt) {
+  RenewalJob& job = *(jobs_[record.name] = std::make_shared<RenewalJob>());
+  job.authority = attempt.ca->directory;
   job.challenges = attempt.challenges;
   const std::optional<OnDemandSettings>& demand = settings_->on_demand;
   if (!demand || settings_->names.contains(record.name) || record.chain.empty())
     return start_order(record.name);
   job.permission_request =
-      permission_client_.send("GET", demand->ask + "?domain=" + record.name, "",
+      permission_client_.send("GET", demand->permission_url + "?domain=" + record.name, "",
                               [this, name = record.name](const HttpResult& answer) {
                                 if (answer.status / 100 != 4 || answer.is_transient())
                                   return start_order(name);
@@ -135,21 +134,21 @@ void RenewalController::start_job(const Record& record, const OrderAttempt& atte
 }
 
 void RenewalController::start_order(const std::string& name) {
-  Job& job = *jobs_.at(name);
+  RenewalJob& job = *jobs_.at(name);
   Order::Dependencies parts{
       .loop = parts_.loop,
       .account = *accounts_.at(job.authority),
       .challenges = job.challenges,
       .has_propagated = [this](const Record& record) { return parts_.record_store.has_propagated(record); },
       .save = [this](const Record& record,
-                     std::function<void()> then) { save_step(record, std::move(then)); },
+                     std::function<void()> then) { save_order_progress(record, std::move(then)); },
       .issued = [this](const Record& record) { on_issued(record); },
-      .failed = [this, name](const OrderFailure& trouble) { on_failed(name, trouble); }};
+      .failed = [this, name](const OrderFailure& failure) { on_failed(name, failure); }};
   job.order = std::make_unique<Order>(std::move(parts), hosts_.at(name).record);
 }
 
 // Continues in a later event loop iteration, so that the order is not destroyed inside its own call.
-void RenewalController::save_step(const Record& record, std::function<void()> then) {
+void RenewalController::save_order_progress(const Record& record, std::function<void()> then) {
   hosts_.at(record.name).record = record;
   parts_.record_store.save(record, [this, &loop = parts_.loop, job = std::weak_ptr(jobs_.at(record.name)),
                                     name = record.name, then = std::move(then)](const Result<void>& saved) {
@@ -163,13 +162,13 @@ void RenewalController::save_step(const Record& record, std::function<void()> th
 }
 
 void RenewalController::on_issued(const Record& record) {
-  const std::shared_ptr<Job>& running = jobs_.at(record.name);
+  const std::shared_ptr<RenewalJob>& running = jobs_.at(record.name);
   running->order.reset();
   parts_.record_store.save(record, [this, job = std::weak_ptr(running), record](const Result<void>& saved) {
     if (job.expired()) return;
     if (saved) {
       ++parts_.counts.issued;
-      parts_.logger.info("obtained a certificate for " + record.name + " from " + record.authority);
+      parts_.logger.info("obtained a certificate for " + record.name + " from " + record.ca_url);
       hosts_.at(record.name) = Host{record};
     } else {
       // Keep the order however often the save fails: resuming it downloads the same certificate again.
@@ -177,28 +176,28 @@ void RenewalController::on_issued(const Record& record) {
       parts_.logger.error("cannot store the certificate of " + record.name + ": " + saved.error().context);
       hosts_.at(record.name).record.retry_ms = parts_.loop.wall_ms() + settings_->retry_ms;
     }
-    end_job(record.name);
+    end_renewal_job(record.name);
   });
 }
 
-void RenewalController::on_failed(const std::string& name, const OrderFailure& trouble) {
+void RenewalController::on_failed(const std::string& name, const OrderFailure& failure) {
   Record& record = hosts_.at(name).record;
-  record = record_after_failure(record, *settings_, jobs_.at(name)->authority, trouble, parts_.loop.wall_ms(),
-                                parts_.loop.random().u64());
+  record = record_after_failure(record, *settings_, jobs_.at(name)->authority, failure, parts_.loop.wall_ms(),
+                                parts_.loop.random().next_u64());
   ++parts_.counts.failed;
   parts_.logger.error("cannot obtain a certificate for " + record.name + ": " + record.error);
   // Hold the job slot until the failure is stored, so that failures cannot flood the log.
-  const std::weak_ptr<Job> job = jobs_.at(record.name) = std::make_shared<Job>();
+  const std::weak_ptr<RenewalJob> job = jobs_.at(record.name) = std::make_shared<RenewalJob>();
   parts_.record_store.save(record, [this, job, host = record.name](const Result<void>&) {
-    if (!job.expired()) end_job(host);
+    if (!job.expired()) end_renewal_job(host);
   });
 }
 
 void RenewalController::poll_renewal_info(const Record& record) {
   running_poll_ =
-      accounts_.at(record.authority)
-          ->renewal_info(
-              renewal_id(record.chain),
+      accounts_.at(record.ca_url)
+          ->fetch_renewal_info(
+              certificate_renewal_id(record.chain),
               [this, name = record.name, obtained_ms = record.obtained_ms](const HttpResult& answer) {
                 running_poll_.reset();
                 timer_.arm(0);
@@ -211,25 +210,24 @@ void RenewalController::poll_renewal_info(const Record& record) {
 void RenewalController::on_renewal_info(const std::string& name, const HttpResult& answer) {
   Host& host = hosts_.at(name);
   const std::int64_t usual_ms = answer.is_transient() ? kHourMs : kDefaultRenewalPollMs;
-  dequeue(name);
+  dequeue_host(name);
   host.next_poll_ms =
       parts_.loop.now_ms() + std::clamp(answer.retry_after_ms > 0 ? answer.retry_after_ms : usual_ms,
                                         settings_->retry_ms, kMaxRenewalPollMs);
   // The CA is unavailable: postpone the polls of all its hosts, so that orders do not queue behind them.
   if (answer.is_transient()) {
     for (auto& [other_name, other] : hosts_) {
-      if (other.record.authority != host.record.authority || other.next_poll_ms >= host.next_poll_ms)
-        continue;
-      dequeue(other_name);
+      if (other.record.ca_url != host.record.ca_url || other.next_poll_ms >= host.next_poll_ms) continue;
+      dequeue_host(other_name);
       other.next_poll_ms = host.next_poll_ms;
-      enqueue(other_name);
+      enqueue_host(other_name);
     }
   }
   if (jobs_.contains(name)) return;
   Record record = host.record;
   if (const std::optional<RenewalWindow> window =
           answer.error.empty() ? parse_renewal_window(answer.json) : std::nullopt)
-    record.renew_ms = pick_renewal_time(record, *window, parts_.loop.random().u64());
+    record.renew_ms = pick_renewal_time(record, *window, parts_.loop.random().next_u64());
   // Clear the failure state if the renewal is no longer due: the clock was ahead, or the CA moved its window.
   if (record.order.url.empty() && record.renew_ms > parts_.loop.wall_ms()) {
     record.error.clear();
@@ -238,7 +236,7 @@ void RenewalController::on_renewal_info(const std::string& name, const HttpResul
   }
   if (std::exchange(host.record, record) != record)
     parts_.record_store.save(record, [](const Result<void>&) {});
-  enqueue(name);
+  enqueue_host(name);
 }
 
 }  // namespace meridian::acme

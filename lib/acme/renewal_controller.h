@@ -19,7 +19,7 @@ namespace meridian::acme {
 
 // Durable storage for certificate records: a directory, or the control plane's log. Edges serve the
 // certificates saved here.
-class RecordStore {
+class CertificateRecordStore {
  public:
   // Completion callback. Called once, possibly synchronously.
   using Done = std::function<void(const Result<void>&)>;
@@ -29,7 +29,7 @@ class RecordStore {
   virtual bool has_propagated(const Record&) const { return true; }
 
  protected:
-  ~RecordStore() = default;
+  ~CertificateRecordStore() = default;
 };
 
 struct OrderCounts {
@@ -47,7 +47,7 @@ class RenewalController {
   struct Environment {
     EventLoop& loop;
     Resolver& resolver;
-    RecordStore& record_store;
+    CertificateRecordStore& record_store;
     OrderCounts& counts;
     Logger logger;
   };
@@ -61,32 +61,32 @@ class RenewalController {
   bool has_host(std::string_view name) const { return hosts_.contains(name); }
 
  private:
-  using Rank = std::tuple<std::uint64_t, bool, std::int64_t, bool>;
+  using HostPriority = std::tuple<std::uint64_t, bool, std::int64_t, bool>;
   // Per-host state. The last three members are the host's sort keys in the queues.
   struct Host {
     Record record;
     std::int64_t next_poll_ms = 0;  // time of the next renewal information poll, on the steady clock
     std::int64_t attempt_ms = 0;
-    Rank rank = {};
+    HostPriority rank = {};
   };
   template <class Key>
   using Queue = std::set<std::pair<Key, std::string_view>>;  // the views point to the keys of `hosts_`
-  struct Job {
+  struct RenewalJob {
     std::string authority;
     std::vector<std::string_view> challenges;
     std::unique_ptr<Operation> permission_request;  // pending permission request to the on-demand endpoint
     std::unique_ptr<Order> order;
   };
-  void run_due_work();
-  void sweep_hosts();
-  void enqueue(std::string_view name);
-  void dequeue(std::string_view name);
-  void end_job(const std::string& name);
-  void start_job(const Record& record, const OrderAttempt& attempt);
+  void start_due_orders_and_polls();
+  void rescan_hosts();
+  void enqueue_host(std::string_view name);
+  void dequeue_host(std::string_view name);
+  void end_renewal_job(const std::string& name);
+  void start_renewal_job(const Record& record, const OrderAttempt& attempt);
   void start_order(const std::string& name);
-  void save_step(const Record& record, std::function<void()> then);
+  void save_order_progress(const Record& record, std::function<void()> then);
   void on_issued(const Record& record);
-  void on_failed(const std::string& name, const OrderFailure& trouble);
+  void on_failed(const std::string& name, const OrderFailure& failure);
   void poll_renewal_info(const Record& record);
   void on_renewal_info(const std::string& name, const HttpResult& answer);
 
@@ -95,10 +95,10 @@ class RenewalController {
   std::map<std::string, std::unique_ptr<Account>, std::less<>> accounts_;  // keyed by ACME directory URL
   UrlClient permission_client_;
   std::map<std::string, Host, std::less<>> hosts_;
-  std::map<std::string, std::shared_ptr<Job>, std::less<>> jobs_;
+  std::map<std::string, std::shared_ptr<RenewalJob>, std::less<>> jobs_;
   // Every wanted host without a running job is in `due_` or `waiting_`, so that no event needs a scan of all
   // hosts.
-  Queue<Rank> due_;
+  Queue<HostPriority> due_;
   Queue<std::int64_t> waiting_;
   Queue<std::int64_t> renewal_polls_;
   std::int64_t sweep_ms_ = 0;  // time of the next scan of all hosts, on the steady clock

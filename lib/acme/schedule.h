@@ -22,21 +22,22 @@ inline constexpr std::string_view kDnsChallenge = "dns-persist-01";
 inline constexpr std::int64_t kHourMs = 3'600'000;
 
 // Returns the initial record for a host that now needs a certificate.
-Record new_record(std::string name, bool is_on_demand, bool prefers_tls, std::int64_t now_ms);
+Record new_certificate_record(std::string name, bool is_on_demand, bool prefers_tls, std::int64_t now_ms);
 
 // Returns true if the host should have a certificate. With `on_demand`, the permission endpoint decides for a
 // host that has a certificate but is no longer configured.
 bool needs_certificate(const Record& record, const Settings& settings);
 // Returns true if the record can be dropped. A removed host's certificate is kept until it expires, because
 // the host may be added again.
-bool is_obsolete(const Record& record, const Settings& settings, std::int64_t now_ms);
+bool is_record_obsolete(const Record& record, const Settings& settings, std::int64_t now_ms);
 
 // Delays the removal of expired certificates. A wall clock that is ahead makes all of them look expired, so
 // each is kept until it has looked expired for kGraceMs on the steady clock.
 class ExpiryGracePeriod {
  public:
   static constexpr std::int64_t kGraceMs = 12 * kHourMs;
-  bool may_drop(const Record& record, const Settings& settings, std::int64_t now_ms, std::int64_t steady_ms);
+  bool can_remove_record(const Record& record, const Settings& settings, std::int64_t now_ms,
+                         std::int64_t steady_ms);
 
  private:
   std::map<std::string, std::int64_t, std::less<>> since_ms_;
@@ -58,16 +59,16 @@ class OnDemandQuota {
 };
 
 // Returns nullptr if no configured CA has this directory URL.
-const CaSettings* find_authority(const Settings& settings, std::string_view directory);
+const CaSettings* find_ca_settings(const Settings& settings, std::string_view directory);
 
 struct OrderAttempt {
   std::int64_t at_ms = 0;
-  const CaSettings* authority = nullptr;     // points into the settings
+  const CaSettings* ca = nullptr;            // points into the settings
   std::vector<std::string_view> challenges;  // challenge types; the first that the CA offers is used
 };
 // Plans the next attempt. Failed attempts rotate through the CAs, and each full rotation switches the
 // preferred challenge type.
-OrderAttempt next_attempt(const Record& record, const Settings& settings, std::int64_t now_ms);
+OrderAttempt plan_next_order_attempt(const Record& record, const Settings& settings, std::int64_t now_ms);
 
 // The reason why an order attempt failed.
 struct OrderFailure {
@@ -75,7 +76,7 @@ struct OrderFailure {
   bool is_transient = false;  // the error is transient, so the order may still succeed
   std::int64_t retry_after_ms = 0;
 };
-Record record_after_failure(Record record, const Settings& settings, const std::string& authority,
+Record record_after_failure(Record record, const Settings& settings, const std::string& ca,
                             const OrderFailure& failure, std::int64_t now_ms, std::uint64_t random_value);
 // Returns the record updated with the newly issued certificate.
 Record record_after_issuance(Record record, std::string chain, std::int64_t not_before_ms,

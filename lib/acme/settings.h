@@ -10,7 +10,7 @@
 // The `acme` configuration block as plain values, documented in config/params/acme*.def.
 namespace meridian::acme {
 
-using Names = std::set<std::string, std::less<>>;
+using HostNameSet = std::set<std::string, std::less<>>;
 
 struct CaSettings {
   std::string directory;
@@ -22,7 +22,7 @@ struct CaSettings {
 };
 
 struct OnDemandSettings {
-  std::string ask;
+  std::string permission_url;
   std::size_t budget = 0;
   std::size_t hosts = 0;
   std::int64_t remember_ms = 0;
@@ -30,16 +30,16 @@ struct OnDemandSettings {
 
 struct Settings {
   std::string contact;
-  std::vector<CaSettings> authorities;  // never empty
+  std::vector<CaSettings> cas;  // never empty
   std::int64_t retry_ms = 0;
   std::int64_t timeout_ms = 0;
   std::optional<OnDemandSettings> on_demand;
-  Names names;     // host names of the sites that get certificates
-  Names excepted;  // hosts that never get a certificate, even on demand
+  HostNameSet names;     // host names of the sites that get certificates
+  HostNameSet excepted;  // hosts that never get a certificate, even on demand
   // Hosts whose HTTP-01 challenges are forwarded to the origin; may hold "*" and "*.example.test".
-  Names forwarded_hosts;
+  HostNameSet forwarded_hosts;
 
-  bool forwards_challenge(std::string_view host) const {
+  bool should_forward_challenge(std::string_view host) const {
     if (forwarded_hosts.contains(host) || forwarded_hosts.contains("*")) return true;
     for (std::size_t dot = host.find('.'); dot != std::string_view::npos; dot = host.find('.', dot + 1)) {
       if (forwarded_hosts.contains(std::string("*").append(host.substr(dot)))) return true;

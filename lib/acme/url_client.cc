@@ -28,7 +28,7 @@ class FailedRequest final : public Operation {
   DeferredCall soon_;
 };
 
-std::string field_of(const http::ResponseHead& head, std::string_view name) {
+std::string header_value(const http::ResponseHead& head, std::string_view name) {
   const http::Field* const field = head.fields.find(name);
   return field == nullptr ? "" : std::string(field->value);
 }
@@ -36,7 +36,7 @@ std::string field_of(const http::ResponseHead& head, std::string_view name) {
 void parse_result_body(HttpResult& answer) {
   if (Result<wire::Json> json = wire::Json::parse(answer.body)) answer.json = *std::move(json);
   if (answer.status / 100 == 2) return;
-  answer.error = problem_text(answer.json);
+  answer.error = format_problem_document(answer.json);
   if (answer.error.empty()) answer.error = "status " + std::to_string(answer.status);
 }
 
@@ -53,7 +53,7 @@ HttpResult failed_http_result(std::string why) {
   return answer;
 }
 
-Result<http::Client*> UrlClient::client_for(const std::string& server) {
+Result<http::Client*> UrlClient::client_for_server(const std::string& server) {
   if (const auto found = clients_.find(server); found != clients_.end()) return found->second.get();
   if (clients_.size() == kMaxServers)
     return fail(ErrorCode::kTooLarge, ErrorSource::kOrigin, "the authority names too many servers");
@@ -78,7 +78,7 @@ std::unique_ptr<Operation> UrlClient::send(std::string method, const std::string
       std::any_of(url.begin(), url.end(), [](char c) { return c <= ' ' || c > '~'; }))
     return std::make_unique<FailedRequest>(loop_, "'" + sanitize_text(url) + "' is not a url",
                                            std::move(done));
-  const Result<http::Client*> client = client_for(std::string(parts.origin));
+  const Result<http::Client*> client = client_for_server(std::string(parts.origin));
   if (!client) return std::make_unique<FailedRequest>(loop_, client.error().context, std::move(done));
   http::ClientRequest request;
   request.method = std::move(method);
@@ -110,11 +110,11 @@ std::unique_ptr<Operation> UrlClient::send(std::string method, const std::string
   http::Client::StreamHandlers handlers;
   handlers.on_head = [self, &loop = loop_](const http::ResponseHead& head) {
     self->answer.status = head.status;
-    self->answer.location = field_of(head, "Location");
-    self->answer.nonce = field_of(head, "Replay-Nonce");
+    self->answer.location = header_value(head, "Location");
+    self->answer.nonce = header_value(head, "Replay-Nonce");
     self->answer.date_ms =
-        http::parse_http_date(field_of(head, "Date"), loop.wall_ms() / 1000).value_or(0) * 1000;
-    self->answer.retry_after_ms = parse_retry_after(field_of(head, "Retry-After"), loop.wall_ms());
+        http::parse_http_date(header_value(head, "Date"), loop.wall_ms() / 1000).value_or(0) * 1000;
+    self->answer.retry_after_ms = parse_retry_after(header_value(head, "Retry-After"), loop.wall_ms());
   };
   handlers.on_bytes = [self](std::string_view bytes) {
     self->answer.body.append(bytes);

@@ -49,7 +49,7 @@ class UrlClient {
                                                 Done done);
 
  private:
-  [[nodiscard]] Result<http::Client*> client_for(const std::string& server);
+  [[nodiscard]] Result<http::Client*> client_for_server(const std::string& server);
 
   EventLoop& loop_;
   Resolver& resolver_;

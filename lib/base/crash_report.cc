@@ -76,7 +76,7 @@ void install_crash_report(const char* program) {
   // The first call loads the unwinder, which allocates.
   void* frame = nullptr;
   ::backtrace(&frame, 1);
-  use_signal_stack();
+  install_signal_stack();
   struct sigaction action {};
   action.sa_handler = on_fatal_signal;
   action.sa_flags = SA_ONSTACK;
@@ -86,7 +86,7 @@ void install_crash_report(const char* program) {
   for (const FatalSignal& signal : kFatalSignals) ::sigaction(signal.number, &action, nullptr);
 }
 
-void use_signal_stack() {
+void install_signal_stack() {
   if (!kReportsCrashes) return;
   thread_local const SignalStack stack;
 }

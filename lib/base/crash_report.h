@@ -8,6 +8,6 @@ namespace meridian {
 void install_crash_report(const char* program);
 
 // Gives the calling thread a separate stack for signal handlers, so that a stack overflow is reported too.
-void use_signal_stack();
+void install_signal_stack();
 
 }  // namespace meridian

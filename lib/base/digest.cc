@@ -14,7 +14,7 @@ constexpr std::string_view kHexDigits = "0123456789abcdef";
 constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 // Builds the base64 decoding table, with -1 for invalid characters.
-constexpr std::array<signed char, 256> digits() {
+constexpr std::array<signed char, 256> base64_decoding_table() {
   std::array<signed char, 256> values{};
   values.fill(-1);
   for (std::size_t i = 0; i < kAlphabet.size(); ++i)
@@ -22,7 +22,7 @@ constexpr std::array<signed char, 256> digits() {
   return values;
 }
 
-std::string digest_of(std::string_view bytes, const EVP_MD* kind) {
+std::string compute_digest(std::string_view bytes, const EVP_MD* kind) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   CHECK(EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, kind, nullptr) == 1);
@@ -44,15 +44,15 @@ std::string hex(std::string_view bytes) {
 
 bool is_hex(std::string_view text) { return text.find_first_not_of(kHexDigits) == std::string_view::npos; }
 
-std::string sha256(std::string_view bytes) { return digest_of(bytes, EVP_sha256()); }
+std::string sha256(std::string_view bytes) { return compute_digest(bytes, EVP_sha256()); }
 
 std::string sha256_hex(std::string_view bytes) { return hex(sha256(bytes)); }
 
-std::string sha512(std::string_view bytes) { return digest_of(bytes, EVP_sha512()); }
+std::string sha512(std::string_view bytes) { return compute_digest(bytes, EVP_sha512()); }
 
-std::string sha1(std::string_view bytes) { return digest_of(bytes, EVP_sha1()); }
+std::string sha1(std::string_view bytes) { return compute_digest(bytes, EVP_sha1()); }
 
-std::string md5(std::string_view bytes) { return digest_of(bytes, EVP_md5()); }
+std::string md5(std::string_view bytes) { return compute_digest(bytes, EVP_md5()); }
 
 bool equals_in_constant_time(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
@@ -76,7 +76,7 @@ std::string base64(std::string_view bytes) {
 }
 
 std::optional<std::string> from_base64(std::string_view text) {
-  static constexpr std::array<signed char, 256> kDigits = digits();
+  static constexpr std::array<signed char, 256> kDigits = base64_decoding_table();
   if (text.size() % 4 != 0) return std::nullopt;
   std::size_t padding = 0;
   while (padding < 2 && padding < text.size() && text[text.size() - 1 - padding] == '=') ++padding;

@@ -29,14 +29,14 @@ class Expected;
 // Prevents an Expected or Unexpected from converting to the value of another Expected: Expected<bool, E>
 // would turn a failure into `false`.
 template <class T>
-inline constexpr bool kIsOutcome = false;
+inline constexpr bool kIsExpectedType = false;
 template <class E>
-inline constexpr bool kIsOutcome<Unexpected<E>> = true;
+inline constexpr bool kIsExpectedType<Unexpected<E>> = true;
 template <class T, class E>
-inline constexpr bool kIsOutcome<Expected<T, E>> = true;
+inline constexpr bool kIsExpectedType<Expected<T, E>> = true;
 
 template <class U, class T>
-concept ValueFor = !kIsOutcome<std::remove_cvref_t<U>> && std::is_convertible_v<U, T>;
+concept ValueFor = !kIsExpectedType<std::remove_cvref_t<U>> && std::is_convertible_v<U, T>;
 
 // Holds a value or an error. `*` and `->` require a value and error() requires an error; only value() checks.
 template <class T, class E>

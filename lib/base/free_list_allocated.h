@@ -18,7 +18,7 @@ class FreeListAllocated {
   }
   static void operator delete(void* block, std::size_t size) {
     FreeList& blocks = free_list_;
-    if (size != sizeof(T) || blocks.count == kMaxWaiting) return ::operator delete(block);
+    if (size != sizeof(T) || blocks.count == kMaxFreeBlocks) return ::operator delete(block);
     blocks.all[blocks.count++] = block;
   }
 
@@ -26,13 +26,13 @@ class FreeListAllocated {
 #ifdef MERIDIAN_SANITIZED
   static constexpr std::size_t kMaxWaiting = 0;
 #else
-  static constexpr std::size_t kMaxWaiting = 32;
+  static constexpr std::size_t kMaxFreeBlocks = 32;
 #endif
   struct FreeList {
     ~FreeList() {
       while (count > 0) ::operator delete(all[--count]);
     }
-    std::array<void*, kMaxWaiting> all = {};
+    std::array<void*, kMaxFreeBlocks> all = {};
     std::size_t count = 0;
   };
   static inline thread_local FreeList free_list_;

@@ -9,14 +9,14 @@ namespace meridian {
 namespace {
 
 // Minimum input size for AVX2. Shorter inputs, such as keys, are not worth the dispatch.
-[[maybe_unused]] constexpr std::size_t kLong = 1024;
+[[maybe_unused]] constexpr std::size_t kAvx2ThresholdBytes = 1024;
 
 }  // namespace
 
 std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t seed) {
 #if defined(__x86_64__)
   static const bool has_avx2 = __builtin_cpu_supports("avx2") != 0;
-  if (bytes.size() > kLong && has_avx2) return hash_bytes_avx2(bytes, seed);
+  if (bytes.size() > kAvx2ThresholdBytes && has_avx2) return hash_bytes_avx2(bytes, seed);
 #endif
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }

@@ -44,12 +44,12 @@ bool LineWriter::write(std::string_view lines) {
   bool was_empty = false;
   {
     MutexLock lock(mutex_);
-    if (waiting_.size() + lines.size() > buffer_bytes_) {
+    if (pending_lines_.size() + lines.size() > buffer_bytes_) {
       dropped_.fetch_add(1, std::memory_order_relaxed);
       return false;
     }
-    was_empty = waiting_.empty();
-    waiting_.append(lines);
+    was_empty = pending_lines_.empty();
+    pending_lines_.append(lines);
   }
   if (was_empty) wake_.notify_one();
   return true;
@@ -58,7 +58,7 @@ bool LineWriter::write(std::string_view lines) {
 void LineWriter::reopen() {
   {
     MutexLock lock(mutex_);
-    if (!reopen_at_) reopen_at_ = waiting_.size();
+    if (!reopen_at_) reopen_at_ = pending_lines_.size();
   }
   wake_.notify_one();
 }
@@ -71,9 +71,9 @@ void LineWriter::run() {
     std::optional<std::size_t> reopen_at;
     {
       MutexLock lock(mutex_);
-      while (waiting_.empty() && !reopen_at_ && !stopping_) wake_.wait(mutex_);
-      if (waiting_.empty() && stopping_) return;
-      lines.swap(waiting_);
+      while (pending_lines_.empty() && !reopen_at_ && !stopping_) wake_.wait(mutex_);
+      if (pending_lines_.empty() && stopping_) return;
+      lines.swap(pending_lines_);
       std::swap(reopen_at, reopen_at_);
     }
     const std::string_view all = lines;

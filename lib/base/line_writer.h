@@ -34,7 +34,7 @@ class LineWriter {
   // writes.
   std::uint64_t dropped_writes() const { return dropped_.load(std::memory_order_relaxed); }
   // Returns and resets the number of lines lost to write errors, such as a full disk.
-  std::uint64_t take_lost_lines() { return lost_lines_.exchange(0, std::memory_order_relaxed); }
+  std::uint64_t reset_lost_line_count() { return lost_lines_.exchange(0, std::memory_order_relaxed); }
 
  private:
   LineWriter(std::string path, int file, std::size_t buffer_bytes);
@@ -49,7 +49,7 @@ class LineWriter {
   // Guards the buffer of pending lines. Held to append a line or swap the buffer, never during disk writes.
   Mutex mutex_;
   CondVar wake_;
-  std::string waiting_ GUARDED_BY(mutex_);
+  std::string pending_lines_ GUARDED_BY(mutex_);
   // Offset in `waiting_` of the first line for the reopened file.
   std::optional<std::size_t> reopen_at_ GUARDED_BY(mutex_);
   bool stopping_ GUARDED_BY(mutex_) = false;

@@ -18,10 +18,10 @@ namespace meridian {
 namespace {
 
 // Reservation size for a body of unknown length.
-constexpr std::size_t kUnknownRunBytes = std::size_t{256} << 10U;
+constexpr std::size_t kDefaultExtentBytes = std::size_t{256} << 10U;
 
 // Returns SIZE_MAX if the size is unknown.
-std::size_t block_bytes_of(int fd) {
+std::size_t file_block_bytes(int fd) {
   struct stat info {};
   return ::fstat(fd, &info) == 0 ? static_cast<std::size_t>(info.st_blksize) : SIZE_MAX;
 }
@@ -47,7 +47,7 @@ std::shared_ptr<PageFile> PageFile::create(const char* huge_page_settings) {
   // Grow the file first: with huge=within_size, an empty file still reports small pages.
   if (::ftruncate(fd, static_cast<off_t>(kWindowBytes)) == 0) {
     const std::size_t page_bytes =
-        std::max({static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)), block_bytes_of(fd),
+        std::max({static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)), file_block_bytes(fd),
                   largest_shmem_page_bytes(huge_page_settings)});
     if (page_bytes <= kPageMaxBytes) return std::shared_ptr<PageFile>(new PageFile(fd, page_bytes));
   }
@@ -88,8 +88,8 @@ std::size_t PageFile::remove_free_range(std::uint64_t offset) {
 
 // Uses best fit, so that large free ranges remain for large bodies and an empty window is used last.
 Ref<PageExtent> PageFile::reserve(std::size_t bytes) {
-  if (block_bytes_of(fd_) > page_bytes_) return {};
-  bytes = round_up_to_pages(std::clamp(bytes, std::size_t{1}, kRunMaxBytes));
+  if (file_block_bytes(fd_) > page_bytes_) return {};
+  bytes = round_up_to_pages(std::clamp(bytes, std::size_t{1}, kExtentMaxBytes));
   MutexLock lock(mutex_);
   auto found = free_by_size_.lower_bound({bytes, 0});
   if (found == free_by_size_.end()) {
@@ -167,15 +167,15 @@ void PageExtent::destroy() const noexcept {
 }
 
 SharedBytes PageWriter::consume_prefix(SharedBytes& bytes) {
-  if (!run_ || run_->remaining_bytes() == 0) {
+  if (!extent_ || extent_->remaining_bytes() == 0) {
     const std::uint64_t missing = std::max(expected_bytes_, reserved_bytes_) - reserved_bytes_;
     const std::size_t wanted =
-        missing > 0 ? static_cast<std::size_t>(std::min<std::uint64_t>(missing, PageFile::kRunMaxBytes))
-                    : kUnknownRunBytes;
-    run_ = file_->reserve(wanted);
-    if (run_) reserved_bytes_ += wanted;
+        missing > 0 ? static_cast<std::size_t>(std::min<std::uint64_t>(missing, PageFile::kExtentMaxBytes))
+                    : kDefaultExtentBytes;
+    extent_ = file_->reserve(wanted);
+    if (extent_) reserved_bytes_ += wanted;
   }
-  SharedBytes copy = run_ ? run_->append(bytes.view()) : SharedBytes();
+  SharedBytes copy = extent_ ? extent_->append(bytes.view()) : SharedBytes();
   if (copy.size == 0) return std::exchange(bytes, SharedBytes());
   bytes = copy.size == bytes.size ? SharedBytes() : bytes.subrange(copy.size, bytes.size - copy.size);
   return copy;

@@ -33,7 +33,7 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   // Largest supported page size. Each PageExtent occupies whole pages, so larger pages would waste most of
   // the memory.
   static constexpr std::size_t kPageMaxBytes = std::size_t{64} << 10U;
-  static constexpr std::size_t kRunMaxBytes = std::size_t{16} << 20U;
+  static constexpr std::size_t kExtentMaxBytes = std::size_t{16} << 20U;
 
   // Returns the largest page size that the kernel may use for this file. Two PageRuns never share a page: a
   // hole in part of a page is zeroed in place and then overwritten, even while a socket still references that
@@ -106,7 +106,7 @@ class PageWriter {
   PageWriter(std::shared_ptr<PageFile> file, std::uint64_t expected_bytes)
       : file_(std::move(file)), expected_bytes_(expected_bytes) {}
   ~PageWriter() {
-    if (run_) run_->close();
+    if (extent_) extent_->close();
   }
   PageWriter(const PageWriter&) = delete;
   PageWriter& operator=(const PageWriter&) = delete;
@@ -119,7 +119,7 @@ class PageWriter {
   const std::shared_ptr<PageFile> file_;
   const std::uint64_t expected_bytes_;
   std::uint64_t reserved_bytes_ = 0;
-  Ref<PageExtent> run_;
+  Ref<PageExtent> extent_;
 };
 
 }  // namespace meridian

@@ -29,7 +29,7 @@ Failure io_failure(const std::string& path, const std::string& what, int error) 
   return fail(ErrorCode::kIo, ErrorSource::kOperator, path + ": " + what + ": " + std::strerror(error));
 }
 
-bool write_whole(int fd, std::string_view text) {
+bool write_and_sync(int fd, std::string_view text) {
   while (!text.empty()) {
     const ssize_t written = ::write(fd, text.data(), text.size());
     if (written < 0 && errno == EINTR) continue;
@@ -39,14 +39,14 @@ bool write_whole(int fd, std::string_view text) {
   return ::fsync(fd) == 0;
 }
 
-std::string folder_of(const std::string& path) {
+std::string parent_directory(const std::string& path) {
   const std::size_t slash = path.rfind('/');
   return slash == std::string::npos ? "." : path.substr(0, slash + 1);
 }
 
-bool write_fresh(const std::string& path, std::string_view text) {
+bool write_new_file(const std::string& path, std::string_view text) {
   const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  return file.number >= 0 && write_whole(file.number, text);
+  return file.number >= 0 && write_and_sync(file.number, text);
 }
 
 }  // namespace
@@ -59,8 +59,8 @@ bool sync_directory(const std::string& folder) {
 Result<void> write_private_file(const std::string& path, std::string_view text) {
   const std::string fresh = path + ".new";
   ::unlink(fresh.c_str());
-  if (write_fresh(fresh, text) && ::rename(fresh.c_str(), path.c_str()) == 0 &&
-      sync_directory(folder_of(path)))
+  if (write_new_file(fresh, text) && ::rename(fresh.c_str(), path.c_str()) == 0 &&
+      sync_directory(parent_directory(path)))
     return {};
   const int error = errno;
   ::unlink(fresh.c_str());

@@ -11,14 +11,14 @@ namespace meridian {
 // thread-safe.
 class QuickRandom {
  public:
-  static constexpr std::size_t kDigits = 16;
+  static constexpr std::size_t kHexDigitCount = 16;
 
-  explicit QuickRandom(Random& seed) : state_{seed.u64(), seed.u64()} {}
+  explicit QuickRandom(Random& seed) : state_{seed.next_u64(), seed.next_u64()} {}
   // Returns a new generator seeded from this one.
-  QuickRandom fork() { return {u64(), u64()}; }
+  QuickRandom fork() { return {next_u64(), next_u64()}; }
 
   // Returns the next value of xorshift128+ (Vigna 2014).
-  std::uint64_t u64() {
+  std::uint64_t next_u64() {
     std::uint64_t a = state_[0];
     const std::uint64_t b = state_[1];
     state_[0] = b;
@@ -28,7 +28,7 @@ class QuickRandom {
   }
   // Writes kDigits random lowercase hex digits.
   void write_hex_digits(char* to) {
-    const std::uint64_t bits = u64();
+    const std::uint64_t bits = next_u64();
     write_eight_hex_digits(bits, to);
     write_eight_hex_digits(bits >> 4U, to + 8);
   }

@@ -7,7 +7,7 @@ namespace {
 
 class SystemRandom final : public Random {
  public:
-  std::uint64_t u64() override { return random_u64(); }
+  std::uint64_t next_u64() override { return random_u64(); }
 };
 
 }  // namespace

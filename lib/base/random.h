@@ -10,7 +10,7 @@ namespace meridian {
 class Random {
  public:
   virtual ~Random() = default;
-  virtual std::uint64_t u64() = 0;
+  virtual std::uint64_t next_u64() = 0;
 };
 
 // Returns the cryptographically secure, thread-safe random source.

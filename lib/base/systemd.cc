@@ -12,12 +12,12 @@
 namespace meridian {
 namespace {
 
-std::string_view variable(const char* name) {
+std::string_view environment_variable(const char* name) {
   const char* const text = std::getenv(name);
   return text == nullptr ? std::string_view() : text;
 }
 
-std::int64_t number(std::string_view text) {
+std::int64_t parse_integer(std::string_view text) {
   std::int64_t value = 0;
   const auto read = std::from_chars(text.data(), text.data() + text.size(), value);
   return read.ec == std::errc() && read.ptr == text.data() + text.size() ? value : 0;
@@ -26,7 +26,7 @@ std::int64_t number(std::string_view text) {
 }  // namespace
 
 void notify_systemd(std::string_view lines) {
-  const std::string_view path = variable("NOTIFY_SOCKET");
+  const std::string_view path = environment_variable("NOTIFY_SOCKET");
   sockaddr_un address{};
   if (path.size() < 2 || path.size() >= sizeof(address.sun_path)) return;
   address.sun_family = AF_UNIX;
@@ -43,9 +43,9 @@ void notify_systemd(std::string_view lines) {
 }
 
 std::int64_t watchdog_interval_ms() {
-  const std::string_view pid = variable("WATCHDOG_PID");
-  if (!pid.empty() && number(pid) != ::getpid()) return 0;
-  return number(variable("WATCHDOG_USEC")) / 1000;
+  const std::string_view pid = environment_variable("WATCHDOG_PID");
+  if (!pid.empty() && parse_integer(pid) != ::getpid()) return 0;
+  return parse_integer(environment_variable("WATCHDOG_USEC")) / 1000;
 }
 
 }  // namespace meridian

@@ -34,8 +34,8 @@ constexpr Levels kZstdLevels = {6, 19, 12};
 constexpr Levels kDeltaLevels = {9, 19, 12};
 
 // Returns log2 of the smallest window that covers `bytes`, which saves encoder and decoder memory.
-int window_log(std::size_t bytes, int least, int most) {
-  return std::clamp(static_cast<int>(std::bit_width(bytes + 16)), least, most);
+int window_log(std::size_t bytes, int min_log, int max_log) {
+  return std::clamp(static_cast<int>(std::bit_width(bytes + 16)), min_log, max_log);
 }
 
 }  // namespace
@@ -121,21 +121,21 @@ std::optional<std::string> BodyCodec::LibraryContexts::zstd(int level, std::stri
   return coded;
 }
 
-BodyCodec::BodyCodec() : states_(std::make_unique<LibraryContexts>()) {}
+BodyCodec::BodyCodec() : contexts_(std::make_unique<LibraryContexts>()) {}
 BodyCodec::~BodyCodec() = default;
 
 std::optional<std::string> BodyCodec::encode(Coding coding, CompressionEffort effort,
                                              std::string_view plain) {
-  if (coding == Coding::kGzip) return states_->gzip(kGzipLevels.of(effort, plain.size()), plain);
-  if (coding == Coding::kBrotli) return states_->brotli(kBrotliLevels.of(effort, plain.size()), plain);
-  if (coding == Coding::kZstd) return states_->zstd(kZstdLevels.of(effort, plain.size()), plain, {}, {});
+  if (coding == Coding::kGzip) return contexts_->gzip(kGzipLevels.of(effort, plain.size()), plain);
+  if (coding == Coding::kBrotli) return contexts_->brotli(kBrotliLevels.of(effort, plain.size()), plain);
+  if (coding == Coding::kZstd) return contexts_->zstd(kZstdLevels.of(effort, plain.size()), plain, {}, {});
   return std::nullopt;
 }
 
 std::optional<std::string> BodyCodec::encode_delta(CompressionEffort effort, std::string_view plain,
                                                    std::string_view dictionary) {
-  return states_->zstd(kDeltaLevels.of(effort, plain.size()), plain, dictionary,
-                       std::string(kDeltaMagic).append(sha256(dictionary)));
+  return contexts_->zstd(kDeltaLevels.of(effort, plain.size()), plain, dictionary,
+                         std::string(kDeltaMagic).append(sha256(dictionary)));
 }
 
 std::optional<std::string> BodyCodec::decode(Coding coding, std::string_view coded, std::size_t plain_bytes) {
@@ -143,18 +143,18 @@ std::optional<std::string> BodyCodec::decode(Coding coding, std::string_view cod
   std::size_t bytes = plain_bytes;
   bool is_decoded = false;
   if (coding == Coding::kGzip) {
-    if (!states_->inflater) states_->inflater.reset(libdeflate_alloc_decompressor());
-    is_decoded = states_->inflater &&
-                 libdeflate_gzip_decompress(states_->inflater.get(), coded.data(), coded.size(), plain.data(),
-                                            plain.size(), &bytes) == LIBDEFLATE_SUCCESS;
+    if (!contexts_->inflater) contexts_->inflater.reset(libdeflate_alloc_decompressor());
+    is_decoded = contexts_->inflater &&
+                 libdeflate_gzip_decompress(contexts_->inflater.get(), coded.data(), coded.size(),
+                                            plain.data(), plain.size(), &bytes) == LIBDEFLATE_SUCCESS;
   } else if (coding == Coding::kBrotli) {
     is_decoded = BrotliDecoderDecompress(coded.size(), reinterpret_cast<const std::uint8_t*>(coded.data()),
                                          &bytes, reinterpret_cast<std::uint8_t*>(plain.data())) ==
                  BROTLI_DECODER_RESULT_SUCCESS;
   } else if (coding == Coding::kZstd) {
-    if (!states_->zstd_decoder) states_->zstd_decoder.reset(ZSTD_createDCtx());
-    if (!states_->zstd_decoder) return std::nullopt;
-    bytes = ZSTD_decompressDCtx(states_->zstd_decoder.get(), plain.data(), plain.size(), coded.data(),
+    if (!contexts_->zstd_decoder) contexts_->zstd_decoder.reset(ZSTD_createDCtx());
+    if (!contexts_->zstd_decoder) return std::nullopt;
+    bytes = ZSTD_decompressDCtx(contexts_->zstd_decoder.get(), plain.data(), plain.size(), coded.data(),
                                 coded.size());
     is_decoded = ZSTD_isError(bytes) == 0;
   }

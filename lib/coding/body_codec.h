@@ -35,7 +35,7 @@ class BodyCodec {
 
  private:
   struct LibraryContexts;
-  const std::unique_ptr<LibraryContexts> states_;
+  const std::unique_ptr<LibraryContexts> contexts_;
 };
 
 }  // namespace meridian::coding

@@ -26,8 +26,8 @@ class BrotliAllocator {
     std::size_t bytes;
   };
   const std::size_t max_bytes_;
-  std::size_t kept_bytes_ = 0;
-  std::vector<CachedBlock> kept_;  // oldest first
+  std::size_t cached_bytes_ = 0;
+  std::vector<CachedBlock> cached_blocks_;  // oldest first
 };
 
 }  // namespace meridian::coding

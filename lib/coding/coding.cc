@@ -30,7 +30,7 @@ constexpr std::string_view kCompressibleTypes[] = {"application/javascript",
                                                    "image/bmp"};
 
 // Parses a q-value (RFC 9110 section 12.4.2) into thousandths. Returns 0 if it is malformed.
-std::int16_t weight_in(std::string_view parameters) {
+std::int16_t parse_qvalue(std::string_view parameters) {
   const std::string_view text = http::trim(parameters);
   if (text.empty()) return kFullWeight;
   if (text.size() < 3 || (text[0] != 'q' && text[0] != 'Q') || text[1] != '=') return 0;
@@ -46,13 +46,13 @@ std::int16_t weight_in(std::string_view parameters) {
   return static_cast<std::int16_t>(weight);
 }
 
-bool ends_like(std::string_view text, std::string_view end) {
+bool ends_with_ignoring_case(std::string_view text, std::string_view end) {
   return text.size() > end.size() && http::equals_ignoring_case(text.substr(text.size() - end.size()), end);
 }
 
 }  // namespace
 
-std::string_view name_of(Coding coding) { return kCodingNames[static_cast<std::size_t>(coding)]; }
+std::string_view coding_name(Coding coding) { return kCodingNames[static_cast<std::size_t>(coding)]; }
 
 std::optional<Coding> parse_coding(std::string_view name) {
   for (std::size_t i = 0; i < kCodings; ++i) {
@@ -67,10 +67,10 @@ AcceptedCodings::AcceptedCodings(const http::FieldList& request) {
   std::int16_t of_others = 0;
   for (const http::Field& field : request) {
     if (field.id != http::FieldId::kAcceptEncoding) continue;
-    http::for_each_member(field.value, [&](std::string_view member) {
+    http::for_each_list_member(field.value, [&](std::string_view member) {
       const std::size_t end = std::min(member.find(';'), member.size());
       const std::string_view name = http::trim(member.substr(0, end));
-      const std::int16_t weight = weight_in(member.substr(std::min(end + 1, member.size())));
+      const std::int16_t weight = parse_qvalue(member.substr(std::min(end + 1, member.size())));
       if (name == "*") of_others = weight;
       if (const std::optional<Coding> coding = parse_coding(name)) {
         is_named[static_cast<std::size_t>(*coding)] = true;
@@ -84,10 +84,10 @@ AcceptedCodings::AcceptedCodings(const http::FieldList& request) {
   if (!is_named[kGzipAt]) weights_[kGzipAt] = of_others;
 }
 
-Coding AcceptedCodings::highest_weighted(const std::array<Coding, 3>& order) const {
+Coding AcceptedCodings::coding_with_highest_qvalue(const std::array<Coding, 3>& order) const {
   const Coding best = *std::max_element(order.begin(), order.end(),
-                                        [this](Coding a, Coding b) { return weight(a) < weight(b); });
-  return weight(best) > 0 && weight(best) >= weight(Coding::kPlain) ? best : Coding::kPlain;
+                                        [this](Coding a, Coding b) { return qvalue(a) < qvalue(b); });
+  return qvalue(best) > 0 && qvalue(best) >= qvalue(Coding::kPlain) ? best : Coding::kPlain;
 }
 
 bool is_compressible_type(std::string_view content_type) {
@@ -96,7 +96,7 @@ bool is_compressible_type(std::string_view content_type) {
     return !http::equals_ignoring_case(type, "text/event-stream");
   // gRPC compresses its messages by itself.
   if (http::equals_ignoring_case(type.substr(0, 16), "application/grpc")) return false;
-  return ends_like(type, "+json") || ends_like(type, "+xml") ||
+  return ends_with_ignoring_case(type, "+json") || ends_with_ignoring_case(type, "+xml") ||
          std::any_of(std::begin(kCompressibleTypes), std::end(kCompressibleTypes),
                      [type](std::string_view known) { return http::equals_ignoring_case(known, type); });
 }

@@ -23,7 +23,7 @@ enum class Coding : std::uint8_t {
 inline constexpr std::size_t kCodings = 5;
 
 // Returns the Content-Encoding token, which is "identity" for kPlain.
-std::string_view name_of(Coding coding);
+std::string_view coding_name(Coding coding);
 // Parses a content coding name, ignoring case. Returns nullopt for an unsupported coding.
 std::optional<Coding> parse_coding(std::string_view name);
 
@@ -34,20 +34,20 @@ class AcceptedCodings {
   AcceptedCodings() = default;
   explicit AcceptedCodings(const http::FieldList& request);
 
-  bool accepts(Coding coding) const { return coding == Coding::kPlain || weight(coding) > 0; }
-  bool accepts_compression() const { return best_for_storage() != Coding::kPlain; }
+  bool accepts(Coding coding) const { return coding == Coding::kPlain || qvalue(coding) > 0; }
+  bool accepts_compression() const { return preferred_by_size() != Coding::kPlain; }
   // Returns the coding with the highest q-value, breaking ties by the smallest output. Never returns kDelta.
-  Coding best_for_storage() const {
-    return highest_weighted({Coding::kBrotli, Coding::kZstd, Coding::kGzip});
+  Coding preferred_by_size() const {
+    return coding_with_highest_qvalue({Coding::kBrotli, Coding::kZstd, Coding::kGzip});
   }
   // Returns the coding with the highest q-value, breaking ties by compression speed.
-  Coding best_for_streaming() const {
-    return highest_weighted({Coding::kZstd, Coding::kBrotli, Coding::kGzip});
+  Coding preferred_by_speed() const {
+    return coding_with_highest_qvalue({Coding::kZstd, Coding::kBrotli, Coding::kGzip});
   }
 
  private:
-  int weight(Coding coding) const { return weights_[static_cast<std::size_t>(coding)]; }
-  Coding highest_weighted(const std::array<Coding, 3>& order) const;
+  int qvalue(Coding coding) const { return weights_[static_cast<std::size_t>(coding)]; }
+  Coding coding_with_highest_qvalue(const std::array<Coding, 3>& order) const;
 
   std::array<std::int16_t, kCodings> weights_ = {};  // q-values in thousandths
 };

@@ -15,6 +15,6 @@ bool is_cross_site_subrequest(const http::FieldList& request, std::string_view a
 
 // Returns true if the requesting page may read the response anyway, so that a delta leaks nothing (RFC 9842
 // section 9.3.3). `allowed_origin` is the response's Access-Control-Allow-Origin.
-bool may_serve_delta(const http::FieldList& request, std::string_view allowed_origin);
+bool is_delta_response_safe(const http::FieldList& request, std::string_view allowed_origin);
 
 }  // namespace meridian::coding

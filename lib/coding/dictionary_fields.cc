@@ -31,7 +31,7 @@ std::string_view enclosed_by(char delimiter, const http::Field* field) {
 
 }  // namespace
 
-Digest digest_of(std::string_view bytes) { return to_digest(sha256(bytes)); }
+Digest sha256_digest(std::string_view bytes) { return to_digest(sha256(bytes)); }
 
 bool is_dictionary_pattern(std::string_view pattern) {
   constexpr std::string_view kAllowed =
@@ -46,7 +46,7 @@ void append_use_as_dictionary(std::string_view pattern, std::string_view target,
   lines.append("\", id=\"").append(target).append("\"\r\n");
 }
 
-std::optional<OfferedDictionary> offered_dictionary(const http::FieldList& request) {
+std::optional<OfferedDictionary> parse_offered_dictionary(const http::FieldList& request) {
   const std::string_view encoded = enclosed_by(':', request.find(kAvailableDictionary));
   if (encoded.empty()) return std::nullopt;
   const std::optional<std::string> digest = from_base64(encoded);

@@ -12,7 +12,7 @@ namespace meridian::coding {
 
 // A SHA-256 digest.
 using Digest = std::array<char, 32>;
-Digest digest_of(std::string_view bytes);
+Digest sha256_digest(std::string_view bytes);
 
 inline constexpr std::string_view kAvailableDictionary = "Available-Dictionary";
 inline constexpr std::string_view kUseAsDictionary = "Use-As-Dictionary";
@@ -31,6 +31,6 @@ struct OfferedDictionary {
   std::string_view target;  // path and query; points into the request
 };
 // Returns nullopt if Available-Dictionary or Dictionary-ID is absent or malformed.
-std::optional<OfferedDictionary> offered_dictionary(const http::FieldList& request);
+std::optional<OfferedDictionary> parse_offered_dictionary(const http::FieldList& request);
 
 }  // namespace meridian::coding

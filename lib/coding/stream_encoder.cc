@@ -101,12 +101,12 @@ class ZstdStream final : public StreamEncoder {
   bool write(std::string_view plain, bool is_last, std::string& to) override {
     const ZSTD_EndDirective end = is_last ? ZSTD_e_end : ZSTD_e_flush;
     ZSTD_inBuffer in{plain.data(), plain.size(), 0};
-    std::array<char, kOutputBytes> room;
+    std::array<char, kOutputBytes> buffer;
     for (;;) {
-      ZSTD_outBuffer out{room.data(), room.size(), 0};
+      ZSTD_outBuffer out{buffer.data(), buffer.size(), 0};
       const std::size_t left = ZSTD_compressStream2(state_, &out, &in, end);
       if (ZSTD_isError(left) != 0) return false;
-      to.append(room.data(), out.pos);
+      to.append(buffer.data(), out.pos);
       if (left == 0) return true;
     }
   }

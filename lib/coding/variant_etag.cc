@@ -36,7 +36,7 @@ void append_variant_etag(std::string_view origin_tag, Coding coding,
     return;
   }
   to.append(tag->weak || !content_hash ? "W/\"" : "\"").append(tag->opaque);
-  to.append(1, kSeparator).append(name_of(coding)).append(1, kSeparator);
+  to.append(1, kSeparator).append(coding_name(coding)).append(1, kSeparator);
   if (tag->weak || !content_hash) {
     to.append(tag->weak ? kWeakMark : kStreamMark);
   } else {

@@ -18,7 +18,7 @@ constexpr std::size_t kOptBytes = 11;
 constexpr std::size_t kOptionHeadBytes = 4;
 
 // Returns the number of names in a record's data that may be compressed (RFC 3597 section 4).
-int names_in(Type type) {
+int compressible_name_count(Type type) {
   if (type == Type::kSoa) return 2;
   return type == Type::kNs || type == Type::kCname || type == Type::kMx ? 1 : 0;
 }
@@ -50,7 +50,7 @@ void write_edns(const Query& query, const Reply& reply, std::size_t options, Out
   to.u16(static_cast<std::size_t>(Type::kOpt));
   to.u16(kMaxUdpBytes);
   to.u16((static_cast<std::size_t>(reply.rcode) >> 4U) << 8U);  // extended RCODE bits, and EDNS version 0
-  to.u16(query.wants_signatures ? 0x8000 : 0);
+  to.u16(query.is_dnssec_ok ? 0x8000 : 0);
   to.u16(options);
   if (!query.subnet_option.empty()) {
     to.u16(8);
@@ -92,17 +92,17 @@ void write_records(const Answer& answer, std::size_t size, std::size_t moved, st
 }  // namespace
 
 AnswerBuilder::AnswerBuilder(const Name& question)
-    : begin_(kHeaderBytes + question.wire().size() + 4), is_wildcard_(question.is_wildcard()) {
+    : begin_(kHeaderBytes + question.wire_format().size() + 4), is_wildcard_(question.is_wildcard()) {
   std::size_t at = kHeaderBytes;
   for (Name name = question; !name.is_root(); name = name.parent()) {
-    name_offsets_.emplace(name.wire(), at);
-    at += static_cast<std::size_t>(name.wire()[0]) + 1;
+    name_offsets_.emplace(name.wire_format(), at);
+    at += static_cast<std::size_t>(name.wire_format()[0]) + 1;
   }
 }
 
 AnswerBuilder& AnswerBuilder::add(const Record& record, std::uint16_t& count) {
   std::string& to = answer_.records;
-  append_name(record.owner.wire());
+  append_name(record.owner.wire_format());
   append_u16(to, static_cast<std::size_t>(record.type));
   append_u16(to, kClassInternet);
   append_u32(to, record.ttl_s);
@@ -113,8 +113,8 @@ AnswerBuilder& AnswerBuilder::add(const Record& record, std::uint16_t& count) {
     to += data.substr(0, 2);  // the 16-bit MX preference
     data.remove_prefix(2);
   }
-  for (int i = 0; i < names_in(record.type); ++i) {
-    const std::size_t end = end_of_name(data, 0);
+  for (int i = 0; i < compressible_name_count(record.type); ++i) {
+    const std::size_t end = find_name_end(data, 0);
     CHECK(end <= data.size());
     append_name(data.substr(0, end));
     data.remove_prefix(end);

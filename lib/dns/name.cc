@@ -51,7 +51,7 @@ Result<Name> Name::parse(std::string_view text, const Name& origin) {
   return name;
 }
 
-Result<Name> Name::parse_owner(std::string_view text, const Name& origin) {
+Result<Name> Name::parse_owner_name(std::string_view text, const Name& origin) {
   if (text != "*" && !text.starts_with("*.")) return parse(text, origin);
   // Replace "*" with a letter, so that the label passes the character check.
   Result<Name> name = parse(std::string("x").append(text.substr(1)), origin);
@@ -76,7 +76,7 @@ bool Name::is_within(const Name& zone) const { return dns::is_within(wire_, zone
 
 Name Name::parent() const {
   Name above;
-  above.wire_ = parent_of(wire_);
+  above.wire_ = parent_domain(wire_);
   return above;
 }
 
@@ -88,7 +88,7 @@ bool is_within(std::string_view name, std::string_view zone) {
   return at == name.size() - zone.size();
 }
 
-std::size_t end_of_name(std::string_view message, std::size_t at) {
+std::size_t find_name_end(std::string_view message, std::size_t at) {
   const std::size_t begin = at;
   while (at < message.size()) {
     const auto size = static_cast<unsigned char>(message[at]);
@@ -102,7 +102,7 @@ std::size_t end_of_name(std::string_view message, std::size_t at) {
   return std::string_view::npos;
 }
 
-std::size_t copy_name(std::string_view message, std::size_t at, char* to) {
+std::size_t copy_lowercase_name(std::string_view message, std::size_t at, char* to) {
   message.remove_prefix(at);
   std::size_t size = 0;
   while (size < message.size()) {

@@ -21,9 +21,9 @@ class Name {
   // relative to it.
   [[nodiscard]] static Result<Name> parse(std::string_view text, const Name& origin);
   // Parses a record's owner name in zone file syntax. The first label may be "*" (RFC 4592).
-  [[nodiscard]] static Result<Name> parse_owner(std::string_view text, const Name& origin);
+  [[nodiscard]] static Result<Name> parse_owner_name(std::string_view text, const Name& origin);
 
-  std::string_view wire() const { return wire_; }
+  std::string_view wire_format() const { return wire_; }
   std::string text() const;  // no trailing dot, except "." for the root
   bool is_root() const { return wire_.size() == 1; }
   bool is_wildcard() const { return wire_.starts_with("\1*"); }
@@ -40,16 +40,16 @@ class Name {
 bool is_within(std::string_view name, std::string_view zone);
 
 // Removes the first label of a name in wire format, which must not be the root.
-inline std::string_view parent_of(std::string_view name) {
+inline std::string_view parent_domain(std::string_view name) {
   return name.substr(static_cast<std::size_t>(name[0]) + 1);
 }
 
 // Returns the end offset of the name that starts at `at`, or npos if it is malformed. A compression pointer
 // ends the name and is not followed.
-std::size_t end_of_name(std::string_view message, std::size_t at);
+std::size_t find_name_end(std::string_view message, std::size_t at);
 
 // Copies an uncompressed name to `to` in lowercase and returns its size, or 0 if it is malformed. `to` must
 // hold kMaxNameBytes.
-std::size_t copy_name(std::string_view message, std::size_t at, char* to);
+std::size_t copy_lowercase_name(std::string_view message, std::size_t at, char* to);
 
 }  // namespace meridian::dns

@@ -40,7 +40,7 @@ bool read_options(std::string_view options, Query& to) {
 // Parses the record at offset `at` and advances `at` past it.
 Rcode read_record(std::size_t& at, bool is_additional, Query& to) {
   const std::string_view message = to.message;
-  const std::size_t name_end = end_of_name(message, at);
+  const std::size_t name_end = find_name_end(message, at);
   if (name_end == std::string_view::npos || message.size() - name_end < kRecordHeadBytes)
     return Rcode::kFormErr;
   const char* head = message.data() + name_end;
@@ -53,7 +53,7 @@ Rcode read_record(std::size_t& at, bool is_additional, Query& to) {
   if (!is_additional || !is_root || to.has_edns) return Rcode::kFormErr;
   to.has_edns = true;
   to.udp_bytes = std::max(read_u16(head + 2), to.udp_bytes);
-  to.wants_signatures = (read_u16(head + 6) & kWantsSignatures) != 0;
+  to.is_dnssec_ok = (read_u16(head + 6) & kWantsSignatures) != 0;
   if (head[5] != 0) return Rcode::kBadVers;
   return read_options(message.substr(data, size), to) ? Rcode::kNoError : Rcode::kFormErr;
 }
@@ -80,7 +80,7 @@ std::optional<Rcode> parse_query(std::string_view message, Query& to) {
   if (opcode == kNotifyOpcode || opcode == kUpdateOpcode) return Rcode::kRefused;
   if (opcode != kQueryOpcode) return Rcode::kNotImp;
   if (read_u16(message.data() + 4) != 1) return Rcode::kFormErr;
-  to.name_bytes = copy_name(message, kHeaderBytes, to.name_buffer.data());
+  to.name_bytes = copy_lowercase_name(message, kHeaderBytes, to.name_buffer.data());
   const std::size_t end = kHeaderBytes + to.name_bytes + 4;
   if (to.name_bytes == 0 || message.size() < end) return Rcode::kFormErr;
   to.question = message.substr(kHeaderBytes, end - kHeaderBytes);

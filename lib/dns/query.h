@@ -18,7 +18,7 @@ struct Query {
   std::uint16_t type = 0;
   std::uint16_t record_class = 0;
   bool has_edns = false;  // RFC 6891; if false, the EDNS fields below keep their defaults
-  bool wants_signatures = false;
+  bool is_dnssec_ok = false;
   std::uint16_t udp_bytes = kMinUdpBytes;  // largest UDP payload that the client accepts
   std::string_view subnet_option;          // raw Client Subnet option (RFC 7871); empty if absent
   ClientSubnet subnet;

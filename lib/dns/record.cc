@@ -45,16 +45,16 @@ Result<std::string> address_data(Type type, std::string_view text) {
     return bad_data(family == AF_INET ? "an IPv4 address is needed" : "an IPv6 address is needed");
   // Bypass IpBytes, which would convert an IPv4-mapped address to IPv4.
   if (family == AF_INET6) {
-    const auto& v6 = reinterpret_cast<const sockaddr_in6*>(address->raw())->sin6_addr;
+    const auto& v6 = reinterpret_cast<const sockaddr_in6*>(address->as_sockaddr())->sin6_addr;
     return std::string(reinterpret_cast<const char*>(v6.s6_addr), 16);
   }
-  return std::string(IpBytes::from_sockaddr(address->raw()).view());
+  return std::string(IpBytes::from_sockaddr(address->as_sockaddr()).view());
 }
 
 Result<std::string> name_data(std::string_view text, const Name& origin) {
   const Result<Name> name = Name::parse(text, origin);
   if (!name) return Failure(name.error());
-  return std::string(name->wire());
+  return std::string(name->wire_format());
 }
 
 // Returns the number of 16-bit fields before the target name, or nullopt for a type without a target.
@@ -156,7 +156,7 @@ Result<std::string> https_data(std::string_view text, const Name& origin) {
   if (*priority == 0 && !values.empty()) return bad_data("with the priority 0 only a name is allowed");
   std::string data;
   append_u16(data, *priority);
-  data += target->wire();
+  data += target->wire_format();
   for (const auto& [key, value] : values) {
     append_u16(data, key);
     append_u16(data, value.size());
@@ -193,7 +193,7 @@ Result<std::string> parse_record_data(Type type, std::string_view text, const Na
   }
 }
 
-std::string_view target_text(Type type, std::string_view text) {
+std::string_view record_target_text(Type type, std::string_view text) {
   const std::optional<std::size_t> numbers = numbers_before_target(type);
   if (!numbers) return {};
   for (std::size_t i = 0; i < *numbers; ++i) next_word(text);
@@ -204,13 +204,13 @@ std::string_view record_target(const Record& record) {
   const std::optional<std::size_t> numbers = numbers_before_target(record.type);
   if (!numbers) return {};
   const std::string_view rest = std::string_view(record.data).substr(2 * *numbers);
-  return rest.substr(0, end_of_name(rest, 0));
+  return rest.substr(0, find_name_end(rest, 0));
 }
 
 std::string build_soa_data(const Name& first_server, const Name& contact, std::uint32_t serial,
                            std::uint32_t negative_ttl_s) {
-  std::string data(first_server.wire());
-  data += contact.wire();
+  std::string data(first_server.wire_format());
+  data += contact.wire_format();
   for (const std::uint32_t number : {serial, kRefresh_s, kRetry_s, kExpire_s, negative_ttl_s})
     append_u32(data, number);
   return data;

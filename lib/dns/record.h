@@ -35,7 +35,7 @@ struct Record {
 
 // Returns the name that a CNAME, HTTPS, MX, NS or SRV record points to, as `text` spells it. Returns "" for
 // other types.
-std::string_view target_text(Type type, std::string_view text);
+std::string_view record_target_text(Type type, std::string_view text);
 // Returns the record's target name in wire format, or "" if its type has no target.
 std::string_view record_target(const Record& record);
 

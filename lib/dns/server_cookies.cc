@@ -24,7 +24,7 @@ std::uint64_t cookie_hash(const SipKey& secret, std::string_view client_cookie, 
   return siphash(secret, {bytes.data(), static_cast<std::size_t>(end - bytes.data())});
 }
 
-unsigned digit_of(char c) { return static_cast<unsigned>(c <= '9' ? c - '0' : c - 'a' + 10); }
+unsigned hex_digit_value(char c) { return static_cast<unsigned>(c <= '9' ? c - '0' : c - 'a' + 10); }
 
 }  // namespace
 
@@ -42,7 +42,8 @@ Result<ServerCookies> ServerCookies::parse(std::string_view text) {
                       " must have 32 hex digits in lower case, as `openssl rand -hex 16` writes them");
     }
     for (std::size_t i = 0; i < secret.size(); ++i)
-      secret[i] = static_cast<unsigned char>(digit_of(line[2 * i]) * 16 + digit_of(line[2 * i + 1]));
+      secret[i] =
+          static_cast<unsigned char>(hex_digit_value(line[2 * i]) * 16 + hex_digit_value(line[2 * i + 1]));
     secrets.push_back(secret);
   }
   if (secrets.empty()) return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "the file is empty");

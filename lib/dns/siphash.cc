@@ -26,7 +26,7 @@ struct SipState {
     d = std::rotl(d, 21) ^ a;
     c = std::rotl(c, 32);
   }
-  void take(std::uint64_t word) {
+  void absorb_word(std::uint64_t word) {
     d ^= word;
     round();
     round();
@@ -43,9 +43,9 @@ std::uint64_t siphash(const SipKey& key, std::string_view bytes) {
                  high ^ 0x7465646279746573U};
   const auto* at = reinterpret_cast<const unsigned char*>(bytes.data());
   const std::size_t whole = bytes.size() / 8 * 8;
-  for (std::size_t i = 0; i < whole; i += 8) state.take(little_endian(at + i, 8));
-  state.take(little_endian(at + whole, bytes.size() - whole) |
-             (static_cast<std::uint64_t>(bytes.size()) << 56U));
+  for (std::size_t i = 0; i < whole; i += 8) state.absorb_word(little_endian(at + i, 8));
+  state.absorb_word(little_endian(at + whole, bytes.size() - whole) |
+                    (static_cast<std::uint64_t>(bytes.size()) << 56U));
   state.c ^= 0xFFU;
   for (int i = 0; i < 4; ++i) state.round();
   return state.a ^ state.b ^ state.c ^ state.d;

@@ -74,7 +74,7 @@ bool is_tar(std::string_view bytes) {
          bytes.substr(0, kTarBlock).find('\0') != std::string_view::npos;
 }
 
-Result<std::vector<TarEntry>> tar_entries(std::string_view archive, const std::string& name) {
+Result<std::vector<TarEntry>> list_tar_entries(std::string_view archive, const std::string& name) {
   std::vector<TarEntry> entries;
   while (archive.size() >= kTarBlock && archive[0] != '\0') {
     const std::string_view header = archive.substr(0, kTarBlock);

@@ -24,6 +24,7 @@ struct TarEntry {
 };
 bool is_tar(std::string_view bytes);
 // Returns the regular files of a tar archive, as views into it.
-[[nodiscard]] Result<std::vector<TarEntry>> tar_entries(std::string_view archive, const std::string& name);
+[[nodiscard]] Result<std::vector<TarEntry>> list_tar_entries(std::string_view archive,
+                                                             const std::string& name);
 
 }  // namespace meridian::geo

@@ -31,8 +31,8 @@ std::vector<Area> make_areas() {
 }
 
 // A country's areas are contiguous, because the table is sorted by name.
-std::span<const Area> areas_of(Country country) {
-  const std::span<const Area> all = areas();
+std::span<const Area> areas_in_country(Country country) {
+  const std::span<const Area> all = all_areas();
   if (country.is_unknown()) return all;
   const auto end = all.end() - 1;  // exclude the last area, which has no country
   const auto first = std::lower_bound(all.begin(), end, country,
@@ -54,13 +54,13 @@ double distance_km(const Coordinates& a, const Coordinates& b) {
   return 2 * kEarthRadius * std::asin(std::sqrt(std::min(1.0, half_chord)));
 }
 
-std::span<const Area> areas() {
+std::span<const Area> all_areas() {
   static const std::vector<Area> made = make_areas();
   return made;
 }
 
 std::optional<AreaId> find_area(std::string_view name) {
-  const std::span<const Area> all = areas();
+  const std::span<const Area> all = all_areas();
   const auto found = std::lower_bound(all.begin(), all.end(), name,
                                       [](const Area& each, std::string_view n) { return each.name < n; });
   if (found == all.end() || found->name != name) return std::nullopt;
@@ -68,9 +68,9 @@ std::optional<AreaId> find_area(std::string_view name) {
 }
 
 AreaId nearest_area(Country country, const std::optional<Coordinates>& at) {
-  const std::span<const Area> all = areas();
+  const std::span<const Area> all = all_areas();
   if (country.is_unknown() && !at) return static_cast<AreaId>(all.size() - 1);
-  const std::span<const Area> own = areas_of(country);
+  const std::span<const Area> own = areas_in_country(country);
   const auto chosen = std::min_element(own.begin(), own.end(), [&at](const Area& a, const Area& b) {
     return at ? distance_km(*at, a.centre) < distance_km(*at, b.centre)
               : a.users_thousands > b.users_thousands;

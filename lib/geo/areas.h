@@ -34,7 +34,7 @@ using AreaId = std::uint16_t;
 
 // Returns all areas, sorted by name. Every country has at least one. The last area is for addresses of
 // unknown country.
-std::span<const Area> areas();
+std::span<const Area> all_areas();
 std::optional<AreaId> find_area(std::string_view name);
 // Returns the country's area nearest to `at`, or its most populous area if there are no coordinates. For an
 // unknown country, returns the nearest area worldwide, or the last area if there are no coordinates.

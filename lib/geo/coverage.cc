@@ -22,7 +22,7 @@ DataCoverage::DataCoverage(const LocationTable& layer) {
     if (place.country.is_unknown()) continue;
     Counts& counts = countries_[place.country];
     counts.ranges += ranges[i];
-    if (place.at) counts.with_coordinates += ranges[i];
+    if (place.coordinates) counts.with_coordinates += ranges[i];
   }
 }
 
@@ -37,7 +37,7 @@ void DataCoverage::add(const DataCoverage& other) {
   }
 }
 
-std::string_view DataCoverage::missing_family() const {
+std::string_view DataCoverage::missing_address_family() const {
   // A short list of the operator's own networks need not cover both families.
   constexpr std::size_t kLarge = 1000;
   if (ipv4_ranges_ == 0 && ipv6_ranges_ >= kLarge) return "IPv4";

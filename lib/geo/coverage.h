@@ -20,7 +20,7 @@ class DataCoverage {
   bool has_continents() const { return has_continents_; }
   bool has_asns() const { return has_asns_; }
   // Returns "IPv4" or "IPv6" if a large data set has countries only for the other family, and "" otherwise.
-  std::string_view missing_family() const;
+  std::string_view missing_address_family() const;
   // Returns true if a quarter or more of the country's address ranges have coordinates. A short geofeed next
   // to a country database does not reach that.
   bool has_coordinates_for(Country country) const;

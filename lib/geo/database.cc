@@ -26,8 +26,8 @@ Result<MemoryFile> memory_file_with(std::string_view bytes) {
 }
 
 // Extracts the archive's single MMDB file or, if it has none, its single CSV file.
-Result<MemoryFile> database_in(std::string_view archive, const std::string& name) {
-  const Result<std::vector<TarEntry>> entries = tar_entries(archive, name);
+Result<MemoryFile> extract_database(std::string_view archive, const std::string& name) {
+  const Result<std::vector<TarEntry>> entries = list_tar_entries(archive, name);
   if (!entries) return Failure(entries.error());
   for (const std::string_view suffix : {".mmdb", ".csv"}) {
     std::vector<TarEntry> found;
@@ -55,7 +55,7 @@ Result<void> unpack(MemoryFile& file, const std::string& name, std::uint64_t max
   }
   if (!bytes) return Failure(bytes.error());
   if (!is_tar(*bytes)) return {};
-  Result<MemoryFile> member = database_in(*bytes, name);
+  Result<MemoryFile> member = extract_database(*bytes, name);
   if (!member) return Failure(member.error());
   file = *std::move(member);
   return {};
@@ -67,15 +67,15 @@ Result<Database> read_any_format(MemoryFile& file, const std::string& name, std:
   if (!bytes) return Failure(bytes.error());
   Result<Database> database = is_text(*bytes) ? read_geofeed(*bytes, name) : read_mmdb(file, name);
   if (!database) return database;
-  database->networks = database->layer->v4.size() + database->layer->v6.size();
-  database->coverage = DataCoverage(*database->layer);
+  database->networks = database->table->v4.size() + database->table->v6.size();
+  database->coverage = DataCoverage(*database->table);
   return database;
 }
 
 }  // namespace
 
 Result<Database> read_database(const std::string& path, std::uint64_t max_bytes) {
-  Result<MemoryFile> copy = MemoryFile::copy_of(path, max_bytes);
+  Result<MemoryFile> copy = MemoryFile::copy_from_file(path, max_bytes);
   if (!copy) return Failure(copy.error());
   return read_any_format(*copy, path, max_bytes);
 }
@@ -86,8 +86,8 @@ Result<Database> parse_database(std::string_view bytes, const std::string& name)
   return read_any_format(*copy, name, UINT64_MAX);
 }
 
-std::optional<std::string> age_warning(const Database& database, const std::string& name,
-                                       std::int64_t now_ms) {
+std::optional<std::string> outdated_database_warning(const Database& database, const std::string& name,
+                                                     std::int64_t now_ms) {
   if (database.built_s <= 0) return std::nullopt;
   const std::int64_t days = (now_ms / 1000 - database.built_s) / 86'400;
   if (days <= kMaxAgeDays) return std::nullopt;

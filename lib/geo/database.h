@@ -15,7 +15,7 @@ namespace meridian::geo {
 
 // The contents of a geolocation database file, fully loaded and validated. Keeps no reference to the file.
 struct Database {
-  std::shared_ptr<const LocationTable> layer;  // nullptr if nothing has been loaded
+  std::shared_ptr<const LocationTable> table;  // nullptr if nothing has been loaded
   std::string type;          // database type from the file's metadata, such as "DBIP-Country-Lite"
   std::int64_t built_s = 0;  // build time in Unix seconds; 0 if the file has no date
   std::size_t networks = 0;  // number of address ranges
@@ -30,7 +30,7 @@ struct Database {
 [[nodiscard]] Result<Database> parse_database(std::string_view bytes, const std::string& name = "the text");
 
 // Returns a warning if the data are more than 90 days old.
-std::optional<std::string> age_warning(const Database& database, const std::string& name,
-                                       std::int64_t now_ms);
+std::optional<std::string> outdated_database_warning(const Database& database, const std::string& name,
+                                                     std::int64_t now_ms);
 
 }  // namespace meridian::geo

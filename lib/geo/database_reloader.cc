@@ -16,7 +16,7 @@ DatabaseReloader::DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, 
       logger_(std::move(logger)),
       poll_timer_(loop, [this] { poll_files(); }) {}
 
-void DatabaseReloader::load_initial(const Sources& sources) {
+void DatabaseReloader::load_at_startup(const Sources& sources) {
   store_sources(sources);
   for (WatchedFile& file : files_) {
     file.seen = file.tried = FileStamp::from_path(file.path);
@@ -28,21 +28,21 @@ void DatabaseReloader::load_initial(const Sources& sources) {
 void DatabaseReloader::update_sources(const Sources& sources) {
   store_sources(sources);
   publish_locator();
-  check_files();
+  reload_changed_files();
 }
 
-void DatabaseReloader::check_files() {
+void DatabaseReloader::reload_changed_files() {
   for (WatchedFile& file : files_) {
     const FileStamp now = FileStamp::from_path(file.path);
-    if (file.load_error.empty() && file.database.layer && now == file.tried) continue;
+    if (file.load_error.empty() && file.database.table && now == file.tried) continue;
     file.seen = file.tried = now;
     start_reload(file);
   }
 }
 
 void DatabaseReloader::store_sources(const Sources& sources) {
-  configured_layer_ =
-      sources.configured_networks.empty() ? nullptr : table_from_networks(sources.configured_networks);
+  configured_table_ =
+      sources.configured_networks.empty() ? nullptr : build_location_table(sources.configured_networks);
   max_bytes_ = sources.max_bytes;
   std::vector<WatchedFile> before = std::exchange(files_, {});
   for (const std::string& path : sources.files) {
@@ -70,7 +70,7 @@ void DatabaseReloader::poll_files() {
 
 void DatabaseReloader::start_reload(const WatchedFile& file) {
   if (!thread_) thread_ = std::make_unique<BlockingThread>(loop_);
-  thread_->submit_job([path = file.path, most = max_bytes_] { return read_database(path, most); },
+  thread_->submit_job([path = file.path, max_bytes = max_bytes_] { return read_database(path, max_bytes); },
                       [this, path = file.path](Result<Database> read) {
                         const auto wanted =
                             std::find_if(files_.begin(), files_.end(),
@@ -94,13 +94,14 @@ void DatabaseReloader::apply_load_result(WatchedFile& file, Result<Database> rea
   file.load_error = read.error().context;
   // The file is still being written, so retry at the next poll.
   if (read.error().retryable) file.tried = {};
-  logger_.error(file.load_error + (file.database.layer ? "; the previous data stay in use"
+  logger_.error(file.load_error + (file.database.table ? "; the previous data stay in use"
                                                        : "; the places in this file stay unknown"));
 }
 
 void DatabaseReloader::warn_if_old(WatchedFile& file) {
   if (file.is_age_logged) return;
-  const std::optional<std::string> warning = age_warning(file.database, file.path, loop_.wall_ms());
+  const std::optional<std::string> warning =
+      outdated_database_warning(file.database, file.path, loop_.wall_ms());
   if (!warning) return;
   file.is_age_logged = true;
   logger_.warning(*warning);
@@ -109,7 +110,7 @@ void DatabaseReloader::warn_if_old(WatchedFile& file) {
 std::optional<DataCoverage> DatabaseReloader::coverage() const {
   DataCoverage all;
   for (const WatchedFile& file : files_) {
-    if (!file.database.layer && file.load_error.empty()) return std::nullopt;
+    if (!file.database.table && file.load_error.empty()) return std::nullopt;
     all.add(file.database.coverage);
   }
   return all;
@@ -117,9 +118,9 @@ std::optional<DataCoverage> DatabaseReloader::coverage() const {
 
 void DatabaseReloader::publish_locator() {
   std::vector<std::shared_ptr<const LocationTable>> layers;
-  if (configured_layer_) layers.push_back(configured_layer_);
+  if (configured_table_) layers.push_back(configured_table_);
   for (const WatchedFile& file : files_) {
-    if (file.database.layer) layers.push_back(file.database.layer);
+    if (file.database.table) layers.push_back(file.database.table);
   }
   on_locator_(std::make_shared<const Locator>(std::move(layers)));
 }

@@ -46,12 +46,12 @@ class DatabaseReloader {
   DatabaseReloader& operator=(const DatabaseReloader&) = delete;
 
   // Loads all files synchronously. Call once at startup.
-  void load_initial(const Sources& sources);
+  void load_at_startup(const Sources& sources);
   // Replaces the sources. Configured networks apply immediately, and changed files as soon as they have been
   // loaded.
   void update_sources(const Sources& sources);
   // Reloads the files that changed or failed to load, without waiting for the next periodic check.
-  void check_files();
+  void reload_changed_files();
   const std::vector<WatchedFile>& files() const { return files_; }
   // Returns the combined coverage of the loaded files, or nullopt while a file awaits its first load.
   std::optional<DataCoverage> coverage() const;
@@ -67,7 +67,7 @@ class DatabaseReloader {
   EventLoop& loop_;
   const LocatorCallback on_locator_;
   const Logger logger_;
-  std::shared_ptr<const LocationTable> configured_layer_;
+  std::shared_ptr<const LocationTable> configured_table_;
   std::vector<WatchedFile> files_;
   std::uint64_t max_bytes_ = 0;
   Timer poll_timer_;

@@ -37,7 +37,7 @@ std::string in_capitals(std::string_view text) {
 }
 
 // Returns a field in a form that is safe to log.
-std::string excerpt_of(std::string_view field) {
+std::string loggable_excerpt(std::string_view field) {
   std::string text(field.substr(0, 50));
   for (char& c : text) c = c < ' ' || c > '~' ? '?' : c;
   return "'" + text + "'";
@@ -45,7 +45,7 @@ std::string excerpt_of(std::string_view field) {
 
 Result<NetworkLocation> parse_feed_line(std::string_view line) {
   const auto invalid = [](std::string_view field, const char* expected) {
-    return fail(ErrorCode::kInvalid, ErrorSource::kOperator, excerpt_of(field) + " is not " + expected);
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator, loggable_excerpt(field) + " is not " + expected);
   };
   const std::string_view prefix = next_field(line);
   const Result<Cidr> network = Cidr::parse(prefix);
@@ -57,8 +57,8 @@ Result<NetworkLocation> parse_feed_line(std::string_view line) {
   if (place.country.is_unknown() && !country.empty() && country != "ZZ")
     return invalid(country, "a country code");
   place.continent = place.country.continent();
-  if (const std::optional<AreaId> area = area_of_subdivision(place.country, in_capitals(next_field(line))))
-    place.at = areas()[*area].centre;
+  if (const std::optional<AreaId> area = find_subdivision_area(place.country, in_capitals(next_field(line))))
+    place.coordinates = all_areas()[*area].centre;
   return NetworkLocation{Cidr::containing(network->base_address(), network->prefix_length()), place};
 }
 
@@ -74,7 +74,7 @@ struct SkippedLines {
 };
 
 struct FeedEntry {
-  V6 first;
+  Ipv6Number first;
   unsigned bits;
   bool is_v4;
   std::size_t line;
@@ -86,8 +86,8 @@ struct FeedEntry {
 FeedEntry feed_entry(const NetworkLocation& placed, std::size_t line) {
   const SocketAddress first = placed.network.base_address();
   const bool is_v4 = first.family() == AF_INET;
-  return {is_v4 ? V6{ipv4_to_number(first)} : ipv6_to_number(first), placed.network.prefix_length(), is_v4,
-          line, placed};
+  return {is_v4 ? Ipv6Number{ipv4_to_number(first)} : ipv6_to_number(first), placed.network.prefix_length(),
+          is_v4, line, placed};
 }
 
 // Keeps the first entry of each prefix.
@@ -134,7 +134,7 @@ Result<Database> read_geofeed(std::string_view text, const std::string& name) {
                     (skipped.count == 0 ? "no line has a country" : skipped.text));
   }
   Database database;
-  database.layer = table_from_networks(without_repeats(std::move(entries), skipped));
+  database.table = build_location_table(without_repeats(std::move(entries), skipped));
   database.type = "geofeed";
   if (skipped.count > 0) {
     database.warning = name + ": skipped " + std::to_string(skipped.count) +

@@ -26,11 +26,11 @@ void fill(std::vector<Block<Number>> blocks, AddressRangeMap<Number>& to) {
     const Number last = open.back().last;
     open.pop_back();
     if (last != AddressRangeMap<Number>::kLast)
-      to.assign_from(static_cast<Number>(last + 1), open.empty() ? 0 : open.back().value);
+      to.start_range(static_cast<Number>(last + 1), open.empty() ? 0 : open.back().value);
   };
   for (const Block<Number>& block : blocks) {
     while (!open.empty() && open.back().last < block.first) close();
-    to.assign_from(block.first, block.value);
+    to.start_range(block.first, block.value);
     open.push_back(block);
   }
   while (!open.empty()) close();
@@ -38,10 +38,10 @@ void fill(std::vector<Block<Number>> blocks, AddressRangeMap<Number>& to) {
 
 }  // namespace
 
-std::shared_ptr<const LocationTable> table_from_networks(const std::vector<NetworkLocation>& networks) {
+std::shared_ptr<const LocationTable> build_location_table(const std::vector<NetworkLocation>& networks) {
   auto layer = std::make_shared<LocationTable>();
-  std::vector<Block<V4>> v4;
-  std::vector<Block<V6>> v6;
+  std::vector<Block<Ipv4Number>> v4;
+  std::vector<Block<Ipv6Number>> v6;
   std::map<Place, std::uint32_t> values;
   for (const NetworkLocation& each : networks) {
     const auto [known, is_new] =

@@ -15,8 +15,8 @@ namespace meridian::geo {
 struct LocationTable {
   // Indexed by the values in `v4` and `v6`; index 0 is the unknown place.
   std::vector<Place> places = {Place()};
-  AddressRangeMap<V4> v4;
-  AddressRangeMap<V6> v6;
+  AddressRangeMap<Ipv4Number> v4;
+  AddressRangeMap<Ipv6Number> v6;
   std::set<std::string> regions = {};  // owns the region names that `places` point to
 };
 
@@ -26,6 +26,6 @@ struct NetworkLocation {
   bool operator==(const NetworkLocation&) const = default;
 };
 // Builds a layer from configured networks. The longest prefix wins, and among equal prefixes the last entry.
-std::shared_ptr<const LocationTable> table_from_networks(const std::vector<NetworkLocation>& networks);
+std::shared_ptr<const LocationTable> build_location_table(const std::vector<NetworkLocation>& networks);
 
 }  // namespace meridian::geo

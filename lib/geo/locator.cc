@@ -15,32 +15,36 @@ struct Locator::RangeMatch {
 
 namespace {
 
-const AddressRangeMap<V4>& ranges_of(const LocationTable& layer, V4) { return layer.v4; }
-const AddressRangeMap<V6>& ranges_of(const LocationTable& layer, V6) { return layer.v6; }
+const AddressRangeMap<Ipv4Number>& ranges_for_family(const LocationTable& layer, Ipv4Number) {
+  return layer.v4;
+}
+const AddressRangeMap<Ipv6Number>& ranges_for_family(const LocationTable& layer, Ipv6Number) {
+  return layer.v6;
+}
 
 template <class Known>
 bool contradict(const Known& a, const Known& b) {
   return a != Known() && b != Known() && a != b;
 }
 
-void complete(Place& place, const Place& more) {
+void fill_missing_fields(Place& place, const Place& more) {
   if (place.asn == 0) place.asn = more.asn;
   if (place.region.empty()) place.region = more.region;
   if (contradict(place.country, more.country) || contradict(place.continent, more.continent)) return;
   if (place.country.is_unknown()) place.country = more.country;
   if (place.continent.empty()) place.continent = more.continent;
-  if (!place.at) place.at = more.at;
+  if (!place.coordinates) place.coordinates = more.coordinates;
 }
 
-int leading_zeros(V4 number) { return std::countl_zero(number); }
-int leading_zeros(V6 number) {
+int leading_zeros(Ipv4Number number) { return std::countl_zero(number); }
+int leading_zeros(Ipv6Number number) {
   const auto high = static_cast<std::uint64_t>(number >> 64U);
   return high != 0 ? std::countl_zero(high) : 64 + std::countl_zero(static_cast<std::uint64_t>(number));
 }
 
 // Returns the prefix length of the widest network that contains `address` and lies within [first, last].
 template <class Number>
-unsigned widest(Number address, Number first, Number last) {
+unsigned widest_prefix_length(Number address, Number first, Number last) {
   int bits = 0;
   if (first != 0) bits = leading_zeros(static_cast<Number>(address ^ (first - 1))) + 1;
   if (last != AddressRangeMap<Number>::kLast)
@@ -49,7 +53,7 @@ unsigned widest(Number address, Number first, Number last) {
 }
 
 template <class Number>
-Cidr network_of(Number address, unsigned bits) {
+Cidr containing_network(Number address, unsigned bits) {
   return Cidr::containing(number_to_address(address), bits);
 }
 
@@ -59,25 +63,25 @@ template <class Number>
 Locator::RangeMatch<Number> Locator::look_up(Number address) const {
   RangeMatch<Number> found;
   for (const std::shared_ptr<const LocationTable>& layer : layers_) {
-    const typename AddressRangeMap<Number>::Range range = ranges_of(*layer, address).find(address);
+    const typename AddressRangeMap<Number>::Range range = ranges_for_family(*layer, address).find(address);
     found.first = std::max(found.first, range.first);
     found.last = std::min(found.last, range.last);
-    if (range.value != 0) complete(found.place, layer->places[range.value]);
+    if (range.value != 0) fill_missing_fields(found.place, layer->places[range.value]);
   }
   return found;
 }
 
 LocatedNetwork Locator::find(const SocketAddress& address) const {
-  const SocketAddress plain = embedded_v4(address);
+  const SocketAddress plain = extract_embedded_ipv4(address);
   if (plain.family() == AF_INET) {
-    const V4 number = ipv4_to_number(plain);
-    const RangeMatch<V4> found = look_up(number);
-    return {found.place, network_of(number, widest(number, found.first, found.last))};
+    const Ipv4Number number = ipv4_to_number(plain);
+    const RangeMatch<Ipv4Number> found = look_up(number);
+    return {found.place, containing_network(number, widest_prefix_length(number, found.first, found.last))};
   }
   if (plain.family() != AF_INET6) return {};
-  const V6 number = ipv6_to_number(plain);
-  const RangeMatch<V6> found = look_up(number);
-  return {found.place, network_of(number, widest(number, found.first, found.last))};
+  const Ipv6Number number = ipv6_to_number(plain);
+  const RangeMatch<Ipv6Number> found = look_up(number);
+  return {found.place, containing_network(number, widest_prefix_length(number, found.first, found.last))};
 }
 
 template <class Number>
@@ -92,8 +96,8 @@ void Locator::visit_networks(const OnNetwork& call) const {
       found.last = next.last;
     }
     for (Number at = found.first;;) {
-      const unsigned bits = widest(at, at, found.last);
-      call(network_of(at, bits), found.place);
+      const unsigned bits = widest_prefix_length(at, at, found.last);
+      call(containing_network(at, bits), found.place);
       const Number last = last_address_in_network(at, bits);
       if (last == found.last) break;
       at = static_cast<Number>(last + 1);
@@ -105,9 +109,9 @@ void Locator::visit_networks(const OnNetwork& call) const {
 
 void Locator::for_each_network(int family, const OnNetwork& call) const {
   if (family == AF_INET)
-    visit_networks<V4>(call);
+    visit_networks<Ipv4Number>(call);
   else
-    visit_networks<V6>(call);
+    visit_networks<Ipv6Number>(call);
 }
 
 }  // namespace meridian::geo

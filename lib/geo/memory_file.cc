@@ -63,7 +63,7 @@ Result<MemoryFile> MemoryFile::create() {
   return MemoryFile(fd);
 }
 
-Result<MemoryFile> MemoryFile::copy_of(const std::string& path, std::uint64_t max_bytes) {
+Result<MemoryFile> MemoryFile::copy_from_file(const std::string& path, std::uint64_t max_bytes) {
   // O_NONBLOCK keeps open() from blocking if the path is a FIFO.
   const int from = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (from < 0) return io_failure("cannot read " + path);

@@ -13,7 +13,7 @@ class MemoryFile {
  public:
   [[nodiscard]] static Result<MemoryFile> create();
   // Copies a file into memory. Fails if it is larger than `max_bytes` or changes during the copy.
-  [[nodiscard]] static Result<MemoryFile> copy_of(const std::string& path, std::uint64_t max_bytes);
+  [[nodiscard]] static Result<MemoryFile> copy_from_file(const std::string& path, std::uint64_t max_bytes);
   ~MemoryFile();
   MemoryFile(MemoryFile&& other) noexcept;
   MemoryFile& operator=(MemoryFile&& other) noexcept;

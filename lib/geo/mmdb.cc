@@ -53,7 +53,7 @@ class Record {
       if (place.continent.empty() || place.continent == registered.continent()) place.country = registered;
     }
     if (!place.country.is_unknown()) place.continent = place.country.continent();
-    place.at = coordinates();
+    place.coordinates = coordinates();
     place.asn = asn();
     return place;
   }
@@ -127,56 +127,56 @@ class Tree {
   // Returns an error message, or "" on success.
   std::string_view read() {
     visit_node(0, 0, 0);
-    if (wrong_.empty() && to_.places.size() == 1)
+    if (error_.empty() && to_.places.size() == 1)
       return "the file has no countries, continents, coordinates or AS numbers";
-    return wrong_;
+    return error_;
   }
 
  private:
-  void visit_node(std::uint32_t node, V6 address, unsigned depth) {
+  void visit_node(std::uint32_t node, Ipv6Number address, unsigned depth) {
     // Detect cycles in a corrupt or truncated file: in a valid tree, each node is visited once.
-    if (depth == depth_ || ++visited_ > file_.metadata.node_count) wrong_ = "its search tree is damaged";
+    if (depth == depth_ || ++visited_ > file_.metadata.node_count) error_ = "its search tree is damaged";
     MMDB_search_node_s read;
-    if (wrong_.empty() && MMDB_read_node(&file_, node, &read) != MMDB_SUCCESS)
-      wrong_ = "its search tree is damaged";
-    if (!wrong_.empty()) return;
+    if (error_.empty() && MMDB_read_node(&file_, node, &read) != MMDB_SUCCESS)
+      error_ = "its search tree is damaged";
+    if (!error_.empty()) return;
     visit_record(read.left_record, read.left_record_type, read.left_record_entry, address, depth + 1);
-    const V6 bit = V6{1} << (depth_ - depth - 1);
+    const Ipv6Number bit = Ipv6Number{1} << (depth_ - depth - 1);
     visit_record(read.right_record, read.right_record_type, read.right_record_entry, address | bit,
                  depth + 1);
   }
 
-  void visit_record(std::uint64_t record, std::uint8_t type, const MMDB_entry_s& entry, V6 address,
+  void visit_record(std::uint64_t record, std::uint8_t type, const MMDB_entry_s& entry, Ipv6Number address,
                     unsigned depth) {
-    if (!wrong_.empty()) return;
+    if (!error_.empty()) return;
     switch (type) {
       case MMDB_RECORD_TYPE_SEARCH_NODE:
         // Skip aliases of the IPv4 subtree at IPv6 prefixes that embed IPv4 addresses.
         if (depth_ == 128 && address != 0 && record == file_.ipv4_start_node.node_value)
-          return begin(address, depth, 0);
+          return begin_range(address, depth, 0);
         return visit_node(static_cast<std::uint32_t>(record), address, depth);
       case MMDB_RECORD_TYPE_EMPTY:
-        return begin(address, depth, 0);
+        return begin_range(address, depth, 0);
       case MMDB_RECORD_TYPE_DATA:
-        return begin(address, depth, value_of(entry));
+        return begin_range(address, depth, place_index_for(entry));
       default:
-        wrong_ = "its search tree is damaged";
+        error_ = "its search tree is damaged";
     }
   }
 
   // In a dual-stack file, IPv4 occupies the first 2^32 addresses.
-  void begin(V6 address, unsigned depth, std::uint32_t value) {
+  void begin_range(Ipv6Number address, unsigned depth, std::uint32_t value) {
     const bool is_v4 = depth_ == 32 || (address >> 32U) == 0;
-    if (is_v4) to_.v4.assign_from(static_cast<V4>(address), value);
-    if (!is_v4 || (depth_ == 128 && depth < 96)) to_.v6.assign_from(address, value);
+    if (is_v4) to_.v4.start_range(static_cast<Ipv4Number>(address), value);
+    if (!is_v4 || (depth_ == 128 && depth < 96)) to_.v6.start_range(address, value);
   }
 
-  std::uint32_t value_of(const MMDB_entry_s& entry) {
+  std::uint32_t place_index_for(const MMDB_entry_s& entry) {
     const auto [known, is_new] = values_.emplace(entry.offset, 0);
     if (!is_new) return known->second;
     Record record(entry);
     const Place place = record.place();
-    if (record.is_broken()) wrong_ = "its data are damaged";
+    if (record.is_broken()) error_ = "its data are damaged";
     const auto [same, is_new_place] = places_.emplace(place, static_cast<std::uint32_t>(to_.places.size()));
     if (is_new_place) to_.places.push_back(place);
     return known->second = same->second;
@@ -186,7 +186,7 @@ class Tree {
   LocationTable& to_;
   const unsigned depth_;
   std::uint64_t visited_ = 0;
-  std::string_view wrong_;
+  std::string_view error_;
   std::unordered_map<std::uint32_t, std::uint32_t> values_;  // place index, keyed by record offset
   std::map<Place, std::uint32_t> places_ = {{Place(), 0}};
 };
@@ -209,7 +209,7 @@ std::string_view read(const MMDB_s& file, Database& to) {
   if (const std::string_view wrong = Tree(file, *layer).read(); !wrong.empty()) return wrong;
   layer->v4.shrink_to_fit();
   layer->v6.shrink_to_fit();
-  to.layer = std::move(layer);
+  to.table = std::move(layer);
   if (file.metadata.database_type != nullptr) to.type = file.metadata.database_type;
   to.built_s = static_cast<std::int64_t>(file.metadata.build_epoch);
   return {};

@@ -10,13 +10,13 @@
 namespace meridian::geo {
 
 // IP addresses as host-order integers, for range arithmetic.
-using V4 = std::uint32_t;
-using V6 = unsigned __int128;
+using Ipv4Number = std::uint32_t;
+using Ipv6Number = unsigned __int128;
 
-V4 ipv4_to_number(const SocketAddress& address);
-V6 ipv6_to_number(const SocketAddress& address);
-SocketAddress number_to_address(V4 number);
-SocketAddress number_to_address(V6 number);
+Ipv4Number ipv4_to_number(const SocketAddress& address);
+Ipv6Number ipv6_to_number(const SocketAddress& address);
+SocketAddress number_to_address(Ipv4Number number);
+SocketAddress number_to_address(Ipv6Number number);
 
 // Returns the last address of the network with the base `first` and the prefix length `bits`.
 template <class Number>
@@ -38,7 +38,7 @@ class AddressRangeMap {
   static constexpr Number kLast = static_cast<Number>(~Number{0});
 
   // Assigns `value` to all addresses from `first` on. `first` must not be lower than in the previous call.
-  void assign_from(Number first, std::uint32_t value) {
+  void start_range(Number first, std::uint32_t value) {
     if (firsts_.back() == first) {
       values_.back() = value;
     } else if (values_.back() != value) {

@@ -35,7 +35,7 @@ std::unordered_map<std::string, AreaId> index_subdivisions() {
 
 }  // namespace
 
-std::optional<AreaId> area_of_subdivision(Country country, std::string_view code) {
+std::optional<AreaId> find_subdivision_area(Country country, std::string_view code) {
   static const std::unordered_map<std::string, AreaId> index = index_subdivisions();
   std::string key = country.text() + "-";
   key.append(code.starts_with(key) ? code.substr(key.size()) : code);

@@ -7,8 +7,8 @@
 namespace meridian::health {
 namespace {
 
-using wire::AddressState;
-using wire::RegionState;
+using wire::AddressFaultState;
+using wire::RegionHealthState;
 
 struct FamilyEvidence {
   bool exists = false;
@@ -16,13 +16,13 @@ struct FamilyEvidence {
   bool answers = false;
 };
 
-FamilyEvidence evidence_of(const RegionProbeResults& readings, AddressFamily family) {
+FamilyEvidence collect_family_evidence(const RegionProbeResults& readings, AddressFamily family) {
   FamilyEvidence evidence;
   for (const AddressProbeResults& address : readings.addresses) {
-    if (address_family_of(address.host) != family) continue;
+    if (host_address_family(address.host) != family) continue;
     evidence.exists = true;
     evidence.has_answered = evidence.has_answered || address.probes->has_ever_succeeded();
-    evidence.answers = evidence.answers || address.probes->last_probe_answered();
+    evidence.answers = evidence.answers || address.probes->was_last_probe_answered();
   }
   return evidence;
 }
@@ -32,7 +32,8 @@ bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily fami
   bool has_answered = false, other_has_answered = false;
   std::size_t silent_regions = 0;
   for (const RegionProbeResults& region : regions) {
-    const FamilyEvidence evidence = evidence_of(region, family), other = evidence_of(region, other_family);
+    const FamilyEvidence evidence = collect_family_evidence(region, family),
+                         other = collect_family_evidence(region, other_family);
     other_has_answered = other_has_answered || other.has_answered;
     // A response from the observer's own network proves nothing about its route to other regions.
     if (region.is_own && regions.size() > 1) continue;
@@ -44,14 +45,15 @@ bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily fami
 }
 
 AddressFamily unproven_family(const RegionProbeResults& readings) {
-  const bool has_ipv4 = evidence_of(readings, AddressFamily::kIpv4).has_answered;
-  if (has_ipv4 == evidence_of(readings, AddressFamily::kIpv6).has_answered) return AddressFamily::kNone;
+  const bool has_ipv4 = collect_family_evidence(readings, AddressFamily::kIpv4).has_answered;
+  if (has_ipv4 == collect_family_evidence(readings, AddressFamily::kIpv6).has_answered)
+    return AddressFamily::kNone;
   return has_ipv4 ? AddressFamily::kIpv6 : AddressFamily::kIpv4;
 }
 
 // The best result among the ports of one address.
 struct HostState {
-  std::optional<RegionState> state;  // nullopt until a port has a result
+  std::optional<RegionHealthState> state;  // nullopt until a port has a result
   std::string why;
   bool has_unknown_port = false;
   bool is_draining = false;
@@ -64,68 +66,72 @@ struct HostState {
     has_unknown_port = has_unknown_port || !probes.is_state_known();
     if (!probes.is_state_known()) return;
     is_steady = is_steady || probes.is_stably_healthy();
-    answers_steadily = answers_steadily || (probes.responds_consistently() && !probes.has_just_recovered());
-    is_improving = is_improving || probes.last_probe_succeeded();
+    answers_steadily =
+        answers_steadily || (probes.is_consistently_responding() && !probes.has_just_recovered());
+    is_improving = is_improving || probes.was_last_probe_successful();
     // Treat a just-recovered address as still ill. A short outage hits a region's addresses at slightly
     // different times, and their ill periods must overlap.
-    const RegionState seen = probes.has_just_recovered() ? RegionState::kIll : probes.state();
+    const RegionHealthState seen = probes.has_just_recovered() ? RegionHealthState::kIll : probes.state();
     if (state && *state <= seen) return;
     state = seen;
     why = probes.has_just_recovered() ? "probes failed a moment ago" : probes.failure_reason();
     is_draining = reading.is_draining;
   }
-  bool is_known() const { return state && (*state != RegionState::kDead || !has_unknown_port); }
+  bool is_known() const { return state && (*state != RegionHealthState::kDead || !has_unknown_port); }
 };
 using HostStates = std::map<std::string, HostState>;
 
-void list_faults(const HostStates& hosts, wire::Observation& to) {
+void list_faults(const HostStates& hosts, wire::HealthObservation& to) {
   const auto any = [&](const auto& test) {
     return std::any_of(hosts.begin(), hosts.end(), [&](const auto& each) { return test(each.second); });
   };
   // Report faults only if another address is stable; otherwise the whole region or the path to it may be
   // failing or recovering. In an ill region, an address that consistently returns errors counts as stable.
   const bool has_reference = any([&to](const HostState& host) {
-    return to.state == RegionState::kIll ? host.answers_steadily : host.is_steady;
+    return to.state == RegionHealthState::kIll ? host.answers_steadily : host.is_steady;
   });
   const bool has_serving =
-      any([](const HostState& host) { return host.state == RegionState::kUp && !host.is_draining; });
+      any([](const HostState& host) { return host.state == RegionHealthState::kUp && !host.is_draining; });
   for (const auto& [address, host] : hosts) {
     if (address.empty()) continue;
     if (!host.is_known() || !has_reference || (*host.state > to.state && host.is_improving)) {
       to.abstains.push_back(address);
     } else if (*host.state > to.state) {
-      const bool is_dead = *host.state == RegionState::kDead;
-      to.faults->push_back({address, "", is_dead ? AddressState::kDead : AddressState::kFailing, host.why});
+      const bool is_dead = *host.state == RegionHealthState::kDead;
+      to.faults->push_back(
+          {address, "", is_dead ? AddressFaultState::kDead : AddressFaultState::kFailing, host.why});
     } else if (host.is_draining && has_serving) {
-      to.faults->push_back({address, "", AddressState::kDraining, "the edge drains"});
+      to.faults->push_back({address, "", AddressFaultState::kDraining, "the edge drains"});
     }
   }
 }
 
 }  // namespace
 
-AddressFamily address_family_of(const std::string& host) {
+AddressFamily host_address_family(const std::string& host) {
   if (host.find(':') != std::string::npos) return AddressFamily::kIpv6;
   const bool is_numeric = !host.empty() && host.find_first_not_of("0123456789.") == std::string::npos;
   return is_numeric ? AddressFamily::kIpv4 : AddressFamily::kNone;
 }
 
-AddressFamily unusable_family(std::span<const RegionProbeResults> regions) {
+AddressFamily find_unusable_address_family(std::span<const RegionProbeResults> regions) {
   if (is_unusable(regions, AddressFamily::kIpv6, AddressFamily::kIpv4)) return AddressFamily::kIpv6;
   return is_unusable(regions, AddressFamily::kIpv4, AddressFamily::kIpv6) ? AddressFamily::kIpv4
                                                                           : AddressFamily::kNone;
 }
 
-std::optional<wire::Observation> summarize_region(const RegionProbeResults& readings, AddressFamily unusable,
-                                                  std::span<const wire::AddressFault> site_faults) {
-  wire::Observation seen{readings.region, RegionState::kDead, "", std::vector<wire::AddressFault>()};
+std::optional<wire::HealthObservation> summarize_region_probes(
+    const RegionProbeResults& readings, AddressFamily unusable,
+    std::span<const wire::AddressFault> site_faults) {
+  wire::HealthObservation seen{readings.region, RegionHealthState::kDead, "",
+                               std::vector<wire::AddressFault>()};
   HostStates hosts;
   if (unusable == AddressFamily::kNone && readings.needs_history) unusable = unproven_family(readings);
   for (const AddressProbeResults& address : readings.addresses) {
     // An address that responds is usable, even if its family is considered unusable.
     const bool is_unusable_here = unusable != AddressFamily::kNone &&
-                                  address_family_of(address.host) == unusable &&
-                                  !address.probes->last_probe_answered();
+                                  host_address_family(address.host) == unusable &&
+                                  !address.probes->was_last_probe_answered();
     if (!is_unusable_here)
       hosts[address.host].add(address);
     else if (std::find(seen.abstains.begin(), seen.abstains.end(), address.host) == seen.abstains.end())
@@ -133,8 +139,8 @@ std::optional<wire::Observation> summarize_region(const RegionProbeResults& read
   }
   for (const wire::AddressFault& fault : site_faults) {
     const auto host = hosts.find(fault.address);
-    if (!fault.site.empty() || host == hosts.end() || host->second.state != RegionState::kUp) continue;
-    host->second.state = RegionState::kIll;
+    if (!fault.site.empty() || host == hosts.end() || host->second.state != RegionHealthState::kUp) continue;
+    host->second.state = RegionHealthState::kIll;
     host->second.why = fault.why;
   }
   bool has_unknown = hosts.empty();
@@ -146,8 +152,8 @@ std::optional<wire::Observation> summarize_region(const RegionProbeResults& read
     seen.why = host.why;
   }
   // An address without a result may still turn out to be healthy.
-  if (seen.state != RegionState::kUp && has_unknown) return std::nullopt;
-  if (seen.state == RegionState::kDead) {
+  if (seen.state != RegionHealthState::kUp && has_unknown) return std::nullopt;
+  if (seen.state == RegionHealthState::kDead) {
     seen.abstains.clear();
     return seen;
   }
@@ -160,12 +166,13 @@ std::optional<wire::Observation> summarize_region(const RegionProbeResults& read
   return seen;
 }
 
-bool probes_contradict_state(const RegionProbeResults& readings, RegionState state) {
+bool is_state_contradicted(const RegionProbeResults& readings, RegionHealthState state) {
   const auto& all = readings.addresses;
   // One stable address confirms that a region is alive, and a single response contradicts the dead state.
-  if (state == RegionState::kDead)
-    return std::any_of(all.begin(), all.end(),
-                       [](const AddressProbeResults& each) { return each.probes->last_probe_answered(); });
+  if (state == RegionHealthState::kDead)
+    return std::any_of(all.begin(), all.end(), [](const AddressProbeResults& each) {
+      return each.probes->was_last_probe_answered();
+    });
   return std::none_of(all.begin(), all.end(), [state](const AddressProbeResults& each) {
     return each.probes->is_state_known() && each.probes->state() <= state &&
            !each.probes->has_contradicting_probes();

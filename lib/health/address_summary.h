@@ -13,7 +13,7 @@
 namespace meridian::health {
 
 enum class AddressFamily : std::uint8_t { kNone, kIpv4, kIpv6 };  // kNone is for host names
-AddressFamily address_family_of(const std::string& host);
+AddressFamily host_address_family(const std::string& host);
 
 // The probe results for one port of one address.
 struct AddressProbeResults {
@@ -35,15 +35,16 @@ struct RegionProbeResults {
 // Returns the address family that this observer cannot use, or kNone. A family is unusable if the other
 // family works, none of its addresses in other regions responds, and it either has never responded or is
 // silent in at least two regions that respond over the other family.
-AddressFamily unusable_family(std::span<const RegionProbeResults> regions);
+AddressFamily find_unusable_address_family(std::span<const RegionProbeResults> regions);
 
 // Returns the observation of a region, or nullopt if there are too few results. A region is as healthy as its
 // best address, and every worse address is reported as a fault. `site_faults` are the results of site probes;
 // a fault without a site fails its address for all sites.
-std::optional<wire::Observation> summarize_region(const RegionProbeResults& readings, AddressFamily unusable,
-                                                  std::span<const wire::AddressFault> site_faults);
+std::optional<wire::HealthObservation> summarize_region_probes(
+    const RegionProbeResults& readings, AddressFamily unusable,
+    std::span<const wire::AddressFault> site_faults);
 
 // Returns true if recent probes contradict a region's `state`.
-bool probes_contradict_state(const RegionProbeResults& readings, wire::RegionState state);
+bool is_state_contradicted(const RegionProbeResults& readings, wire::RegionHealthState state);
 
 }  // namespace meridian::health

@@ -19,7 +19,7 @@ ObserverAssignment::ObserverAssignment(std::span<const ObserverCandidate> member
   }
 }
 
-std::vector<std::string> ObserverAssignment::observers_of(std::string_view region) const {
+std::vector<std::string> ObserverAssignment::observers_for_region(std::string_view region) const {
   std::vector<std::pair<std::uint64_t, const std::vector<std::string>*>> others;
   const std::uint64_t seed = hash_bytes(region);
   for (const auto& [name, members] : regions_) {
@@ -50,7 +50,7 @@ std::vector<std::string> ObserverAssignment::regions_observed_by(std::string_vie
   });
   if (!may_observe) return seen;
   for (const auto& [region, members] : regions_) {
-    const std::vector<std::string> observers = observers_of(region);
+    const std::vector<std::string> observers = observers_for_region(region);
     if (std::find(observers.begin(), observers.end(), member) != observers.end()) seen.push_back(region);
   }
   return seen;

@@ -28,7 +28,7 @@ class ObserverAssignment {
   explicit ObserverAssignment(std::span<const ObserverCandidate> members);
 
   // Returns the names of the members that observe `region`. The region need not have members itself.
-  std::vector<std::string> observers_of(std::string_view region) const;
+  std::vector<std::string> observers_for_region(std::string_view region) const;
   // Returns the regions that `member` observes, among those that have members.
   std::vector<std::string> regions_observed_by(std::string_view member) const;
 

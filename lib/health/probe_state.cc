@@ -6,10 +6,10 @@
 namespace meridian::health {
 namespace {
 
-using wire::RegionState;
+using wire::RegionHealthState;
 
 // Counts the set bits among the last `count` probes.
-unsigned among_last(std::uint64_t bits, unsigned count) {
+unsigned count_recent_bits(std::uint64_t bits, unsigned count) {
   return static_cast<unsigned>(std::popcount(bits & ((std::uint64_t{1} << count) - 1)));
 }
 
@@ -32,12 +32,12 @@ void ProbeState::record_probe(const ProbeResult& probe) {
   silent_ = (silent_ << 1) | (probe.status == 0 ? 1 : 0);
   if (!is_good) failure_reason_ = std::move(failure);
   update_latency_baseline(probe, is_good);
-  const RegionState before = state_;
+  const RegionHealthState before = state_;
   state_ = next_state();
   good_in_a_row_ = is_good ? std::min(good_in_a_row_ + 1, kNeverFailed) : 0;
-  if (before == RegionState::kUp && state_ == RegionState::kIll) was_ill_ = true;
-  if (state_ == RegionState::kDead || is_stably_healthy()) was_ill_ = false;
-  if (state_ == RegionState::kUp && before != state_) failed_ = silent_ = 0;
+  if (before == RegionHealthState::kUp && state_ == RegionHealthState::kIll) was_ill_ = true;
+  if (state_ == RegionHealthState::kDead || is_stably_healthy()) was_ill_ = false;
+  if (state_ == RegionHealthState::kUp && before != state_) failed_ = silent_ = 0;
 }
 
 void ProbeState::update_latency_baseline(const ProbeResult& probe, bool is_good) {
@@ -59,32 +59,34 @@ void ProbeState::update_latency_baseline(const ProbeResult& probe, bool is_good)
   slow_for_ms_ = 0;
 }
 
-bool ProbeState::responds_consistently() const {
-  return has_probed_ && among_last(silent_, rules_.rise + kSteadyProbes) == 0;
+bool ProbeState::is_consistently_responding() const {
+  return has_probed_ && count_recent_bits(silent_, rules_.rise + kSteadyProbes) == 0;
 }
 
-bool ProbeState::recent_probes_unanswered() const { return among_last(silent_, rules_.fall) == rules_.fall; }
+bool ProbeState::are_recent_probes_unanswered() const {
+  return count_recent_bits(silent_, rules_.fall) == rules_.fall;
+}
 
-RegionState ProbeState::next_state() const {
-  if (state_ == RegionState::kUp) {
-    if (among_last(failed_, 2 * rules_.fall - 1) < rules_.fall) return RegionState::kUp;
-    return recent_probes_unanswered() ? RegionState::kDead : RegionState::kIll;
+RegionHealthState ProbeState::next_state() const {
+  if (state_ == RegionHealthState::kUp) {
+    if (count_recent_bits(failed_, 2 * rules_.fall - 1) < rules_.fall) return RegionHealthState::kUp;
+    return are_recent_probes_unanswered() ? RegionHealthState::kDead : RegionHealthState::kIll;
   }
-  if (among_last(failed_, rules_.rise) == 0) return RegionState::kUp;
-  if (recent_probes_unanswered()) return RegionState::kDead;
-  return among_last(silent_, rules_.rise) == 0 ? RegionState::kIll : state_;
+  if (count_recent_bits(failed_, rules_.rise) == 0) return RegionHealthState::kUp;
+  if (are_recent_probes_unanswered()) return RegionHealthState::kDead;
+  return count_recent_bits(silent_, rules_.rise) == 0 ? RegionHealthState::kIll : state_;
 }
 
 bool ProbeState::has_contradicting_probes() const {
   switch (state_) {
-    case RegionState::kUp:
-      return among_last(failed_, 2 * rules_.fall - 1) > 0;
-    case RegionState::kIll:
-      return (failed_ & 1) == 0 || !last_probe_answered();
-    case RegionState::kDead:
+    case RegionHealthState::kUp:
+      return count_recent_bits(failed_, 2 * rules_.fall - 1) > 0;
+    case RegionHealthState::kIll:
+      return (failed_ & 1) == 0 || !was_last_probe_answered();
+    case RegionHealthState::kDead:
       break;
   }
-  return last_probe_answered();
+  return was_last_probe_answered();
 }
 
 }  // namespace meridian::health

@@ -41,27 +41,27 @@ class ProbeState {
   void record_probe(const ProbeResult& probe);
   // Returns true once the probes support a state. A newly started observer must not report "up" for a region
   // that others have long found dead.
-  bool is_state_known() const { return has_ever_succeeded_ || state_ != wire::RegionState::kUp; }
+  bool is_state_known() const { return has_ever_succeeded_ || state_ != wire::RegionHealthState::kUp; }
   // Returns true if any probe has ever succeeded.
   bool has_ever_succeeded() const { return has_ever_succeeded_; }
   // Returns true if the last probe got a response, with any status.
-  bool last_probe_answered() const { return has_probed_ && (silent_ & 1) == 0; }
+  bool was_last_probe_answered() const { return has_probed_ && (silent_ & 1) == 0; }
   // Returns true if the last probe succeeded.
-  bool last_probe_succeeded() const { return has_probed_ && (failed_ & 1) == 0; }
+  bool was_last_probe_successful() const { return has_probed_ && (failed_ & 1) == 0; }
   // Returns true if no probe has failed for longer than a recovery takes.
   bool is_stably_healthy() const {
     return has_ever_succeeded_ && good_in_a_row_ >= rules_.rise + kSteadyProbes;
   }
   // Returns true if each of the last `rise` + kSteadyProbes probes got a response, with any status.
-  bool responds_consistently() const;
+  bool is_consistently_responding() const;
   // Returns true if the state has just changed from ill to up.
   bool has_just_recovered() const {
-    return state_ == wire::RegionState::kUp && was_ill_ && !is_stably_healthy();
+    return state_ == wire::RegionHealthState::kUp && was_ill_ && !is_stably_healthy();
   }
-  wire::RegionState state() const { return state_; }
+  wire::RegionHealthState state() const { return state_; }
   // Returns the reason for the last failure, or "" while the state is up.
   std::string failure_reason() const {
-    return state_ == wire::RegionState::kUp ? std::string() : failure_reason_;
+    return state_ == wire::RegionHealthState::kUp ? std::string() : failure_reason_;
   }
   // Returns true if recent probes contradict the current state.
   bool has_contradicting_probes() const;
@@ -76,11 +76,11 @@ class ProbeState {
 
   std::string describe_failure(const ProbeResult& probe) const;
   void update_latency_baseline(const ProbeResult& probe, bool is_good);
-  bool recent_probes_unanswered() const;  // true if none of the last `fall` probes got a response
-  wire::RegionState next_state() const;
+  bool are_recent_probes_unanswered() const;  // true if none of the last `fall` probes got a response
+  wire::RegionHealthState next_state() const;
 
   HealthCheckRules rules_;
-  wire::RegionState state_ = wire::RegionState::kUp;
+  wire::RegionHealthState state_ = wire::RegionHealthState::kUp;
   std::string failure_reason_;
   // History of recent probes, one bit each, with the newest in the lowest bit.
   std::uint64_t failed_ = 0;

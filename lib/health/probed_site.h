@@ -9,10 +9,10 @@ namespace meridian::health {
 // The settings that an observer needs to probe a site.
 struct ProbedSite {
   std::string name;
-  std::string host;                   // sent as Host and SNI
-  std::string path = "/";             // may include a query
-  std::vector<std::string> regions;   // regions that may serve the site; empty means all
-  std::vector<std::uint64_t> tokens;  // config::site_host_hash() of each of its hosts
+  std::string host;                        // sent as Host and SNI
+  std::string path = "/";                  // may include a query
+  std::vector<std::string> regions;        // regions that may serve the site; empty means all
+  std::vector<std::uint64_t> host_hashes;  // config::site_host_hash() of each of its hosts
 };
 
 }  // namespace meridian::health

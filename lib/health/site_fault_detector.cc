@@ -8,7 +8,7 @@ namespace meridian::health {
 namespace {
 
 // Returns the number of recent results in which `fall` failures count as a fault, as for region probes.
-unsigned window_of(const HealthCheckRules& rules) { return 2 * rules.fall - 1; }
+unsigned failure_window_size(const HealthCheckRules& rules) { return 2 * rules.fall - 1; }
 
 }  // namespace
 
@@ -17,7 +17,7 @@ void ResultHistory::add(bool is_good) {
   ++size_;
 }
 
-unsigned ResultHistory::failures(unsigned among_last) const {
+unsigned ResultHistory::count_recent_failures(unsigned among_last) const {
   return static_cast<unsigned>(
       std::popcount(failed_ & ((std::uint64_t{1} << std::min(among_last, 63U)) - 1)));
 }
@@ -29,25 +29,27 @@ void SiteFaultDetector::add_result(std::string failure) {
 
 void SiteFaultDetector::compare_with_reference(const ResultHistory& reference,
                                                const HealthCheckRules& rules) {
-  const unsigned window = window_of(rules);
+  const unsigned window = failure_window_size(rules);
   if (is_faulty_) {
-    is_faulty_ = !results_.all_recent_succeeded(rules.rise) && reference.failures(window) < rules.fall;
+    is_faulty_ =
+        !results_.all_recent_succeeded(rules.rise) && reference.count_recent_failures(window) < rules.fall;
     return;
   }
-  is_faulty_ = results_.failures(1) > 0 && results_.failures(window) >= rules.fall &&
+  is_faulty_ = results_.count_recent_failures(1) > 0 &&
+               results_.count_recent_failures(window) >= rules.fall &&
                reference.all_recent_succeeded(kCleanReferences);
 }
 
-bool SiteFaultDetector::needs_reference(const HealthCheckRules& rules) const {
-  return is_faulty_ || results_.failures(window_of(rules)) > 0;
+bool SiteFaultDetector::needs_reference_probe(const HealthCheckRules& rules) const {
+  return is_faulty_ || results_.count_recent_failures(failure_window_size(rules)) > 0;
 }
 
 std::int64_t SiteFaultDetector::probe_interval_ms(const ResultHistory& reference,
                                                   const HealthCheckRules& rules) const {
   const std::int64_t quick_ms = rules.interval_ms / 4;
   if (is_faulty_) return results_.all_recent_succeeded(1) ? quick_ms : rules.interval_ms;
-  const bool is_undecided =
-      results_.size() < rules.fall || (needs_reference(rules) && reference.failures(1) == 0);
+  const bool is_undecided = results_.size() < rules.fall ||
+                            (needs_reference_probe(rules) && reference.count_recent_failures(1) == 0);
   return is_undecided ? quick_ms : kIdleSiteIntervals * rules.interval_ms;
 }
 

@@ -13,9 +13,11 @@ class ResultHistory {
  public:
   void add(bool is_good);
   std::size_t size() const { return size_; }
-  unsigned failures(unsigned among_last) const;
+  unsigned count_recent_failures(unsigned among_last) const;
   // Returns true if there are at least `count` results, and the last `count` are good.
-  bool all_recent_succeeded(unsigned count) const { return size_ >= count && failures(count) == 0; }
+  bool all_recent_succeeded(unsigned count) const {
+    return size_ >= count && count_recent_failures(count) == 0;
+  }
 
  private:
   std::uint64_t failed_ = 0;  // one bit per result, with the newest in the lowest bit
@@ -39,7 +41,7 @@ class SiteFaultDetector {
   bool is_faulty() const { return is_faulty_; }
   const std::string& failure_reason() const { return failure_reason_; }
   // Returns true if recent requests to the address have failed, so that the reference is needed.
-  bool needs_reference(const HealthCheckRules& rules) const;
+  bool needs_reference_probe(const HealthCheckRules& rules) const;
   // Returns the delay between probes of the address: short while the result may be about to change, and long
   // otherwise, to spare a failing origin.
   std::int64_t probe_interval_ms(const ResultHistory& reference, const HealthCheckRules& rules) const;

@@ -13,17 +13,17 @@ namespace meridian::health {
 // Covers the time between a name server's startup and its first verdicts, which take several probe timeouts
 // for a region that drops packets. Until then, the node excludes regions that have responded neither to it
 // nor to a neighbour. Does no I/O; the caller passes monotonic time.
-class StartupCheck {
+class StartupHealthCheck {
  public:
   // The longest delay of a node's first DNS answer.
   static constexpr std::int64_t kMaxWaitMs = 2000;
 
   // Constructs a check that is already complete.
-  StartupCheck() = default;
-  StartupCheck(std::set<std::string> regions, const HealthCheckRules& rules, std::int64_t now_ms);
+  StartupHealthCheck() = default;
+  StartupHealthCheck(std::set<std::string> regions, const HealthCheckRules& rules, std::int64_t now_ms);
 
   // Applies the current observations of this node and its neighbours, and the current verdicts.
-  void update(std::span<const wire::Observation> observations, std::span<const wire::Verdict> verdicts,
+  void update(std::span<const wire::HealthObservation> observations, std::span<const wire::Verdict> verdicts,
               std::int64_t now_ms);
 
   // Returns true once the node may answer DNS queries.

@@ -4,12 +4,14 @@
 
 namespace meridian::health {
 
-std::vector<wire::Observation> UnreachedRegions::select_observations(
-    std::vector<wire::Observation> reached, std::span<const wire::Observation> unreached,
-    std::span<const wire::Observation> neighbours, std::int64_t now_ms) {
-  const auto answers = [](const wire::Observation& each) { return each.state != wire::RegionState::kDead; };
+std::vector<wire::HealthObservation> UnreachedRegionPolicy::observations_to_report(
+    std::vector<wire::HealthObservation> reached, std::span<const wire::HealthObservation> unreached,
+    std::span<const wire::HealthObservation> neighbours, std::int64_t now_ms) {
+  const auto answers = [](const wire::HealthObservation& each) {
+    return each.state != wire::RegionHealthState::kDead;
+  };
   const bool reaches_any = std::any_of(reached.begin(), reached.end(), answers);
-  for (const wire::Observation& own : unreached) {
+  for (const wire::HealthObservation& own : unreached) {
     const bool is_disputed = std::any_of(neighbours.begin(), neighbours.end(), [&](const auto& each) {
       return each.region == own.region && each.state < own.state;
     });

@@ -14,7 +14,7 @@ namespace meridian::health {
 // Decides whether a name server votes on a region that has not responded to it since startup. Such a region
 // is either dead or firewalled. The node assumes that it is dead if the node reaches another region and no
 // neighbour reaches this one. Does no I/O; the caller passes monotonic time.
-class UnreachedRegions {
+class UnreachedRegionPolicy {
  public:
   // A region counts as firewalled if a neighbour reaches it for this long while this node does not.
   static constexpr std::int64_t kFirewallMs = 10'000;
@@ -24,10 +24,9 @@ class UnreachedRegions {
 
   // Returns the observations to report: all of `reached`, and those of `unreached` on which the node votes.
   // `neighbours` has the current observations of all neighbours.
-  std::vector<wire::Observation> select_observations(std::vector<wire::Observation> reached,
-                                                     std::span<const wire::Observation> unreached,
-                                                     std::span<const wire::Observation> neighbours,
-                                                     std::int64_t now_ms);
+  std::vector<wire::HealthObservation> observations_to_report(
+      std::vector<wire::HealthObservation> reached, std::span<const wire::HealthObservation> unreached,
+      std::span<const wire::HealthObservation> neighbours, std::int64_t now_ms);
 
  private:
   std::set<std::string> expected_;

@@ -64,7 +64,7 @@ bool split_authority(std::string_view authority, std::string_view& host, std::st
   return is_host(host) && port_number(port) >= 0;
 }
 
-bool append_authority(std::string_view authority, int default_port, std::string& to) {
+bool append_normalized_authority(std::string_view authority, int default_port, std::string& to) {
   if (is_normal_name(authority)) {
     to += authority;
     return true;

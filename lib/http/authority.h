@@ -13,6 +13,6 @@ bool split_authority(std::string_view authority, std::string_view& host, std::st
 
 // Appends the normalized authority: a lowercase host without a trailing dot, and the port without leading
 // zeros unless it is `default_port`. Returns false if split_authority() fails.
-bool append_authority(std::string_view authority, int default_port, std::string& to);
+bool append_normalized_authority(std::string_view authority, int default_port, std::string& to);
 
 }  // namespace meridian::http

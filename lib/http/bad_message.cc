@@ -15,12 +15,12 @@ constexpr Entry kEntries[] = {
 #undef BAD
 };
 
-const Entry& entry(BadMessage reason) { return kEntries[static_cast<std::size_t>(reason)]; }
+const Entry& entry(BadMessageReason reason) { return kEntries[static_cast<std::size_t>(reason)]; }
 
 }  // namespace
 
-std::string_view token_of(BadMessage reason) { return entry(reason).token; }
-std::string_view explanation_of(BadMessage reason) { return entry(reason).explanation; }
-int status_of(BadMessage reason) { return entry(reason).status; }
+std::string_view bad_message_name(BadMessageReason reason) { return entry(reason).token; }
+std::string_view bad_message_explanation(BadMessageReason reason) { return entry(reason).explanation; }
+int bad_message_status(BadMessageReason reason) { return entry(reason).status; }
 
 }  // namespace meridian::http

@@ -7,7 +7,7 @@
 // is reported.
 namespace meridian::http {
 
-enum class BadMessage : std::uint8_t {
+enum class BadMessageReason : std::uint8_t {
 #define BAD(id, token, status, explanation) id,
 #include "lib/http/bad_message.def"
 #undef BAD
@@ -19,8 +19,9 @@ inline constexpr std::size_t kBadMessageCount = 0
 #undef BAD
     ;
 
-std::string_view token_of(BadMessage reason);
-std::string_view explanation_of(BadMessage reason);
-int status_of(BadMessage reason);  // status for a rejected request; a rejected response yields 502
+std::string_view bad_message_name(BadMessageReason reason);
+std::string_view bad_message_explanation(BadMessageReason reason);
+int bad_message_status(
+    BadMessageReason reason);  // status for a rejected request; a rejected response yields 502
 
 }  // namespace meridian::http

@@ -58,7 +58,7 @@ std::string_view unquote(std::string_view text) {
 bool add_names(std::string_view list, std::vector<std::string>& to) {
   bool good = true;
   bool any = false;
-  for_each_member(list, [&](std::string_view name) {
+  for_each_list_member(list, [&](std::string_view name) {
     any = true;
     good = is_token(name);
     if (good) to.emplace_back(name);
@@ -113,7 +113,7 @@ std::optional<std::int64_t> parse_delta_seconds(std::string_view text) {
 void parse_cache_control(std::string_view value, CacheControl& to) {
   // Fast path: uncacheable responses often have a single directive, which needs no splitting.
   if (const Directive* const alone = find_directive(value)) return apply(*alone, {}, false, to);
-  for_each_member(value, [&](std::string_view member) {
+  for_each_list_member(value, [&](std::string_view member) {
     const std::size_t equals = member.find('=');
     const Directive* directive = find_directive(member.substr(0, equals));
     if (directive == nullptr) return true;
@@ -135,7 +135,7 @@ std::optional<CacheControl> parse_targeted_cache_control(std::string_view value)
   return directives;
 }
 
-ResponseDirectives response_directives(const FieldList& fields) {
+ResponseDirectives parse_response_directives(const FieldList& fields) {
   static constexpr struct {
     FieldId field;
     DirectiveSource source;
@@ -157,7 +157,7 @@ ResponseDirectives response_directives(const FieldList& fields) {
   return result;
 }
 
-CacheControl request_directives(const FieldList& fields) {
+CacheControl parse_request_directives(const FieldList& fields) {
   CacheControl directives;
   if (fields.has(FieldId::kCacheControl)) {
     for (const Field& field : fields) {

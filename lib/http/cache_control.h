@@ -55,21 +55,21 @@ struct ResponseDirectives {
   DirectiveSource source = DirectiveSource::kNone;
   // Returns true if a targeted field applies, so that Cache-Control and Expires are ignored (RFC 9213 section
   // 2.2).
-  bool from_targeted_field() const { return source >= DirectiveSource::kCdnCacheControl; }
+  bool is_from_targeted_field() const { return source >= DirectiveSource::kCdnCacheControl; }
 };
 
 // Returns the directives of the first valid, non-empty header among Meridian-Cache-Control, CDN-Cache-Control
 // and Cache-Control.
-ResponseDirectives response_directives(const FieldList& fields);
+ResponseDirectives parse_response_directives(const FieldList& fields);
 
 // Parses the combined value of a targeted field. Returns nullopt if it must be ignored: it is empty, is not a
 // dictionary, or has a known directive of the wrong type.
 std::optional<CacheControl> parse_targeted_cache_control(std::string_view value);
 
 // Parses a request's Cache-Control, falling back to Pragma: no-cache if it is absent (RFC 9111 section 5.4).
-CacheControl request_directives(const FieldList& fields);
+CacheControl parse_request_directives(const FieldList& fields);
 
 // The fields that request_directives() reads.
-inline constexpr FieldSet kRequestDirectiveFields = {FieldId::kCacheControl, FieldId::kPragma};
+inline constexpr FieldIdSet kRequestDirectiveFields = {FieldId::kCacheControl, FieldId::kPragma};
 
 }  // namespace meridian::http

@@ -70,7 +70,7 @@ void write_detail(std::string_view detail, Writer& writer) {
 
 void write_forward(const CacheStatus& status, Writer& writer) {
   writer.text("; fwd=");
-  writer.text(cache_status_fwd_token(status.fwd));
+  writer.text(cache_status_fwd_token(status.forward_reason));
   writer.commit();
   if (status.fwd_status != 0) {
     writer.text("; fwd-status=");
@@ -88,7 +88,7 @@ std::string_view write_cache_status(const CacheStatus& status, std::string_view 
   Writer writer(out);
   writer.text(cache_name);
   writer.commit();
-  const bool forwarded = !status.hit && status.fwd != MissReason::kNone;
+  const bool forwarded = !status.hit && status.forward_reason != MissReason::kNone;
   if (status.hit) writer.text("; hit"), writer.commit();
   if (forwarded) write_forward(status, writer);
   if (status.ttl_s) {
@@ -102,8 +102,9 @@ std::string_view write_cache_status(const CacheStatus& status, std::string_view 
     writer.commit();
   }
   std::string_view detail = status.detail;
-  if (detail.empty() && forwarded && token_of(status.fwd) != cache_status_fwd_token(status.fwd))
-    detail = token_of(status.fwd);
+  if (detail.empty() && forwarded &&
+      bad_message_name(status.forward_reason) != cache_status_fwd_token(status.forward_reason))
+    detail = bad_message_name(status.forward_reason);
   if (!detail.empty()) write_detail(detail, writer);
   return writer.view();
 }

@@ -12,9 +12,10 @@ namespace meridian::http {
 
 struct CacheStatus {
   bool hit = false;
-  MissReason fwd = MissReason::kNone;  // reason for a miss; its more specific token is the default `detail`
-  int fwd_status = 0;                  // 0 omits the parameter
-  std::optional<std::int64_t> ttl_s;   // negative if the response is stale
+  MissReason forward_reason =
+      MissReason::kNone;              // reason for a miss; its more specific token is the default `detail`
+  int fwd_status = 0;                 // 0 omits the parameter
+  std::optional<std::int64_t> ttl_s;  // negative if the response is stale
   bool stored = false;
   bool collapsed = false;
   std::string_view key;     // "" omits the parameter

@@ -63,7 +63,7 @@ inline std::ptrdiff_t lowest_set_bit(int mask) { return __builtin_ctz(static_cas
 #endif
 
 // Returns the first byte that is not allowed in a field value: the CR at its end, or an invalid character.
-inline const char* skip_value(const char* p, const char* end) {
+inline const char* skip_field_value(const char* p, const char* end) {
 #if defined(__SSE2__)
   const __m128i low = _mm_set1_epi8(0x1f);
   const __m128i tab = _mm_set1_epi8('\t');
@@ -82,7 +82,7 @@ inline const char* skip_value(const char* p, const char* end) {
 }
 
 // Returns the first byte that is not allowed in a request target.
-inline const char* skip_target(const char* p, const char* end) {
+inline const char* skip_request_target(const char* p, const char* end) {
 #if defined(__SSE2__)
   const __m128i space = _mm_set1_epi8(0x20);
   const __m128i del = _mm_set1_epi8(0x7f);

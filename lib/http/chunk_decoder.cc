@@ -44,7 +44,7 @@ bool is_extension(const char* p, const char* end) {
 
 // Fields forbidden in trailers (RFC 9110 section 6.5.1): framing, routing, request modifiers, authentication
 // and content processing.
-constexpr FieldSet kNotInTrailers = {
+constexpr FieldIdSet kNotInTrailers = {
     FieldId::kTransferEncoding,
     FieldId::kContentLength,
     FieldId::kHost,
@@ -114,34 +114,37 @@ void ChunkDecoder::reset() {
   trailers_.clear();
 }
 
-ChunkDecoder::Step ChunkDecoder::error_step(BadMessage reason) {
-  return {ParseState::kBad, 0, {}, token_of(reason)};
+ChunkDecoder::Step ChunkDecoder::make_error_result(BadMessageReason reason) {
+  return {ParseState::kBad, 0, {}, bad_message_name(reason)};
 }
 
 // Parses the line "size [extensions] CRLF" and advances `p` past it, if the line is complete.
-ChunkDecoder::Step ChunkDecoder::read_size(const char*& p, const char* end) {
+ChunkDecoder::Step ChunkDecoder::parse_chunk_size_line(const char*& p, const char* end) {
   const char* const digits = p;
   const char* at = digits;
   std::uint64_t size = 0;
   for (; at != end && hex_value(*at) >= 0; ++at) {
-    if (at - digits >= kSizeDigits) return error_step(BadMessage::kBadChunkSize);
+    if (at - digits >= kSizeDigits) return make_error_result(BadMessageReason::kBadChunkSize);
     size = size * 16 + static_cast<std::uint64_t>(hex_value(*at));
   }
   if (at == end) return {};
-  if (at == digits) return error_step(BadMessage::kBadChunkSize);
+  if (at == digits) return make_error_result(BadMessageReason::kBadChunkSize);
   const char* const extension = at;
-  at = skip_value(at, end);
-  if (at - extension > kExtensionBytes) return error_step(BadMessage::kChunkExtensionTooLong);
+  at = skip_field_value(at, end);
+  if (at - extension > kExtensionBytes) return make_error_result(BadMessageReason::kChunkExtensionTooLong);
   if (at == end || (*at == '\r' && end - at < 2)) return {};
-  if (*at != '\r' || at[1] != '\n') return error_step(classify_bad_byte(at, BadMessage::kBadChunkSize));
-  const auto is_padding = [&] { return padding_ == SizePadding::kSkip && skip_blanks(extension, at) == at; };
+  if (*at != '\r' || at[1] != '\n')
+    return make_error_result(classify_bad_byte(at, BadMessageReason::kBadChunkSize));
+  const auto is_padding = [&] {
+    return padding_ == ChunkSizePadding::kSkip && skip_blanks(extension, at) == at;
+  };
   if (!is_extension(extension, at) && !is_padding()) {
     const bool marked = *skip_blanks(extension, at) == ';';
-    return error_step(marked ? BadMessage::kBadChunkExtension : BadMessage::kBadChunkSize);
+    return make_error_result(marked ? BadMessageReason::kBadChunkExtension : BadMessageReason::kBadChunkSize);
   }
   extension_bytes_ += static_cast<std::uint64_t>(at - extension);
   if (extension_bytes_ > kExtensionBudget + data_bytes_ / kExtensionShare) {
-    return error_step(BadMessage::kChunkExtensionTooLong);
+    return make_error_result(BadMessageReason::kChunkExtensionTooLong);
   }
   left_ = size;
   state_ = size == 0 ? State::kTrailers : State::kData;
@@ -149,14 +152,14 @@ ChunkDecoder::Step ChunkDecoder::read_size(const char*& p, const char* end) {
   return {};
 }
 
-BadMessage ChunkDecoder::classify_bad_byte(const char* at, BadMessage otherwise) {
+BadMessageReason ChunkDecoder::classify_bad_byte(const char* at, BadMessageReason otherwise) {
   switch (*at) {
     case '\r':
-      return BadMessage::kBareCr;
+      return BadMessageReason::kBareCr;
     case '\n':
-      return BadMessage::kBareLf;
+      return BadMessageReason::kBareLf;
     case '\0':
-      return BadMessage::kNul;
+      return BadMessageReason::kNul;
     default:
       return otherwise;
   }
@@ -164,8 +167,8 @@ BadMessage ChunkDecoder::classify_bad_byte(const char* at, BadMessage otherwise)
 
 ChunkDecoder::Step ChunkDecoder::read_trailers(const char*& p, const char* end) {
   trailers_.clear();
-  const FieldsResult fields = parse_fields(p, end, limits_, SpaceBeforeColon::kRefuse, trailers_);
-  if (fields.state == ParseState::kBad) return error_step(fields.bad);
+  const FieldParseResult fields = parse_fields(p, end, limits_, SpaceBeforeColonPolicy::kRefuse, trailers_);
+  if (fields.state == ParseState::kBad) return make_error_result(fields.bad);
   if (fields.state == ParseState::kNeedMore) return {};
   remove_forbidden_trailers(trailers_);
   p = fields.end;
@@ -183,22 +186,22 @@ ChunkDecoder::Step ChunkDecoder::decode_next(std::string_view input) {
   };
   if (state_ == State::kDataEnd) {
     if (p == end) return {};
-    if (*p != '\r') return error_step(classify_bad_byte(p, BadMessage::kBadChunkEnd));
+    if (*p != '\r') return make_error_result(classify_bad_byte(p, BadMessageReason::kBadChunkEnd));
     if (end - p < 2) return {};
-    if (p[1] != '\n') return error_step(BadMessage::kBareCr);
+    if (p[1] != '\n') return make_error_result(BadMessageReason::kBareCr);
     p += 2;
     state_ = State::kSize;
   }
   if (state_ == State::kSize) {
-    const Step size = read_size(p, end);
+    const Step size = parse_chunk_size_line(p, end);
     if (size.state == ParseState::kBad || state_ == State::kSize) return step(size);
   }
   if (state_ == State::kData) {
-    const auto take = static_cast<std::size_t>(std::min(left_, static_cast<std::uint64_t>(end - p)));
-    const std::string_view data(p, take);
-    p += take;
-    left_ -= take;
-    data_bytes_ += take;
+    const auto data_size = static_cast<std::size_t>(std::min(left_, static_cast<std::uint64_t>(end - p)));
+    const std::string_view data(p, data_size);
+    p += data_size;
+    left_ -= data_size;
+    data_bytes_ += data_size;
     if (left_ == 0) state_ = State::kDataEnd;
     return step({}, data);
   }

@@ -18,7 +18,7 @@ constexpr unsigned kMaxInformational = 16;
 
 std::string request_bytes(const ClientRequest& request, const ServerEndpoint& server) {
   std::string bytes = request.method + " " + request.target + " HTTP/1.1\r\n";
-  append_field(bytes, "Host", server.site.empty() ? server.authority() : server.site);
+  append_field(bytes, "Host", server.host_header.empty() ? server.authority() : server.host_header);
   bytes += request.fields;
   if (!request.body.empty() || request.method == "POST" || request.method == "PUT")
     append_field(bytes, "Content-Length", std::to_string(request.body.size()));
@@ -99,13 +99,13 @@ class Client::Exchange final : public Operation, private StreamHandler {
     const ServerEndpoint& server = client_.server_;
     options.server_name = server.server_name.empty() ? server.host : server.server_name;
     options.source = server.source;
-    operation_ = connect_any(client_.loop_, *std::move(found), options, client_.unanswered_,
-                             [this](Result<std::unique_ptr<Stream>> stream) {
-                               if (stream) return attach_stream(*std::move(stream));
-                               const bool is_tls = stream.error().code == ErrorCode::kTls;
-                               fail_with(is_tls ? ErrorCode::kTls : ErrorCode::kUnavailable,
-                                         std::move(stream.error().context));
-                             });
+    operation_ = connect_to_any_address(client_.loop_, *std::move(found), options, client_.unanswered_,
+                                        [this](Result<std::unique_ptr<Stream>> stream) {
+                                          if (stream) return attach_stream(*std::move(stream));
+                                          const bool is_tls = stream.error().code == ErrorCode::kTls;
+                                          fail_with(is_tls ? ErrorCode::kTls : ErrorCode::kUnavailable,
+                                                    std::move(stream.error().context));
+                                        });
   }
   void attach_stream(std::unique_ptr<Stream> stream) {
     stream_ = std::move(stream);
@@ -130,7 +130,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
   void on_readable() override {
     DestructionGuard::Scope scope(life_);
     for (int i = 0; i < kAnswerReadsPerTurn; ++i) {
-      char* const scratch = client_.loop_.scratch();
+      char* const scratch = client_.loop_.scratch_buffer();
       const IoResult result = stream_->read(scratch, EventLoop::kScratchBytes);
       if (result.kind == IoResult::Kind::kWouldBlock) return;
       if (result.kind == IoResult::Kind::kEof) return on_eof();
@@ -144,9 +144,9 @@ class Client::Exchange final : public Operation, private StreamHandler {
   // Processes buffered input. Returns false if the exchange has ended and may have been destroyed.
   bool run(const DestructionGuard::Scope& scope) {
     while (phase_ == Phase::kHead) {
-      const HeadProgress took = consume_head(scope);
-      if (took == HeadProgress::kMore) return true;
-      if (took == HeadProgress::kEnded) return false;
+      const HeadProgress progress = consume_head(scope);
+      if (progress == HeadProgress::kMore) return true;
+      if (progress == HeadProgress::kEnded) return false;
     }
     return phase_ == Phase::kBody && consume_body(scope);
   }
@@ -163,7 +163,8 @@ class Client::Exchange final : public Operation, private StreamHandler {
         in_.erase(0, bytes);
         return HeadProgress::kSome;
       }
-      parsed = head.status < 200 ? ParseResult{ParseState::kBad} : response_framing(head, is_head_, framing_);
+      parsed = head.status < 200 ? ParseResult{ParseState::kBad}
+                                 : parse_response_framing(head, is_head_, framing_);
       if (parsed.state == ParseState::kDone) {
         left_ = framing_.length;
         phase_ = Phase::kBody;
@@ -180,20 +181,20 @@ class Client::Exchange final : public Operation, private StreamHandler {
 
   bool consume_body(const DestructionGuard::Scope& scope) {
     switch (framing_.kind) {
-      case Framing::Kind::kNone:
+      case MessageFraming::Kind::kNone:
         return complete();
-      case Framing::Kind::kLength: {
+      case MessageFraming::Kind::kLength: {
         const std::size_t bytes = std::min<std::uint64_t>(left_, in_.size());
         left_ -= bytes;
         if (!deliver_body(std::string_view(in_).substr(0, bytes), scope)) return false;
         in_.erase(0, bytes);
         return left_ > 0 || complete();
       }
-      case Framing::Kind::kUntilClose:
+      case MessageFraming::Kind::kUntilClose:
         if (!deliver_body(in_, scope)) return false;
         in_.clear();
         return true;
-      case Framing::Kind::kChunked:
+      case MessageFraming::Kind::kChunked:
         break;
     }
     return consume_chunks(scope);
@@ -230,7 +231,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
   }
 
   void on_eof() {
-    if (phase_ == Phase::kBody && framing_.kind == Framing::Kind::kUntilClose) return end({});
+    if (phase_ == Phase::kBody && framing_.kind == MessageFraming::Kind::kUntilClose) return end({});
     fail_with(ErrorCode::kClosed, "closed the connection before the response was complete");
   }
   bool complete() {
@@ -274,7 +275,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
   std::unique_ptr<Stream> stream_;
   std::uint64_t generation_ = 0;
   std::string in_;
-  Framing framing_;
+  MessageFraming framing_;
   std::uint64_t left_ = 0;
   std::uint64_t taken_ = 0;
   unsigned informational_ = 0;
@@ -315,7 +316,7 @@ std::unique_ptr<Stream> Client::pop_idle_connection() {
   while (!idle_.empty()) {
     IdleConnection idle = std::move(idle_.back());
     idle_.pop_back();
-    if (idle.until_ms > loop_.now_ms() && !idle.stream->stale()) return std::move(idle.stream);
+    if (idle.until_ms > loop_.now_ms() && !idle.stream->is_unfit_for_reuse()) return std::move(idle.stream);
   }
   return nullptr;
 }

@@ -23,7 +23,7 @@ struct ServerEndpoint {
   std::shared_ptr<TlsClientContext> tls;  // nullptr for plaintext HTTP
   std::string server_name = {};           // name expected in the server's certificate; defaults to `host`
   SocketAddress source = {};              // local address to connect from; see ConnectOptions
-  std::string site = {};                  // value of the Host header; defaults to authority()
+  std::string host_header = {};           // value of the Host header; defaults to authority()
   // Returns "host:port" for the Host header and for messages, omitting the scheme's default port.
   std::string authority() const;
 };
@@ -74,7 +74,7 @@ class Client {
   const ServerEndpoint& server() const { return server_; }
   // Stops reusing existing connections, for use after the client certificate changes. Requests in flight may
   // finish.
-  void discard_connections() { idle_.clear(), ++generation_; }
+  void discard_pooled_connections() { idle_.clear(), ++generation_; }
 
   using Done = std::function<void(Result<ClientResponse>)>;
   // Sends a request and buffers the response. Any HTTP status counts as success. `done` is called once, never

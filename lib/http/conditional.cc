@@ -39,10 +39,10 @@ std::optional<std::int64_t> only_date(const FieldList& request, FieldId id, std:
 
 // Returns the last modification time. Without Last-Modified, a cache uses Date or the time of receipt (RFC
 // 9111 section 4.3.2).
-std::optional<std::int64_t> modified_at(const Validators& validators, EvaluationRole role, std::int64_t now_s,
-                                        std::int64_t received_s) {
+std::optional<std::int64_t> modified_at(const Validators& validators, PreconditionRole role,
+                                        std::int64_t now_s, std::int64_t received_s) {
   if (!validators.last_modified.empty()) return parse_http_date(validators.last_modified, now_s);
-  if (role == EvaluationRole::kOrigin) return std::nullopt;
+  if (role == PreconditionRole::kOrigin) return std::nullopt;
   return parse_http_date(validators.date, now_s).value_or(received_s);
 }
 
@@ -56,30 +56,31 @@ bool origin_refuses(const FieldList& request, const Validators& validators, std:
   return since && modified && *modified > *since;
 }
 
-bool answers_conditions(int status, EvaluationRole role) {
-  if (role == EvaluationRole::kOrigin) return status >= 200 && status < 300;
+bool answers_conditions(int status, PreconditionRole role) {
+  if (role == PreconditionRole::kOrigin) return status >= 200 && status < 300;
   return status == 200 || status == 203 || status == 206;
 }
 
 }  // namespace
 
-Validators validators_of(int status, const FieldList& fields) {
+Validators response_validators(int status, const FieldList& fields) {
   return {fields.value(FieldId::kEtag), fields.value(FieldId::kLastModified), fields.value(FieldId::kDate),
           status};
 }
 
-Validators validators_of(const ResponseHead& response) {
-  return validators_of(response.status, response.fields);
+Validators response_validators(const ResponseHead& response) {
+  return response_validators(response.status, response.fields);
 }
 
 PreconditionResult evaluate_preconditions(const RequestHead& request, const Validators& validators,
-                                          EvaluationRole role, std::int64_t now_s, std::int64_t received_s) {
+                                          PreconditionRole role, std::int64_t now_s,
+                                          std::int64_t received_s) {
   const FieldList& fields = request.fields;
   if (!fields.present_ids().intersects(kConditionalFields) || !answers_conditions(validators.status, role)) {
     return PreconditionResult::kProceed;
   }
   const bool reads = request.method == Method::kGet || request.method == Method::kHead;
-  if (role == EvaluationRole::kOrigin && origin_refuses(fields, validators, now_s))
+  if (role == PreconditionRole::kOrigin && origin_refuses(fields, validators, now_s))
     return PreconditionResult::kPreconditionFailed;
   const Condition none_match = if_none_match(fields, validators);
   if (none_match == Condition::kFalse) {
@@ -92,13 +93,13 @@ PreconditionResult evaluate_preconditions(const RequestHead& request, const Vali
   return modified && *modified <= *since ? PreconditionResult::kNotModified : PreconditionResult::kProceed;
 }
 
-bool if_range_matches(const FieldList& request, const Validators& validators, std::int64_t now_s) {
+bool is_if_range_satisfied(const FieldList& request, const Validators& validators, std::int64_t now_s) {
   if (!request.has(FieldId::kIfRange)) return true;
   if (request.count(FieldId::kIfRange) != 1) return false;
   const std::string_view value = request.value(FieldId::kIfRange);
   if (const std::optional<EntityTag> wanted = parse_etag(value)) {
     const std::optional<EntityTag> own = parse_etag(validators.etag);
-    return own && strong_match(*own, *wanted);
+    return own && is_strong_match(*own, *wanted);
   }
   const std::optional<std::int64_t> wanted = parse_http_date(value, now_s);
   const std::optional<std::int64_t> modified = parse_http_date(validators.last_modified, now_s);
@@ -106,7 +107,7 @@ bool if_range_matches(const FieldList& request, const Validators& validators, st
   return wanted && modified && date && *wanted == *modified && *modified < *date;
 }
 
-bool append_validation_fields(const Validators& stored, std::string& block) {
+bool append_revalidation_headers(const Validators& stored, std::string& block) {
   if (!stored.etag.empty()) append_field(block, field_name(FieldId::kIfNoneMatch), stored.etag);
   if (!stored.last_modified.empty()) {
     append_field(block, field_name(FieldId::kIfModifiedSince), stored.last_modified);
@@ -127,7 +128,7 @@ bool is_conditional_field(FieldId id) {
   }
 }
 
-bool needs_origin_evaluation(const FieldSet& present) {
+bool has_origin_only_precondition(const FieldIdSet& present) {
   return present.has(FieldId::kIfMatch) || present.has(FieldId::kIfUnmodifiedSince);
 }
 

@@ -13,8 +13,8 @@ namespace meridian::http {
 
 // The header fields that evaluate_preconditions() reads. Test request.fields.present_ids().intersects(...)
 // first to skip the call.
-inline constexpr FieldSet kConditionalFields = {FieldId::kIfMatch, FieldId::kIfNoneMatch,
-                                                FieldId::kIfModifiedSince, FieldId::kIfUnmodifiedSince};
+inline constexpr FieldIdSet kConditionalFields = {FieldId::kIfMatch, FieldId::kIfNoneMatch,
+                                                  FieldId::kIfModifiedSince, FieldId::kIfUnmodifiedSince};
 
 enum class PreconditionResult : std::uint8_t {
   kProceed,             // send the representation
@@ -29,10 +29,10 @@ struct Validators {
   std::string_view date;           // fallback for Last-Modified in a stored response (RFC 9111 section 4.3.2)
   int status = 200;
 };
-Validators validators_of(const ResponseHead& response);
-Validators validators_of(int status, const FieldList& fields);
+Validators response_validators(const ResponseHead& response);
+Validators response_validators(int status, const FieldList& fields);
 
-enum class EvaluationRole : std::uint8_t {
+enum class PreconditionRole : std::uint8_t {
   // Evaluates only If-None-Match and If-Modified-Since. The other preconditions are left to the origin (RFC
   // 9111 section 4.3.2).
   kCache,
@@ -43,24 +43,25 @@ enum class EvaluationRole : std::uint8_t {
 // and 206 in a cache. `received_s` is the time at which the stored response arrived, used if it has neither
 // Last-Modified nor Date.
 PreconditionResult evaluate_preconditions(const RequestHead& request, const Validators& validators,
-                                          EvaluationRole role, std::int64_t now_s, std::int64_t received_s);
+                                          PreconditionRole role, std::int64_t now_s, std::int64_t received_s);
 
 // Returns true if If-Range is absent or matches, so that Range may be honoured (RFC 9110 section 13.1.5).
 // Uses strong comparison: a date must equal Last-Modified, which must be at least one second before Date
 // (section 8.8.2.2).
-bool if_range_matches(const FieldList& request, const Validators& validators, std::int64_t now_s);
+bool is_if_range_satisfied(const FieldList& request, const Validators& validators, std::int64_t now_s);
 
 // Appends If-None-Match and If-Modified-Since for a revalidation request (RFC 9111 section 4.3.1). Returns
 // false if the stored response has no validator. The client's own conditional headers must be omitted from
 // that request.
-bool append_validation_fields(const Validators& stored, std::string& block);
+bool append_revalidation_headers(const Validators& stored, std::string& block);
 
 // Identifies the conditional headers. On a cacheable miss, these and Range must not reach the origin, because
 // a 304 or 206 is useless to other clients. Otherwise they are forwarded unchanged. A request with If-Match
 // or If-Unmodified-Since is always forwarded, and its response is not shared with collapsed requests.
 bool is_conditional_field(
     FieldId id);  // If-Match, If-None-Match, If-Modified-Since, If-Unmodified-Since, If-Range
-bool needs_origin_evaluation(const FieldSet& present);  // true if If-Match or If-Unmodified-Since is present
+bool has_origin_only_precondition(
+    const FieldIdSet& present);  // true if If-Match or If-Unmodified-Since is present
 
 // Returns true if a 304 generated from a 200 keeps this header (RFC 9110 section 15.4.5). Drops
 // Content-Length, -Type, -Encoding, -Language and -Range, and drops Last-Modified if there is an ETag. Keeps

@@ -58,7 +58,7 @@ bool has_credentials(const FieldList& request, const std::vector<std::string>& i
   return found;
 }
 
-bool has_token_header(const FieldList& request) {
+bool has_credential_like_header(const FieldList& request) {
   constexpr std::string_view kWords[] = {"token", "auth", "api-key", "apikey", "session"};
   const auto has_word = [](std::string_view name, std::string_view word) {
     const auto same = [](char a, char b) { return to_lower(a) == b; };

@@ -14,15 +14,15 @@ bool has_cookie(const FieldList& request, const std::vector<std::string>& names)
 bool append_cookies_without(const std::vector<std::string>& names, const FieldList& request, std::string& to);
 
 // The request headers that carry user credentials.
-inline constexpr FieldSet kCredentialFields = {FieldId::kAuthorization, FieldId::kCookie};
+inline constexpr FieldIdSet kCredentialFields = {FieldId::kAuthorization, FieldId::kCookie};
 // Returns true if the request has Authorization or a cookie not listed in `ignored`. Its response may then be
 // personalized without being marked private.
 bool has_credentials(const FieldList& request, const std::vector<std::string>& ignored);
-inline bool may_be_personal(const FieldList& request, const std::vector<std::string>& ignored) {
+inline bool may_be_personalized(const FieldList& request, const std::vector<std::string>& ignored) {
   return request.present_ids().intersects(kCredentialFields) && has_credentials(request, ignored);
 }
 
 // Returns true if a nonstandard header's name suggests a credential, such as X-Api-Key or PRIVATE-TOKEN.
-bool has_token_header(const FieldList& request);
+bool has_credential_like_header(const FieldList& request);
 
 }  // namespace meridian::http

@@ -177,7 +177,7 @@ constexpr auto kPackedMonths = packed_names(kMonths);
 // Returns the index of the name that starts with these three letters (case-sensitive), or kCount if there is
 // none.
 template <std::size_t kCount>
-std::size_t index_of(const char* letters, const std::array<std::uint32_t, kCount>& names) {
+std::size_t find_name_index(const char* letters, const std::array<std::uint32_t, kCount>& names) {
   const std::uint32_t wanted = packed(letters[0], letters[1], letters[2]);
   std::size_t index = 0;
   while (index < kCount && names[index] != wanted) ++index;
@@ -202,13 +202,13 @@ bool read_fixdate(std::string_view text, Civil& to) {
   to.year = two(12) * 100 + two(14);
   to.day = two(5);
   to.hour = two(17), to.minute = two(20), to.second = two(23);
-  const std::size_t month = index_of(text.data() + 8, kPackedMonths);
-  if (month == kMonths.size() || index_of(text.data(), kPackedDays) == kDays.size()) return false;
+  const std::size_t month = find_name_index(text.data() + 8, kPackedMonths);
+  if (month == kMonths.size() || find_name_index(text.data(), kPackedDays) == kDays.size()) return false;
   to.month = static_cast<int>(month) + 1;
   return wrong == 0;
 }
 
-std::optional<std::int64_t> seconds_of(const Civil& civil) {
+std::optional<std::int64_t> to_unix_seconds(const Civil& civil) {
   if (!in_range(civil)) return std::nullopt;
   return days_from_civil(civil.year, civil.month, civil.day) * kDayS + civil.hour * 3600 + civil.minute * 60 +
          civil.second;
@@ -250,7 +250,7 @@ std::optional<std::int64_t> parse_http_date(std::string_view text, std::int64_t 
   if (text == std::string_view(last.text.data(), last.text.size())) return last.unix_s;
   Civil civil;
   if (read_fixdate(text, civil)) {
-    const std::optional<std::int64_t> unix_s = seconds_of(civil);
+    const std::optional<std::int64_t> unix_s = to_unix_seconds(civil);
     if (unix_s) {
       std::copy_n(text.data(), last.text.size(), last.text.data());
       last.unix_s = unix_s;
@@ -274,7 +274,7 @@ std::optional<std::int64_t> parse_http_date(std::string_view text, std::int64_t 
       read_imf(in, civil);
     }
   }
-  return in.done() ? seconds_of(civil) : std::nullopt;
+  return in.done() ? to_unix_seconds(civil) : std::nullopt;
 }
 
 void format_http_date(std::int64_t unix_s, char* out) {

@@ -21,9 +21,9 @@ void format_http_date(std::int64_t unix_s, char* out);
 
 // Caches the current time as an HTTP-date, reformatting it only when the second changes. Each worker has its
 // own.
-class DateCache {
+class HttpDateCache {
  public:
-  std::string_view formatted(std::int64_t now_s) {
+  std::string_view formatted_date(std::int64_t now_s) {
     if (now_s != second_) {
       format_http_date(now_s, text_);
       second_ = now_s;

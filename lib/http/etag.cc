@@ -45,8 +45,8 @@ bool etag_list_contains(std::string_view list, std::string_view etag, EtagCompar
     std::optional<EntityTag> member = consume_etag(rest);
     skip_ows(rest);
     if (member && (rest.empty() || rest.front() == ',')) {
-      if (own &&
-          (comparison == EtagComparison::kStrong ? strong_match(*own, *member) : weak_match(*own, *member))) {
+      if (own && (comparison == EtagComparison::kStrong ? is_strong_match(*own, *member)
+                                                        : is_weak_match(*own, *member))) {
         return true;
       }
       list = rest;

@@ -15,10 +15,10 @@ struct EntityTag {
 std::optional<EntityTag> parse_etag(std::string_view text);
 
 // Strong and weak comparison (RFC 9110 section 8.8.3.2).
-inline bool strong_match(const EntityTag& a, const EntityTag& b) {
+inline bool is_strong_match(const EntityTag& a, const EntityTag& b) {
   return !a.weak && !b.weak && a.opaque == b.opaque;
 }
-inline bool weak_match(const EntityTag& a, const EntityTag& b) { return a.opaque == b.opaque; }
+inline bool is_weak_match(const EntityTag& a, const EntityTag& b) { return a.opaque == b.opaque; }
 
 enum class EtagComparison : unsigned char { kStrong, kWeak };
 

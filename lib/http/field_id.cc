@@ -19,21 +19,21 @@ constexpr std::size_t kLongest = 32;
 constexpr unsigned kTableBits = 9;
 static_assert(kCount < 128, "FieldSet has room for 128 fields");
 
-constexpr std::uint32_t key_of(const char* name, std::size_t size) {
+constexpr std::uint32_t name_hash_key(const char* name, std::size_t size) {
   constexpr std::uint32_t kLowerCase = 0x20202000;
   const auto letter = [](char c) { return static_cast<std::uint32_t>(static_cast<unsigned char>(c)); };
   return static_cast<std::uint32_t>(size) | letter(name[0]) << 8U | letter(name[size - 1]) << 16U |
          letter(name[size - 2]) << 24U | kLowerCase;
 }
 
-constexpr std::size_t slot_of(std::uint32_t key, std::uint32_t factor) {
+constexpr std::size_t hash_slot(std::uint32_t key, std::uint32_t factor) {
   return (key * factor) >> (32U - kTableBits);
 }
 
 constexpr bool is_perfect(std::uint32_t factor) {
   std::array<bool, 1U << kTableBits> used{};
   for (std::string_view name : kNames) {
-    bool& slot = used[slot_of(key_of(name.data(), name.size()), factor)];
+    bool& slot = used[hash_slot(name_hash_key(name.data(), name.size()), factor)];
     if (slot) return false;
     slot = true;
   }
@@ -51,7 +51,8 @@ constexpr auto kSlots = [] {
   std::array<std::uint8_t, 1U << kTableBits> slots{};
   for (auto& slot : slots) slot = static_cast<std::uint8_t>(kCount);
   for (std::size_t i = 0; i < kCount; ++i) {
-    slots[slot_of(key_of(kNames[i].data(), kNames[i].size()), kFactor)] = static_cast<std::uint8_t>(i);
+    slots[hash_slot(name_hash_key(kNames[i].data(), kNames[i].size()), kFactor)] =
+        static_cast<std::uint8_t>(i);
   }
   return slots;
 }();
@@ -116,7 +117,7 @@ bool same(const char* name, const Folded& known) {
 
 FieldId field_id(std::string_view name) {
   if (name.size() < kShortest) return FieldId::kOther;
-  const std::size_t index = kSlots[slot_of(key_of(name.data(), name.size()), kFactor)];
+  const std::size_t index = kSlots[hash_slot(name_hash_key(name.data(), name.size()), kFactor)];
   const Folded& known = kFolded[index];
   if (known.size != name.size() || !same(name.data(), known)) return FieldId::kOther;
   return static_cast<FieldId>(index);

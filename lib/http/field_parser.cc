@@ -5,35 +5,35 @@
 namespace meridian::http {
 namespace {
 
-FieldsResult bad(BadMessage reason) { return {ParseState::kBad, reason, nullptr}; }
-constexpr FieldsResult kMore = {};
+FieldParseResult bad(BadMessageReason reason) { return {ParseState::kBad, reason, nullptr}; }
+constexpr FieldParseResult kMore = {};
 
-BadMessage name_fault(const char* name, const char* at) {
-  if (at == name && *at == ':') return BadMessage::kEmptyName;
+BadMessageReason name_fault(const char* name, const char* at) {
+  if (at == name && *at == ':') return BadMessageReason::kEmptyName;
   switch (*at) {
     case ' ':
     case '\t':
-      return BadMessage::kSpaceBeforeColon;
+      return BadMessageReason::kSpaceBeforeColon;
     case '\r':
     case '\n':
-      return BadMessage::kNoColon;
+      return BadMessageReason::kNoColon;
     case '\0':
-      return BadMessage::kNul;
+      return BadMessageReason::kNul;
     default:
-      return BadMessage::kBadName;
+      return BadMessageReason::kBadName;
   }
 }
 
 struct Name {
   ParseState state;
-  BadMessage bad = BadMessage::kBadName;
+  BadMessageReason bad = BadMessageReason::kBadName;
   const char* colon = nullptr;
   FieldId id = FieldId::kOther;
   std::string_view text = {};
 };
 
 // Known names are valid tokens, so only unknown names are validated character by character.
-Name parse_name(const char* p, const char* end, SpaceBeforeColon space) {
+Name parse_name(const char* p, const char* end, SpaceBeforeColonPolicy space) {
   const char* colon = find_colon(p, end);
   if (colon != end) {
     const std::string_view text = view_between(p, colon);
@@ -42,62 +42,62 @@ Name parse_name(const char* p, const char* end, SpaceBeforeColon space) {
   }
   const char* token_end = skip_token(p, colon);
   const char* stop = token_end;
-  if (space == SpaceBeforeColon::kRemove && stop != p) stop = skip_blanks(stop, colon);
+  if (space == SpaceBeforeColonPolicy::kRemove && stop != p) stop = skip_blanks(stop, colon);
   if (stop != colon) return {ParseState::kBad, name_fault(p, stop)};
   if (colon == end) return {ParseState::kNeedMore};
-  if (token_end == p) return {ParseState::kBad, BadMessage::kEmptyName};
+  if (token_end == p) return {ParseState::kBad, BadMessageReason::kEmptyName};
   const std::string_view text = view_between(p, token_end);
   return {ParseState::kDone, {}, colon, field_id(text), text};
 }
 
 }  // namespace
 
-FieldsResult error_at_byte(const char* p, const char* end) {
+FieldParseResult classify_unexpected_byte(const char* p, const char* end) {
   switch (*p) {
     case '\r':
-      return end - p < 2 ? kMore : bad(BadMessage::kBareCr);
+      return end - p < 2 ? kMore : bad(BadMessageReason::kBareCr);
     case '\n':
-      return bad(BadMessage::kBareLf);
+      return bad(BadMessageReason::kBareLf);
     case '\0':
-      return bad(BadMessage::kNul);
+      return bad(BadMessageReason::kNul);
     default:
-      return bad(BadMessage::kControl);
+      return bad(BadMessageReason::kControl);
   }
 }
 
-FieldsResult parse_fields(const char* begin, const char* end, const HeadLimits& limits,
-                          SpaceBeforeColon space, FieldList& fields) {
+FieldParseResult parse_fields(const char* begin, const char* end, const HeadLimits& limits,
+                              SpaceBeforeColonPolicy space, FieldList& fields) {
   const char* p = begin;
   const auto too_large = [&](const char* at) {
     return static_cast<std::size_t>(at - begin) > limits.header_bytes;
   };
-  const auto more = [&] { return too_large(end) ? bad(BadMessage::kHeaderTooLarge) : kMore; };
+  const auto more = [&] { return too_large(end) ? bad(BadMessageReason::kHeaderTooLarge) : kMore; };
   std::size_t count = 0;
   for (;;) {
     if (p == end) return more();
     if (*p == '\r') {
       if (end - p < 2) return more();
-      if (p[1] != '\n') return bad(BadMessage::kBareCr);
-      if (too_large(p + 2)) return bad(BadMessage::kHeaderTooLarge);
+      if (p[1] != '\n') return bad(BadMessageReason::kBareCr);
+      if (too_large(p + 2)) return bad(BadMessageReason::kHeaderTooLarge);
       return {ParseState::kDone, {}, p + 2};
     }
-    if (is_blank(*p)) return bad(BadMessage::kObsFold);
-    if (*p == '\n') return bad(BadMessage::kBareLf);
+    if (is_blank(*p)) return bad(BadMessageReason::kObsFold);
+    if (*p == '\n') return bad(BadMessageReason::kBareLf);
 
     const Name name = parse_name(p, end, space);
     if (name.state == ParseState::kNeedMore) return more();
     if (name.state == ParseState::kBad) return bad(name.bad);
 
     const char* value = skip_blanks(name.colon + 1, end);
-    const char* line_end = skip_value(value, end);
+    const char* line_end = skip_field_value(value, end);
     if (line_end == end) return more();
     if (*line_end != '\r' || end - line_end < 2 || line_end[1] != '\n') {
-      const FieldsResult fault = error_at_byte(line_end, end);
+      const FieldParseResult fault = classify_unexpected_byte(line_end, end);
       return fault.state == ParseState::kBad ? fault : more();
     }
     p = line_end + 2;
-    if (too_large(p)) return bad(BadMessage::kHeaderTooLarge);
-    if (++count > limits.header_count) return bad(BadMessage::kTooManyFields);
+    if (too_large(p)) return bad(BadMessageReason::kHeaderTooLarge);
+    if (++count > limits.header_count) return bad(BadMessageReason::kTooManyFields);
     while (line_end != value && is_blank(line_end[-1])) --line_end;
     fields.add(name.id, name.text, view_between(value, line_end));
   }

@@ -54,7 +54,7 @@ bool write_existing_values(const FieldList& fields, FieldId id, FieldWriter& to)
   return has_written;
 }
 
-bool accepts_address_header(const ForwardPolicy& policy, std::string_view name) {
+bool accepts_address_header(const ForwardingHeaderPolicy& policy, std::string_view name) {
   return policy.trusted_client &&
          (policy.address_header.empty() || equals_ignoring_case(name, policy.address_header));
 }
@@ -64,7 +64,7 @@ bool accepts_address_header(const ForwardPolicy& policy, std::string_view name) 
 void append_trusted_hops(const FieldList& fields, std::string& to) {
   for (const Field& field : fields) {
     if (field.id != FieldId::kForwarded) continue;
-    for_each_member(field.value, [&](std::string_view hop) {
+    for_each_list_member(field.value, [&](std::string_view hop) {
       std::string kept;
       while (!hop.empty()) {
         const std::size_t end = std::min(hop.find(';'), hop.size());
@@ -84,7 +84,7 @@ void append_trusted_hops(const FieldList& fields, std::string& to) {
   }
 }
 
-void write_forwarded(const RequestHead& request, const ForwardPolicy& policy,
+void write_forwarded(const RequestHead& request, const ForwardingHeaderPolicy& policy,
                      const ForwardedClientInfo& client_info, FieldWriter& to) {
   to.begin_field(FieldId::kForwarded);
   std::string hops;
@@ -108,7 +108,7 @@ void write_forwarded(const RequestHead& request, const ForwardPolicy& policy,
 }
 
 // Returns the port that the client requested, which is part of the cache key like the host and scheme.
-std::string_view port_of(const ForwardedClientInfo& client_info) {
+std::string_view requested_port(const ForwardedClientInfo& client_info) {
   const std::string_view host = client_info.host;
   std::size_t digits_at = host.size();
   while (digits_at > 0 && is_digit(host[digits_at - 1])) --digits_at;
@@ -116,7 +116,7 @@ std::string_view port_of(const ForwardedClientInfo& client_info) {
   return client_info.scheme == "https" ? "443" : "80";
 }
 
-void write_x_forwarded(const RequestHead& request, const ForwardPolicy& policy,
+void write_x_forwarded(const RequestHead& request, const ForwardingHeaderPolicy& policy,
                        const ForwardedClientInfo& client_info, FieldWriter& to) {
   to.begin_field(FieldId::kXForwardedFor);
   const bool has_hops = accepts_address_header(policy, field_name(FieldId::kXForwardedFor)) &&
@@ -129,7 +129,7 @@ void write_x_forwarded(const RequestHead& request, const ForwardPolicy& policy,
   to.end_field();
   to.write_field(field_name(FieldId::kXForwardedProto), client_info.scheme);
   if (!client_info.host.empty()) to.write_field(field_name(FieldId::kXForwardedHost), client_info.host);
-  to.write_field(field_name(FieldId::kXForwardedPort), port_of(client_info));
+  to.write_field(field_name(FieldId::kXForwardedPort), requested_port(client_info));
 }
 
 void write_cdn_loop(const FieldList& fields, std::string_view via_name, FieldWriter& to) {
@@ -150,16 +150,16 @@ void write_via(const FieldList& fields, Version version, std::string_view via_na
 
 // Returns the known headers that are not copied, because they are rewritten here or by the protocol layer, or
 // are dropped.
-FieldSet fields_not_copied(const ForwardPolicy& policy, const ForwardedClientInfo& client_info,
-                           const FieldSet& without) {
+FieldIdSet fields_not_copied(const ForwardingHeaderPolicy& policy, const ForwardedClientInfo& client_info,
+                             const FieldIdSet& without) {
   // Headers used between edges must not leak to other servers. They are written separately for each peer
   // request.
-  constexpr FieldSet kRewritten = {FieldId::kHost,        FieldId::kContentLength, FieldId::kExpect,
-                                   FieldId::kVia,         FieldId::kMeridianFill,  FieldId::kMeridianHop,
-                                   FieldId::kMeridianTags};
-  constexpr FieldSet kXForwarded = {FieldId::kXForwardedFor, FieldId::kXForwardedProto,
-                                    FieldId::kXForwardedHost, FieldId::kXForwardedPort};
-  FieldSet set = without;
+  constexpr FieldIdSet kRewritten = {FieldId::kHost,        FieldId::kContentLength, FieldId::kExpect,
+                                     FieldId::kVia,         FieldId::kMeridianFill,  FieldId::kMeridianHop,
+                                     FieldId::kMeridianTags};
+  constexpr FieldIdSet kXForwarded = {FieldId::kXForwardedFor, FieldId::kXForwardedProto,
+                                      FieldId::kXForwardedHost, FieldId::kXForwardedPort};
+  FieldIdSet set = without;
   set.add(kRewritten);
   if (policy.cdn_loop) set.add(FieldId::kCdnLoop);
   if (policy.forwarded) set.add(FieldId::kForwarded);
@@ -170,20 +170,20 @@ FieldSet fields_not_copied(const ForwardPolicy& policy, const ForwardedClientInf
 
 // Returns true for the forwarding headers that only identify the client; a subset of
 // is_untrusted_forwarding_field().
-bool names_client(const Field& field) {
+bool is_client_identity_field(const Field& field) {
   return (field.id != FieldId::kForwarded && is_client_address_field(field)) ||
          equals_ignoring_case(field.name.substr(0, 11), "Client-Cert");
 }
 
-bool is_rejected_address_field(const Field& field, const ForwardPolicy& policy) {
+bool is_rejected_address_field(const Field& field, const ForwardingHeaderPolicy& policy) {
   if (policy.address_header.empty()) return false;
   return equals_ignoring_case(field.name, policy.address_header) ? !policy.trusted_client
                                                                  : is_client_address_field(field);
 }
 
-bool is_trusted_field(const Field& field, const ForwardPolicy& policy) {
+bool is_trusted_field(const Field& field, const ForwardingHeaderPolicy& policy) {
   if (is_method_override(field)) return !policy.for_cache;
-  return policy.trusted_client && (!policy.for_cache || names_client(field));
+  return policy.trusted_client && (!policy.for_cache || is_client_identity_field(field));
 }
 
 // Detects underscore aliases: CGI-style servers treat X_Forwarded_Host as X-Forwarded-Host.
@@ -267,13 +267,13 @@ bool is_untrusted_forwarding_field(const Field& field) {
                      [&](std::string_view name) { return equals_ignoring_case(name, field.name); });
 }
 
-void append_origin_request_fields(const RequestHead& request, const ForwardPolicy& policy,
-                                  const ForwardedClientInfo& client_info, const FieldSet& without,
+void append_origin_request_fields(const RequestHead& request, const ForwardingHeaderPolicy& policy,
+                                  const ForwardedClientInfo& client_info, const FieldIdSet& without,
                                   std::string& block) {
-  const MaxForwards hops =
-      request.fields.has(FieldId::kMaxForwards) ? evaluate_max_forwards(request) : MaxForwards();
-  const bool counts_hops = hops.action == MaxForwards::Action::kForwardLess;
-  FieldSet stays = fields_not_copied(policy, client_info, without);
+  const MaxForwardsDecision hops =
+      request.fields.has(FieldId::kMaxForwards) ? evaluate_max_forwards(request) : MaxForwardsDecision();
+  const bool counts_hops = hops.action == MaxForwardsDecision::Action::kForwardLess;
+  FieldIdSet stays = fields_not_copied(policy, client_info, without);
   if (counts_hops) stays.add(FieldId::kMaxForwards);
   const auto skip = [&](const Field& field) {
     return (field.id != FieldId::kOther && stays.has(field.id)) ||
@@ -297,7 +297,7 @@ std::size_t cdn_loop_count(const FieldList& fields, std::string_view via_name) {
   if (!fields.has(FieldId::kCdnLoop)) return 0;
   for (const Field& field : fields) {
     if (field.id != FieldId::kCdnLoop) continue;
-    for_each_member(field.value, [&](std::string_view member) {
+    for_each_list_member(field.value, [&](std::string_view member) {
       if (equals_ignoring_case(trim(member.substr(0, member.find(';'))), via_name)) ++count;
       return true;
     });
@@ -306,10 +306,10 @@ std::size_t cdn_loop_count(const FieldList& fields, std::string_view via_name) {
 }
 
 void append_client_response_fields(const ResponseHead& response, std::string_view via_name,
-                                   std::string_view date, const FieldNames& strip, std::string& block) {
-  constexpr FieldSet kOurs = {FieldId::kAge,          FieldId::kMeridianCacheControl, FieldId::kVia,
-                              FieldId::kMeridianFill, FieldId::kContentLength,        FieldId::kMeridianHop,
-                              FieldId::kMeridianTags};
+                                   std::string_view date, const FieldNameSet& strip, std::string& block) {
+  constexpr FieldIdSet kOurs = {FieldId::kAge,          FieldId::kMeridianCacheControl, FieldId::kVia,
+                                FieldId::kMeridianFill, FieldId::kContentLength,        FieldId::kMeridianHop,
+                                FieldId::kMeridianTags};
   const auto skip = [&](const Field& field) { return kOurs.has(field.id) || strip.has(field); };
   constexpr std::size_t kAdded = 96;
   FieldWriter to(block, serialized_size(response.fields) + kAdded);
@@ -318,7 +318,7 @@ void append_client_response_fields(const ResponseHead& response, std::string_vie
   write_via(response.fields, response.version, via_name, to);
 }
 
-std::string_view write_age(std::int64_t age_s, std::span<char, 32> out) {
+std::string_view write_age_header(std::int64_t age_s, std::span<char, 32> out) {
   static constexpr std::string_view kName = "Age: ";
   std::copy(kName.begin(), kName.end(), out.begin());
   char* end =
@@ -328,15 +328,15 @@ std::string_view write_age(std::int64_t age_s, std::span<char, 32> out) {
   return {out.data(), static_cast<std::size_t>(end - out.data())};
 }
 
-MaxForwards evaluate_max_forwards(const RequestHead& request) {
+MaxForwardsDecision evaluate_max_forwards(const RequestHead& request) {
   const bool counts = request.method == Method::kTrace || request.method == Method::kOptions;
   if (!counts || request.fields.count(FieldId::kMaxForwards) != 1) return {};
   const std::string_view text = request.fields.value(FieldId::kMaxForwards);
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc() || end != text.data() + text.size()) return {};
-  if (value == 0) return {MaxForwards::Action::kAnswer, 0};
-  return {MaxForwards::Action::kForwardLess, value - 1};
+  if (value == 0) return {MaxForwardsDecision::Action::kAnswer, 0};
+  return {MaxForwardsDecision::Action::kForwardLess, value - 1};
 }
 
 }  // namespace meridian::http

@@ -14,7 +14,7 @@ namespace meridian::http {
 
 // Requests forwarded to the origin.
 
-struct ForwardPolicy {
+struct ForwardingHeaderPolicy {
   std::string_view via_name = "meridian";  // pseudonym in Via and CDN-Loop; must be a token
   bool forwarded = true;                   // adds Forwarded (RFC 7239)
   bool x_forwarded = true;                 // adds X-Forwarded-For, -Proto, -Host, -Port
@@ -58,8 +58,8 @@ bool is_method_override(const Field& field);
 // Appends the headers for the origin request: the end-to-end headers except `without`, then Via, Forwarded,
 // X-Forwarded-*, CDN-Loop and X-Request-ID. Omits Expect, and omits Host, Content-Length and
 // Transfer-Encoding, which the protocol layer writes.
-void append_origin_request_fields(const RequestHead& request, const ForwardPolicy& policy,
-                                  const ForwardedClientInfo& client_info, const FieldSet& without,
+void append_origin_request_fields(const RequestHead& request, const ForwardingHeaderPolicy& policy,
+                                  const ForwardedClientInfo& client_info, const FieldIdSet& without,
                                   std::string& block);
 
 // Returns how often this CDN appears in the request's CDN-Loop (RFC 8586). More than once or twice indicates
@@ -71,16 +71,16 @@ std::size_t cdn_loop_count(const FieldList& fields, std::string_view via_name);
 // Appends the origin's end-to-end headers for the client and the cache, except Age, Meridian's own headers
 // and those in `strip`. Adds Via, and Date if it is missing (RFC 9110 section 6.6.1).
 void append_client_response_fields(const ResponseHead& response, std::string_view via_name,
-                                   std::string_view date, const FieldNames& strip, std::string& block);
+                                   std::string_view date, const FieldNameSet& strip, std::string& block);
 
 // Writes a CRLF-terminated Age header line into `out` and returns it.
-std::string_view write_age(std::int64_t age_s, std::span<char, 32> out);
+std::string_view write_age_header(std::int64_t age_s, std::span<char, 32> out);
 
 // Max-Forwards for TRACE and OPTIONS (RFC 9110 section 7.6.2).
-struct MaxForwards {
+struct MaxForwardsDecision {
   enum class Action : std::uint8_t { kForward, kForwardLess, kAnswer } action = Action::kForward;
   std::uint64_t next = 0;  // the value to send, for kForwardLess
 };
-MaxForwards evaluate_max_forwards(const RequestHead& request);
+MaxForwardsDecision evaluate_max_forwards(const RequestHead& request);
 
 }  // namespace meridian::http

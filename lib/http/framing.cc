@@ -72,7 +72,7 @@ struct CodingList {
   }
 };
 
-Coding coding_of(const FieldList& fields) {
+Coding classify_transfer_coding(const FieldList& fields) {
   CodingList list;
   for (const Field& field : fields) {
     if (field.id == FieldId::kTransferEncoding) list.add_line(field.value);
@@ -84,12 +84,13 @@ Coding coding_of(const FieldList& fields) {
   return list.members == 1 ? Coding::kChunkedOnly : Coding::kUnsupported;
 }
 
-ParseResult coding_framing(const FieldList& fields, Version version, bool is_response, Framing& framing) {
-  if (fields.has(FieldId::kContentLength)) return parse_error_result(BadMessage::kLengthWithCoding);
-  if (version == Version::kHttp10) return parse_error_result(BadMessage::kCodingInHttp10);
-  switch (coding_of(fields)) {
+ParseResult coding_framing(const FieldList& fields, Version version, bool is_response,
+                           MessageFraming& framing) {
+  if (fields.has(FieldId::kContentLength)) return make_parse_error(BadMessageReason::kLengthWithCoding);
+  if (version == Version::kHttp10) return make_parse_error(BadMessageReason::kCodingInHttp10);
+  switch (classify_transfer_coding(fields)) {
     case Coding::kMalformed:
-      return parse_error_result(BadMessage::kBadCoding);
+      return make_parse_error(BadMessageReason::kBadCoding);
     case Coding::kChunkedAgain:
       // Tolerate a repeated "chunked" in responses: frameworks that copy another response's headers list it
       // twice but apply it once.
@@ -97,13 +98,13 @@ ParseResult coding_framing(const FieldList& fields, Version version, bool is_res
       [[fallthrough]];
     case Coding::kUnknown:
     case Coding::kNotFinal:
-      return parse_error_result(BadMessage::kCodingNotFinal);
+      return make_parse_error(BadMessageReason::kCodingNotFinal);
     case Coding::kUnsupported:
-      return parse_error_result(BadMessage::kCodingUnsupported);
+      return make_parse_error(BadMessageReason::kCodingUnsupported);
     case Coding::kChunkedOnly:
       break;
   }
-  framing.kind = Framing::Kind::kChunked;
+  framing.kind = MessageFraming::Kind::kChunked;
   return kGood;
 }
 
@@ -125,16 +126,16 @@ std::string_view repeated_length(const FieldList& fields) {
 
 // A repeated Content-Length is rejected in requests even if the values are equal, to prevent request
 // smuggling.
-ParseResult length_framing(const FieldList& fields, bool is_response, Framing& framing) {
+ParseResult length_framing(const FieldList& fields, bool is_response, MessageFraming& framing) {
   const std::string_view value = fields.value(FieldId::kContentLength);
   const bool is_single = fields.count(FieldId::kContentLength) == 1;
   if (!is_single || !parse_length(value, framing.length)) {
     const bool is_list = !is_single || value.find(',') != std::string_view::npos;
-    if (!is_list) return parse_error_result(BadMessage::kBadLength);
+    if (!is_list) return make_parse_error(BadMessageReason::kBadLength);
     if (!is_response || !parse_length(repeated_length(fields), framing.length))
-      return parse_error_result(BadMessage::kSeveralLengths);
+      return make_parse_error(BadMessageReason::kSeveralLengths);
   }
-  framing.kind = Framing::Kind::kLength;
+  framing.kind = MessageFraming::Kind::kLength;
   return kGood;
 }
 
@@ -145,7 +146,7 @@ bool persists(const FieldList& fields, Version version) {
   bool asked_close = false;
   for (const Field& field : fields) {
     if (field.id != FieldId::kConnection) continue;
-    for_each_member(field.value, [&](std::string_view member) {
+    for_each_list_member(field.value, [&](std::string_view member) {
       if (equals_ignoring_case(member, "close"))
         asked_close = true;
       else if (equals_ignoring_case(member, "keep-alive"))
@@ -156,7 +157,8 @@ bool persists(const FieldList& fields, Version version) {
   return !asked_close && (!close || keep);
 }
 
-ParseResult field_framing(const FieldList& fields, Version version, bool is_response, Framing& framing) {
+ParseResult field_framing(const FieldList& fields, Version version, bool is_response,
+                          MessageFraming& framing) {
   framing = {};
   framing.keep_alive = persists(fields, version);
   if (fields.has(FieldId::kTransferEncoding)) return coding_framing(fields, version, is_response, framing);
@@ -166,10 +168,11 @@ ParseResult field_framing(const FieldList& fields, Version version, bool is_resp
 
 }  // namespace
 
-ParseResult request_framing(const RequestHead& head, Framing& framing) {
+ParseResult parse_request_framing(const RequestHead& head, MessageFraming& framing) {
   const ParseResult result = field_framing(head.fields, head.version, false, framing);
-  if (result.state == ParseState::kDone && framing.kind == Framing::Kind::kLength && framing.length == 0) {
-    framing.kind = Framing::Kind::kNone;
+  if (result.state == ParseState::kDone && framing.kind == MessageFraming::Kind::kLength &&
+      framing.length == 0) {
+    framing.kind = MessageFraming::Kind::kNone;
   }
   return result;
 }
@@ -180,12 +183,12 @@ namespace {
 // closes (RFC 9112 section 6.3, rule 4) and is passed on unchanged, as other implementations do.
 bool ends_with_connection(const ResponseHead& head) {
   return head.fields.has(FieldId::kTransferEncoding) && !head.fields.has(FieldId::kContentLength) &&
-         head.version != Version::kHttp10 && coding_of(head.fields) == Coding::kUnknown;
+         head.version != Version::kHttp10 && classify_transfer_coding(head.fields) == Coding::kUnknown;
 }
 
 }  // namespace
 
-ParseResult response_framing(const ResponseHead& head, bool to_head, Framing& framing) {
+ParseResult parse_response_framing(const ResponseHead& head, bool to_head, MessageFraming& framing) {
   if (ends_with_connection(head)) {
     framing = {};
     framing.keep_alive = false;
@@ -196,9 +199,9 @@ ParseResult response_framing(const ResponseHead& head, bool to_head, Framing& fr
   const bool no_body = to_head || head.status < 200 || head.status == 204 || head.status == 304;
   if (no_body) {
     // Keep the length, which is the size of the body that a GET would return.
-    framing.kind = Framing::Kind::kNone;
-  } else if (framing.kind == Framing::Kind::kNone) {
-    framing.kind = Framing::Kind::kUntilClose;
+    framing.kind = MessageFraming::Kind::kNone;
+  } else if (framing.kind == MessageFraming::Kind::kNone) {
+    framing.kind = MessageFraming::Kind::kUntilClose;
     framing.keep_alive = false;
   }
   return kGood;
@@ -212,7 +215,7 @@ bool is_token(std::string_view text) {
 bool is_field_value(std::string_view text) {
   if (text.empty()) return true;
   const char* end = text.data() + text.size();
-  return !is_blank(text.front()) && !is_blank(text.back()) && skip_value(text.data(), end) == end;
+  return !is_blank(text.front()) && !is_blank(text.back()) && skip_field_value(text.data(), end) == end;
 }
 
 }  // namespace meridian::http

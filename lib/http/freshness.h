@@ -29,7 +29,7 @@ bool has_default_lifetime(const FreshnessPolicy& policy, int status);
 
 enum class LifetimeSource : std::uint8_t { kNone, kSMaxage, kMaxAge, kExpires, kHeuristic, kPolicy };
 // Whether the policy may supply a lifetime if the origin sets none.
-enum class DefaultLifetime : std::uint8_t { kNo, kYes };
+enum class AllowDefaultLifetime : std::uint8_t { kNo, kYes };
 
 struct Freshness {
   std::int64_t lifetime_s = 0;  // in the range 0 to kMaxDeltaSeconds
@@ -41,14 +41,14 @@ struct Freshness {
 };
 
 // Returns true for the statuses that are heuristically cacheable (RFC 9110 section 15.1), including 206.
-bool heuristically_cacheable(int status);
+bool is_heuristically_cacheable(int status);
 
 // Computes the freshness lifetime from the first of s-maxage, max-age, Expires minus Date, and heuristics
 // (RFC 9111 section 4.2.1). An invalid Expires means already expired, and only the first Expires is used.
 // `response_time_s`, the time of receipt, replaces a missing or invalid Date.
 Freshness compute_freshness(const ResponseHead& response, const ResponseDirectives& directives,
                             std::int64_t response_time_s, const FreshnessPolicy& policy,
-                            DefaultLifetime guess = DefaultLifetime::kYes);
+                            AllowDefaultLifetime guess = AllowDefaultLifetime::kYes);
 
 // Parses the first value of the Age header, saturating. Returns nullopt if it is absent or not a number (RFC
 // 9111 section 5.1).
@@ -56,7 +56,7 @@ std::optional<std::int64_t> parse_age_header(const FieldList& fields);
 
 // Returns corrected_initial_age (RFC 9111 section 4.2.3). `response_delay_ms` is the time from sending the
 // request to receiving the response head.
-std::int64_t initial_age(const FieldList& fields, std::int64_t response_time_s,
-                         std::int64_t response_delay_ms);
+std::int64_t corrected_initial_age(const FieldList& fields, std::int64_t response_time_s,
+                                   std::int64_t response_delay_ms);
 
 }  // namespace meridian::http

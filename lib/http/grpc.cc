@@ -19,13 +19,13 @@ std::optional<std::uint32_t> grpc_number(std::string_view text) {
 
 }  // namespace
 
-bool is_grpc_type(std::string_view type) {
+bool is_grpc_content_type(std::string_view type) {
   return equals_ignoring_case(trim(type.substr(0, type.find_first_of("+;"))), kGrpcType);
 }
 
 bool is_grpc_call(const RequestHead& request) {
   return request.method == Method::kPost && request.version == Version::kHttp2 &&
-         is_grpc_type(request.fields.value(FieldId::kContentType));
+         is_grpc_content_type(request.fields.value(FieldId::kContentType));
 }
 
 std::optional<std::int64_t> parse_grpc_timeout(std::string_view value) {
@@ -66,7 +66,7 @@ std::optional<GrpcCode> parse_grpc_status(const FieldList& fields) {
 }
 
 // Follows the mapping of gRPC clients, and uses the closest code for statuses that they do not map.
-GrpcCode grpc_code_for_status(int status) {
+GrpcCode grpc_code_for_http_status(int status) {
   switch (status) {
     case 401:
       return GrpcCode::kUnauthenticated;

@@ -19,7 +19,7 @@ inline constexpr std::string_view kGrpcTimeoutField = "grpc-timeout";
 
 // Returns true if the Content-Type `type` denotes gRPC. gRPC-Web has a different type and is treated as
 // ordinary HTTP.
-bool is_grpc_type(std::string_view type);
+bool is_grpc_content_type(std::string_view type);
 // Returns true for an HTTP/2 POST with a gRPC content type.
 bool is_grpc_call(const RequestHead& request);
 
@@ -33,7 +33,7 @@ std::string format_grpc_timeout(std::int64_t ms);
 // code.
 std::optional<GrpcCode> parse_grpc_status(const FieldList& fields);
 // Maps an HTTP error status to a gRPC status code.
-GrpcCode grpc_code_for_status(int status);
+GrpcCode grpc_code_for_http_status(int status);
 // Appends grpc-status and grpc-message.
 void append_grpc_status(GrpcCode code, std::string_view message, std::string& block);
 

@@ -53,11 +53,11 @@ void H1Connection::drain() {
   if (requests_ == 0 && !head_begun_) {
     set_deadline(read_deadline_ms_, std::min(limits_.idle_timeout_ms, kFirstRequestGraceMs));
   }
-  schedule_run();  // deferred, because the host may be iterating over its connections
+  schedule_state_machine();  // deferred, because the host may be iterating over its connections
 }
 
 // Schedules run_state_machine(), unless it is already running.
-void H1Connection::schedule_run() {
+void H1Connection::schedule_state_machine() {
   if (!running_) soon_.schedule();
 }
 
@@ -75,17 +75,17 @@ void H1Connection::on_sent(const IoResult& result) {
 }
 
 void H1Connection::run_state_machine() {
-  if (phase_ == Phase::kClosed && ending_ != EarlyEnd::kTunnel) return;
+  if (phase_ == Phase::kClosed && ending_ != EarlyTermination::kTunnel) return;
   running_ = true;
   StepResult result = StepResult::kAgain;
-  while (result == StepResult::kAgain) result = run_one_step();
-  if (result == StepResult::kGone || !flush_and_update_events()) return;
+  while (result == StepResult::kAgain) result = advance_state_machine();
+  if (result == StepResult::kConnectionClosed || !flush_and_update_events()) return;
   running_ = false;
 }
 
-H1Connection::StepResult H1Connection::run_one_step() {
-  if (ending_ == EarlyEnd::kTunnel) return release_after_upgrade();
-  if (failed_ || ending_ == EarlyEnd::kAbort) return close();
+H1Connection::StepResult H1Connection::advance_state_machine() {
+  if (ending_ == EarlyTermination::kTunnel) return release_after_upgrade();
+  if (failed_ || ending_ == EarlyTermination::kAbort) return close();
   if (read_expired_) {
     read_expired_ = false;
     return on_read_timeout();
@@ -95,24 +95,25 @@ H1Connection::StepResult H1Connection::run_one_step() {
       return parse_next_request();
     case Phase::kExchange:
       if (body_wanted_) {
-        const StepResult delivered = deliver_body();
+        const StepResult delivered = deliver_request_body();
         if (delivered != StepResult::kWait) return delivered;
       }
-      return response_.finished() || ending_ == EarlyEnd::kTruncate ? end_exchange() : StepResult::kWait;
+      return response_.finished() || ending_ == EarlyTermination::kTruncate ? flush_finished_response()
+                                                                            : StepResult::kWait;
     case Phase::kLinger:
       return continue_lingering_close();
     case Phase::kClosed:
       break;
   }
-  return StepResult::kGone;
+  return StepResult::kConnectionClosed;
 }
 
 // Flushes output, resumes a blocked sender and updates the poll events. Returns false if the connection was
 // closed or destroyed.
 bool H1Connection::flush_and_update_events() {
-  if (!flush()) return close() != StepResult::kGone;
-  if (phase_ == Phase::kExchange && above_water_ && out_.size() <= low_water_) {
-    above_water_ = false;
+  if (!flush()) return close() != StepResult::kConnectionClosed;
+  if (phase_ == Phase::kExchange && is_drain_callback_pending_ && out_.size() <= low_water_) {
+    is_drain_callback_pending_ = false;
     if (handler_ != nullptr && is_response_writable()) {
       DestructionGuard guard(*this);
       soon_.schedule();  // flush the handler's new output later, after other connections have run
@@ -177,29 +178,29 @@ H1Connection::StepResult H1Connection::continue_lingering_close() {
 // Closes the connection. An incomplete response ends with RST, so that it cannot be mistaken for a complete
 // one (RFC 9112 section 8).
 H1Connection::StepResult H1Connection::close() {
-  flush_batched();
+  flush_batched_output();
   const bool cut = !out_.empty() || (phase_ == Phase::kExchange && response_.started());
-  if (cut && ending_ != EarlyEnd::kTruncate) stream_->reset_on_close();
+  if (cut && ending_ != EarlyTermination::kTruncate) stream_->reset_on_close();
   const Phase phase = std::exchange(phase_, Phase::kClosed);
   ExchangeHandler* handler = std::exchange(handler_, nullptr);
   if (handler != nullptr && phase == Phase::kExchange) {
     DestructionGuard guard(*this);
     handler->on_closed(false);
-    if (guard.is_destroyed()) return StepResult::kGone;
+    if (guard.is_destroyed()) return StepResult::kConnectionClosed;
   }
   timer_.cancel();
   soon_.cancel();
   stream_.reset();
   host_.on_connection_closed(*this);
-  return StepResult::kGone;
+  return StepResult::kConnectionClosed;
 }
 
 // Releases the connection after its stream was handed to a tunnel.
 H1Connection::StepResult H1Connection::release_after_upgrade() {
-  ending_ = EarlyEnd::kNone;
+  ending_ = EarlyTermination::kNone;
   soon_.cancel();
   host_.on_connection_closed(*this);
-  return StepResult::kGone;
+  return StepResult::kConnectionClosed;
 }
 
 void H1Connection::set_deadline(std::int64_t& deadline_ms, std::int64_t delay_ms) {
@@ -222,12 +223,12 @@ void H1Connection::on_timer() {
   };
   if (passed(ack_sample_ms_)) {
     ack_sample_ms_ = 0;
-    unconfirmed_bytes_ = stream_->unacked_bytes();
+    unacked_bytes_sample_ = stream_->unacked_bytes();
   }
   if (passed(write_deadline_ms_) && is_client_acknowledging())
     set_deadline(write_deadline_ms_, limits_.write_timeout_ms / 2);
   if (passed(write_deadline_ms_) || passed(half_close_deadline_ms_)) failed_ = true;
-  if (passed(write_deadline_ms_)) host_.on_silent_timeout(ConnectionHost::SilentTimeout::kWrite);
+  if (passed(write_deadline_ms_)) host_.on_timeout_without_response(ConnectionHost::TimeoutKind::kWrite);
   if (passed(read_deadline_ms_)) {
     read_deadline_ms_ = 0;
     read_expired_ = true;
@@ -255,21 +256,22 @@ void H1Connection::notify_if_stalled() {
 // Returns true if the client acknowledged enough data since the last sample. The kernel reports writability
 // only after much of its buffer drains, which can exceed the write timeout on a slow but live connection.
 bool H1Connection::is_client_acknowledging() {
-  const std::size_t before = unconfirmed_bytes_;
-  unconfirmed_bytes_ = stream_->unacked_bytes();
+  const std::size_t before = unacked_bytes_sample_;
+  unacked_bytes_sample_ = stream_->unacked_bytes();
   const std::uint64_t min_bytes =
       limits_.write_rate_bytes * static_cast<std::uint64_t>(limits_.write_timeout_ms) / 2000;
-  return unconfirmed_bytes_ < before && before - unconfirmed_bytes_ >= min_bytes;
+  return unacked_bytes_sample_ < before && before - unacked_bytes_sample_ >= min_bytes;
 }
 
 H1Connection::StepResult H1Connection::on_read_timeout() {
   switch (phase_) {
     case Phase::kHead:
-      if (head_begun_) return reject_request(BadMessage::kHeaderTimeout);
-      if (!draining_) host_.on_silent_timeout(ConnectionHost::SilentTimeout::kIdle);
+      if (head_begun_) return reject_request(BadMessageReason::kHeaderTimeout);
+      if (!draining_) host_.on_timeout_without_response(ConnectionHost::TimeoutKind::kIdle);
       return close();
     case Phase::kExchange:
-      return fail_body(status_of(BadMessage::kBodyTimeout), token_of(BadMessage::kBodyTimeout));
+      return reject_request_body(bad_message_status(BadMessageReason::kBodyTimeout),
+                                 bad_message_name(BadMessageReason::kBodyTimeout));
     case Phase::kLinger:
     case Phase::kClosed:
       break;

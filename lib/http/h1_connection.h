@@ -50,32 +50,32 @@ class H1Connection final : public ServerConnection,
   const RequestHead& request() const override { return head_; }
   void set_handler(ExchangeHandler* handler) override { handler_ = handler; }
   EventLoop& loop() override { return loop_; }
-  const SocketAddress& peer() const override {
+  const SocketAddress& peer_address() const override {
     return stream_ != nullptr ? stream_->peer() : saved_addresses_->peer;
   }
-  const SocketAddress& local() const override {
+  const SocketAddress& local_address() const override {
     return stream_ != nullptr ? stream_->local() : saved_addresses_->local;
   }
   const TlsInfo* tls() const override { return stream_ != nullptr ? stream_->tls() : nullptr; }
   std::unique_ptr<ConnectionData>& connection_data() override { return data_; }
   bool has_request_body() const override { return body_.has_body(); }
-  std::optional<std::uint64_t> request_length() const override;
+  std::optional<std::uint64_t> request_content_length() const override;
   void read_body() override;
-  void send_informational(int status, std::string_view block) override;
-  void send_head(const ResponseStart& start) override;
+  void send_1xx_response(int status, std::string_view block) override;
+  void send_head(const OutgoingResponseHead& start) override;
   void send_body(SharedBytes bytes) override;
   void finish(std::string_view trailer_block) override;
   std::size_t queued_bytes() const override { return out_.size(); }
   void notify_when_drained_to(std::size_t queued) override;
-  std::size_t withdraw_body_bytes(std::size_t bytes) override;
+  std::size_t withdraw_unsent_body(std::size_t bytes) override;
   void abort() override;
   void truncate_response() override;
   void close_after_response() override { close_after_ = true; }
-  Tunnel upgrade(const ResponseStart& start) override;
+  Tunnel upgrade(const OutgoingResponseHead& start) override;
   std::uint64_t bytes_sent() const override;
   std::uint64_t body_bytes_sent() const override;
   // Excludes unconsumed bytes, which are reported later or by the tunnel that takes them over.
-  std::uint64_t take_bytes_received() override {
+  std::uint64_t collect_received_byte_count() override {
     return std::exchange(received_bytes_, in_.size()) - in_.size();
   }
   std::int64_t started_ms() const override { return started_ms_; }
@@ -108,8 +108,8 @@ class H1Connection final : public ServerConnection,
     kClosed,    // the stream is closed, or about to be
   };
   // How the exchange ends if its handler did not finish the response.
-  enum class EarlyEnd : std::uint8_t { kNone, kAbort, kTruncate, kTunnel };
-  enum class StepResult : std::uint8_t { kAgain, kWait, kGone };
+  enum class EarlyTermination : std::uint8_t { kNone, kAbort, kTruncate, kTunnel };
+  enum class StepResult : std::uint8_t { kAgain, kWait, kConnectionClosed };
 
   // The socket addresses, saved for logging after the stream is handed to a tunnel.
   struct SavedAddresses {
@@ -121,36 +121,38 @@ class H1Connection final : public ServerConnection,
   void on_readable() override;
   void on_writable() override;
   // Implementation of BatchedSend::Owner.
-  BatchedSend::Message pending_message() override { return out_.front(); }
+  BatchedSend::Message pending_message() override { return out_.batched_message(); }
   void on_sent(const IoResult& result) override;
   void on_timer();
 
   // The connection's state machine. Functions that return a StepResult or bool may invoke callbacks: after
   // kGone or false, the connection may be destroyed and must not be accessed.
   void run_state_machine();
-  StepResult run_one_step();
+  StepResult advance_state_machine();
   bool flush_and_update_events();
   StepResult parse_next_request();
   StepResult begin_exchange(std::size_t head_bytes);
-  StepResult deliver_body();
-  StepResult end_exchange();
-  bool complete_exchange(bool completed);
+  StepResult deliver_request_body();
+  StepResult flush_finished_response();
+  bool reset_for_next_request(bool completed);
   StepResult reject_request(int status, std::string_view reason);
-  StepResult reject_request(BadMessage reason) { return reject_request(status_of(reason), token_of(reason)); }
-  StepResult fail_body(int status, std::string_view reason);
+  StepResult reject_request(BadMessageReason reason) {
+    return reject_request(bad_message_status(reason), bad_message_name(reason));
+  }
+  StepResult reject_request_body(int status, std::string_view reason);
   StepResult continue_lingering_close();
   StepResult close();
   StepResult release_after_upgrade();
   StepResult on_read_timeout();
-  void schedule_run();
+  void schedule_state_machine();
 
   bool is_response_writable() const {
-    return phase_ == Phase::kExchange && ending_ == EarlyEnd::kNone && !response_.finished();
+    return phase_ == Phase::kExchange && ending_ == EarlyTermination::kNone && !response_.finished();
   }
   bool should_parse_head() const;
-  std::optional<BadMessage> check_request(const Framing& framing);
+  std::optional<BadMessageReason> validate_request(const MessageFraming& framing);
   bool is_body_fully_buffered() const;
-  void skip_body();
+  void discard_request_body();
   void begin_lingering_close();
 
   // Socket reads and writes.
@@ -160,7 +162,7 @@ class H1Connection final : public ServerConnection,
   bool wants_to_read() const;
   bool flush();
   bool record_write_result(std::size_t before, IoResult::Kind how);
-  void flush_batched();
+  void flush_batched_output();
   void update_poll_events();
 
   // Deadline handling; 0 means no deadline. One timer serves all deadlines and is rearmed only for an earlier
@@ -193,7 +195,7 @@ class H1Connection final : public ServerConnection,
   std::int64_t stall_ms_ = 0;          // when on_stalled() is due
   std::int64_t last_progress_ms_ = 0;  // when the client last accepted data, while more is queued
   // Last sample of the bytes not yet acknowledged; see is_client_acknowledging().
-  std::size_t unconfirmed_bytes_ = 0;
+  std::size_t unacked_bytes_sample_ = 0;
 
   Phase phase_ = Phase::kHead;
   bool running_ = false;
@@ -218,14 +220,14 @@ class H1Connection final : public ServerConnection,
   ExchangeHandler* handler_ = nullptr;
   RequestBodyDecoder body_;
   ResponseWriter response_;
-  EarlyEnd ending_ = EarlyEnd::kNone;
+  EarlyTermination ending_ = EarlyTermination::kNone;
   bool keep_alive_ = true;
   bool close_after_ = false;
   bool expects_continue_ = false;
   bool body_wanted_ = false;
-  bool body_read_ = false;     // the handler has called read_body() at least once
-  bool above_water_ = false;   // an on_drained() callback is pending
-  std::size_t low_water_ = 0;  // on_drained() fires when at most this many bytes are queued
+  bool body_read_ = false;                  // the handler has called read_body() at least once
+  bool is_drain_callback_pending_ = false;  // an on_drained() callback is pending
+  std::size_t low_water_ = 0;               // on_drained() fires when at most this many bytes are queued
   bool is_event_stream_ = false;
   std::int64_t started_ms_ = 0;
 };

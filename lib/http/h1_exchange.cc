@@ -12,19 +12,19 @@ constexpr std::size_t kLowWater = Exchange::kHighWater / 4;
 
 }  // namespace
 
-std::optional<std::uint64_t> H1Connection::request_length() const {
+std::optional<std::uint64_t> H1Connection::request_content_length() const {
   return body_.has_length() ? std::optional(body_.length()) : std::nullopt;
 }
 
 void H1Connection::read_body() {
-  if (phase_ != Phase::kExchange || ending_ != EarlyEnd::kNone) return;
+  if (phase_ != Phase::kExchange || ending_ != EarlyTermination::kNone) return;
   body_read_ = body_wanted_ = true;
   // Skip 100 Continue if the client has already started sending the body (RFC 9110 section 10.1.1).
-  if (std::exchange(expects_continue_, false) && in_.empty()) send_informational(100, {});
-  schedule_run();
+  if (std::exchange(expects_continue_, false) && in_.empty()) send_1xx_response(100, {});
+  schedule_state_machine();
 }
 
-void H1Connection::send_informational(int status, std::string_view block) {
+void H1Connection::send_1xx_response(int status, std::string_view block) {
   // HTTP/1.0 clients do not support 1xx responses (RFC 9110 section 15.2), and 101 is sent only by upgrade().
   if (!is_response_writable() || response_.started() || head_.version == Version::kHttp10 || status < 100 ||
       status > 199 || status == 101) {
@@ -32,12 +32,12 @@ void H1Connection::send_informational(int status, std::string_view block) {
   }
   if (status == 100) expects_continue_ = false;
   const std::size_t before = out_.size();
-  append_informational(status, block, out_);
-  response_.add_bytes(out_.size() - before);
-  schedule_run();
+  append_informational_response(status, block, out_);
+  response_.record_informational_bytes(out_.size() - before);
+  schedule_state_machine();
 }
 
-void H1Connection::send_head(const ResponseStart& start) {
+void H1Connection::send_head(const OutgoingResponseHead& start) {
   if (!is_response_writable()) return;
   if (response_.started()) return BUG_COUNT();
   const bool persists =
@@ -46,7 +46,7 @@ void H1Connection::send_head(const ResponseStart& start) {
   is_event_stream_ = start.is_event_stream;
   // The response head alone may exceed the high-water mark. The body's sender then waits until it is sent.
   if (out_.size() >= kHighWater) notify_when_drained_to(kLowWater);
-  schedule_run();
+  schedule_state_machine();
 }
 
 void H1Connection::send_body(SharedBytes bytes) {
@@ -54,17 +54,17 @@ void H1Connection::send_body(SharedBytes bytes) {
   if (!response_.started()) return BUG_COUNT();
   response_.write_body(std::move(bytes), out_);
   if (out_.size() >= kHighWater) notify_when_drained_to(kLowWater);
-  schedule_run();
+  schedule_state_machine();
 }
 
 void H1Connection::notify_when_drained_to(std::size_t queued) {
-  above_water_ = true;
+  is_drain_callback_pending_ = true;
   low_water_ = queued;
 }
 
-std::size_t H1Connection::withdraw_body_bytes(std::size_t bytes) {
-  if (phase_ != Phase::kExchange || ending_ != EarlyEnd::kNone || !response_.started()) return 0;
-  const std::size_t taken = response_.withdraw_body_bytes(bytes, out_);
+std::size_t H1Connection::withdraw_unsent_body(std::size_t bytes) {
+  if (phase_ != Phase::kExchange || ending_ != EarlyTermination::kNone || !response_.started()) return 0;
+  const std::size_t taken = response_.withdraw_unsent_body(bytes, out_);
   notify_when_drained_to(out_.size() / 2);
   return taken;
 }
@@ -77,30 +77,30 @@ void H1Connection::finish(std::string_view trailer_block) {
   }
   if (!response_.finish(trailer_block, out_)) return abort();
   if (close_after_) keep_alive_ = false;
-  schedule_run();
+  schedule_state_machine();
 }
 
 void H1Connection::abort() {
   if (phase_ != Phase::kExchange) return;
   stream_->reset_on_close();
-  ending_ = EarlyEnd::kAbort;
-  schedule_run();
+  ending_ = EarlyTermination::kAbort;
+  schedule_state_machine();
 }
 
 void H1Connection::truncate_response() {
   if (!is_response_writable()) return;
-  ending_ = EarlyEnd::kTruncate;
-  schedule_run();
+  ending_ = EarlyTermination::kTruncate;
+  schedule_state_machine();
 }
 
-Exchange::Tunnel H1Connection::upgrade(const ResponseStart& start) {
+Exchange::Tunnel H1Connection::upgrade(const OutgoingResponseHead& start) {
   CHECK(is_response_writable() && !response_.started());
   append_status_line(start.status, start.reason, out_);
   for (std::string_view block : start.blocks) out_.append(block);
   out_.append("\r\n");
   // Ignore write errors here: they surface when the tunnel uses the stream.
   if (batched_.scheduled())
-    flush_batched();
+    flush_batched_output();
   else
     out_.flush(*stream_);
   Tunnel tunnel;
@@ -113,13 +113,13 @@ Exchange::Tunnel H1Connection::upgrade(const ResponseStart& start) {
   timer_.cancel();
   handler_ = nullptr;
   phase_ = Phase::kClosed;
-  ending_ = EarlyEnd::kTunnel;
-  schedule_run();
+  ending_ = EarlyTermination::kTunnel;
+  schedule_state_machine();
   return tunnel;
 }
 
 std::uint64_t H1Connection::bytes_sent() const {
-  return response_.bytes() - std::min<std::uint64_t>(response_.bytes(), out_.size());
+  return response_.total_bytes() - std::min<std::uint64_t>(response_.total_bytes(), out_.size());
 }
 
 std::uint64_t H1Connection::body_bytes_sent() const {

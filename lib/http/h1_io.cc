@@ -14,7 +14,7 @@ constexpr std::size_t kBodyBufferBytes = 64 * 1024;
 // Buffer space beyond the line and header limits, for leading empty lines and line terminators.
 constexpr std::size_t kSlackBytes = 64;
 // Maximum reads per event loop iteration, so that one client cannot starve the others.
-constexpr int kReadsPerTurn = 4;
+constexpr int kMaxReadsPerIteration = 4;
 // A client that has read nothing for this long counts as stalled.
 constexpr std::int64_t kStallMs = 1000;
 
@@ -25,11 +25,11 @@ void H1Connection::prefill_input(std::string_view bytes) {
   std::copy(bytes.begin(), bytes.end(), in_.writable_space(max_buffered_input()).data());
   in_.commit(bytes.size());
   received_bytes_ += bytes.size();
-  schedule_run();
+  schedule_state_machine();
 }
 
 void H1Connection::read_input() {
-  for (int i = 0; i < kReadsPerTurn && wants_to_read() && read_once(); ++i) {
+  for (int i = 0; i < kMaxReadsPerIteration && wants_to_read() && read_once(); ++i) {
   }
 }
 
@@ -56,9 +56,9 @@ std::size_t H1Connection::max_buffered_input() const {
 
 // Reads once from the stream. Returns true if more data may be available.
 bool H1Connection::read_once() {
-  const std::span<char> room = in_.writable_space(max_buffered_input());
-  if (room.empty()) return false;
-  const IoResult result = stream_->read(room.data(), room.size());
+  const std::span<char> free_space = in_.writable_space(max_buffered_input());
+  if (free_space.empty()) return false;
+  const IoResult result = stream_->read(free_space.data(), free_space.size());
   if (result.kind == IoResult::Kind::kEof) client_ended_ = true;
   if (result.kind == IoResult::Kind::kError) {
     // Still deliver a fully received request, even if the connection failed after it.
@@ -76,7 +76,7 @@ bool H1Connection::read_once() {
   } else if (body_wanted_) {
     set_deadline(read_deadline_ms_, limits_.body_timeout_ms);
   }
-  return result.bytes == room.size();
+  return result.bytes == free_space.size();
 }
 
 // Writes the queued output, or adds it to the event loop's write batch. Returns false if the stream failed.
@@ -91,7 +91,7 @@ bool H1Connection::flush() {
 }
 
 // Sends batched output immediately, for a connection that ends before the event loop iteration does.
-void H1Connection::flush_batched() {
+void H1Connection::flush_batched_output() {
   if (!batched_.scheduled()) return;
   if (out_.record_sent(batched_.cancel()) != IoResult::Kind::kError) out_.flush(*stream_);
 }
@@ -118,7 +118,7 @@ bool H1Connection::record_write_result(std::size_t before, IoResult::Kind how) {
   const std::uint64_t min_bytes = is_event_stream_ ? 0 : limits_.write_rate_bytes;
   if (!download_rate_.record_transfer(before - out_.size(), now_ms, min_bytes, limits_.write_timeout_ms)) {
     failed_ = true;
-    host_.on_silent_timeout(ConnectionHost::SilentTimeout::kWriteRate);
+    host_.on_timeout_without_response(ConnectionHost::TimeoutKind::kWriteRate);
     return false;
   }
   download_rate_.start_waiting(now_ms);

@@ -55,49 +55,50 @@ H1Connection::StepResult H1Connection::begin_exchange(std::size_t head_bytes) {
   ++requests_;
   in_.consume_pinned(head_bytes);
 
-  Framing framing;
-  const ParseResult framed = request_framing(head_, framing);
+  MessageFraming framing;
+  const ParseResult framed = parse_request_framing(head_, framing);
   if (framed.state == ParseState::kBad) return reject_request(framed.status, framed.reason);
-  if (const std::optional<BadMessage> bad = check_request(framing)) return reject_request(*bad);
-  if (head_.fields.has(FieldId::kConnection)) ConnectionOptions(head_.fields).remove_listed(head_.fields);
+  if (const std::optional<BadMessageReason> bad = validate_request(framing)) return reject_request(*bad);
+  if (head_.fields.has(FieldId::kConnection))
+    ConnectionOptions(head_.fields).remove_listed_fields(head_.fields);
 
   phase_ = Phase::kExchange;
   body_.begin(framing);
   response_.begin(head_.method, head_.version);
-  ending_ = EarlyEnd::kNone;
+  ending_ = EarlyTermination::kNone;
   client_closes_ = !framing.keep_alive;
   const bool last = limits_.requests_per_connection != 0 && requests_ >= limits_.requests_per_connection;
   keep_alive_ = framing.keep_alive && !last;
-  close_after_ = body_wanted_ = body_read_ = above_water_ = false;
+  close_after_ = body_wanted_ = body_read_ = is_drain_callback_pending_ = false;
 
   DestructionGuard guard(*this);
   host_.on_request(*this);
-  return guard.is_destroyed() ? StepResult::kGone : StepResult::kAgain;
+  return guard.is_destroyed() ? StepResult::kConnectionClosed : StepResult::kAgain;
 }
 
 // Checks whether a well-formed request can be served.
-std::optional<BadMessage> H1Connection::check_request(const Framing& framing) {
+std::optional<BadMessageReason> H1Connection::validate_request(const MessageFraming& framing) {
   const std::string_view scheme =
       stream_->tls() != nullptr ? std::string_view("https") : std::string_view("http");
-  if (!head_.scheme.empty() && head_.scheme != scheme) return BadMessage::kMisdirected;
+  if (!head_.scheme.empty() && head_.scheme != scheme) return BadMessageReason::kMisdirected;
   head_.scheme = scheme;
-  if (limits_.body_bytes != 0 && framing.length > limits_.body_bytes) return BadMessage::kBodyTooLarge;
+  if (limits_.body_bytes != 0 && framing.length > limits_.body_bytes) return BadMessageReason::kBodyTooLarge;
   expects_continue_ = false;
   // Ignore Expect in HTTP/1.0 (RFC 9110 section 10.1.1), and ignore an empty value.
   if (head_.fields.has(FieldId::kExpect) && head_.version != Version::kHttp10) {
     const std::string_view expected = head_.fields.value(FieldId::kExpect);
     const bool known = head_.fields.count(FieldId::kExpect) == 1 &&
                        (expected.empty() || equals_ignoring_case(expected, "100-continue"));
-    if (!known) return BadMessage::kExpectation;
-    expects_continue_ = !expected.empty() && framing.kind != Framing::Kind::kNone;
+    if (!known) return BadMessageReason::kExpectation;
+    expects_continue_ = !expected.empty() && framing.kind != MessageFraming::Kind::kNone;
   }
   return std::nullopt;
 }
 
 // Delivers one piece of the request body to the handler.
-H1Connection::StepResult H1Connection::deliver_body() {
-  const RequestBodyDecoder::Step piece = body_.decode_next(in_.unread());
-  if (piece.state == ParseState::kBad) return fail_body(piece.status, piece.reason);
+H1Connection::StepResult H1Connection::deliver_request_body() {
+  const RequestBodyDecoder::DecodeResult piece = body_.decode_next(in_.unread());
+  if (piece.state == ParseState::kBad) return reject_request_body(piece.status, piece.reason);
   in_.consume(piece.consumed);
   const bool last = piece.state == ParseState::kDone;
   if (piece.data.empty() && !last) {
@@ -111,7 +112,8 @@ H1Connection::StepResult H1Connection::deliver_body() {
   // A body of unknown length has no minimum rate, because it may be generated as it is sent.
   const std::uint64_t min_bytes = body_.has_length() ? limits_.body_rate_bytes : 0;
   if (!upload_rate_.record_transfer(piece.data.size(), now_ms, min_bytes, limits_.body_timeout_ms) && !last)
-    return fail_body(status_of(BadMessage::kBodyRate), token_of(BadMessage::kBodyRate));
+    return reject_request_body(bad_message_status(BadMessageReason::kBodyRate),
+                               bad_message_name(BadMessageReason::kBodyRate));
   upload_rate_.stop_waiting(now_ms);
   body_wanted_ = false;
   read_deadline_ms_ = 0;
@@ -119,13 +121,13 @@ H1Connection::StepResult H1Connection::deliver_body() {
   static const FieldList kNoTrailers;
   DestructionGuard guard(*this);
   handler_->on_request_body(piece.data, last, last ? body_.trailers() : kNoTrailers);
-  return guard.is_destroyed() ? StepResult::kGone : StepResult::kAgain;
+  return guard.is_destroyed() ? StepResult::kConnectionClosed : StepResult::kAgain;
 }
 
 // Ends the exchange because the request body is malformed, too large or too slow.
-H1Connection::StepResult H1Connection::fail_body(int status, std::string_view reason) {
+H1Connection::StepResult H1Connection::reject_request_body(int status, std::string_view reason) {
   if (response_.started()) return close();
-  if (!complete_exchange(false)) return StepResult::kGone;
+  if (!reset_for_next_request(false)) return StepResult::kConnectionClosed;
   return reject_request(status, reason);
 }
 
@@ -134,7 +136,7 @@ bool H1Connection::is_body_fully_buffered() const {
   RequestBodyDecoder probe = body_;
   std::string_view rest = in_.unread();
   for (;;) {
-    const RequestBodyDecoder::Step piece = probe.decode_next(rest);
+    const RequestBodyDecoder::DecodeResult piece = probe.decode_next(rest);
     if (piece.state != ParseState::kNeedMore) return piece.state == ParseState::kDone;
     if (piece.consumed == 0) return false;
     rest.remove_prefix(piece.consumed);
@@ -143,9 +145,9 @@ bool H1Connection::is_body_fully_buffered() const {
 
 // Discards the received part of an unwanted body. If more is still to come, disables keep-alive, because the
 // start of the next request cannot be found.
-void H1Connection::skip_body() {
+void H1Connection::discard_request_body() {
   while (!body_.done()) {
-    const RequestBodyDecoder::Step piece = body_.decode_next(in_.unread());
+    const RequestBodyDecoder::DecodeResult piece = body_.decode_next(in_.unread());
     in_.consume(piece.consumed);
     if (piece.state == ParseState::kBad || (piece.consumed == 0 && !body_.done())) {
       keep_alive_ = false;
@@ -154,17 +156,17 @@ void H1Connection::skip_body() {
   }
 }
 
-H1Connection::StepResult H1Connection::end_exchange() {
+H1Connection::StepResult H1Connection::flush_finished_response() {
   body_wanted_ = false;
-  skip_body();
-  const bool truncated = ending_ == EarlyEnd::kTruncate;
+  discard_request_body();
+  const bool truncated = ending_ == EarlyTermination::kTruncate;
   const bool persists = keep_alive_ && !truncated;
   const bool gather = persists && !in_.empty() && out_.size() <= kBatchBytes;
   if (!gather) {
     if (!flush()) return close();
     if (!out_.empty()) return StepResult::kWait;
   }
-  if (!complete_exchange(!truncated)) return StepResult::kGone;
+  if (!reset_for_next_request(!truncated)) return StepResult::kConnectionClosed;
   if (persists) return StepResult::kAgain;
   // Skip the lingering close: the client declared this its last request, so no further input can trigger RST.
   if (client_closes_ && in_.empty() && body_.done()) return close();
@@ -174,7 +176,7 @@ H1Connection::StepResult H1Connection::end_exchange() {
 
 // Notifies the handler that the exchange ended, and prepares for the next request. Returns false if the
 // callback destroyed the connection.
-bool H1Connection::complete_exchange(bool completed) {
+bool H1Connection::reset_for_next_request(bool completed) {
   ExchangeHandler* handler = std::exchange(handler_, nullptr);
   if (handler != nullptr) {
     DestructionGuard guard(*this);
@@ -182,7 +184,7 @@ bool H1Connection::complete_exchange(bool completed) {
     if (guard.is_destroyed()) return false;
   }
   phase_ = Phase::kHead;
-  ending_ = EarlyEnd::kNone;
+  ending_ = EarlyTermination::kNone;
   in_.unpin();
   in_.shrink();
   set_deadline(read_deadline_ms_, limits_.idle_timeout_ms);

@@ -10,10 +10,11 @@ namespace {
 constexpr std::string_view kLineEnd = "\r\n";
 
 bool is_repairable(std::string_view reason) {
-  constexpr BadMessage kFaults[] = {BadMessage::kBareLf,    BadMessage::kObsFold, BadMessage::kControl,
-                                    BadMessage::kEmptyName, BadMessage::kBadName, BadMessage::kNoColon};
+  constexpr BadMessageReason kFaults[] = {BadMessageReason::kBareLf,  BadMessageReason::kObsFold,
+                                          BadMessageReason::kControl, BadMessageReason::kEmptyName,
+                                          BadMessageReason::kBadName, BadMessageReason::kNoColon};
   return std::any_of(std::begin(kFaults), std::end(kFaults),
-                     [&](BadMessage fault) { return token_of(fault) == reason; });
+                     [&](BadMessageReason fault) { return bad_message_name(fault) == reason; });
 }
 
 bool frames_message(std::string_view name) {
@@ -37,7 +38,7 @@ void append_clean(std::string_view text, std::string& to) {
 // Writes a repaired response head line by line.
 class HeadWriter {
  public:
-  HeadWriter(HeadRepairResult& repaired, std::string& to) : mended_(repaired), to_(to) { to_.clear(); }
+  HeadWriter(HeadRepairResult& repaired, std::string& to) : result_(repaired), to_(to) { to_.clear(); }
 
   void add_status(std::string_view line) {
     append_clean(line, to_);
@@ -50,7 +51,7 @@ class HeadWriter {
     std::string_view name = line.substr(0, colon);
     while (!name.empty() && is_blank(name.back())) name.remove_suffix(1);
     if (colon == std::string_view::npos || !is_token(name)) {
-      ++mended_.dropped;
+      ++result_.dropped;
       last_ = Last::kDropped;
       return !may_frame_message(name);
     }
@@ -76,7 +77,7 @@ class HeadWriter {
     return true;
   }
 
-  HeadRepairResult& mended_;
+  HeadRepairResult& result_;
   std::string& to_;
   Last last_ = Last::kStatus;
 };

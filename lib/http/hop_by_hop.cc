@@ -6,7 +6,7 @@ namespace meridian::http {
 namespace {
 
 // Fields that Connection cannot remove, because caches, routing or security depend on them.
-constexpr FieldSet kProtected = {
+constexpr FieldIdSet kProtected = {
     FieldId::kHost,
     FieldId::kContentLength,
     FieldId::kContentType,
@@ -49,7 +49,7 @@ ConnectionOptions::ConnectionOptions(const FieldList& fields) {
   if (!fields.has(FieldId::kConnection)) return;
   for (const Field& field : fields) {
     if (field.id != FieldId::kConnection) continue;
-    for_each_member(field.value, [&](std::string_view option) {
+    for_each_list_member(field.value, [&](std::string_view option) {
       if (equals_ignoring_case(option, "close")) {
         close_ = true;
       } else if (equals_ignoring_case(option, "upgrade")) {
@@ -67,27 +67,27 @@ bool ConnectionOptions::contains_name(const Field& field) const {
                      [&](std::string_view name) { return equals_ignoring_case(name, field.name); });
 }
 
-void append_end_to_end(const FieldList& from, const FieldSet& without,
-                       std::span<const std::string> without_names, std::string& block) {
+void append_end_to_end_fields(const FieldList& from, const FieldIdSet& without,
+                              std::span<const std::string> without_names, std::string& block) {
   const auto skip = [&](const Field& field) {
-    return (field.id != FieldId::kOther && without.has(field.id)) || has_name_in(field, without_names);
+    return (field.id != FieldId::kOther && without.has(field.id)) || is_field_name_in(field, without_names);
   };
   FieldWriter to(block, serialized_size(from));
   write_end_to_end_fields(from, skip, to);
 }
 
-FieldNames::FieldNames(std::span<const std::string> names) {
+FieldNameSet::FieldNameSet(std::span<const std::string> names) {
   for (const std::string& name : names) add(name);
 }
 
-void FieldNames::add(std::string_view name) {
+void FieldNameSet::add(std::string_view name) {
   if (const FieldId id = field_id(name); id != FieldId::kOther)
     known_.add(id);
   else
     others_.emplace_back(name);
 }
 
-bool has_name_in(const Field& field, std::span<const std::string> names) {
+bool is_field_name_in(const Field& field, std::span<const std::string> names) {
   return std::any_of(names.begin(), names.end(), [&](const std::string& name) {
     return name.size() == field.name.size() && equals_ignoring_case(name, field.name);
   });

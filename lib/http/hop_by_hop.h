@@ -12,7 +12,7 @@
 namespace meridian::http {
 
 // The header fields that are always hop-by-hop.
-inline constexpr FieldSet kHopByHop = {
+inline constexpr FieldIdSet kHopByHop = {
     FieldId::kConnection,
     FieldId::kKeepAlive,
     FieldId::kProxyConnection,
@@ -33,12 +33,12 @@ inline bool is_hop_by_hop(FieldId id) { return kHopByHop.has(id); }
 class ConnectionOptions {
  public:
   explicit ConnectionOptions(const FieldList& fields);
-  bool lists_field(const Field& field) const { return !names_.empty() && contains_name(field); }
+  bool is_field_listed(const Field& field) const { return !names_.empty() && contains_name(field); }
   bool has_close() const { return close_; }
   bool has_upgrade() const { return upgrade_; }
   // Removes the fields listed in Connection. They will not be forwarded, so they must not select a cache
   // variant.
-  void remove_listed(FieldList& fields) const {
+  void remove_listed_fields(FieldList& fields) const {
     for (const std::string_view name : names_) {
       if (!is_hop_by_hop(field_id(name))) fields.remove(name);
     }
@@ -53,24 +53,24 @@ class ConnectionOptions {
 };
 
 // Appends every end-to-end field of `from` but those in `without` and `without_names`.
-void append_end_to_end(const FieldList& from, const FieldSet& without,
-                       std::span<const std::string> without_names, std::string& block);
+void append_end_to_end_fields(const FieldList& from, const FieldIdSet& without,
+                              std::span<const std::string> without_names, std::string& block);
 
 // Returns true if the field's name is in `names`, ignoring case.
-bool has_name_in(const Field& field, std::span<const std::string> names);
+bool is_field_name_in(const Field& field, std::span<const std::string> names);
 
 // A set of header names, optimized for many lookups: known names are matched by FieldId.
-class FieldNames {
+class FieldNameSet {
  public:
-  FieldNames() = default;
-  explicit FieldNames(std::span<const std::string> names);
+  FieldNameSet() = default;
+  explicit FieldNameSet(std::span<const std::string> names);
   void add(std::string_view name);
   bool has(const Field& field) const {
-    return field.id == FieldId::kOther ? has_name_in(field, others_) : known_.has(field.id);
+    return field.id == FieldId::kOther ? is_field_name_in(field, others_) : known_.has(field.id);
   }
 
  private:
-  FieldSet known_;
+  FieldIdSet known_;
   std::vector<std::string> others_;
 };
 
@@ -79,7 +79,7 @@ template <class Skip>
 void write_end_to_end_fields(const FieldList& from, const Skip& skip, FieldWriter& to) {
   const ConnectionOptions options(from);
   for (const Field& field : from) {
-    if (!is_hop_by_hop(field.id) && !options.lists_field(field) && !skip(field))
+    if (!is_hop_by_hop(field.id) && !options.is_field_listed(field) && !skip(field))
       to.write_field(field.name, field.value);
   }
 }

@@ -31,7 +31,7 @@ ParseResult parse_request_head(std::string_view bytes, const HeadLimits& limits,
 ParseResult parse_response_head(std::string_view bytes, const HeadLimits& limits, ResponseHead& head);
 
 // How the body that follows a head is delimited (RFC 9112 section 6.3).
-struct Framing {
+struct MessageFraming {
   enum class Kind : std::uint8_t { kNone, kLength, kChunked, kUntilClose } kind = Kind::kNone;
   std::uint64_t length = 0;
   bool keep_alive = true;
@@ -40,19 +40,20 @@ struct Framing {
 // Determines the request's body framing. Returns kBad for every ambiguous case: Content-Length with
 // Transfer-Encoding, a repeated or malformed Content-Length, a Transfer-Encoding that is malformed or does
 // not end in chunked, or Transfer-Encoding in HTTP/1.0.
-ParseResult request_framing(const RequestHead& head, Framing& framing);
+ParseResult parse_request_framing(const RequestHead& head, MessageFraming& framing);
 // Determines the response's body framing. `is_head_request` is true if the request was HEAD. 1xx, 204 and 304
 // responses have no body.
-ParseResult response_framing(const ResponseHead& head, bool is_head_request, Framing& framing);
+ParseResult parse_response_framing(const ResponseHead& head, bool is_head_request, MessageFraming& framing);
 
 // Whether to accept white space after a chunk size, with which some servers pad it.
-enum class SizePadding : bool { kRefuse, kSkip };
+enum class ChunkSizePadding : bool { kRefuse, kSkip };
 
 // Decodes the chunked transfer coding without copying (RFC 9112 section 7.1). Limits the chunk-size digits,
 // extension bytes and trailer bytes.
 class ChunkDecoder {
  public:
-  explicit ChunkDecoder(const HeadLimits& trailer_limits, SizePadding padding = SizePadding::kRefuse)
+  explicit ChunkDecoder(const HeadLimits& trailer_limits,
+                        ChunkSizePadding padding = ChunkSizePadding::kRefuse)
       : limits_(trailer_limits), padding_(padding) {}
   struct Step {
     ParseState state = ParseState::kNeedMore;  // kDone: the last chunk and the trailers have been read
@@ -70,13 +71,13 @@ class ChunkDecoder {
 
  private:
   enum class State : std::uint8_t { kSize, kData, kDataEnd, kTrailers, kDone };
-  static Step error_step(BadMessage reason);
-  static BadMessage classify_bad_byte(const char* at, BadMessage otherwise);
-  Step read_size(const char*& p, const char* end);
+  static Step make_error_result(BadMessageReason reason);
+  static BadMessageReason classify_bad_byte(const char* at, BadMessageReason otherwise);
+  Step parse_chunk_size_line(const char*& p, const char* end);
   Step read_trailers(const char*& p, const char* end);
 
   HeadLimits limits_;
-  SizePadding padding_;
+  ChunkSizePadding padding_;
   State state_ = State::kSize;
   std::uint64_t left_ = 0;             // bytes remaining in the current chunk
   std::uint64_t data_bytes_ = 0;       // payload bytes of all chunks so far

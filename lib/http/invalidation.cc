@@ -5,11 +5,11 @@
 namespace meridian::http {
 namespace {
 
-void add_same_origin(const RequestHead& request, std::string_view reference, const TargetKey& target,
+void add_same_origin(const RequestHead& request, std::string_view reference, const UrlCacheKey& target,
                      const UriPolicy& policy, std::vector<std::string>& keys) {
   ResolvedUri uri;
-  TargetKey key;
-  if (!resolve_reference(request, reference, uri)) return;
+  UrlCacheKey key;
+  if (!resolve_uri_reference(request, reference, uri)) return;
   if (make_cache_key(uri.scheme, uri.authority, uri.path, policy, key) != UriError::kNone) return;
   if (key.scheme() != target.scheme() || key.authority() != target.authority()) return;
   if (std::find(keys.begin(), keys.end(), key.text) == keys.end()) keys.push_back(key.text);
@@ -17,15 +17,15 @@ void add_same_origin(const RequestHead& request, std::string_view reference, con
 
 }  // namespace
 
-bool invalidates_cache(Method method, int status) {
-  return !is_safe(method) && status >= 200 && status < 400;
+bool should_invalidate_cache(Method method, int status) {
+  return !is_safe_method(method) && status >= 200 && status < 400;
 }
 
-std::vector<std::string> invalidated_keys(const RequestHead& request, const ResponseHead& response,
-                                          const UriPolicy& policy) {
+std::vector<std::string> cache_keys_to_invalidate(const RequestHead& request, const ResponseHead& response,
+                                                  const UriPolicy& policy) {
   std::vector<std::string> keys;
-  TargetKey target;
-  if (!invalidates_cache(request.method, response.status)) return keys;
+  UrlCacheKey target;
+  if (!should_invalidate_cache(request.method, response.status)) return keys;
   if (make_cache_key(request, policy, target) != UriError::kNone) return keys;
   keys.push_back(target.text);
   for (FieldId id : {FieldId::kLocation, FieldId::kContentLocation}) {

@@ -10,12 +10,12 @@
 namespace meridian::http {
 
 // Returns true for an unsafe or unknown method with a 2xx or 3xx status.
-bool invalidates_cache(Method method, int status);
+bool should_invalidate_cache(Method method, int status);
 
 // Returns the distinct cache keys to invalidate: the target's, and those of Location, Content-Location and a
 // WebDAV Destination if they have the same scheme, host and port. Each key stands for all its variants and
 // spellings. Empty if invalidates_cache() is false.
-std::vector<std::string> invalidated_keys(const RequestHead& request, const ResponseHead& response,
-                                          const UriPolicy& policy);
+std::vector<std::string> cache_keys_to_invalidate(const RequestHead& request, const ResponseHead& response,
+                                                  const UriPolicy& policy);
 
 }  // namespace meridian::http

@@ -38,7 +38,7 @@ bool has_hint_relation(std::string_view relations) {
 
 }  // namespace
 
-void find_hint_links(std::string_view value, std::vector<std::string_view>& to) {
+void find_early_hint_links(std::string_view value, std::vector<std::string_view>& to) {
   for (std::size_t at = 0;;) {
     const std::size_t begin = value.find_first_not_of(", \t", at);
     if (begin == std::string_view::npos || value[begin] != '<') return;

@@ -24,30 +24,30 @@ bool is_preserved_on_update(FieldId id) {
          id == FieldId::kAge;
 }
 
-void merge_fields(const FieldList& stored, const FieldList& update, std::span<const std::string> strip,
-                  std::string& block) {
+void merge_updated_headers(const FieldList& stored, const FieldList& update,
+                           std::span<const std::string> strip, std::string& block) {
   const ConnectionOptions options(update);
   const auto taken = [&](const Field& field) {
-    return !is_preserved_on_update(field.id) && !is_hop_by_hop(field.id) && !options.lists_field(field) &&
-           !has_name_in(field, strip);
+    return !is_preserved_on_update(field.id) && !is_hop_by_hop(field.id) && !options.is_field_listed(field) &&
+           !is_field_name_in(field, strip);
   };
   for (const Field& field : stored) {
     const bool replaced = has_name(update, field) && taken(field);
-    if (!replaced && !has_name_in(field, strip)) append_field(block, field.name, field.value);
+    if (!replaced && !is_field_name_in(field, strip)) append_field(block, field.name, field.value);
   }
   for (const Field& field : update) {
     if (taken(field)) append_field(block, field.name, field.value);
   }
 }
 
-bool matches_not_modified(const FieldList& not_modified, const Validators& stored, bool only_candidate,
-                          std::int64_t now_s) {
+bool is_304_for_stored_response(const FieldList& not_modified, const Validators& stored, bool only_candidate,
+                                std::int64_t now_s) {
   if (not_modified.has(FieldId::kEtag)) {
     const std::string_view etag = not_modified.value(FieldId::kEtag);
     const std::optional<EntityTag> theirs = parse_etag(etag);
     const std::optional<EntityTag> ours = parse_etag(stored.etag);
     if (!theirs || !ours) return etag == stored.etag;
-    return theirs->weak ? weak_match(*theirs, *ours) : strong_match(*theirs, *ours);
+    return theirs->weak ? is_weak_match(*theirs, *ours) : is_strong_match(*theirs, *ours);
   }
   if (not_modified.has(FieldId::kLastModified)) {
     return same_date(not_modified.value(FieldId::kLastModified), stored.last_modified, now_s);

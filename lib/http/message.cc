@@ -58,7 +58,7 @@ class ViewCopier {
   std::string& to_;
 };
 
-std::size_t bytes_of(const FieldList& fields) {
+std::size_t total_field_bytes(const FieldList& fields) {
   std::size_t total = 0;
   for (const Field& field : fields) total += field.name.size() + field.value.size();
   return total;
@@ -122,19 +122,19 @@ Method parse_method(std::string_view name) {
   return Method::kOther;
 }
 
-bool is_safe(Method method) {
+bool is_safe_method(Method method) {
   return method == Method::kGet || method == Method::kHead || method == Method::kOptions ||
          method == Method::kTrace;
 }
 
 bool is_idempotent(Method method) {
-  return is_safe(method) || method == Method::kPut || method == Method::kDelete;
+  return is_safe_method(method) || method == Method::kPut || method == Method::kDelete;
 }
 
 // Reserves the full size first, because a reallocation would invalidate the views.
-OwnedRequest::OwnedRequest(const RequestHead& head) : head_(head) {
+OwnedRequestHead::OwnedRequestHead(const RequestHead& head) : head_(head) {
   bytes_.reserve(head.method_name.size() + head.scheme.size() + head.authority.size() + head.path.size() +
-                 bytes_of(head.fields));
+                 total_field_bytes(head.fields));
   ViewCopier copier(bytes_);
   copier.copy(head_.method_name);
   copier.copy(head_.scheme);
@@ -143,8 +143,8 @@ OwnedRequest::OwnedRequest(const RequestHead& head) : head_(head) {
   copier.copy(head_.fields);
 }
 
-OwnedResponse::OwnedResponse(const ResponseHead& head) : head_(head) {
-  bytes_.reserve(head.reason.size() + bytes_of(head.fields));
+OwnedResponseHead::OwnedResponseHead(const ResponseHead& head) : head_(head) {
+  bytes_.reserve(head.reason.size() + total_field_bytes(head.fields));
   ViewCopier copier(bytes_);
   copier.copy(head_.reason);
   copier.copy(head_.fields);
@@ -195,7 +195,7 @@ std::string_view trim(std::string_view text) {
   return text;
 }
 
-std::size_t end_of_quoted_member(std::string_view list, std::size_t begin) {
+std::size_t find_quoted_list_member_end(std::string_view list, std::size_t begin) {
   bool quoted = false;
   for (std::size_t i = begin; i < list.size(); ++i) {
     if (list[i] == '"')
@@ -210,7 +210,7 @@ std::size_t end_of_quoted_member(std::string_view list, std::size_t begin) {
 
 bool list_contains(std::string_view list, std::string_view token) {
   bool found = false;
-  for_each_member(list, [&](std::string_view member) {
+  for_each_list_member(list, [&](std::string_view member) {
     found = equals_ignoring_case(member, token);
     return !found;
   });

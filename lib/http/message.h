@@ -30,19 +30,19 @@ struct Field {
 };
 
 // A bitset of known header names, for fast presence checks on the cache hit path.
-class FieldSet {
+class FieldIdSet {
  public:
-  constexpr FieldSet() = default;
-  constexpr FieldSet(std::initializer_list<FieldId> ids) {
+  constexpr FieldIdSet() = default;
+  constexpr FieldIdSet(std::initializer_list<FieldId> ids) {
     for (FieldId id : ids) add(id);
   }
   constexpr void add(FieldId id) { bits_[index(id)] |= bit(id); }
   constexpr bool has(FieldId id) const { return (bits_[index(id)] & bit(id)) != 0; }
-  constexpr bool intersects(const FieldSet& other) const {
+  constexpr bool intersects(const FieldIdSet& other) const {
     return ((bits_[0] & other.bits_[0]) | (bits_[1] & other.bits_[1])) != 0;
   }
   constexpr void clear() { bits_[0] = bits_[1] = 0; }
-  constexpr void add(const FieldSet& other) { bits_[0] |= other.bits_[0], bits_[1] |= other.bits_[1]; }
+  constexpr void add(const FieldIdSet& other) { bits_[0] |= other.bits_[0], bits_[1] |= other.bits_[1]; }
 
  private:
   static constexpr std::size_t index(FieldId id) { return static_cast<std::size_t>(id) >> 6; }
@@ -73,7 +73,7 @@ class FieldList {
   }
 
   bool has(FieldId id) const { return present_.has(id); }
-  const FieldSet& present_ids() const { return present_; }
+  const FieldIdSet& present_ids() const { return present_; }
   // Returns the first field with this name, or nullptr.
   const Field* find(FieldId id) const;
   const Field* find(std::string_view name) const;
@@ -95,7 +95,7 @@ class FieldList {
 
  private:
   std::vector<Field> fields_;
-  FieldSet present_;
+  FieldIdSet present_;
 };
 
 enum class Method : std::uint8_t {
@@ -112,7 +112,7 @@ enum class Method : std::uint8_t {
   kOther
 };
 Method parse_method(std::string_view name);  // case-sensitive (RFC 9110 section 9.1)
-bool is_safe(Method method);                 // RFC 9110 section 9.2.1; false for kOther
+bool is_safe_method(Method method);          // RFC 9110 section 9.2.1; false for kOther
 bool is_idempotent(Method method);           // RFC 9110 section 9.2.2
 
 enum class Version : std::uint8_t { kHttp10, kHttp11, kHttp2 };
@@ -136,11 +136,11 @@ struct ResponseHead {
 };
 
 // A deep copy of a RequestHead, for use after the original buffer is freed.
-class OwnedRequest {
+class OwnedRequestHead {
  public:
-  explicit OwnedRequest(const RequestHead& head);
-  OwnedRequest(const OwnedRequest&) = delete;
-  OwnedRequest& operator=(const OwnedRequest&) = delete;
+  explicit OwnedRequestHead(const RequestHead& head);
+  OwnedRequestHead(const OwnedRequestHead&) = delete;
+  OwnedRequestHead& operator=(const OwnedRequestHead&) = delete;
   const RequestHead& head() const { return head_; }
   RequestHead& head() { return head_; }
 
@@ -149,11 +149,11 @@ class OwnedRequest {
   RequestHead head_;
 };
 
-class OwnedResponse {
+class OwnedResponseHead {
  public:
-  explicit OwnedResponse(const ResponseHead& head);
-  OwnedResponse(const OwnedResponse&) = delete;
-  OwnedResponse& operator=(const OwnedResponse&) = delete;
+  explicit OwnedResponseHead(const ResponseHead& head);
+  OwnedResponseHead(const OwnedResponseHead&) = delete;
+  OwnedResponseHead& operator=(const OwnedResponseHead&) = delete;
   const ResponseHead& head() const { return head_; }
   ResponseHead& head() { return head_; }
 
@@ -174,15 +174,15 @@ std::string_view reason_phrase(int status);
 bool equals_ignoring_case(std::string_view a, std::string_view b);
 std::string_view trim(std::string_view text);  // removes leading and trailing spaces and tabs (OWS)
 // Returns the end of a list member that has a quoted string, which may hold commas.
-std::size_t end_of_quoted_member(std::string_view list, std::size_t begin);
+std::size_t find_quoted_list_member_end(std::string_view list, std::size_t begin);
 // Calls `fn` with each trimmed member of a comma-separated list until it returns false. Keeps quoted strings
 // whole and skips empty members.
 template <class Fn>
-void for_each_member(std::string_view list, Fn&& fn) {
+void for_each_list_member(std::string_view list, Fn&& fn) {
   for (std::size_t begin = 0; begin <= list.size();) {
     std::size_t end = std::min(list.find(',', begin), list.size());
     if (list.substr(begin, end - begin).find('"') != std::string_view::npos)
-      end = end_of_quoted_member(list, begin);
+      end = find_quoted_list_member_end(list, begin);
     const std::string_view member = trim(list.substr(begin, end - begin));
     begin = end + 1;
     if (!member.empty() && !fn(member)) return;

@@ -56,20 +56,21 @@ std::vector<RenderedPage> make_pages(stats::Registry& registry, stats::MetricsSn
     };
     if (!is_wanted(false) && !is_wanted(true)) continue;
     const std::string text = stats::to_text(reading, format);
-    const std::string packed = is_wanted(true) ? gzip(text) : std::string();
+    const std::string compressed = is_wanted(true) ? gzip(text) : std::string();
     const std::string_view type = stats::content_type(format);
-    if (is_wanted(false) || packed.empty())
+    if (is_wanted(false) || compressed.empty())
       pages.push_back({{format, false}, {SharedBytes::copy_of(text), type, kPlainFields}});
-    if (!packed.empty()) pages.push_back({{format, true}, {SharedBytes::copy_of(packed), type, kGzipFields}});
+    if (!compressed.empty())
+      pages.push_back({{format, true}, {SharedBytes::copy_of(compressed), type, kGzipFields}});
   }
   return pages;
 }
 
 // Falls back to the uncompressed page if gzip ran out of memory.
-const MetricsPage& page_of(const std::vector<RenderedPage>& pages, MetricsFormat kind) {
+const MetricsPage& find_page(const std::vector<RenderedPage>& pages, MetricsFormat kind) {
   const auto same =
       std::find_if(pages.begin(), pages.end(), [&](const RenderedPage& made) { return made.kind == kind; });
-  return same != pages.end() ? same->page : page_of(pages, {kind.format, false});
+  return same != pages.end() ? same->page : find_page(pages, {kind.format, false});
 }
 
 }  // namespace
@@ -77,7 +78,7 @@ const MetricsPage& page_of(const std::vector<RenderedPage>& pages, MetricsFormat
 MetricsFormat negotiate_metrics_format(const FieldList& fields) {
   std::string scratch;
   int open = 0, plain = 0;
-  for_each_member(fields.combined_value(FieldId::kAccept, scratch), [&](std::string_view member) {
+  for_each_list_member(fields.combined_value(FieldId::kAccept, scratch), [&](std::string_view member) {
     const std::string_view name = name_of(member);
     if (equals_ignoring_case(name, "application/openmetrics-text") && has_our_version(member))
       open = std::max(open, quality_of(member));
@@ -86,32 +87,33 @@ MetricsFormat negotiate_metrics_format(const FieldList& fields) {
   });
   MetricsFormat kind;
   if (open > 0 && open >= plain) kind.format = stats::TextFormat::kOpenMetrics;
-  for_each_member(fields.combined_value(FieldId::kAcceptEncoding, scratch), [&](std::string_view member) {
-    const std::string_view name = name_of(member);
-    if (equals_ignoring_case(name, "gzip") || equals_ignoring_case(name, "x-gzip"))
-      kind.has_gzip = quality_of(member) > 0;
-    return true;
-  });
+  for_each_list_member(fields.combined_value(FieldId::kAcceptEncoding, scratch),
+                       [&](std::string_view member) {
+                         const std::string_view name = name_of(member);
+                         if (equals_ignoring_case(name, "gzip") || equals_ignoring_case(name, "x-gzip"))
+                           kind.has_gzip = quality_of(member) > 0;
+                         return true;
+                       });
   return kind;
 }
 
 void MetricsRenderer::request_page(MetricsFormat kind, PageCallback ready) {
   waiting_.push_back({kind, std::move(ready)});
-  if (!is_running_) scrape();
+  if (!is_running_) start_rendering();
 }
 
-void MetricsRenderer::scrape() {
+void MetricsRenderer::start_rendering() {
   is_running_ = true;
   if (!thread_) thread_ = std::make_unique<BlockingThread>(loop_);
   std::vector<MetricsFormat> kinds;
   for (const PendingScrape& each : waiting_) kinds.push_back(each.kind);
-  auto reading = std::make_shared<stats::MetricsSnapshot>(registry_.read_sources());
+  auto reading = std::make_shared<stats::MetricsSnapshot>(registry_.run_source_callbacks());
   thread_->submit_job(
       [this, reading, kinds = std::move(kinds)] { return make_pages(registry_, std::move(*reading), kinds); },
-      [this, asked = std::exchange(waiting_, {})](const std::vector<RenderedPage>& pages) {
+      [this, scrapes = std::exchange(waiting_, {})](const std::vector<RenderedPage>& pages) {
         is_running_ = false;
-        if (!waiting_.empty()) scrape();
-        for (const PendingScrape& each : asked) each.ready(page_of(pages, each.kind));
+        if (!waiting_.empty()) start_rendering();
+        for (const PendingScrape& each : scrapes) each.ready(find_page(pages, each.kind));
       });
 }
 
@@ -120,7 +122,7 @@ void send_metrics_page(Exchange& exchange, const MetricsPage& page) {
   append_field(fields, "Content-Type", page.type);
   append_field(fields, "Cache-Control", "no-store");
   const std::string_view blocks[] = {fields};
-  ResponseStart start;
+  OutgoingResponseHead start;
   start.blocks = blocks;
   start.has_length = true;
   start.length = page.text.size;

@@ -50,7 +50,7 @@ class MetricsRenderer {
     MetricsFormat kind;
     PageCallback ready;
   };
-  void scrape();
+  void start_rendering();
 
   EventLoop& loop_;
   stats::Registry& registry_;

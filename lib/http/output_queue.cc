@@ -78,7 +78,7 @@ IoResult::Kind OutputQueue::flush(Stream& stream) {
     if (result.kind != IoResult::Kind::kOk) {
       return result.kind == IoResult::Kind::kWouldBlock ? result.kind : IoResult::Kind::kError;
     }
-    advance(result.bytes);
+    discard_sent_bytes(result.bytes);
     if (result.bytes < offered) return on_partial_write();
   }
   return IoResult::Kind::kOk;
@@ -88,13 +88,13 @@ bool OutputQueue::fits_batched_send(std::size_t min_file_bytes) const {
   const std::size_t count = parts_.size() - first_;
   if (count == 0 || count > 2) return false;
   const Part& text = parts_[first_];
-  if (text.slice.data != nullptr || text.slice.size > kShortTextBytes) return false;
+  if (text.slice.data != nullptr || text.slice.size > kMaxBatchedCopyBytes) return false;
   if (count == 1) return true;
   const Part& body = parts_.back();
-  return body.slice.size <= kShortSliceBytes && (body.file.fd < 0 || body.slice.size < min_file_bytes);
+  return body.slice.size <= kMaxBatchedBufferBytes && (body.file.fd < 0 || body.slice.size < min_file_bytes);
 }
 
-BatchedSend::Message OutputQueue::front() const {
+BatchedSend::Message OutputQueue::batched_message() const {
   if (empty() || parts_[first_].slice.data != nullptr) return {};
   BatchedSend::Message message{std::string_view(text_).substr(text_sent_, parts_[first_].slice.size)};
   if (first_ + 1 < parts_.size() && parts_[first_ + 1].slice.data != nullptr)
@@ -104,7 +104,7 @@ BatchedSend::Message OutputQueue::front() const {
 
 IoResult::Kind OutputQueue::record_sent(const IoResult& result) {
   if (result.kind != IoResult::Kind::kOk) return result.kind;
-  advance(result.bytes);
+  discard_sent_bytes(result.bytes);
   return size_ == 0 ? IoResult::Kind::kOk : on_partial_write();
 }
 
@@ -114,7 +114,7 @@ IoResult::Kind OutputQueue::on_partial_write() {
   return IoResult::Kind::kWouldBlock;
 }
 
-void OutputQueue::advance(std::size_t bytes) {
+void OutputQueue::discard_sent_bytes(std::size_t bytes) {
   size_ -= bytes;
   while (bytes != 0) {
     SharedBytes& slice = parts_[first_].slice;
@@ -153,12 +153,12 @@ void OutputQueue::compact() {
   }
 }
 
-void OutputQueue::move_to(std::string& to, std::size_t bytes) {
+void OutputQueue::move_front_to_string(std::string& to, std::size_t bytes) {
   while (bytes != 0) {
     const SharedBytes& slice = parts_[first_].slice;
     const std::size_t step = std::min(bytes, slice.size);
     to.append(slice.data != nullptr ? slice.data : text_.data() + text_sent_, step);
-    advance(step);
+    discard_sent_bytes(step);
     bytes -= step;
   }
 }
@@ -166,7 +166,7 @@ void OutputQueue::move_to(std::string& to, std::size_t bytes) {
 SharedBytes OutputQueue::drain_to_buffer() {
   std::string all;
   all.reserve(size_);
-  move_to(all, size_);
+  move_front_to_string(all, size_);
   return SharedBytes::copy_of(all);
 }
 

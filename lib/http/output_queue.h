@@ -36,19 +36,19 @@ class OutputQueue {
   bool fits_batched_send(std::size_t min_file_bytes) const;
   // Support for batched sends of a short queue: front() returns the bytes to send, and record_sent() applies
   // the result and returns what flush() would.
-  BatchedSend::Message front() const;
+  BatchedSend::Message batched_message() const;
   IoResult::Kind record_sent(const IoResult& result);
 
   // Moves the first `bytes` to the end of `to`.
-  void move_to(std::string& to, std::size_t bytes);
+  void move_front_to_string(std::string& to, std::size_t bytes);
   // Empties the queue and returns its contents as one buffer.
   SharedBytes drain_to_buffer();
   // Drops the last `bytes` and copies the rest, so that the queue references no external buffers.
   void drop_tail(std::size_t bytes);
 
-  static constexpr std::size_t kCopyBytes = 8192;        // buffers up to this size are copied
-  static constexpr std::size_t kShortTextBytes = 16384;  // see fits_batched_send()
-  static constexpr std::size_t kShortSliceBytes = 65536;
+  static constexpr std::size_t kCopyBytes = 8192;             // buffers up to this size are copied
+  static constexpr std::size_t kMaxBatchedCopyBytes = 16384;  // see fits_batched_send()
+  static constexpr std::size_t kMaxBatchedBufferBytes = 65536;
 
  private:
   struct Part {
@@ -66,7 +66,7 @@ class OutputQueue {
   void record_copied_bytes(std::size_t bytes);
   // Handles a partial write. Returns kWouldBlock.
   IoResult::Kind on_partial_write();
-  void advance(std::size_t bytes);
+  void discard_sent_bytes(std::size_t bytes);
   void compact();
 
   std::string text_;

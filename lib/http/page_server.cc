@@ -16,9 +16,9 @@ class PageServer::ActiveRequest final : public ExchangeHandler {
   }
   void on_request_body(std::string_view, bool, const FieldList&) override {}
   void on_drained() override {}
-  void on_closed(bool) override { server_.calls_.erase(id_); }
+  void on_closed(bool) override { server_.active_requests_.erase(id_); }
 
-  void answer(const Page& page) {
+  void answer(const BufferedResponse& page) {
     char date[kHttpDateBytes];
     format_http_date(server_.loop_.wall_ms() / 1000, date);
     std::string fields;
@@ -26,7 +26,7 @@ class PageServer::ActiveRequest final : public ExchangeHandler {
     append_field(fields, "Content-Type", page.type);
     append_field(fields, "Cache-Control", "no-store");
     const std::string_view blocks[] = {fields, page.fields};
-    ResponseStart start;
+    OutgoingResponseHead start;
     start.status = page.status;
     start.blocks = blocks;
     start.has_length = true;
@@ -50,7 +50,7 @@ class PageServer::ActiveRequest final : public ExchangeHandler {
   bool is_cut_ = false;
 };
 
-Page method_not_allowed(Page page, std::string_view allowed) {
+BufferedResponse method_not_allowed(BufferedResponse page, std::string_view allowed) {
   page.status = 405;
   append_field(page.fields, "Allow", allowed);
   return page;
@@ -83,26 +83,26 @@ void PageServer::add_connection(std::unique_ptr<Stream> stream) {
 void PageServer::on_request(Exchange& exchange) {
   const std::uint64_t id = ++last_call_;
   const auto call = std::make_shared<ActiveRequest>(*this, id, exchange);
-  calls_.emplace(id, call);
-  const Page page = answer_(exchange.request());
+  active_requests_.emplace(id, call);
+  const BufferedResponse page = answer_(exchange.request());
   if (!page.is_metrics) {
     abort_unread_responses(page.text.size());
     return call->answer(page);
   }
   metrics_.request_page(negotiate_metrics_format(exchange.request().fields),
                         [this, waiting = std::weak_ptr<ActiveRequest>(call)](const MetricsPage& metrics) {
-                          const std::shared_ptr<ActiveRequest> asked = waiting.lock();
-                          if (asked == nullptr) return;
+                          const std::shared_ptr<ActiveRequest> request = waiting.lock();
+                          if (request == nullptr) return;
                           abort_unread_responses(metrics.text.size);
-                          asked->answer(metrics);
+                          request->answer(metrics);
                         });
 }
 
 // Aborts the oldest unread responses until a new response of `bytes` fits the limit.
 void PageServer::abort_unread_responses(std::size_t bytes) {
   if (bytes <= Exchange::kHighWater) return;  // the connection limit already bounds small responses
-  for (const auto& [id, call] : calls_) bytes += call->unread_bytes();
-  for (const auto& [id, call] : calls_) {
+  for (const auto& [id, call] : active_requests_) bytes += call->unread_bytes();
+  for (const auto& [id, call] : active_requests_) {
     if (bytes <= kMaxUnreadBytes) return;
     const std::size_t unread = call->unread_bytes();
     if (unread == 0) continue;

@@ -17,7 +17,7 @@
 namespace meridian::http {
 
 // A complete, buffered HTTP response.
-struct Page {
+struct BufferedResponse {
   int status = 200;
   std::string type = "text/plain; charset=utf-8";
   std::string text = {};
@@ -27,7 +27,7 @@ struct Page {
   bool is_metrics = false;
 };
 // Turns the page into a 405 response whose Allow header is `allowed`.
-Page method_not_allowed(Page page, std::string_view allowed);
+BufferedResponse method_not_allowed(BufferedResponse page, std::string_view allowed);
 
 // A small HTTP server for a program's operator endpoints. Answers each request immediately with an
 // uncacheable response, and ignores request bodies. Use from one event loop only. The registry must outlive
@@ -40,7 +40,7 @@ class PageServer final : ConnectionHost {
   // client that keeps reading will have finished long before.
   static constexpr std::size_t kMaxUnreadBytes = 32 * 1024 * 1024;
 
-  using RequestHandler = std::function<Page(const RequestHead&)>;
+  using RequestHandler = std::function<BufferedResponse(const RequestHead&)>;
   PageServer(EventLoop& loop, ListenSocket socket, stats::Registry& registry, RequestHandler answer,
              std::shared_ptr<TlsServerContext> tls = nullptr);
   ~PageServer();
@@ -66,7 +66,7 @@ class PageServer final : ConnectionHost {
   MetricsRenderer metrics_;
   std::uint64_t last_call_ = 0;
   // Keyed by sequence number, so oldest first.
-  std::map<std::uint64_t, std::shared_ptr<ActiveRequest>> calls_;
+  std::map<std::uint64_t, std::shared_ptr<ActiveRequest>> active_requests_;
   std::unordered_map<ServerConnection*, std::unique_ptr<ServerConnection>> connections_;
   std::optional<Listener> listener_;  // empty after stop_and_drain()
 };

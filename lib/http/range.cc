@@ -97,7 +97,7 @@ bool share_strong_validator(const Validators& a, const Validators& b) {
   if (!a.etag.empty() || !b.etag.empty()) {
     const std::optional<EntityTag> left = parse_etag(a.etag);
     const std::optional<EntityTag> right = parse_etag(b.etag);
-    return left && right && strong_match(*left, *right);
+    return left && right && is_strong_match(*left, *right);
   }
   return a.last_modified == b.last_modified && has_strong_date(a) && has_strong_date(b);
 }
@@ -108,7 +108,7 @@ std::optional<std::vector<RangeSpec>> parse_range(std::string_view value, const 
   if (!consume_bytes_unit(value, '=')) return std::nullopt;
   std::vector<RangeSpec> specs;
   bool good = true;
-  for_each_member(value, [&](std::string_view member) {
+  for_each_list_member(value, [&](std::string_view member) {
     const std::optional<RangeSpec> spec = parse_spec(member);
     good = spec.has_value() && specs.size() < limits.count;
     if (good) specs.push_back(*spec);
@@ -188,8 +188,8 @@ std::string_view format_unsatisfied_range(std::uint64_t length, std::span<char, 
   return {out.data(), static_cast<std::size_t>(end - out.data())};
 }
 
-bool may_combine_ranges(const FieldList& a, const FieldList& b) {
-  if (!share_strong_validator(validators_of(206, a), validators_of(206, b))) return false;
+bool can_combine_partial_responses(const FieldList& a, const FieldList& b) {
+  if (!share_strong_validator(response_validators(206, a), response_validators(206, b))) return false;
   const std::optional<std::uint64_t> left = complete_length(a);
   const std::optional<std::uint64_t> right = complete_length(b);
   return !left || !right || *left == *right;

@@ -89,7 +89,7 @@ class MultipartRanges {
 
 // Returns true if two responses belong to the same representation (RFC 9111 section 3.4): they have the same
 // strong ETag or, without ETags, the same strong Last-Modified, and do not disagree on the complete length.
-bool may_combine_ranges(const FieldList& a, const FieldList& b);
+bool can_combine_partial_responses(const FieldList& a, const FieldList& b);
 
 // Returns the parts of `wanted` not covered by `held`, which must be sorted and coalesced.
 std::vector<ByteRange> missing_ranges(std::span<const ByteRange> held, const ByteRange& wanted);

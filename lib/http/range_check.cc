@@ -20,7 +20,7 @@ bool spans_representation(const ContentRange& range) {
 
 }  // namespace
 
-RangeUnit range_unit_of(const FieldList& request) {
+RangeUnit requested_range_unit(const FieldList& request) {
   if (!request.has(FieldId::kRange)) return RangeUnit::kNone;
   return has_prefix_ignoring_case(request.value(FieldId::kRange), "bytes") ? RangeUnit::kBytes
                                                                            : RangeUnit::kOther;
@@ -32,8 +32,9 @@ bool is_partial_with_status_200(int status, const FieldList& fields) {
   return range && range->has_range && !spans_representation(*range);
 }
 
-RangeResponseCheck::Result RangeResponseCheck::check_head(const ResponseHead& head, RangeUnit requested,
-                                                          std::optional<std::uint64_t> length) {
+RangeResponseValidator::Result RangeResponseValidator::check_head(const ResponseHead& head,
+                                                                  RangeUnit requested,
+                                                                  std::optional<std::uint64_t> length) {
   // A 203 is a 200 that a proxy has transformed (RFC 9110 section 15.3.4).
   if (head.status != 200 && head.status != 203 && head.status != 206) return Result::kConsistent;
   if (head.status != 206 && requested == RangeUnit::kNone && !head.fields.has(FieldId::kContentRange))
@@ -44,15 +45,16 @@ RangeResponseCheck::Result RangeResponseCheck::check_head(const ResponseHead& he
     if (!range || !range->has_range) return check_200_without_range(head, requested);
     return check_200_with_range(head, *range, requested, length);
   }
-  const Result result = range && range->has_range ? check_length(head, *range, length) : Result::kConsistent;
+  const Result result =
+      range && range->has_range ? check_length_against_range(head, *range, length) : Result::kConsistent;
   // The client may have requested a range another way, such as x-ms-range, and the 206 labels the body
   // correctly.
   return result == Result::kConsistent && requested == RangeUnit::kNone ? Result::kUnrequested : result;
 }
 
 // Handles a 200 without a usable byte range. APIs paginate with values such as "items 0-24/319".
-RangeResponseCheck::Result RangeResponseCheck::check_200_without_range(const ResponseHead& head,
-                                                                       RangeUnit requested) {
+RangeResponseValidator::Result RangeResponseValidator::check_200_without_range(const ResponseHead& head,
+                                                                               RangeUnit requested) {
   if (requested == RangeUnit::kNone) return Result::kConsistent;
   if (!head.fields.has(FieldId::kContentRange)) {
     if (has_prefix_ignoring_case(head.fields.value(FieldId::kContentType), "multipart/byteranges"))
@@ -65,12 +67,12 @@ RangeResponseCheck::Result RangeResponseCheck::check_200_without_range(const Res
   return requested == RangeUnit::kBytes && may_count_bytes ? Result::kInvalid : Result::kInconsistent;
 }
 
-RangeResponseCheck::Result RangeResponseCheck::check_200_with_range(const ResponseHead& head,
-                                                                    const ContentRange& range,
-                                                                    RangeUnit requested,
-                                                                    std::optional<std::uint64_t> length) {
+RangeResponseValidator::Result RangeResponseValidator::check_200_with_range(
+    const ResponseHead& head, const ContentRange& range, RangeUnit requested,
+    std::optional<std::uint64_t> length) {
   const bool has_other_length = length && *length != range.range.size();
-  if (spans_representation(range) && !has_other_length) return check_length(head, range, length);
+  if (spans_representation(range) && !has_other_length)
+    return check_length_against_range(head, range, length);
   // The server echoed the range but sent the full body.
   if (has_other_length && length == range.complete_length) {
     make_correction(head, head.status).head.fields.remove(FieldId::kContentRange);
@@ -81,12 +83,11 @@ RangeResponseCheck::Result RangeResponseCheck::check_200_with_range(const Respon
     return may_be_whole ? Result::kInconsistent : Result::kInvalid;
   }
   make_correction(head, 206);
-  return check_length(head, range, length);
+  return check_length_against_range(head, range, length);
 }
 
-RangeResponseCheck::Result RangeResponseCheck::check_length(const ResponseHead& head,
-                                                            const ContentRange& range,
-                                                            std::optional<std::uint64_t> length) {
+RangeResponseValidator::Result RangeResponseValidator::check_length_against_range(
+    const ResponseHead& head, const ContentRange& range, std::optional<std::uint64_t> length) {
   if (length == range.range.size()) return Result::kConsistent;
   // A proxy that compresses on the fly leaves the range of the uncompressed bytes in place.
   if (head.fields.has(FieldId::kContentEncoding)) return length ? Result::kInconsistent : Result::kConsistent;
@@ -104,7 +105,8 @@ RangeResponseCheck::Result RangeResponseCheck::check_length(const ResponseHead& 
   return Result::kInconsistent;
 }
 
-RangeResponseCheck::Correction& RangeResponseCheck::make_correction(const ResponseHead& head, int status) {
+RangeResponseValidator::Correction& RangeResponseValidator::make_correction(const ResponseHead& head,
+                                                                            int status) {
   correction_ = std::make_unique<Correction>();
   correction_->head = head;
   if (status != head.status) correction_->head.reason = reason_phrase(status);

@@ -13,12 +13,12 @@ namespace meridian::http {
 
 // The unit of the Range field in a request.
 enum class RangeUnit : std::uint8_t { kNone, kBytes, kOther };
-RangeUnit range_unit_of(const FieldList& request);
+RangeUnit requested_range_unit(const FieldList& request);
 
 // Checks that the status, Content-Range and body length of a response to GET or HEAD agree, so that a partial
 // body is never mistaken for the full one. Several object stores answer a range request with partial content
 // and status 200.
-class RangeResponseCheck {
+class RangeResponseValidator {
  public:
   enum class Result : std::uint8_t {
     kConsistent,    // consistent, possibly after a correction
@@ -53,8 +53,8 @@ class RangeResponseCheck {
   Result check_200_without_range(const ResponseHead& head, RangeUnit requested);
   Result check_200_with_range(const ResponseHead& head, const ContentRange& range, RangeUnit requested,
                               std::optional<std::uint64_t> length);
-  Result check_length(const ResponseHead& head, const ContentRange& range,
-                      std::optional<std::uint64_t> length);
+  Result check_length_against_range(const ResponseHead& head, const ContentRange& range,
+                                    std::optional<std::uint64_t> length);
   Correction& make_correction(const ResponseHead& head, int status);
 
   std::unique_ptr<Correction> correction_;

@@ -4,7 +4,7 @@
 
 namespace meridian::http {
 
-void RequestBodyDecoder::begin(const Framing& framing) {
+void RequestBodyDecoder::begin(const MessageFraming& framing) {
   framing_ = framing;
   left_ = framing.length;
   seen_ = 0;
@@ -12,25 +12,25 @@ void RequestBodyDecoder::begin(const Framing& framing) {
   chunks_.reset();
 }
 
-RequestBodyDecoder::Step RequestBodyDecoder::decode_next(std::string_view input) {
+RequestBodyDecoder::DecodeResult RequestBodyDecoder::decode_next(std::string_view input) {
   if (done_) return {ParseState::kDone, 0, {}, {}};
-  return has_length() ? next_fixed_length(input) : next_chunk(input);
+  return has_length() ? decode_fixed_length(input) : decode_chunked(input);
 }
 
-RequestBodyDecoder::Step RequestBodyDecoder::next_fixed_length(std::string_view input) {
-  const auto take = static_cast<std::size_t>(std::min<std::uint64_t>(left_, input.size()));
-  left_ -= take;
+RequestBodyDecoder::DecodeResult RequestBodyDecoder::decode_fixed_length(std::string_view input) {
+  const auto data_size = static_cast<std::size_t>(std::min<std::uint64_t>(left_, input.size()));
+  left_ -= data_size;
   done_ = left_ == 0;
-  return {done_ ? ParseState::kDone : ParseState::kNeedMore, take, input.substr(0, take), {}};
+  return {done_ ? ParseState::kDone : ParseState::kNeedMore, data_size, input.substr(0, data_size), {}};
 }
 
-RequestBodyDecoder::Step RequestBodyDecoder::next_chunk(std::string_view input) {
+RequestBodyDecoder::DecodeResult RequestBodyDecoder::decode_chunked(std::string_view input) {
   const ChunkDecoder::Step step = chunks_.decode_next(input);
   if (step.state == ParseState::kBad) return {ParseState::kBad, 0, {}, step.reason};
   seen_ += step.data.size();
   if (limit_bytes_ != 0 && seen_ > limit_bytes_) {
-    constexpr BadMessage kReason = BadMessage::kBodyTooLarge;
-    return {ParseState::kBad, 0, {}, token_of(kReason), status_of(kReason)};
+    constexpr BadMessageReason kReason = BadMessageReason::kBodyTooLarge;
+    return {ParseState::kBad, 0, {}, bad_message_name(kReason), bad_message_status(kReason)};
   }
   done_ = step.state == ParseState::kDone;
   return {step.state, step.consumed, step.data, {}};

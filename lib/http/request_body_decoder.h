@@ -15,29 +15,29 @@ class RequestBodyDecoder {
   RequestBodyDecoder(const HeadLimits& trailer_limits, std::uint64_t limit_bytes)
       : chunks_(trailer_limits), limit_bytes_(limit_bytes) {}
 
-  void begin(const Framing& framing);
-  bool has_body() const { return framing_.kind != Framing::Kind::kNone; }
+  void begin(const MessageFraming& framing);
+  bool has_body() const { return framing_.kind != MessageFraming::Kind::kNone; }
   bool done() const { return done_; }
-  bool has_length() const { return framing_.kind == Framing::Kind::kLength; }
+  bool has_length() const { return framing_.kind == MessageFraming::Kind::kLength; }
   std::uint64_t length() const { return framing_.length; }
 
-  struct Step {
+  struct DecodeResult {
     ParseState state = ParseState::kNeedMore;  // kDone once the body and its trailers are complete
     std::size_t consumed = 0;
     std::string_view data;
     std::string_view reason;  // error token, if `state` is kBad
     int status = 400;         // HTTP status to respond with, if `state` is kBad
   };
-  Step decode_next(std::string_view input);
+  DecodeResult decode_next(std::string_view input);
   const FieldList& trailers() const { return chunks_.trailers(); }
 
  private:
-  Step next_fixed_length(std::string_view input);
-  Step next_chunk(std::string_view input);
+  DecodeResult decode_fixed_length(std::string_view input);
+  DecodeResult decode_chunked(std::string_view input);
 
   ChunkDecoder chunks_;
   std::uint64_t limit_bytes_;  // 0 means no limit
-  Framing framing_;
+  MessageFraming framing_;
   std::uint64_t left_ = 0;
   std::uint64_t seen_ = 0;
   bool done_ = true;

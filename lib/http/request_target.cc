@@ -80,7 +80,7 @@ bool is_plain_authority(std::string_view text) {
   return true;
 }
 
-bool fail(BadMessage& bad, BadMessage reason) {
+bool fail(BadMessageReason& bad, BadMessageReason reason) {
   bad = reason;
   return false;
 }
@@ -98,12 +98,12 @@ std::string_view consume_scheme(std::string_view& target) {
 }
 
 bool check_authority(std::string_view authority, const RequestHead& head, std::string_view scheme,
-                     BadMessage& bad) {
-  if (authority.find('@') != std::string_view::npos) return fail(bad, BadMessage::kUserinfo);
-  if (!is_authority(authority)) return fail(bad, BadMessage::kBadTarget);
+                     BadMessageReason& bad) {
+  if (authority.find('@') != std::string_view::npos) return fail(bad, BadMessageReason::kUserinfo);
+  if (!is_valid_authority(authority)) return fail(bad, BadMessageReason::kBadTarget);
   if (head.fields.has(FieldId::kHost) &&
-      !same_authority(authority, head.fields.value(FieldId::kHost), scheme)) {
-    return fail(bad, BadMessage::kHostMismatch);
+      !is_same_authority(authority, head.fields.value(FieldId::kHost), scheme)) {
+    return fail(bad, BadMessageReason::kHostMismatch);
   }
   return true;
 }
@@ -111,13 +111,13 @@ bool check_authority(std::string_view authority, const RequestHead& head, std::s
 // Parses an absolute-form target (RFC 9112 section 3.2.2). A conflicting Host is rejected instead of ignored,
 // because other servers might use it. A query directly after the authority is rejected, because the path
 // would have to be rewritten.
-bool resolve_absolute(std::string_view target, RequestHead& head, BadMessage& bad) {
+bool resolve_absolute(std::string_view target, RequestHead& head, BadMessageReason& bad) {
   const std::string_view scheme = consume_scheme(target);
-  if (scheme.empty()) return fail(bad, BadMessage::kBadTarget);
+  if (scheme.empty()) return fail(bad, BadMessageReason::kBadTarget);
   const std::size_t path = target.find_first_of("/?");
   const std::string_view authority = target.substr(0, path);
   if (!check_authority(authority, head, scheme, bad)) return false;
-  if (path != std::string_view::npos && target[path] == '?') return fail(bad, BadMessage::kBadTarget);
+  if (path != std::string_view::npos && target[path] == '?') return fail(bad, BadMessageReason::kBadTarget);
   head.scheme = scheme;
   head.authority = authority;
   head.path = path == std::string_view::npos ? std::string_view("/") : target.substr(path);
@@ -125,11 +125,11 @@ bool resolve_absolute(std::string_view target, RequestHead& head, BadMessage& ba
 }
 
 // Parses an authority-form target (RFC 9112 section 3.2.3), which is only for CONNECT and requires a port.
-bool resolve_authority(std::string_view target, RequestHead& head, BadMessage& bad) {
+bool resolve_authority(std::string_view target, RequestHead& head, BadMessageReason& bad) {
   std::string_view host;
   std::string_view port;
   if (!check_authority(target, head, "https", bad)) return false;
-  if (!split_authority(target, host, port) || port.empty()) return fail(bad, BadMessage::kTargetForm);
+  if (!split_authority(target, host, port) || port.empty()) return fail(bad, BadMessageReason::kTargetForm);
   head.authority = target;
   head.path = {};
   return true;
@@ -137,15 +137,15 @@ bool resolve_authority(std::string_view target, RequestHead& head, BadMessage& b
 
 }  // namespace
 
-bool same_authority(std::string_view a, std::string_view b, std::string_view scheme) {
+bool is_same_authority(std::string_view a, std::string_view b, std::string_view scheme) {
   const int default_port = scheme == "https" ? 443 : 80;
   std::string normal_a;
   std::string normal_b;
-  return append_authority(a, default_port, normal_a) && append_authority(b, default_port, normal_b) &&
-         normal_a == normal_b;
+  return append_normalized_authority(a, default_port, normal_a) &&
+         append_normalized_authority(b, default_port, normal_b) && normal_a == normal_b;
 }
 
-bool is_authority(std::string_view text) {
+bool is_valid_authority(std::string_view text) {
   if (text.empty()) return false;
   if (is_plain_name(text) || is_plain_authority(text)) return true;
   std::string_view host;
@@ -153,16 +153,16 @@ bool is_authority(std::string_view text) {
   return split_authority(text, host, port);
 }
 
-bool resolve_target(std::string_view target, RequestHead& head, BadMessage& bad) {
+bool parse_request_target(std::string_view target, RequestHead& head, BadMessageReason& bad) {
   const std::string_view host = head.fields.value(FieldId::kHost);
   // An empty Host is allowed and means no authority (RFC 9110 section 7.2), like HTTP/1.0 without Host.
-  if (head.fields.has(FieldId::kHost) && !is_authority(host) && !host.empty())
-    return fail(bad, BadMessage::kBadHost);
+  if (head.fields.has(FieldId::kHost) && !is_valid_authority(host) && !host.empty())
+    return fail(bad, BadMessageReason::kBadHost);
   if (head.method == Method::kConnect) return resolve_authority(target, head, bad);
   head.authority = host;
   head.path = target;
   if (target.front() == '/') return true;
-  if (target == "*") return head.method == Method::kOptions || fail(bad, BadMessage::kTargetForm);
+  if (target == "*") return head.method == Method::kOptions || fail(bad, BadMessageReason::kTargetForm);
   return resolve_absolute(target, head, bad);
 }
 

@@ -75,19 +75,19 @@ void append_status_line(int status, std::string_view reason, OutputQueue& out) {
   out.append(status_line(status, reason, buffer));
 }
 
-void append_informational(int status, std::string_view block, OutputQueue& out) {
+void append_informational_response(int status, std::string_view block, OutputQueue& out) {
   append_status_line(status, {}, out);
   out.append(block);
   out.append(kEnd);
 }
 
-ResponseWriter::BodyFraming ResponseWriter::choose_framing(const ResponseStart& start) const {
+ResponseWriter::BodyFraming ResponseWriter::choose_framing(const OutgoingResponseHead& start) const {
   if (to_head_ || start.status < 200 || start.status == 204 || start.status == 304) return BodyFraming::kNone;
   if (start.has_length) return BodyFraming::kLength;
   return version_ == Version::kHttp10 ? BodyFraming::kUntilClose : BodyFraming::kChunked;
 }
 
-bool ResponseWriter::write_head(const ResponseStart& start, bool keep_alive, OutputQueue& out) {
+bool ResponseWriter::write_head(const OutgoingResponseHead& start, bool keep_alive, OutputQueue& out) {
   DCHECK(!started());
   const std::size_t before = out.size();
   framing_ = choose_framing(start);
@@ -105,8 +105,8 @@ bool ResponseWriter::write_head(const ResponseStart& start, bool keep_alive, Out
   framing.add(kEnd);
   std::string line;
   out.append_head(status_line(start.status, start.reason, line), start.blocks, framing.view());
-  bytes_ += out.size() - before;
-  head_bytes_ = bytes_;
+  total_bytes_ += out.size() - before;
+  head_bytes_ = total_bytes_;
   return keep_alive;
 }
 
@@ -128,7 +128,7 @@ void ResponseWriter::write_body(SharedBytes bytes, OutputQueue& out) {
   } else {
     out.append(std::move(bytes));
   }
-  bytes_ += out.size() - before;
+  total_bytes_ += out.size() - before;
 }
 
 bool ResponseWriter::finish(std::string_view trailer_block, OutputQueue& out) {
@@ -139,19 +139,19 @@ bool ResponseWriter::finish(std::string_view trailer_block, OutputQueue& out) {
     out.append("0\r\n");
     out.append(trailer_block);
     out.append(kEnd);
-    bytes_ += out.size() - before;
+    total_bytes_ += out.size() - before;
   }
   return left_ == 0 && !overflown_;
 }
 
-std::size_t ResponseWriter::withdraw_body_bytes(std::size_t bytes, OutputQueue& out) {
+std::size_t ResponseWriter::withdraw_unsent_body(std::size_t bytes, OutputQueue& out) {
   // Chunked data cannot be withdrawn, because a chunk's size is sent before its bytes.
   const std::uint64_t body_bytes =
-      framing_ == BodyFraming::kChunked ? 0 : std::min<std::uint64_t>(bytes_ - head_bytes_, out.size());
+      framing_ == BodyFraming::kChunked ? 0 : std::min<std::uint64_t>(total_bytes_ - head_bytes_, out.size());
   bytes = static_cast<std::size_t>(std::min<std::uint64_t>(bytes, body_bytes));
   out.drop_tail(bytes);
   if (bytes > 0) finished_ = false;
-  bytes_ -= bytes;
+  total_bytes_ -= bytes;
   if (framing_ == BodyFraming::kLength) left_ += bytes;
   return bytes;
 }

@@ -20,26 +20,26 @@ class ResponseWriter {
   }
   // Writes the response head. Returns whether the connection stays open, which it cannot if the body is
   // delimited by closing it.
-  bool write_head(const ResponseStart& start, bool keep_alive, OutputQueue& out);
+  bool write_head(const OutgoingResponseHead& start, bool keep_alive, OutputQueue& out);
   void write_body(SharedBytes bytes, OutputQueue& out);
   // Ends the body. Returns false if its length differs from the declared length; the caller must then abort
   // the connection.
   bool finish(std::string_view trailer_block, OutputQueue& out);
   // Removes up to `bytes` of the body from the end of the queue and copies the remaining data. Returns how
   // many bytes must be written again, followed by finish() even if it was already called.
-  std::size_t withdraw_body_bytes(std::size_t bytes, OutputQueue& out);
+  std::size_t withdraw_unsent_body(std::size_t bytes, OutputQueue& out);
 
   bool started() const { return framing_ != BodyFraming::kNotStarted; }
   bool finished() const { return finished_; }
   // Returns the total bytes that this response has queued.
-  std::uint64_t bytes() const { return bytes_; }
-  void add_bytes(std::uint64_t bytes) { bytes_ += bytes; }
+  std::uint64_t total_bytes() const { return total_bytes_; }
+  void record_informational_bytes(std::uint64_t bytes) { total_bytes_ += bytes; }
   // Returns the part of bytes() up to the end of the response head.
   std::uint64_t head_bytes() const { return head_bytes_; }
 
  private:
   enum class BodyFraming : std::uint8_t { kNotStarted, kNone, kLength, kChunked, kUntilClose };
-  BodyFraming choose_framing(const ResponseStart& start) const;
+  BodyFraming choose_framing(const OutgoingResponseHead& start) const;
 
   BodyFraming framing_ = BodyFraming::kNotStarted;
   Version version_ = Version::kHttp11;
@@ -47,7 +47,7 @@ class ResponseWriter {
   bool finished_ = false;
   bool overflown_ = false;  // the sender wrote more than the declared length
   std::uint64_t left_ = 0;
-  std::uint64_t bytes_ = 0;
+  std::uint64_t total_bytes_ = 0;
   std::uint64_t head_bytes_ = 0;
 };
 
@@ -55,6 +55,6 @@ class ResponseWriter {
 // request's was (RFC 9110 section 2.5).
 void append_status_line(int status, std::string_view reason, OutputQueue& out);
 // Appends a complete 1xx response.
-void append_informational(int status, std::string_view block, OutputQueue& out);
+void append_informational_response(int status, std::string_view block, OutputQueue& out);
 
 }  // namespace meridian::http

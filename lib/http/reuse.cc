@@ -15,7 +15,7 @@ constexpr MissText kMissTexts[] = {
 #undef MISS
 };
 
-const MissText& text_of(MissReason reason) { return kMissTexts[static_cast<std::size_t>(reason)]; }
+const MissText& miss_reason_texts(MissReason reason) { return kMissTexts[static_cast<std::size_t>(reason)]; }
 
 // must-revalidate and no-cache forbid serving stale, regardless of other directives (RFC 9111 section 4.2.4).
 bool never_stale(const StoredFreshness& stored) {
@@ -24,7 +24,7 @@ bool never_stale(const StoredFreshness& stored) {
 
 // Returns the stale-while-revalidate window. s-maxage implies proxy-revalidate, which disables the default
 // window but not one that the origin sets explicitly.
-std::int64_t revalidate_window_s(const StoredFreshness& stored, const ReusePolicy& policy) {
+std::int64_t revalidate_window_s(const StoredFreshness& stored, const CacheReusePolicy& policy) {
   if (never_stale(stored)) return 0;
   if (stored.has(kStoredHasStaleRevalidate)) return stored.stale_revalidate_s;
   return stored.has(kStoredSMaxage) ? 0 : policy.stale_while_revalidate_s;
@@ -33,14 +33,14 @@ std::int64_t revalidate_window_s(const StoredFreshness& stored, const ReusePolic
 // Returns the stale-if-error window (RFC 5861 section 4). Directives from the origin or the client override
 // the policy.
 std::int64_t error_window_s(const StoredFreshness& stored, const CacheControl& request,
-                            const ReusePolicy& policy) {
+                            const CacheReusePolicy& policy) {
   if (never_stale(stored)) return 0;
   const bool has_directive = stored.has(kStoredHasStaleIfError);
   if (stored.has(kStoredSMaxage)) return has_directive ? stored.stale_error_s : 0;
-  const bool asked = policy.honour_request && request.stale_if_error_s.has_value();
-  if (!has_directive && !asked) return policy.stale_if_error_s;
+  const bool is_client_requested = policy.honour_request && request.stale_if_error_s.has_value();
+  if (!has_directive && !is_client_requested) return policy.stale_if_error_s;
   return std::max(has_directive ? std::int64_t{stored.stale_error_s} : 0,
-                  asked ? *request.stale_if_error_s : 0);
+                  is_client_requested ? *request.stale_if_error_s : 0);
 }
 
 // Returns true if the request's directives reject the stored response as too old (RFC 9111 section 5.2.1).
@@ -58,30 +58,30 @@ bool client_accepts_stale(const StoredFreshness& stored, const CacheControl& req
 }
 
 // Decides whether a stale response may be served, through max-stale or stale-while-revalidate.
-void evaluate_stale(const StoredFreshness& stored, const CacheControl& request, const ReusePolicy& policy,
-                    ReuseDecision& reuse) {
+void evaluate_stale(const StoredFreshness& stored, const CacheControl& request,
+                    const CacheReusePolicy& policy, CacheReuseDecision& reuse) {
   const std::int64_t staleness_s = -reuse.ttl_s;
   if (policy.honour_request && client_accepts_stale(stored, request, staleness_s)) {
-    reuse.action = ReuseDecision::Action::kStaleAllowed;
+    reuse.action = CacheReuseDecision::Action::kStaleAllowed;
     return;
   }
   const bool wants_fresh = policy.honour_request && request.max_age_s.has_value();
   const std::int64_t window_s = revalidate_window_s(stored, policy);
   if (!wants_fresh && window_s > 0 && staleness_s <= window_s) {
-    reuse.action = ReuseDecision::Action::kStaleWhileRevalidate;
+    reuse.action = CacheReuseDecision::Action::kStaleWhileRevalidate;
     return;
   }
-  reuse.action = ReuseDecision::Action::kValidate;
+  reuse.action = CacheReuseDecision::Action::kValidate;
   reuse.reason = MissReason::kStale;
 }
 
-ReuseDecision evaluate_reuse(const StoredFreshness& stored, const CacheControl& request, std::int64_t now_s,
-                             const ReusePolicy& policy) {
-  ReuseDecision reuse;
-  reuse.age_s = stored.age_at(now_s);
+CacheReuseDecision evaluate_reuse(const StoredFreshness& stored, const CacheControl& request,
+                                  std::int64_t now_s, const CacheReusePolicy& policy) {
+  CacheReuseDecision reuse;
+  reuse.age_s = stored.current_age_s(now_s);
   reuse.ttl_s = std::int64_t{stored.lifetime_s} - reuse.age_s;
   const auto validate = [&](MissReason reason) {
-    reuse.action = ReuseDecision::Action::kValidate;
+    reuse.action = CacheReuseDecision::Action::kValidate;
     reuse.reason = reason;
   };
   if (policy.honour_request && client_refuses(request, reuse.age_s, reuse.ttl_s)) {
@@ -96,36 +96,37 @@ ReuseDecision evaluate_reuse(const StoredFreshness& stored, const CacheControl& 
 
 }  // namespace
 
-std::string_view token_of(MissReason reason) { return text_of(reason).token; }
-std::string_view cache_status_fwd_token(MissReason reason) { return text_of(reason).fwd; }
-std::string_view explanation_of(MissReason reason) { return text_of(reason).explanation; }
+std::string_view bad_message_name(MissReason reason) { return miss_reason_texts(reason).token; }
+std::string_view cache_status_fwd_token(MissReason reason) { return miss_reason_texts(reason).fwd; }
+std::string_view bad_message_explanation(MissReason reason) { return miss_reason_texts(reason).explanation; }
 
-ReuseDecision decide_reuse_with_directives(const StoredFreshness& stored, const CacheControl& request,
-                                           std::int64_t now_s, const ReusePolicy& policy) {
-  ReuseDecision reuse = evaluate_reuse(stored, request, now_s, policy);
-  if (reuse.action != ReuseDecision::Action::kValidate) return reuse;
+CacheReuseDecision decide_reuse_with_directives(const StoredFreshness& stored, const CacheControl& request,
+                                                std::int64_t now_s, const CacheReusePolicy& policy) {
+  CacheReuseDecision reuse = evaluate_reuse(stored, request, now_s, policy);
+  if (reuse.action != CacheReuseDecision::Action::kValidate) return reuse;
   const std::int64_t window_s = error_window_s(stored, request, policy);
   const bool fresh = reuse.ttl_s > 0 && !stored.has(kStoredNoCache);
   reuse.stale_if_error = fresh || (window_s > 0 && -reuse.ttl_s <= window_s);
-  if (policy.honour_request && request.only_if_cached) reuse.action = ReuseDecision::Action::kOnlyIfCached;
+  if (policy.honour_request && request.only_if_cached)
+    reuse.action = CacheReuseDecision::Action::kOnlyIfCached;
   return reuse;
 }
 
-ReuseDecision decide_reuse_slow(const StoredFreshness& stored, const FieldList& request, std::int64_t now_s,
-                                const ReusePolicy& policy) {
+CacheReuseDecision decide_cache_reuse_slow_path(const StoredFreshness& stored, const FieldList& request,
+                                                std::int64_t now_s, const CacheReusePolicy& policy) {
   if (!request.present_ids().intersects(kRequestDirectiveFields)) {
     return decide_reuse_with_directives(stored, CacheControl(), now_s, policy);
   }
-  return decide_reuse_with_directives(stored, request_directives(request), now_s, policy);
+  return decide_reuse_with_directives(stored, parse_request_directives(request), now_s, policy);
 }
 
 bool may_serve_stale_for_status(int status, const StoredFreshness& stored) {
   return (status >= 502 && status <= 504) || (status == 500 && stored.has(kStoredHasStaleIfError));
 }
 
-bool wants_only_if_cached(const FieldList& request, const ReusePolicy& policy) {
+bool is_only_if_cached(const FieldList& request, const CacheReusePolicy& policy) {
   return policy.honour_request && request.has(FieldId::kCacheControl) &&
-         request_directives(request).only_if_cached;
+         parse_request_directives(request).only_if_cached;
 }
 
 }  // namespace meridian::http

@@ -15,12 +15,12 @@ enum class MissReason : std::uint8_t {
 #include "lib/http/miss_reason.def"
 #undef MISS
 };
-std::string_view token_of(MissReason reason);
+std::string_view bad_message_name(MissReason reason);
 // The Cache-Status "fwd" value (RFC 9211 section 2.2).
 std::string_view cache_status_fwd_token(MissReason reason);
-std::string_view explanation_of(MissReason reason);
+std::string_view bad_message_explanation(MissReason reason);
 
-struct ReusePolicy {
+struct CacheReusePolicy {
   // Obey the request's no-cache, max-age, min-fresh, max-stale and only-if-cached.
   bool honour_request = true;
   // Default stale-if-error window, used if no directive sets one (RFC 9111 section 4.2.4). 0 disables it.
@@ -28,7 +28,7 @@ struct ReusePolicy {
   std::int64_t stale_while_revalidate_s = 0;  // default stale-while-revalidate window; 0 disables it
 };
 
-struct ReuseDecision {
+struct CacheReuseDecision {
   enum class Action : std::uint8_t {
     kFresh,
     kStaleAllowed,          // stale, but allowed by the client's max-stale
@@ -44,22 +44,22 @@ struct ReuseDecision {
   bool can_serve() const { return action <= Action::kStaleWhileRevalidate; }
 };
 
-ReuseDecision decide_reuse_with_directives(const StoredFreshness& stored, const CacheControl& request,
-                                           std::int64_t now_s, const ReusePolicy& policy);
-ReuseDecision decide_reuse_slow(const StoredFreshness& stored, const FieldList& request, std::int64_t now_s,
-                                const ReusePolicy& policy);
+CacheReuseDecision decide_reuse_with_directives(const StoredFreshness& stored, const CacheControl& request,
+                                                std::int64_t now_s, const CacheReusePolicy& policy);
+CacheReuseDecision decide_cache_reuse_slow_path(const StoredFreshness& stored, const FieldList& request,
+                                                std::int64_t now_s, const CacheReusePolicy& policy);
 
 // Decides whether the stored response may be served. Inlined fast path: a fresh response and a request
 // without Cache-Control or Pragma cost only a few comparisons.
-inline ReuseDecision decide_reuse(const StoredFreshness& stored, const FieldList& request, std::int64_t now_s,
-                                  const ReusePolicy& policy) {
-  const std::int64_t age = stored.age_at(now_s);
+inline CacheReuseDecision decide_cache_reuse(const StoredFreshness& stored, const FieldList& request,
+                                             std::int64_t now_s, const CacheReusePolicy& policy) {
+  const std::int64_t age = stored.current_age_s(now_s);
   if (age < std::int64_t{stored.lifetime_s} && !stored.has(kStoredNoCache) &&
       !request.present_ids().intersects(kRequestDirectiveFields)) {
-    return {ReuseDecision::Action::kFresh, false, MissReason::kNone, age,
+    return {CacheReuseDecision::Action::kFresh, false, MissReason::kNone, age,
             std::int64_t{stored.lifetime_s} - age};
   }
-  return decide_reuse_slow(stored, request, now_s, policy);
+  return decide_cache_reuse_slow_path(stored, request, now_s, policy);
 }
 
 // Returns true if a stale-if-error response may replace an origin response with this status. RFC 5861 section
@@ -68,6 +68,6 @@ inline ReuseDecision decide_reuse(const StoredFreshness& stored, const FieldList
 bool may_serve_stale_for_status(int status, const StoredFreshness& stored);
 
 // Returns true if a cache miss must be answered with 504 because the request has only-if-cached.
-bool wants_only_if_cached(const FieldList& request, const ReusePolicy& policy);
+bool is_only_if_cached(const FieldList& request, const CacheReusePolicy& policy);
 
 }  // namespace meridian::http

@@ -34,7 +34,7 @@ struct ServerLimits {
 
 // The response head passed to the protocol layer, which adds framing (Content-Length or chunked) and
 // Connection.
-struct ResponseStart {
+struct OutgoingResponseHead {
   int status = 200;
   std::string_view reason;  // empty selects the standard reason phrase
   // Header blocks (see append_field()) without framing or hop-by-hop fields. They need to stay valid only
@@ -83,8 +83,8 @@ class Exchange {
   virtual const RequestHead& request() const = 0;
   virtual void set_handler(ExchangeHandler* handler) = 0;
   virtual EventLoop& loop() = 0;
-  virtual const SocketAddress& peer() const = 0;
-  virtual const SocketAddress& local() const = 0;
+  virtual const SocketAddress& peer_address() const = 0;
+  virtual const SocketAddress& local_address() const = 0;
   virtual const TlsInfo* tls() const = 0;
   // Shared by all exchanges of the connection and destroyed with it. Empty until the program sets it.
   virtual std::unique_ptr<ConnectionData>& connection_data() = 0;
@@ -94,15 +94,15 @@ class Exchange {
   // unread body is discarded or closes the connection.
   virtual bool has_request_body() const = 0;
   // Returns the request's Content-Length, if it has one.
-  virtual std::optional<std::uint64_t> request_length() const = 0;
+  virtual std::optional<std::uint64_t> request_content_length() const = 0;
   virtual void read_body() = 0;
   // Overrides `body_timeout_ms` for this request. Only HTTP/2 supports this.
   virtual void set_body_timeout(std::int64_t ms) { static_cast<void>(ms); }
 
   // Response methods, to be called in this order. Data is queued by reference, and on_drained() signals when
   // more may be sent.
-  virtual void send_informational(int status, std::string_view block) = 0;
-  virtual void send_head(const ResponseStart& start) = 0;
+  virtual void send_1xx_response(int status, std::string_view block) = 0;
+  virtual void send_head(const OutgoingResponseHead& start) = 0;
   virtual void send_body(SharedBytes bytes) = 0;
   // Ends the response. `trailer_block` holds trailer lines, which are sent only if the framing allows
   // trailers.
@@ -118,7 +118,7 @@ class Exchange {
   // copies the rest, so that the queue references no sender buffers. Returns how many bytes the sender must
   // resend; if finish() was already called, it must be called again. on_drained() follows once the client
   // reads. Returns 0 for a chunked body, whose chunk sizes are already sent.
-  virtual std::size_t withdraw_body_bytes(std::size_t bytes) {
+  virtual std::size_t withdraw_unsent_body(std::size_t bytes) {
     static_cast<void>(bytes);
     return 0;
   }
@@ -140,14 +140,14 @@ class Exchange {
     SharedBytes early;   // bytes that the client sent after its request head
     SharedBytes unsent;  // output not yet accepted by the kernel, usually empty; must be written first
   };
-  virtual Tunnel upgrade(const ResponseStart& start) = 0;
+  virtual Tunnel upgrade(const OutgoingResponseHead& start) = 0;
 
   // Returns the bytes sent to the client for this exchange, including headers, for logging.
   virtual std::uint64_t bytes_sent() const = 0;
   // Returns the part of bytes_sent() that is the body, including its framing.
   virtual std::uint64_t body_bytes_sent() const = 0;
   // Returns the bytes received and consumed on the connection since the last call, for metrics.
-  virtual std::uint64_t take_bytes_received() { return 0; }
+  virtual std::uint64_t collect_received_byte_count() { return 0; }
   // Returns the arrival time of the request's first byte, on the loop's monotonic clock.
   virtual std::int64_t started_ms() const = 0;
 
@@ -170,8 +170,8 @@ class ConnectionHost {
   virtual std::string_view on_bad_request(const BadRequest& bad, const SocketAddress& peer) = 0;
   // A ServerLimits timeout that closed the connection without an error response: the client was idle between
   // requests (kIdle), stopped reading (kWrite), or read too slowly (kWriteRate).
-  enum class SilentTimeout : std::uint8_t { kIdle, kWrite, kWriteRate };
-  virtual void on_silent_timeout(SilentTimeout) {}
+  enum class TimeoutKind : std::uint8_t { kIdle, kWrite, kWriteRate };
+  virtual void on_timeout_without_response(TimeoutKind) {}
   // While this returns true, HTTP/2 connections advertise fewer concurrent streams.
   virtual bool is_overloaded() { return false; }
   // Called when the connection has closed. The host must destroy it.
@@ -204,7 +204,7 @@ class ServerConnection {
   // idle.
   virtual std::optional<std::int64_t> idle_since_ms() const = 0;
   // Returns the bytes received and consumed since the last call, for metrics.
-  virtual std::uint64_t take_bytes_received() = 0;
+  virtual std::uint64_t collect_received_byte_count() = 0;
 };
 
 }  // namespace meridian::http

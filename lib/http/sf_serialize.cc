@@ -133,7 +133,7 @@ bool put(const Dictionary& dictionary, std::string& to) {
 }
 
 template <class T>
-std::optional<std::string> text_of(const T& value) {
+std::optional<std::string> serialize_value(const T& value) {
   std::string text;
   if (!put(value, text)) return std::nullopt;
   return text;
@@ -141,9 +141,9 @@ std::optional<std::string> text_of(const T& value) {
 
 }  // namespace
 
-std::optional<std::string> serialize(const BareItem& value) { return text_of(value); }
-std::optional<std::string> serialize(const Item& item) { return text_of(item); }
-std::optional<std::string> serialize(const List& list) { return text_of(list); }
-std::optional<std::string> serialize(const Dictionary& dictionary) { return text_of(dictionary); }
+std::optional<std::string> serialize(const BareItem& value) { return serialize_value(value); }
+std::optional<std::string> serialize(const Item& item) { return serialize_value(item); }
+std::optional<std::string> serialize(const List& list) { return serialize_value(list); }
+std::optional<std::string> serialize(const Dictionary& dictionary) { return serialize_value(dictionary); }
 
 }  // namespace meridian::http::sf

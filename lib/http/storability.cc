@@ -21,7 +21,7 @@ constexpr ReasonText kReasonTexts[] = {
 
 // The inputs of one storability decision.
 struct StoreContext {
-  const StoreInput& input;
+  const StorabilityInput& input;
   const StorePolicy& policy;
   ResponseDirectives directives;
   Freshness fresh;
@@ -37,7 +37,7 @@ NotStoredReason check_request_storable(const StoreContext& c) {
   if (request.method != Method::kGet && !updates) return NotStoredReason::kMethod;
   if (c.input.request_has_body) return NotStoredReason::kRequestBody;
   if (c.policy.honour_request_no_store && request.fields.has(FieldId::kCacheControl) &&
-      request_directives(request.fields).no_store) {
+      parse_request_directives(request.fields).no_store) {
     return NotStoredReason::kRequestNoStore;
   }
   return NotStoredReason::kNone;
@@ -104,7 +104,7 @@ NotStoredReason check_status(const StoreContext& c) {
   }
   if (is_request_specific_status(status)) return NotStoredReason::kRequestRefused;
   if (status == 400 && !c.fresh.is_explicit()) return NotStoredReason::kRequestRefused;
-  if (status >= 400 && !has_ordinary_headers(c.input.request, c.policy))
+  if (status >= 400 && !is_free_of_suspect_headers(c.input.request, c.policy))
     return NotStoredReason::kSuspectRequest;
   return NotStoredReason::kNone;
 }
@@ -112,8 +112,8 @@ NotStoredReason check_status(const StoreContext& c) {
 // Returns true if the response may be personalized even though it is not marked private.
 bool may_be_personal(const StoreContext& c) {
   return c.fields().has(FieldId::kSetCookie) ||
-         may_be_personal(c.input.request.fields, c.policy.ignored_cookies) ||
-         has_token_header(c.input.request.fields);
+         may_be_personalized(c.input.request.fields, c.policy.ignored_cookies) ||
+         has_credential_like_header(c.input.request.fields);
 }
 
 // Returns true for server-sent events, which must not be cached and replayed to later clients.
@@ -123,10 +123,10 @@ bool has_event_stream_type(const StoreContext& c) {
 }
 
 // Returns true if the site's policy caches this response when it has no cache directives.
-bool is_guessed_public(const StoreContext& c) {
+bool is_assumed_public(const StoreContext& c) {
   if (has_event_stream_type(c)) return false;
   const FreshnessPolicy& policy = c.policy.freshness;
-  const bool is_usual = c.control().is_public || heuristically_cacheable(c.status());
+  const bool is_usual = c.control().is_public || is_heuristically_cacheable(c.status());
   return has_default_lifetime(policy, c.status()) || (policy.heuristics && is_usual);
 }
 
@@ -141,14 +141,14 @@ NotStoredReason check_lifetime(const StoreContext& c) {
   const bool has_source = c.fresh.source != LifetimeSource::kNone;
   if (control.is_public || (has_source && may_stand_alone && !control.no_cache))
     return NotStoredReason::kNone;
-  const bool is_validated = has_source || (control.no_cache && heuristically_cacheable(c.status()));
-  if (!is_validated && !is_guessed_public(c)) return NotStoredReason::kNoFreshness;
+  const bool is_validated = has_source || (control.no_cache && is_heuristically_cacheable(c.status()));
+  if (!is_validated && !is_assumed_public(c)) return NotStoredReason::kNoFreshness;
   if (!may_be_personal(c)) return NotStoredReason::kNone;
   return c.fields().has(FieldId::kSetCookie) ? NotStoredReason::kSetCookie : NotStoredReason::kCookie;
 }
 
 // Returns true if the response is stored only because the site's policy assumes that it is public.
-bool is_guessed(const StoreContext& c) {
+bool is_stored_by_assumption(const StoreContext& c) {
   const bool says_nothing =
       c.fresh.source == LifetimeSource::kNone && !c.control().is_public && !c.control().no_cache;
   return says_nothing || c.fresh.source == LifetimeSource::kHeuristic ||
@@ -159,7 +159,7 @@ NotStoredReason check_set_cookie(const StoreContext& c) {
   if (!c.fields().has(FieldId::kSetCookie)) return NotStoredReason::kNone;
   const CacheControl& control = c.control();
   const bool meant_for_all =
-      control.is_public || control.s_maxage_s.has_value() || c.directives.from_targeted_field();
+      control.is_public || control.s_maxage_s.has_value() || c.directives.is_from_targeted_field();
   switch (c.policy.set_cookie) {
     case SetCookiePolicy::kExplicit:
       return c.fresh.is_explicit() ? NotStoredReason::kNone : NotStoredReason::kSetCookie;
@@ -173,14 +173,14 @@ NotStoredReason check_set_cookie(const StoreContext& c) {
   return NotStoredReason::kSetCookie;
 }
 
-std::uint16_t flags_of(const StoreContext& c) {
+std::uint16_t stored_flags(const StoreContext& c) {
   const CacheControl& control = c.control();
   unsigned flags = 0;
   const auto set = [&flags](bool condition, StoredFlag flag) { flags |= condition ? unsigned{flag} : 0U; };
   set(control.must_revalidate || control.proxy_revalidate, kStoredMustRevalidate);
   set(control.no_cache, kStoredNoCache);
   set(control.s_maxage_s.has_value(), kStoredSMaxage);
-  set(is_guessed(c), kStoredAssumedPublic);
+  set(is_stored_by_assumption(c), kStoredAssumedPublic);
   set(control.no_transform, kStoredNoTransform);
   set(c.status() == 206, kStoredPartial);
   set(c.fields().has(FieldId::kEtag) || c.fields().has(FieldId::kLastModified), kStoredHasValidator);
@@ -190,17 +190,17 @@ std::uint16_t flags_of(const StoreContext& c) {
   return static_cast<std::uint16_t>(flags);
 }
 
-StoredFreshness times_of(const StoreContext& c) {
+StoredFreshness stored_freshness(const StoreContext& c) {
   StoredFreshness times;
   times.response_time_s = c.input.response_time_s;
-  times.initial_age_s =
-      static_cast<std::uint32_t>(initial_age(c.fields(), c.input.response_time_s, c.input.response_delay_ms));
+  times.initial_age_s = static_cast<std::uint32_t>(
+      corrected_initial_age(c.fields(), c.input.response_time_s, c.input.response_delay_ms));
   std::int64_t lifetime_s = c.fresh.lifetime_s;
   if (c.status() == 400) lifetime_s = std::min(lifetime_s, times.initial_age_s + c.policy.bad_request_max_s);
   times.lifetime_s = static_cast<std::uint32_t>(lifetime_s);
   times.stale_revalidate_s = static_cast<std::uint32_t>(c.control().stale_while_revalidate_s.value_or(0));
   times.stale_error_s = static_cast<std::uint32_t>(c.control().stale_if_error_s.value_or(0));
-  times.flags = flags_of(c);
+  times.flags = stored_flags(c);
   return times;
 }
 
@@ -242,28 +242,28 @@ bool is_visible_ascii(std::string_view text) {
 
 }  // namespace
 
-std::string_view token_of(NotStoredReason reason) {
+std::string_view bad_message_name(NotStoredReason reason) {
   return kReasonTexts[static_cast<std::size_t>(reason)].token;
 }
-std::string_view explanation_of(NotStoredReason reason) {
+std::string_view bad_message_explanation(NotStoredReason reason) {
   return kReasonTexts[static_cast<std::size_t>(reason)].explanation;
 }
 
-StoreDecision decide_storability(const StoreInput& input, const StorePolicy& policy) {
-  StoreContext c{input, policy, response_directives(input.response.fields), {}};
+StorabilityDecision decide_storability(const StorabilityInput& input, const StorePolicy& policy) {
+  StoreContext c{input, policy, parse_response_directives(input.response.fields), {}};
   // Skip the lifetime computation for no-store and private responses.
   const bool for_one = c.control().no_store || c.control().is_private;
   if (!for_one || c.control().must_understand) {
-    const auto check = [&](DefaultLifetime guess) {
+    const auto check = [&](AllowDefaultLifetime guess) {
       return compute_freshness(input.response, c.directives, input.response_time_s, policy.freshness, guess);
     };
-    c.fresh = check(DefaultLifetime::kNo);
-    if (c.fresh.source == LifetimeSource::kNone && is_guessed_public(c) && !may_be_personal(c))
-      c.fresh = check(DefaultLifetime::kYes);
+    c.fresh = check(AllowDefaultLifetime::kNo);
+    if (c.fresh.source == LifetimeSource::kNone && is_assumed_public(c) && !may_be_personal(c))
+      c.fresh = check(AllowDefaultLifetime::kYes);
   }
-  StoreDecision decision;
+  StorabilityDecision decision;
   decision.lifetime_source = c.fresh.source;
-  decision.times = times_of(c);
+  decision.times = stored_freshness(c);
   decision.partial = input.response.status == 206;
   decision.strip = names_to_strip(c);
   for (auto check : {check_request_storable, check_directives, check_status, check_lifetime, check_vary,
@@ -275,7 +275,7 @@ StoreDecision decide_storability(const StoreInput& input, const StorePolicy& pol
   return decision;
 }
 
-bool has_ordinary_headers(const RequestHead& request, const StorePolicy& policy) {
+bool is_free_of_suspect_headers(const RequestHead& request, const StorePolicy& policy) {
   std::size_t total = 0;
   for (const Field& field : request.fields) {
     total += field.name.size() + field.value.size() + 4;

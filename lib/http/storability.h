@@ -17,8 +17,8 @@ enum class NotStoredReason : std::uint8_t {
 #include "lib/http/not_stored.def"
 #undef NOT_STORED
 };
-std::string_view token_of(NotStoredReason reason);
-std::string_view explanation_of(NotStoredReason reason);
+std::string_view bad_message_name(NotStoredReason reason);
+std::string_view bad_message_explanation(NotStoredReason reason);
 
 // The policy for caching a response with Set-Cookie. RFC 9111 section 7.3 allows storing it, but many
 // frameworks add a session cookie to every response, even to long-lived static files. Caching that would give
@@ -48,7 +48,7 @@ struct StorePolicy {
   std::size_t vary_names_max = 8;
 };
 
-struct StoreInput {
+struct StorabilityInput {
   const RequestHead& request;  // as the client sent it
   const ResponseHead& response;
   bool request_has_body = false;
@@ -59,7 +59,7 @@ struct StoreInput {
   bool is_update = false;
 };
 
-struct StoreDecision {
+struct StorabilityDecision {
   NotStoredReason reason = NotStoredReason::kNone;
   bool is_storable() const { return reason == NotStoredReason::kNone; }
   StoredFreshness times;
@@ -70,11 +70,11 @@ struct StoreDecision {
   std::vector<std::string> strip;
 };
 
-StoreDecision decide_storability(const StoreInput& input, const StorePolicy& policy);
+StorabilityDecision decide_storability(const StorabilityInput& input, const StorePolicy& policy);
 
 // Returns true if the request has no overlong or non-ASCII header values and no method override. Otherwise an
 // error response may have been caused by such a header, which is not part of the cache key.
-bool has_ordinary_headers(const RequestHead& request, const StorePolicy& policy);
+bool is_free_of_suspect_headers(const RequestHead& request, const StorePolicy& policy);
 
 // Returns true if this cache implements the caching rules of the status (RFC 9110 section 15), as
 // must-understand requires.

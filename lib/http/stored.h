@@ -33,12 +33,14 @@ struct StoredFreshness {
 
   bool has(StoredFlag flag) const { return (flags & flag) != 0; }
   // Returns current_age (RFC 9111 section 4.2.3). Never negative, even if the clock was set back.
-  std::int64_t age_at(std::int64_t now_s) const {
+  std::int64_t current_age_s(std::int64_t now_s) const {
     const std::int64_t resident = now_s > response_time_s ? now_s - response_time_s : 0;
     return resident + initial_age_s;
   }
   // Returns the remaining freshness lifetime, which is negative if the response is stale.
-  std::int64_t ttl_at(std::int64_t now_s) const { return std::int64_t{lifetime_s} - age_at(now_s); }
+  std::int64_t remaining_ttl_s(std::int64_t now_s) const {
+    return std::int64_t{lifetime_s} - current_age_s(now_s);
+  }
 };
 
 }  // namespace meridian::http

@@ -39,7 +39,7 @@ constexpr std::array<Class, 256> make_classes() {
 }
 constexpr std::array<Class, 256> kClasses = make_classes();
 
-Class class_of(char c) { return kClasses[static_cast<unsigned char>(c)]; }
+Class character_class(char c) { return kClasses[static_cast<unsigned char>(c)]; }
 
 bool is_unreserved(char c) {
   return is_letter(c) || is_digit(c) || c == '-' || c == '.' || c == '_' || c == '~';
@@ -58,10 +58,10 @@ void append_encoded(char c, std::string& to) {
 UriError append_normal(std::string_view text, bool is_query, std::string& to, bool& broken) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     const std::size_t begin = i;
-    while (i < text.size() && class_of(text[i]) <= kQuestion) ++i;
+    while (i < text.size() && character_class(text[i]) <= kQuestion) ++i;
     to.append(text, begin, i - begin);
     if (i == text.size()) break;
-    const Class found = class_of(text[i]);
+    const Class found = character_class(text[i]);
     if (found == kRefuse) return UriError::kControl;
     if (found == kHash) return UriError::kFragment;
     const int byte = found == kPercent ? percent_escape_at(text, i) : -1;
@@ -138,8 +138,8 @@ bool is_dropped(std::string_view parameter, const UriPolicy& policy) {
 // Vary names are never empty.
 constexpr std::string_view kSpelling = "\n\nas ";
 
-void begin_spelling(std::string_view sent, TargetKey& key) {
-  key.spelled.assign(key.text).append(kSpelling).append(sent);
+void begin_spelling(std::string_view sent, UrlCacheKey& key) {
+  key.key_with_raw_target.assign(key.text).append(kSpelling).append(sent);
 }
 
 struct QueryParameter {
@@ -150,7 +150,7 @@ struct QueryParameter {
 // Appends the query parameters that the policy keeps, sorted by normalized name if it requires that. `path`
 // is the path as received.
 UriError append_chosen(std::string_view path, std::string_view query, const UriPolicy& policy,
-                       TargetKey& key) {
+                       UrlCacheKey& key) {
   std::string normal;  // all normalized parameters; reserved for the worst case, so views into it stay valid
   normal.reserve(3 * query.size());
   std::vector<QueryParameter> kept;
@@ -160,8 +160,8 @@ UriError append_chosen(std::string_view path, std::string_view query, const UriP
     const std::string_view sent = query.substr(at, end - at);
     const UriError error = append_parameter(sent, normal);
     if (error != UriError::kNone) return error;
-    const std::string_view form = std::string_view(normal).substr(begin);
-    if (!is_dropped(form, policy)) kept.push_back({sent, form});
+    const std::string_view normalized = std::string_view(normal).substr(begin);
+    if (!is_dropped(normalized, policy)) kept.push_back({sent, normalized});
     at = end + 1;
   }
   if (policy.sort_query) {
@@ -180,8 +180,8 @@ UriError append_chosen(std::string_view path, std::string_view query, const UriP
   begin_spelling(path, key);
   before = '?';
   for (const QueryParameter& parameter : kept) {
-    key.spelled += std::exchange(before, '&');
-    key.spelled += parameter.sent;
+    key.key_with_raw_target += std::exchange(before, '&');
+    key.key_with_raw_target += parameter.sent;
   }
   return UriError::kNone;
 }
@@ -190,26 +190,26 @@ UriError append_chosen(std::string_view path, std::string_view query, const UriP
 std::size_t plain_prefix(std::string_view path) {
   std::size_t i = 0;
   for (; i < path.size(); ++i) {
-    const Class found = class_of(path[i]);
+    const Class found = character_class(path[i]);
     if (found != kPlain && (found != kDot || path[i - 1] == '/')) break;
   }
   return i;
 }
 
 bool is_plain_query(std::string_view query) {
-  return std::all_of(query.begin(), query.end(), [](char c) { return class_of(c) <= kQuestion; });
+  return std::all_of(query.begin(), query.end(), [](char c) { return character_class(c) <= kQuestion; });
 }
 
-UriError append_target(std::string_view target, const UriPolicy& policy, TargetKey& key) {
+UriError append_target(std::string_view target, const UriPolicy& policy, UrlCacheKey& key) {
   const std::size_t plain = plain_prefix(target);
   key.has_query = plain < target.size();
   if (plain == target.size() ||
-      (target[plain] == '?' && !policy.changes_queries() && is_plain_query(target.substr(plain)))) {
+      (target[plain] == '?' && !policy.has_query_rewriting() && is_plain_query(target.substr(plain)))) {
     key.text += target;
     return UriError::kNone;
   }
   const std::size_t path_end = std::min(target.find('?', plain), target.size());
-  const bool chooses = path_end < target.size() && policy.changes_queries();
+  const bool chooses = path_end < target.size() && policy.has_query_rewriting();
   const std::string_view path = target.substr(0, path_end);
   if (path_end == plain) {
     key.text += path;
@@ -231,11 +231,11 @@ UriError append_target(std::string_view target, const UriPolicy& policy, TargetK
 
 }  // namespace
 
-std::string_view original_target_of(std::string_view spelled) {
+std::string_view extract_original_target(std::string_view spelled) {
   return spelled.substr(spelled.find(kSpelling) + kSpelling.size());
 }
 
-bool escapes_root(std::string_view target) {
+bool has_traversal_above_root(std::string_view target) {
   const std::string path = percent_decode(target.substr(0, target.find('?')));
   int depth = 0;
   for (std::size_t at = 0; at <= path.size() && depth >= 0;) {
@@ -250,7 +250,7 @@ bool escapes_root(std::string_view target) {
   return depth < 0;
 }
 
-std::string_view token_of(UriError error) {
+std::string_view bad_message_name(UriError error) {
   switch (error) {
     case UriError::kNone:
       return "none";
@@ -271,19 +271,19 @@ std::string_view token_of(UriError error) {
 }
 
 UriError make_cache_key(std::string_view scheme, std::string_view authority, std::string_view path,
-                        const UriPolicy& policy, TargetKey& key) {
+                        const UriPolicy& policy, UrlCacheKey& key) {
   const bool is_plain = fast_equals(scheme, "http");
   const bool secure = !is_plain && equals_ignoring_case(scheme, "https");
   if (!secure && !is_plain && !equals_ignoring_case(scheme, "http")) return UriError::kScheme;
   if (path.empty() || path.front() != '/') return UriError::kNotAPath;
-  key.spelled.clear();
+  key.key_with_raw_target.clear();
   const std::string_view before = secure ? "https://" : "http://";
   key.host_begin = static_cast<std::uint32_t>(before.size());
   const std::string& last = key.last_origin;
   if (last.size() != before.size() + authority.size() || !fast_equals({last.data(), before.size()}, before) ||
       !fast_equals({last.data() + before.size(), authority.size()}, authority)) {
     key.text.assign(before);
-    if (!append_authority(authority, secure ? 443 : 80, key.text)) return UriError::kHost;
+    if (!append_normalized_authority(authority, secure ? 443 : 80, key.text)) return UriError::kHost;
     key.last_origin = key.text;
   }
   key.text.assign(key.last_origin);

@@ -30,22 +30,22 @@ struct UriPolicy {
   // Parameter names removed from both the cache key and the origin request. "*" is a wildcard: "utm_*",
   // "fbclid".
   std::vector<std::string> drop_parameters;
-  bool changes_queries() const { return sort_query || drop_query || !drop_parameters.empty(); }
+  bool has_query_rewriting() const { return sort_query || drop_query || !drop_parameters.empty(); }
   bool operator==(const UriPolicy&) const = default;
 };
 
 enum class UriError : std::uint8_t { kNone, kScheme, kHost, kNul, kControl, kFragment, kNotAPath };
-std::string_view token_of(UriError error);
+std::string_view bad_message_name(UriError error);
 
 // Extracts the path and query to send to the origin from TargetKey::spelled.
-std::string_view original_target_of(std::string_view spelled);
+std::string_view extract_original_target(std::string_view spelled);
 
 // A cache key and the offsets of its parts. Reusing the object reuses its strings' memory.
-struct TargetKey {
+struct UrlCacheKey {
   std::string text;
   // The storage key for a target that was not sent in normalized form: `text`, a separator, and the original
   // spelling. Empty if the target was already normalized.
-  std::string spelled;
+  std::string key_with_raw_target;
   std::uint32_t host_begin = 0;  // offset just after "://"
   std::uint32_t path_begin = 0;
   bool has_query = false;  // false guarantees that path() has no query
@@ -59,21 +59,23 @@ struct TargetKey {
   }
   std::string_view path() const { return std::string_view(text).substr(path_begin); }  // includes the query
   // Returns the key under which responses are stored.
-  const std::string& storage_key() const { return spelled.empty() ? text : spelled; }
+  const std::string& storage_key() const { return key_with_raw_target.empty() ? text : key_with_raw_target; }
   // Returns the path and query to send to the origin.
-  std::string_view origin_target() const { return spelled.empty() ? path() : original_target_of(spelled); }
+  std::string_view target_for_origin() const {
+    return key_with_raw_target.empty() ? path() : extract_original_target(key_with_raw_target);
+  }
 };
 
 // Builds the cache key. `path` is the path and query as received, starting with "/". On error, `key` is
 // unspecified. An already normalized target costs one scan and one copy.
 UriError make_cache_key(std::string_view scheme, std::string_view authority, std::string_view path,
-                        const UriPolicy& policy, TargetKey& key);
-inline UriError make_cache_key(const RequestHead& request, const UriPolicy& policy, TargetKey& key) {
+                        const UriPolicy& policy, UrlCacheKey& key);
+inline UriError make_cache_key(const RequestHead& request, const UriPolicy& policy, UrlCacheKey& key) {
   return make_cache_key(request.scheme, request.authority, request.path, policy, key);
 }
 
 // Returns true if plain or encoded dot segments climb above "/", which would escape an origin's base path.
-bool escapes_root(std::string_view target);
+bool has_traversal_above_root(std::string_view target);
 
 // Writes the authority's host into `host`, lowercased and without port or trailing dot, for site lookup.
 // Returns false if the host is invalid.
@@ -86,6 +88,6 @@ struct ResolvedUri {
   std::string authority;
   std::string path;  // includes the query, but not the fragment
 };
-bool resolve_reference(const RequestHead& base, std::string_view reference, ResolvedUri& to);
+bool resolve_uri_reference(const RequestHead& base, std::string_view reference, ResolvedUri& to);
 
 }  // namespace meridian::http

@@ -59,7 +59,7 @@ std::optional<TraceParent> parse_traceparent(const FieldList& fields) {
 }
 
 // Writes only the sampled flag, because some implementations reject a traceparent with unknown flags.
-TraceParentText write_traceparent(const TraceParent& parent) {
+TraceParentText format_traceparent(const TraceParent& parent) {
   TraceParentText text;
   auto to = std::copy_n("00-", 3, text.begin());
   to = std::copy(parent.trace_id.begin(), parent.trace_id.end(), to);
@@ -69,7 +69,7 @@ TraceParentText write_traceparent(const TraceParent& parent) {
   return text;
 }
 
-std::string tracestate_of(const FieldList& fields) {
+std::string validated_tracestate(const FieldList& fields) {
   std::string joined;
   const std::string_view value = fields.combined_value(FieldId::kTracestate, joined);
   if (value.size() > kMaxStateBytes || std::count(value.begin(), value.end(), ',') >= kMaxStateMembers)

@@ -30,10 +30,10 @@ using TraceParentText = std::array<char, kTraceParentBytes>;
 std::optional<TraceParent> parse_traceparent(std::string_view value);
 // Parses a request's traceparent header. Returns nullopt unless there is exactly one valid header.
 std::optional<TraceParent> parse_traceparent(const FieldList& fields);
-TraceParentText write_traceparent(const TraceParent& parent);
+TraceParentText format_traceparent(const TraceParent& parent);
 
 // Returns the tracestate value to forward, or "" if it is absent, malformed or too long. An invalid
 // tracestate does not affect traceparent.
-std::string tracestate_of(const FieldList& fields);
+std::string validated_tracestate(const FieldList& fields);
 
 }  // namespace meridian::http

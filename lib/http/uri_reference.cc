@@ -9,7 +9,7 @@ namespace {
 bool is_scheme_char(char c) { return is_letter(c) || is_digit(c) || c == '+' || c == '-' || c == '.'; }
 
 // Returns the reference's scheme, or "" if it has none (RFC 3986 section 3.1).
-std::string_view scheme_of(std::string_view reference) {
+std::string_view parse_scheme(std::string_view reference) {
   const std::size_t colon = reference.find(':');
   if (colon == std::string_view::npos || colon == 0 || !is_letter(reference[0])) return {};
   const std::string_view scheme = reference.substr(0, colon);
@@ -46,9 +46,9 @@ void set_relative(std::string_view base_path, std::string_view reference, Resolv
 
 }  // namespace
 
-bool resolve_reference(const RequestHead& base, std::string_view reference, ResolvedUri& to) {
+bool resolve_uri_reference(const RequestHead& base, std::string_view reference, ResolvedUri& to) {
   reference = reference.substr(0, reference.find('#'));
-  const std::string_view scheme = scheme_of(reference);
+  const std::string_view scheme = parse_scheme(reference);
   to.scheme = base.scheme;
   to.authority = base.authority;
   if (!scheme.empty()) {

@@ -48,7 +48,7 @@ bool is_list(FieldId id, std::string_view line) {
       break;
   }
   bool plain = !is_single_valued(id);
-  for_each_member(line, [&](std::string_view member) {
+  for_each_list_member(line, [&](std::string_view member) {
     plain = plain && (is_token(member) || is_quoted(member));
     return plain;
   });
@@ -94,7 +94,7 @@ class EncodingSet {
   explicit EncodingSet(const std::vector<std::string>& known) : known_(known) {}
 
   void add_line(std::string_view accept_encoding) {
-    for_each_member(accept_encoding, [&](std::string_view member) {
+    for_each_list_member(accept_encoding, [&](std::string_view member) {
       add(member_name(member), !has_zero_qvalue(member_parameters(member)));
       return true;
     });
@@ -152,7 +152,7 @@ void append_member(std::string_view member, bool lower_case, std::size_t begin, 
 }
 
 // Returns the q-value in thousandths, or 1000 if there is none.
-int weight_of(std::string_view member) {
+int parse_qvalue(std::string_view member) {
   const std::size_t q = member.find(";q=");
   if (q == std::string_view::npos) return 1000;
   std::string_view text = member.substr(q + 3);
@@ -170,13 +170,13 @@ int weight_of(std::string_view member) {
 // Sorts list members by descending q-value, then alphabetically.
 void sort_members(std::size_t begin, std::string& text) {
   std::vector<std::string> members;
-  for_each_member(std::string_view(text).substr(begin), [&](std::string_view member) {
+  for_each_list_member(std::string_view(text).substr(begin), [&](std::string_view member) {
     members.emplace_back(member);
     return true;
   });
   std::sort(members.begin(), members.end(), [](const std::string& a, const std::string& b) {
-    const int left = weight_of(a);
-    const int right = weight_of(b);
+    const int left = parse_qvalue(a);
+    const int right = parse_qvalue(b);
     return left != right ? left > right : a < b;
   });
   text.resize(begin);
@@ -198,7 +198,7 @@ bool append_value(const FieldList& request, FieldId id, std::string_view name, c
     return append_cookies_without(policy.ignored_cookies, request, key);
   const bool found = for_each_line(request, id, name, [&](std::string_view line) {
     if (!is_list(id, line)) return append_member(line, false, begin, key);
-    for_each_member(line, [&](std::string_view member) {
+    for_each_list_member(line, [&](std::string_view member) {
       append_member(member, id == FieldId::kAcceptLanguage, begin, key);
       return true;
     });
@@ -220,7 +220,7 @@ VaryKind parse_vary(const FieldList& response, const VaryPolicy& policy, std::st
   VaryKind kind = VaryKind::kNames;
   for (const Field& field : response) {
     if (field.id != FieldId::kVary) continue;
-    for_each_member(field.value, [&](std::string_view name) {
+    for_each_list_member(field.value, [&](std::string_view name) {
       if (name == "*")
         kind = VaryKind::kStar;
       else if (!is_token(name) && kind != VaryKind::kStar)
@@ -263,7 +263,7 @@ void append_variant_key(std::string_view names, const FieldList& request, const 
   }
 }
 
-void append_normalized_encoding(std::string_view accept_encoding, const VaryPolicy& policy, std::string& to) {
+void normalize_accept_encoding(std::string_view accept_encoding, const VaryPolicy& policy, std::string& to) {
   EncodingSet encodings(policy.encodings);
   encodings.add_line(accept_encoding);
   encodings.append_to(to);

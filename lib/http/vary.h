@@ -53,6 +53,6 @@ void append_variant_key(std::string_view names, const FieldList& request, const 
 
 // Appends the normalized Accept-Encoding, such as "br,gzip" or "identity". Send the same value to the origin,
 // so that it cannot vary on information missing from the key.
-void append_normalized_encoding(std::string_view accept_encoding, const VaryPolicy& policy, std::string& to);
+void normalize_accept_encoding(std::string_view accept_encoding, const VaryPolicy& policy, std::string& to);
 
 }  // namespace meridian::http

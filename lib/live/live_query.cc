@@ -12,21 +12,22 @@ constexpr std::array<std::string_view, 5> kTops = {"url", "missed-url", "error",
 constexpr std::size_t kIdBytes = 16;
 constexpr std::size_t kMaxWordBytes = 32;
 
-void write(const LiveQuery& question, wire::JsonWriter& writer) {
-  writer.begin_object().key("id").string(question.id);
-  writer.key("ask").string(question.top ? "top" : "requests");
-  if (question.top) writer.key("by").string(name_of(*question.top));
+void write(const LiveQuery& query, wire::JsonWriter& writer) {
+  writer.begin_object().key("id").string(query.id);
+  writer.key("ask").string(query.top ? "top" : "requests");
+  if (query.top) writer.key("by").string(top_by_name(*query.top));
   writer.key("filter").begin_object();
-  for (const FilterText& text : question.filter) writer.key(text.name).string(text.value);
-  writer.end_object().key("most").number(question.limit).end_object();
+  for (const RawFilter& text : query.filter) writer.key(text.name).string(text.value);
+  writer.end_object().key("most").number(query.limit).end_object();
 }
 
-std::vector<FilterText> read_filter(const wire::Json& json) {
-  std::vector<FilterText> filter;
+std::vector<RawFilter> read_filter(const wire::Json& json) {
+  std::vector<RawFilter> filter;
   for (std::size_t i = 0; i < json.items().size(); ++i) {
     // Keep non-string values from newer versions as JSON text, which no current filter accepts.
     const wire::Json& value = json.items()[i];
-    filter.push_back({json.names()[i], value.is(wire::Json::Kind::kString) ? value.text() : value.to_text()});
+    filter.push_back(
+        {json.member_names()[i], value.is(wire::Json::Kind::kString) ? value.text() : value.to_text()});
   }
   return filter;
 }
@@ -34,20 +35,20 @@ std::vector<FilterText> read_filter(const wire::Json& json) {
 // Rejects unknown members, because a partly understood query would give wrong results.
 ReceivedQuery read_live_query(const wire::Json& json) {
   ReceivedQuery received;
-  LiveQuery& question = received.question;
+  LiveQuery& query = received.query;
   wire::JsonObjectReader fields(json, "question");
-  question.id = fields.text("id", kIdBytes, kIdBytes);
-  const std::string ask = fields.text("ask", 1, kMaxWordBytes);
-  if (ask == "top") {
-    question.top = parse_top_by(fields.text("by", 1, kMaxWordBytes));
-    if (!question.top) fields.report_invalid("by", "must be one of " + top_by_names());
-  } else if (ask != "requests") {
+  query.id = fields.read_string("id", kIdBytes, kIdBytes);
+  const std::string query_type = fields.read_string("ask", 1, kMaxWordBytes);
+  if (query_type == "top") {
+    query.top = parse_top_by(fields.read_string("by", 1, kMaxWordBytes));
+    if (!query.top) fields.report_invalid("by", "must be one of " + top_by_names());
+  } else if (query_type != "requests") {
     fields.report_invalid("ask", "must be requests or top");
   }
-  if (const wire::Json* const filter = fields.object("filter")) question.filter = read_filter(*filter);
-  question.limit = std::min(fields.number("most"), question.top ? kMaxKeys : kMaxLines);
+  if (const wire::Json* const filter = fields.read_object("filter")) query.filter = read_filter(*filter);
+  query.limit = std::min(fields.read_number("most"), query.top ? kMaxKeys : kMaxLines);
   const auto finished = fields.finish();
-  const auto filter = RequestFilter::compile(question.filter);
+  const auto filter = RequestFilter::compile(query.filter);
   if (!finished) {
     received.problem = finished.error().context;
   } else if (!filter) {
@@ -58,7 +59,7 @@ ReceivedQuery read_live_query(const wire::Json& json) {
 
 }  // namespace
 
-std::string_view name_of(TopBy by) { return kTops[static_cast<std::size_t>(by)]; }
+std::string_view top_by_name(TopBy by) { return kTops[static_cast<std::size_t>(by)]; }
 
 std::optional<TopBy> parse_top_by(std::string_view text) {
   const auto* const found = std::find(kTops.begin(), kTops.end(), text);
@@ -72,11 +73,11 @@ std::string top_by_names() {
   return names;
 }
 
-std::string serialize(std::span<const LiveQuery> questions) {
+std::string serialize(std::span<const LiveQuery> queries) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("questions").begin_array();
-  for (const LiveQuery& question : questions) write(question, writer);
+  for (const LiveQuery& query : queries) write(query, writer);
   writer.end_array().end_object();
   return text;
 }
@@ -86,15 +87,15 @@ Result<std::vector<ReceivedQuery>> parse_live_queries(std::string_view text) {
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
-  std::vector<ReceivedQuery> questions;
-  const wire::Json* const list = fields.array("questions", kMaxQuestions);
+  std::vector<ReceivedQuery> queries;
+  const wire::Json* const list = fields.read_array("questions", kMaxQueriesPerEdge);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
-    questions.push_back(read_live_query(list->items()[i]));
+    queries.push_back(read_live_query(list->items()[i]));
     // Drop a query without a valid id, because its error could not be reported.
-    if (questions.back().question.id.size() != kIdBytes) questions.pop_back();
+    if (queries.back().query.id.size() != kIdBytes) queries.pop_back();
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
-  return questions;
+  return queries;
 }
 
 }  // namespace meridian::live

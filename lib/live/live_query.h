@@ -21,7 +21,7 @@
 namespace meridian::live {
 
 enum class TopBy : std::uint8_t { kUrl, kMissedUrl, kError, kClient, kBytes };
-std::string_view name_of(TopBy by);
+std::string_view top_by_name(TopBy by);
 std::optional<TopBy> parse_top_by(std::string_view text);
 // Returns the names of all TopBy values as a comma-separated list.
 std::string top_by_names();
@@ -29,24 +29,24 @@ std::string top_by_names();
 struct LiveQuery {
   std::string id;            // 16 hex digits
   std::optional<TopBy> top;  // nullopt requests log lines instead of top keys
-  std::vector<FilterText> filter;
+  std::vector<RawFilter> filter;
   std::uint64_t limit = 0;  // maximum log lines per second, or maximum number of keys
   bool operator==(const LiveQuery&) const = default;
 };
 
 // Maximum number of queries from one control node to one edge.
-inline constexpr std::size_t kMaxQuestions = 64;
+inline constexpr std::size_t kMaxQueriesPerEdge = 64;
 inline constexpr std::uint64_t kMaxLines = 100;  // log lines per second, per edge
 inline constexpr std::uint64_t kMaxKeys = 512;
 
 // A live query as parsed by an edge, with any validation error.
 struct ReceivedQuery {
-  LiveQuery question;
+  LiveQuery query;
   std::string problem;  // why this edge cannot run the query; empty if it can
   bool operator==(const ReceivedQuery&) const = default;
 };
 
-std::string serialize(std::span<const LiveQuery> questions);
+std::string serialize(std::span<const LiveQuery> queries);
 // Parses the query list, ignoring unknown top-level members. A query that needs a newer version is returned
 // with `problem` set.
 [[nodiscard]] Result<std::vector<ReceivedQuery>> parse_live_queries(std::string_view text);

@@ -15,7 +15,7 @@ std::uint64_t LogLineReservoir::random_below(std::uint64_t bound) {
   return (mixed ^ (mixed >> 31U)) % bound;
 }
 
-bool LogLineReservoir::count_request() {
+bool LogLineReservoir::count_and_sample_request() {
   ++requests_;
   next_slot_ = lines_.size() < capacity_ ? lines_.size() : random_below(requests_);
   return next_slot_ < capacity_;

@@ -27,7 +27,7 @@ class LogLineReservoir {
 
   // Counts a request. Returns true if it is selected for the sample; the caller must then pass its line to
   // store_line().
-  bool count_request();
+  bool count_and_sample_request();
   void store_line(LogLine line);
   // Merges another sample into this one.
   void merge(LogLineReservoir other);

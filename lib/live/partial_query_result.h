@@ -15,8 +15,8 @@ namespace meridian::live {
 
 // The result of one live query over the requests of one or more workers.
 struct PartialQueryResult {
-  PartialQueryResult(const LiveQuery& question, std::uint64_t seed)
-      : id(question.id), lines(static_cast<std::size_t>(question.top ? 0 : question.limit), seed) {}
+  PartialQueryResult(const LiveQuery& query, std::uint64_t seed)
+      : id(query.id), lines(static_cast<std::size_t>(query.top ? 0 : query.limit), seed) {}
 
   std::string id;  // id of the query
   // A sample of the requests since the previous partial result.
@@ -28,7 +28,7 @@ struct PartialQueryResult {
 
 // A running live query and its compiled filter, shared by all workers.
 struct ActiveQuery {
-  LiveQuery question;
+  LiveQuery query;
   RequestFilter filter;
 };
 using ActiveQueries = std::vector<std::shared_ptr<const ActiveQuery>>;
@@ -37,7 +37,7 @@ using ActiveQueries = std::vector<std::shared_ptr<const ActiveQuery>>;
 class LiveRequestSource {
  public:
   // Sets the active queries. Queries that were already active keep their state.
-  virtual void set_queries(const ActiveQueries& questions) = 0;
+  virtual void set_queries(const ActiveQueries& queries) = 0;
   // collect_results() calls `done` asynchronously on `loop`, with a partial result for each query.
   using Done = std::function<void(std::vector<PartialQueryResult>)>;
   virtual void collect_results(EventLoop& loop, Done done) = 0;

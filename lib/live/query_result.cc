@@ -17,8 +17,8 @@ std::vector<WeightedLogLine> read_lines(const wire::Json* list, wire::JsonObject
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     wire::JsonObjectReader fields(list->items()[i], "lines");
     fields.allow_unknown();
-    const std::uint64_t weight = fields.number("weight");
-    const wire::Json* const line = fields.object("line");
+    const std::uint64_t weight = fields.read_number("weight");
+    const wire::Json* const line = fields.read_object("line");
     if (const auto finished = fields.finish(); !finished) {
       outer.report_invalid("lines", finished.error().context);
     } else {
@@ -34,7 +34,7 @@ std::vector<KeyCount> read_top(const wire::Json* list, wire::JsonObjectReader& o
     wire::JsonObjectReader fields(list->items()[i], "top");
     fields.allow_unknown();
     // Allow three times the key size, because invalid UTF-8 expands when it is encoded as JSON.
-    KeyCount key{fields.text("key", 0, 3 * TopKeys::kMaxKeyBytes), fields.number("count")};
+    KeyCount key{fields.read_string("key", 0, 3 * TopKeys::kMaxKeyBytes), fields.read_number("count")};
     if (const auto finished = fields.finish(); !finished)
       outer.report_invalid("top", finished.error().context);
     top.push_back(std::move(key));
@@ -51,7 +51,7 @@ std::string serialize(const QueryResult& answer) {
   if (!answer.lines.empty()) {
     writer.key("lines").begin_array();
     for (const WeightedLogLine& line : answer.lines)
-      writer.begin_object().key("weight").number(line.weight).key("line").raw(line.json).end_object();
+      writer.begin_object().key("weight").number(line.weight).key("line").raw_json(line.json).end_object();
     writer.end_array();
   }
   if (!answer.top.empty()) {
@@ -67,15 +67,15 @@ std::string serialize(const QueryResult& answer) {
 }
 
 Result<QueryResult> parse_query_result(std::string_view text) {
-  const Result<wire::Json> json = wire::Json::parse(text, {.bytes = kMaxAnswerBytes});
+  const Result<wire::Json> json = wire::Json::parse(text, {.bytes = kMaxQueryResultBytes});
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
   QueryResult answer;
-  answer.requests = fields.number_or("requests", 0);
-  if (fields.has("lines")) answer.lines = read_lines(fields.array("lines", kMaxLines), fields);
-  if (fields.has("top")) answer.top = read_top(fields.array("top", kMaxKeys), fields);
-  answer.problem = fields.text_or("problem", "", kMaxProblemBytes);
+  answer.requests = fields.read_number_or("requests", 0);
+  if (fields.has("lines")) answer.lines = read_lines(fields.read_array("lines", kMaxLines), fields);
+  if (fields.has("top")) answer.top = read_top(fields.read_array("top", kMaxKeys), fields);
+  answer.problem = fields.read_string_or("problem", "", kMaxProblemBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return answer;
 }
@@ -86,13 +86,13 @@ std::string truncate_log_line(std::string json) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
-  for (std::size_t i = 0; line && i < line->names().size(); ++i) {
+  for (std::size_t i = 0; line && i < line->member_names().size(); ++i) {
     const wire::Json& value = line->items()[i];
-    writer.key(line->names()[i]);
+    writer.key(line->member_names()[i]);
     if (value.is(wire::Json::Kind::kString) && value.text().size() > kMaxTextBytes) {
       writer.string(wire::truncate_utf8(value.text(), kMaxTextBytes) + "...");
     } else {
-      writer.raw(value.to_text());
+      writer.raw_json(value.to_text());
     }
   }
   writer.end_object();

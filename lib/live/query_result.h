@@ -28,7 +28,7 @@ struct QueryResult {
   bool operator==(const QueryResult&) const = default;
 };
 
-inline constexpr std::size_t kMaxAnswerBytes = std::size_t{1024} * 1024;
+inline constexpr std::size_t kMaxQueryResultBytes = std::size_t{1024} * 1024;
 // Size limit of a log line sent by an edge. Long string values in a larger line are truncated.
 inline constexpr std::size_t kMaxLineBytes = std::size_t{2} * 1024;
 

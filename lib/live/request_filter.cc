@@ -42,7 +42,7 @@ std::string allowed_by(Field field) {
 }
 
 // Parses a status such as "404", or a class such as "5xx", into a set of statuses.
-std::optional<RequestFilter::Statuses> statuses_of(std::string_view text) {
+std::optional<RequestFilter::Statuses> parse_status_set(std::string_view text) {
   RequestFilter::Statuses statuses;
   const bool is_class = text.size() == 3 && text.ends_with("xx");
   const auto number = wire::parse_number(is_class ? text.substr(0, 1) : text, 599);
@@ -52,7 +52,7 @@ std::optional<RequestFilter::Statuses> statuses_of(std::string_view text) {
   return statuses;
 }
 
-std::optional<std::uint32_t> result_of(std::string_view text) {
+std::optional<std::uint32_t> parse_cache_result_bit(std::string_view text) {
   const std::span<const std::string_view> names = result_names();
   const auto found = std::find(names.begin(), names.end(), text);
   if (found == names.end()) return std::nullopt;
@@ -85,15 +85,15 @@ bool is_filter_name(std::string_view name) {
   return std::any_of(kFields.begin(), kFields.end(), [&](const FieldRow& row) { return row.name == name; });
 }
 
-Result<RequestFilter> RequestFilter::compile(std::span<const FilterText> texts) {
+Result<RequestFilter> RequestFilter::compile(std::span<const RawFilter> texts) {
   RequestFilter filter;
-  for (const FilterText& text : texts) {
+  for (const RawFilter& text : texts) {
     if (auto added = filter.add_filter(text); !added) return Failure(added.error());
   }
   return filter;
 }
 
-Result<void> RequestFilter::add_filter(const FilterText& text) {
+Result<void> RequestFilter::add_filter(const RawFilter& text) {
   const auto* const row = std::find_if(kFields.begin(), kFields.end(),
                                        [&](const FieldRow& each) { return each.name == text.name; });
   if (row == kFields.end())
@@ -108,7 +108,7 @@ Result<void> RequestFilter::add_filter(const FilterText& text) {
         site_ = value;
         break;
       case Field::kStatus: {
-        const auto statuses = read_list<Statuses>(value, statuses_of);
+        const auto statuses = read_list<Statuses>(value, parse_status_set);
         is_good = statuses.has_value();
         statuses_ = statuses.value_or(Statuses());
         break;
@@ -131,7 +131,7 @@ Result<void> RequestFilter::add_filter(const FilterText& text) {
         break;
       }
       case Field::kCache: {
-        const auto results = read_list<std::uint32_t>(value, result_of);
+        const auto results = read_list<std::uint32_t>(value, parse_cache_result_bit);
         is_good = results.has_value();
         results_ = results.value_or(0);
         break;
@@ -150,7 +150,7 @@ Result<void> RequestFilter::add_filter(const FilterText& text) {
                   text.name + "'; allowed: " + allowed_by(field));
 }
 
-bool RequestFilter::matches_other_fields(const FinishedRequest& request) const {
+bool RequestFilter::matches_non_status_fields(const FinishedRequest& request) const {
   return (results_ >> static_cast<unsigned>(request.result) & 1U) != 0 &&
          request.duration_ms >= min_duration_ms_ && (site_.empty() || site_ == request.site) &&
          (method_.empty() || method_ == request.method) &&

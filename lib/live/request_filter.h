@@ -18,10 +18,10 @@
 namespace meridian::live {
 
 // A filter as an operator writes it, such as the name "status" and the value "5xx".
-struct FilterText {
+struct RawFilter {
   std::string name;
   std::string value;
-  bool operator==(const FilterText&) const = default;
+  bool operator==(const RawFilter&) const = default;
 };
 
 // The properties of a finished request that filters test, except the client address.
@@ -42,10 +42,11 @@ class RequestFilter {
   using Statuses = std::bitset<kStatuses>;
 
   // Compiles the filters. An error names the invalid filter and its allowed values.
-  [[nodiscard]] static Result<RequestFilter> compile(std::span<const FilterText> texts);
+  [[nodiscard]] static Result<RequestFilter> compile(std::span<const RawFilter> texts);
 
   bool matches(const FinishedRequest& request) const {
-    return statuses_[static_cast<std::size_t>(request.status) % kStatuses] && matches_other_fields(request);
+    return statuses_[static_cast<std::size_t>(request.status) % kStatuses] &&
+           matches_non_status_fields(request);
   }
   const Statuses& statuses() const { return statuses_; }
   // Test the client last, because finding its address costs more than all other checks.
@@ -53,8 +54,8 @@ class RequestFilter {
 
  private:
   RequestFilter() { statuses_.set(); }
-  [[nodiscard]] Result<void> add_filter(const FilterText& text);
-  bool matches_other_fields(const FinishedRequest& request) const;
+  [[nodiscard]] Result<void> add_filter(const RawFilter& text);
+  bool matches_non_status_fields(const FinishedRequest& request) const;
 
   Statuses statuses_;
   std::uint32_t results_ = UINT32_MAX;  // bitmask of the accepted cache results

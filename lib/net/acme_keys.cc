@@ -58,10 +58,11 @@ Result<AccountKey> AccountKey::from_pem(std::string_view pem) {
   if (read.key_ == nullptr ||
       EVP_PKEY_get_group_name(read.key_.get(), group.data(), group.size(), nullptr) != 1 ||
       std::string_view(group.data()) != "prime256v1")
-    return certificate_failure("the account's key is not a private key on the curve P-256");
+    return make_certificate_error("the account's key is not a private key on the curve P-256");
   read.x_ = coordinate(read.key_.get(), OSSL_PKEY_PARAM_EC_PUB_X);
   read.y_ = coordinate(read.key_.get(), OSSL_PKEY_PARAM_EC_PUB_Y);
-  if (read.x_.empty() || read.y_.empty()) return certificate_failure("the account's key has no public part");
+  if (read.x_.empty() || read.y_.empty())
+    return make_certificate_error("the account's key has no public part");
   return read;
 }
 
@@ -92,12 +93,12 @@ std::string sign_hs256(std::string_view secret, std::string_view bytes) {
 Result<std::string> make_host_csr(std::string_view key, const std::string& name) {
   ERR_clear_error();
   const KeyPtr own = read_key_pem(key);
-  if (own == nullptr) return certificate_failure("the key cannot be read");
+  if (own == nullptr) return make_certificate_error("the key cannot be read");
   const X509RequestPtr request(X509_REQ_new());
   // Leave the subject empty, because a common name is limited to 64 bytes (RFC 5280 section 4.2.1.6).
   const ExtensionPtr names = name_extension(name, true);
   STACK_OF(X509_EXTENSION)* const extensions = sk_X509_EXTENSION_new_null();
-  const BioPtr bio = memory_bio();
+  const BioPtr bio = make_memory_bio();
   const bool is_made = request != nullptr && names != nullptr && extensions != nullptr && bio != nullptr &&
                        sk_X509_EXTENSION_push(extensions, names.get()) > 0 &&
                        X509_REQ_add_extensions(request.get(), extensions) == 1 &&
@@ -105,7 +106,7 @@ Result<std::string> make_host_csr(std::string_view key, const std::string& name)
                        X509_REQ_sign(request.get(), own.get(), EVP_sha256()) > 0 &&
                        i2d_X509_REQ_bio(bio.get(), request.get()) == 1;
   sk_X509_EXTENSION_free(extensions);
-  if (!is_made) return tls_failure("cannot create a certificate request", ErrorSource::kEdge);
+  if (!is_made) return make_tls_error("cannot create a certificate request", ErrorSource::kEdge);
   return bio_contents(bio.get());
 }
 
@@ -125,15 +126,15 @@ Result<std::string> make_challenge_certificate(std::string_view key, const std::
       ASN1_INTEGER_set(X509_get_serialNumber(certificate), 1) == 1 &&
       X509_gmtime_adj(X509_getm_notBefore(certificate), -kChallengeLifeS) != nullptr &&
       X509_gmtime_adj(X509_getm_notAfter(certificate), kChallengeLifeS) != nullptr &&
-      set_subject(certificate, "ACME challenge") &&
+      set_subject_common_name(certificate, "ACME challenge") &&
       X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) == 1 &&
       X509_set_pubkey(certificate, own.get()) == 1 && X509_add_ext(certificate, names.get(), -1) == 1 &&
       X509_add_ext(certificate, proof.get(), -1) == 1 && X509_sign(certificate, own.get(), EVP_sha256()) > 0;
-  if (!is_made) return tls_failure("cannot create the certificate of a challenge", ErrorSource::kEdge);
+  if (!is_made) return make_tls_error("cannot create the certificate of a challenge", ErrorSource::kEdge);
   return certificate_to_pem(certificate);
 }
 
-bool certificate_matches_key(std::string_view chain, std::string_view key) {
+bool is_certificate_for_key(std::string_view chain, std::string_view key) {
   const X509Ptr certificate = read_certificate_pem(chain);
   const KeyPtr own = read_key_pem(key);
   const bool fits =
@@ -142,7 +143,7 @@ bool certificate_matches_key(std::string_view chain, std::string_view key) {
   return fits;
 }
 
-CertificateId certificate_id_of(std::string_view chain) {
+CertificateId read_certificate_id(std::string_view chain) {
   const X509Ptr certificate = read_certificate_pem(chain);
   const ASN1_OCTET_STRING* const authority =
       certificate == nullptr ? nullptr : X509_get0_authority_key_id(certificate.get());

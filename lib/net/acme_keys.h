@@ -37,14 +37,14 @@ std::string sign_hs256(std::string_view secret, std::string_view bytes);
                                                              std::string_view key_authorization);
 
 // Returns true if the chain's first certificate matches this private key.
-bool certificate_matches_key(std::string_view chain, std::string_view key);
+bool is_certificate_for_key(std::string_view chain, std::string_view key);
 
 // The authority key identifier and serial number that identify a certificate (RFC 9773 section 4.1). Both are
 // empty if it has no authority key identifier.
 struct CertificateId {
-  std::string authority_key;
+  std::string authority_key_id;
   std::string serial;
 };
-CertificateId certificate_id_of(std::string_view chain);
+CertificateId read_certificate_id(std::string_view chain);
 
 }  // namespace meridian::acme

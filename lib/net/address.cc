@@ -123,7 +123,7 @@ std::string SocketAddress::to_string() const {
   return family() == AF_INET ? ip() + ":" + port_text : "[" + ip() + "]:" + port_text;
 }
 
-bool SocketAddress::is_any() const {
+bool SocketAddress::is_unspecified() const {
   if (family() == AF_INET) return storage_.v4.sin_addr.s_addr == htonl(INADDR_ANY);
   return family() == AF_INET6 && IN6_IS_ADDR_UNSPECIFIED(&storage_.v6.sin6_addr);
 }
@@ -144,14 +144,14 @@ void put_v4(const in_addr& address, unsigned char (&bytes)[16]) {
   std::memcpy(bytes + sizeof kMappedPrefix, &address, sizeof address);
 }
 
-SocketAddress v4_of(const unsigned char* bytes) {
+SocketAddress ipv4_from_bytes(const unsigned char* bytes) {
   sockaddr_in v4{};
   v4.sin_family = AF_INET;
   std::memcpy(&v4.sin_addr, bytes, sizeof v4.sin_addr);
   return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
 }
 
-SocketAddress v6_of(const unsigned char* bytes) {
+SocketAddress ipv6_from_bytes(const unsigned char* bytes) {
   sockaddr_in6 v6{};
   v6.sin6_family = AF_INET6;
   std::memcpy(&v6.sin6_addr, bytes, sizeof v6.sin6_addr);
@@ -171,9 +171,9 @@ constexpr int kMappedBits = static_cast<int>(8 * sizeof kMappedPrefix);
 
 }  // namespace
 
-SocketAddress embedded_v4(const SocketAddress& address) {
+SocketAddress extract_embedded_ipv4(const SocketAddress& address) {
   if (address.family() != AF_INET6) return address;
-  const auto* const bytes = reinterpret_cast<const sockaddr_in6*>(address.raw())->sin6_addr.s6_addr;
+  const auto* const bytes = reinterpret_cast<const sockaddr_in6*>(address.as_sockaddr())->sin6_addr.s6_addr;
   constexpr unsigned char kNat64[12] = {0, 0x64, 0xFF, 0x9B};
   constexpr unsigned char kCompatible[12] = {};
   const auto begins = [bytes](const unsigned char(&prefix)[12]) {
@@ -183,7 +183,7 @@ SocketAddress embedded_v4(const SocketAddress& address) {
   const bool is_last = begins(kMappedPrefix) || begins(kNat64) || (begins(kCompatible) && !is_low);
   const bool is_6to4 = bytes[0] == 0x20 && bytes[1] == 0x02;
   if (!is_last && !is_6to4) return address;
-  SocketAddress v4 = v4_of(bytes + (is_last ? 12 : 2));
+  SocketAddress v4 = ipv4_from_bytes(bytes + (is_last ? 12 : 2));
   v4.set_port(address.port());
   return v4;
 }
@@ -200,10 +200,10 @@ Result<Cidr> Cidr::parse(std::string_view text) {
   }
   Cidr cidr;
   if (v4) {
-    put_v4(reinterpret_cast<const sockaddr_in*>(address->raw())->sin_addr, cidr.bytes_);
+    put_v4(reinterpret_cast<const sockaddr_in*>(address->as_sockaddr())->sin_addr, cidr.bytes_);
     bits += 8 * sizeof kMappedPrefix;
   } else {
-    std::memcpy(cidr.bytes_, &reinterpret_cast<const sockaddr_in6*>(address->raw())->sin6_addr,
+    std::memcpy(cidr.bytes_, &reinterpret_cast<const sockaddr_in6*>(address->as_sockaddr())->sin6_addr,
                 sizeof cidr.bytes_);
   }
   cidr.prefix_bits_ = static_cast<int>(bits);
@@ -214,10 +214,10 @@ Cidr Cidr::containing(const SocketAddress& address, unsigned bits) {
   Cidr cidr;
   cidr.prefix_bits_ = static_cast<int>(bits);
   if (address.family() == AF_INET) {
-    put_v4(reinterpret_cast<const sockaddr_in*>(address.raw())->sin_addr, cidr.bytes_);
+    put_v4(reinterpret_cast<const sockaddr_in*>(address.as_sockaddr())->sin_addr, cidr.bytes_);
     cidr.prefix_bits_ += kMappedBits;
   } else {
-    std::memcpy(cidr.bytes_, &reinterpret_cast<const sockaddr_in6*>(address.raw())->sin6_addr,
+    std::memcpy(cidr.bytes_, &reinterpret_cast<const sockaddr_in6*>(address.as_sockaddr())->sin6_addr,
                 sizeof cidr.bytes_);
   }
   for (int bit = cidr.prefix_bits_; bit < 128; ++bit)
@@ -228,9 +228,10 @@ Cidr Cidr::containing(const SocketAddress& address, unsigned bits) {
 bool Cidr::contains(const SocketAddress& address) const {
   unsigned char bytes[16];
   if (address.family() == AF_INET) {
-    put_v4(reinterpret_cast<const sockaddr_in*>(address.raw())->sin_addr, bytes);
+    put_v4(reinterpret_cast<const sockaddr_in*>(address.as_sockaddr())->sin_addr, bytes);
   } else if (address.family() == AF_INET6) {
-    std::memcpy(bytes, &reinterpret_cast<const sockaddr_in6*>(address.raw())->sin6_addr, sizeof bytes);
+    std::memcpy(bytes, &reinterpret_cast<const sockaddr_in6*>(address.as_sockaddr())->sin6_addr,
+                sizeof bytes);
   } else {
     return false;
   }
@@ -246,7 +247,7 @@ bool Cidr::is_v4() const {
 }
 
 SocketAddress Cidr::base_address() const {
-  return is_v4() ? v4_of(bytes_ + sizeof kMappedPrefix) : v6_of(bytes_);
+  return is_v4() ? ipv4_from_bytes(bytes_ + sizeof kMappedPrefix) : ipv6_from_bytes(bytes_);
 }
 
 unsigned Cidr::prefix_length() const {

@@ -23,15 +23,15 @@ class SocketAddress {
   // Parses an IP literal without a port, such as "127.0.0.1" or "::1".
   [[nodiscard]] static Result<SocketAddress> from_ip(std::string_view ip, std::uint16_t port);
 
-  const sockaddr* raw() const { return &storage_.any; }
-  socklen_t raw_size() const { return size_; }
+  const sockaddr* as_sockaddr() const { return &storage_.any; }
+  socklen_t sockaddr_size() const { return size_; }
   int family() const { return storage_.any.sa_family; }
   std::uint16_t port() const;
   void set_port(std::uint16_t port);
   std::string ip() const;         // for example "127.0.0.1" or "::1"
   std::string to_string() const;  // in the format that parse() accepts
   bool valid() const { return size_ != 0; }
-  bool is_any() const;  // true for 0.0.0.0 and ::
+  bool is_unspecified() const;  // true for 0.0.0.0 and ::
   bool operator==(const SocketAddress& other) const;
 
  private:
@@ -46,7 +46,7 @@ class SocketAddress {
 
 // Returns the IPv4 address embedded in an IPv6 address: mapped or compatible (RFC 4291), NAT64 (RFC 6052) or
 // 6to4 (RFC 3056). Other addresses are returned unchanged. The port is preserved.
-SocketAddress embedded_v4(const SocketAddress& address);
+SocketAddress extract_embedded_ipv4(const SocketAddress& address);
 
 // An IP network such as "10.0.0.0/8", "::1" or "2001:db8::/32", used for example to list trusted proxies.
 // IPv4-mapped IPv6 addresses match IPv4 networks, and IPv4 addresses match no IPv6 network.

@@ -78,7 +78,7 @@ OutboundAddressRules::OutboundAddressRules(Options options)
 bool OutboundAddressRules::is_own_listener(const SocketAddress& address) const {
   return std::any_of(options_.own.begin(), options_.own.end(), [&](const SocketAddress& own) {
     if (own.port() != address.port()) return false;
-    if (!own.is_any()) return same_ip(own, address);
+    if (!own.is_unspecified()) return same_ip(own, address);
     return std::any_of(machine_.begin(), machine_.end(),
                        [&](const SocketAddress& each) { return same_ip(each, address); });
   });
@@ -88,7 +88,7 @@ std::string_view OutboundAddressRules::refusal_reason(const SocketAddress& addre
   for (const Cidr& network : options_.allowed) {
     if (network.contains(address)) return {};
   }
-  const SocketAddress checked = embedded_v4(address);
+  const SocketAddress checked = extract_embedded_ipv4(address);
   if (is_own_listener(checked)) return "is an address of this program itself";
   for (const ParsedRange& range : ranges()) {
     if (!range.network.contains(checked)) continue;

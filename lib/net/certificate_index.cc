@@ -31,7 +31,7 @@ void add_subfolder(const std::string& folder, std::vector<CertificateFiles>& to)
 
 }  // namespace
 
-Result<std::vector<CertificateFiles>> certificates_in_folder(const std::string& folder) {
+Result<std::vector<CertificateFiles>> list_certificate_files(const std::string& folder) {
   constexpr std::size_t kEndingBytes = 4;
   std::set<std::string> paths;
   std::error_code failed;
@@ -60,7 +60,7 @@ Result<std::vector<CertificateFiles>> certificates_in_folder(const std::string& 
   return found;
 }
 
-std::string wildcard_for(std::string_view host) {
+std::string wildcard_name_for_host(std::string_view host) {
   const std::size_t dot = host.find('.');
   return dot == std::string_view::npos ? std::string() : std::string("*").append(host.substr(dot));
 }
@@ -76,12 +76,12 @@ CertificateIndex::CertificateIndex(const std::vector<CertificateFiles>& files,
     if (!seen.insert(each.certificate).second) continue;
     const auto old = before.find(each.certificate);
     const auto& certificate =
-        all_.emplace_back(load_or_reuse(each, old == before.end() ? nullptr : old->second));
+        all_.emplace_back(load_or_reuse_certificate(each, old == before.end() ? nullptr : old->second));
     for (const std::string& name : certificate->summary().names) by_name_[name].push_back(certificate);
   }
 }
 
-std::shared_ptr<ServerCertificate> CertificateIndex::load_or_reuse(
+std::shared_ptr<ServerCertificate> CertificateIndex::load_or_reuse_certificate(
     const CertificateFiles& files, std::shared_ptr<ServerCertificate> before) {
   using State = ServerCertificate::State;
   Result<std::string> chain = read_pem_file(files.certificate);
@@ -89,7 +89,7 @@ std::shared_ptr<ServerCertificate> CertificateIndex::load_or_reuse(
   std::shared_ptr<ServerCertificate> now;
   if (!chain || !key) {
     now = std::make_shared<ServerCertificate>(files.certificate, (chain ? key : chain).error().context);
-  } else if (before != nullptr && before->matches_pem(*chain, *key)) {
+  } else if (before != nullptr && before->has_same_pem(*chain, *key)) {
     now = before;
   } else {
     now = std::make_shared<ServerCertificate>(files.certificate, *std::move(chain), *std::move(key));
@@ -104,7 +104,7 @@ std::shared_ptr<ServerCertificate> CertificateIndex::load_or_reuse(
 CertificateIndex::Certificates CertificateIndex::find(std::string_view host) const {
   Certificates found;
   if (const auto exact = by_name_.find(host); exact != by_name_.end()) found = exact->second;
-  const std::string wildcard = wildcard_for(host);
+  const std::string wildcard = wildcard_name_for_host(host);
   if (const auto more = by_name_.find(wildcard);
       more != by_name_.end() && !wildcard.empty() && wildcard != host)
     found.insert(found.end(), more->second.begin(), more->second.end());

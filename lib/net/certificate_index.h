@@ -20,11 +20,11 @@ struct CertificateFiles {
 // Lists the certificates in a directory, sorted by name: NAME.pem or NAME.crt, with the key in NAME.key or
 // else in the same file; and subdirectories with fullchain.pem and privkey.pem (certbot), or tls.crt and
 // tls.key (Kubernetes). Skips names that start with a dot.
-[[nodiscard]] Result<std::vector<CertificateFiles>> certificates_in_folder(const std::string& folder);
+[[nodiscard]] Result<std::vector<CertificateFiles>> list_certificate_files(const std::string& folder);
 
 // Returns the wildcard that covers a host, such as "*.example.test" for "www.example.test" (RFC 6125 section
 // 6.4.3), or "" if the name has no dot.
-std::string wildcard_for(std::string_view host);
+std::string wildcard_name_for_host(std::string_view host);
 
 // A listener's certificate files, indexed by host name. Immutable and thread-safe.
 class CertificateIndex {
@@ -43,8 +43,8 @@ class CertificateIndex {
   Certificates find(std::string_view host) const;
 
  private:
-  std::shared_ptr<ServerCertificate> load_or_reuse(const CertificateFiles& files,
-                                                   std::shared_ptr<ServerCertificate> before);
+  std::shared_ptr<ServerCertificate> load_or_reuse_certificate(const CertificateFiles& files,
+                                                               std::shared_ptr<ServerCertificate> before);
 
   Certificates all_;
   std::vector<std::string> reload_warnings_;

@@ -28,7 +28,7 @@ std::string address_text(const ASN1_OCTET_STRING* bytes) {
   return "?";
 }
 
-std::vector<std::string> names_of(const X509* certificate) {
+std::vector<std::string> subject_alt_names(const X509* certificate) {
   std::vector<std::string> names;
   const GeneralNamesPtr list(
       static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
@@ -48,18 +48,18 @@ std::vector<std::string> names_of(const X509* certificate) {
 
 Result<CertificateInfo> read_certificate(std::string_view pem) {
   ERR_clear_error();
-  if (pem.size() > kMaxPemBytes) return certificate_failure("the certificate is longer than allowed");
+  if (pem.size() > kMaxPemBytes) return make_certificate_error("the certificate is longer than allowed");
   const X509Ptr certificate = read_certificate_pem(pem);
-  if (certificate == nullptr) return certificate_failure("no certificate in the text can be read");
+  if (certificate == nullptr) return make_certificate_error("no certificate in the text can be read");
   CertificateInfo info;
-  info.common_name = common_name_of(X509_get_subject_name(certificate.get()));
-  info.serial = serial_of(certificate.get());
-  info.fingerprint = fingerprint_of(certificate.get());
+  info.common_name = subject_common_name(X509_get_subject_name(certificate.get()));
+  info.serial = certificate_serial_hex(certificate.get());
+  info.fingerprint = certificate_fingerprint(certificate.get());
   info.public_key = public_key_digest(X509_get0_pubkey(certificate.get()));
   info.not_before_ms = asn1_time_to_unix_ms(X509_get0_notBefore(certificate.get()));
   info.not_after_ms = asn1_time_to_unix_ms(X509_get0_notAfter(certificate.get()));
   info.is_ca = X509_check_ca(certificate.get()) == 1;
-  info.names = names_of(certificate.get());
+  info.names = subject_alt_names(certificate.get());
   ERR_clear_error();
   return info;
 }
@@ -73,10 +73,10 @@ Result<std::vector<std::string>> split_certificates(std::string_view pem) {
 }
 
 Result<void> verify_certificate(std::string_view certificate, std::string_view between,
-                                std::string_view authorities, std::int64_t at_ms) {
+                                std::string_view trusted_cas, std::int64_t at_ms) {
   const X509Ptr leaf = read_certificate_pem(certificate);
-  if (leaf == nullptr) return certificate_failure("no certificate in the text can be read");
-  const Result<std::vector<X509Ptr>> trusted = read_certificates_pem(authorities);
+  if (leaf == nullptr) return make_certificate_error("no certificate in the text can be read");
+  const Result<std::vector<X509Ptr>> trusted = read_certificates_pem(trusted_cas);
   if (!trusted) return Failure(trusted.error());
   Result<std::vector<X509Ptr>> more = std::vector<X509Ptr>();
   if (!between.empty()) more = read_certificates_pem(between);
@@ -84,11 +84,12 @@ Result<void> verify_certificate(std::string_view certificate, std::string_view b
   const X509StorePtr store(X509_STORE_new());
   const X509ListPtr chain(sk_X509_new_null());
   const X509StoreContextPtr context(X509_STORE_CTX_new());
-  if (store == nullptr || chain == nullptr || context == nullptr) return certificate_failure("out of memory");
+  if (store == nullptr || chain == nullptr || context == nullptr)
+    return make_certificate_error("out of memory");
   for (const X509Ptr& each : *trusted) X509_STORE_add_cert(store.get(), each.get());
   for (const X509Ptr& each : *more) sk_X509_push(chain.get(), each.get());
   if (X509_STORE_CTX_init(context.get(), store.get(), leaf.get(), chain.get()) != 1)
-    return certificate_failure("out of memory");
+    return make_certificate_error("out of memory");
   X509_VERIFY_PARAM_set_time(X509_STORE_CTX_get0_param(context.get()), at_ms / 1000);
   const bool is_verified = X509_verify_cert(context.get()) == 1;
   ERR_clear_error();
@@ -106,7 +107,7 @@ Result<std::string> parse_fingerprint(std::string_view text) {
     digits += c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c;
   }
   if (digits.size() != 64 || !is_hex(digits))
-    return certificate_failure("a fingerprint consists of sha256: and 64 hex digits");
+    return make_certificate_error("a fingerprint consists of sha256: and 64 hex digits");
   return digits;
 }
 

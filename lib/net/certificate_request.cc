@@ -43,22 +43,22 @@ bool is_one_block(std::string_view pem) {
 Result<std::string> make_private_key() {
   ERR_clear_error();
   const KeyPtr key(EVP_EC_gen("P-256"));
-  const BioPtr bio = memory_bio();
+  const BioPtr bio = make_memory_bio();
   if (key == nullptr || bio == nullptr ||
       PEM_write_bio_PKCS8PrivateKey(bio.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) != 1)
-    return tls_failure("cannot create a key", ErrorSource::kEdge);
+    return make_tls_error("cannot create a key", ErrorSource::kEdge);
   std::string pem = bio_contents(bio.get());
   return pem;
 }
 
-Result<std::string> make_certificate_request(std::string_view key, std::string_view common_name) {
+Result<std::string> make_csr(std::string_view key, std::string_view common_name) {
   ERR_clear_error();
   const KeyPtr own = read_key_pem(key);
-  if (own == nullptr) return certificate_failure("the key cannot be read");
+  if (own == nullptr) return make_certificate_error("the key cannot be read");
   if (common_name.empty() || common_name.size() > kMaxCommonName)
-    return certificate_failure("a common name must have 1 to 64 bytes");
+    return make_certificate_error("a common name must have 1 to 64 bytes");
   const X509RequestPtr request(X509_REQ_new());
-  const BioPtr bio = memory_bio();
+  const BioPtr bio = make_memory_bio();
   const X509NamePtr subject = make_subject(common_name);
   const bool is_made = request != nullptr && bio != nullptr &&
                        X509_REQ_set_version(request.get(), X509_REQ_VERSION_1) == 1 && subject != nullptr &&
@@ -66,29 +66,30 @@ Result<std::string> make_certificate_request(std::string_view key, std::string_v
                        X509_REQ_set_pubkey(request.get(), own.get()) == 1 &&
                        X509_REQ_sign(request.get(), own.get(), EVP_sha256()) > 0 &&
                        PEM_write_bio_X509_REQ(bio.get(), request.get()) == 1;
-  if (!is_made) return tls_failure("cannot create a certificate request", ErrorSource::kEdge);
+  if (!is_made) return make_tls_error("cannot create a certificate request", ErrorSource::kEdge);
   return bio_contents(bio.get());
 }
 
-Result<CertificateRequest> read_certificate_request(std::string_view request) {
+Result<CertificateRequest> parse_and_verify_csr(std::string_view request) {
   ERR_clear_error();
   if (request.size() > kMaxCsrBytes)
-    return certificate_failure("the certificate request is longer than allowed");
+    return make_certificate_error("the certificate request is longer than allowed");
   if (!is_one_block(request))
-    return certificate_failure("the text must be exactly one certificate request in PEM");
+    return make_certificate_error("the text must be exactly one certificate request in PEM");
   const BioPtr bio = make_read_bio(request);
   const X509RequestPtr read(bio == nullptr ? nullptr
                                            : PEM_read_bio_X509_REQ(bio.get(), nullptr, nullptr, nullptr));
-  if (read == nullptr) return certificate_failure("the certificate request cannot be read");
+  if (read == nullptr) return make_certificate_error("the certificate request cannot be read");
   EVP_PKEY* const key = X509_REQ_get0_pubkey(read.get());
   if (key == nullptr || !is_good_key(key)) {
-    return certificate_failure(
+    return make_certificate_error(
         "the key of a certificate request must be P-256, P-384, Ed25519, or RSA of 2048 to 4096 bits");
   }
   if (X509_REQ_verify(read.get(), key) != 1)
-    return certificate_failure("the certificate request is not signed by its own key");
+    return make_certificate_error("the certificate request is not signed by its own key");
   ERR_clear_error();
-  return CertificateRequest{common_name_of(X509_REQ_get_subject_name(read.get())), public_key_digest(key)};
+  return CertificateRequest{subject_common_name(X509_REQ_get_subject_name(read.get())),
+                            public_key_digest(key)};
 }
 
 }  // namespace meridian

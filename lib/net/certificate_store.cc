@@ -20,13 +20,13 @@ void CertificateStore::put_certificate(const std::string& name, std::string chai
   {
     const MutexLock lock(mutex_);
     const auto old = managed_.find(name);
-    if (old != managed_.end() && old->second->matches_pem(chain_pem, key_pem)) return;
+    if (old != managed_.end() && old->second->has_same_pem(chain_pem, key_pem)) return;
   }
   auto certificate = std::make_shared<ServerCertificate>("the managed store for " + name,
                                                          std::move(chain_pem), std::move(key_pem));
   const MutexLock lock(mutex_);
   managed_[name].swap(certificate);
-  wake_waiters(name);
+  wake_handshakes_for_name(name);
 }
 
 void CertificateStore::remove_certificate(const std::string& name) {
@@ -43,15 +43,15 @@ bool CertificateStore::has_file_certificate_for(std::string_view host) const {
   });
 }
 
-void CertificateStore::put_challenge(const std::string& host, std::string certificate_pem,
-                                     std::string key_pem) {
+void CertificateStore::put_challenge_certificate(const std::string& host, std::string certificate_pem,
+                                                 std::string key_pem) {
   auto certificate = std::make_shared<ServerCertificate>("the challenge for " + host,
                                                          std::move(certificate_pem), std::move(key_pem));
   const MutexLock lock(mutex_);
   challenges_[host].swap(certificate);
 }
 
-void CertificateStore::remove_challenge(const std::string& host) {
+void CertificateStore::remove_challenge_certificate(const std::string& host) {
   const MutexLock lock(mutex_);
   challenges_.erase(host);
 }
@@ -63,7 +63,7 @@ void CertificateStore::set_on_demand_hook(OnDemandHook demand) {
 
 void CertificateStore::release_waiting_handshakes(const std::string& host) {
   const MutexLock lock(mutex_);
-  wake_waiters(host);
+  wake_handshakes_for_name(host);
 }
 
 void CertificateStore::set_ticket_secret(std::string secret) {
@@ -86,15 +86,15 @@ void CertificateStore::apply_ticket_secret() {
 
 std::shared_ptr<ServerCertificate> CertificateStore::managed_certificate(const std::string& host) const {
   const MutexLock lock(mutex_);
-  return find_managed(host);
+  return find_managed_certificate(host);
 }
 
 // Prefers an exact match to a wildcard, unless the exact certificate has expired.
-std::shared_ptr<ServerCertificate> CertificateStore::find_managed(const std::string& host) const {
+std::shared_ptr<ServerCertificate> CertificateStore::find_managed_certificate(const std::string& host) const {
   const auto exact = managed_.find(host);
   if (exact != managed_.end() && exact->second->summary().validity.not_after_ms > clock_.wall_ms())
     return exact->second;
-  if (const auto wildcard = managed_.find(wildcard_for(host)); wildcard != managed_.end())
+  if (const auto wildcard = managed_.find(wildcard_name_for_host(host)); wildcard != managed_.end())
     return wildcard->second;
   return exact == managed_.end() ? nullptr : exact->second;
 }
@@ -110,14 +110,14 @@ std::shared_ptr<ServerCertificate> CertificateStore::challenge_certificate(const
   return found == challenges_.end() ? nullptr : found->second;
 }
 
-CertificateStore::WaitResult CertificateStore::begin_wait(const std::string& host,
-                                                          const WaitingHandshake& waiter) {
+CertificateStore::WaitResult CertificateStore::begin_certificate_wait(const std::string& host,
+                                                                      const WaitingHandshake& waiter) {
   OnDemandHook demand;
   {
     const MutexLock lock(mutex_);
     if (!on_demand_hook_) return WaitResult::kRefused;
     // The certificate may have arrived since the handshake looked it up.
-    if (find_managed(host) != nullptr) {
+    if (find_managed_certificate(host) != nullptr) {
       waiter.loop->post(waiter.wake);
       return WaitResult::kBegun;
     }
@@ -126,23 +126,23 @@ CertificateStore::WaitResult CertificateStore::begin_wait(const std::string& hos
     waiting_.emplace(host, &waiter);
   }
   if (!demand || demand(host)) return WaitResult::kBegun;
-  end_wait(host, waiter);
+  end_certificate_wait(host, waiter);
   release_waiting_handshakes(host);
   return WaitResult::kRefused;
 }
 
-void CertificateStore::end_wait(const std::string& host, const WaitingHandshake& waiter) {
+void CertificateStore::end_certificate_wait(const std::string& host, const WaitingHandshake& waiter) {
   const MutexLock lock(mutex_);
   const auto [begin, end] = waiting_.equal_range(host);
   const auto found = std::find_if(begin, end, [&](const auto& each) { return each.second == &waiter; });
   if (found != end) waiting_.erase(found);
 }
 
-void CertificateStore::wake_waiters(const std::string& name) {
+void CertificateStore::wake_handshakes_for_name(const std::string& name) {
   const bool is_wildcard = name.starts_with('*');
   auto [each, end] = is_wildcard ? std::pair(waiting_.begin(), waiting_.end()) : waiting_.equal_range(name);
   while (each != end) {
-    if (is_wildcard && wildcard_for(each->first) != name) {
+    if (is_wildcard && wildcard_name_for_host(each->first) != name) {
       ++each;
       continue;
     }

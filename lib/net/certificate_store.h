@@ -43,8 +43,8 @@ class CertificateStore {
 
   // Stores a TLS-ALPN-01 challenge certificate (RFC 8737). It is served only to clients that offer
   // acme-tls/1, and their connections end after the handshake.
-  void put_challenge(const std::string& host, std::string certificate_pem, std::string key_pem);
-  void remove_challenge(const std::string& host);
+  void put_challenge_certificate(const std::string& host, std::string certificate_pem, std::string key_pem);
+  void remove_challenge_certificate(const std::string& host);
 
   // Hook for on-demand certificates. Called on a worker thread, without a lock, for a host that matches a
   // site (including wildcards and "*") but has no certificate. Must not block. Returning false rejects the
@@ -81,13 +81,13 @@ class CertificateStore {
   enum class WaitResult : std::uint8_t { kBegun, kRefused, kTooMany };
   // Registers a waiting handshake. After kBegun, the caller must call end_wait(), whether or not it was
   // woken.
-  WaitResult begin_wait(const std::string& host, const WaitingHandshake& waiter);
-  void end_wait(const std::string& host, const WaitingHandshake& waiter);
+  WaitResult begin_certificate_wait(const std::string& host, const WaitingHandshake& waiter);
+  void end_certificate_wait(const std::string& host, const WaitingHandshake& waiter);
 
  private:
   using Certificates = std::map<std::string, std::shared_ptr<ServerCertificate>, std::less<>>;
-  std::shared_ptr<ServerCertificate> find_managed(const std::string& host) const REQUIRES(mutex_);
-  void wake_waiters(const std::string& name) REQUIRES(mutex_);
+  std::shared_ptr<ServerCertificate> find_managed_certificate(const std::string& host) const REQUIRES(mutex_);
+  void wake_handshakes_for_name(const std::string& name) REQUIRES(mutex_);
   void apply_ticket_secret() REQUIRES(mutex_);
 
   const Clock& clock_;

@@ -75,7 +75,7 @@ std::optional<std::vector<std::string>> der_dns_names(std::string_view extension
 std::vector<std::string> der_common_name(const DerValue& subject) {
   const unsigned char* at = der_bytes(subject.whole);
   X509_NAME* const name = d2i_X509_NAME(nullptr, &at, static_cast<long>(subject.whole.size()));
-  std::string common = name == nullptr ? std::string() : common_name_of(name);
+  std::string common = name == nullptr ? std::string() : subject_common_name(name);
   X509_NAME_free(name);
   if (common.empty()) return {};
   return {std::move(common)};
@@ -107,7 +107,7 @@ bool add_to_summary(std::string_view der, bool is_first, CertificateSummary& to)
 }
 
 // Decodes the body of a PEM block. Returns "" if it is not valid base64.
-std::string der_of(std::string_view lines) {
+std::string decode_pem_body(std::string_view lines) {
   const std::unique_ptr<EVP_ENCODE_CTX, decltype(&EVP_ENCODE_CTX_free)> decoder(EVP_ENCODE_CTX_new(),
                                                                                 EVP_ENCODE_CTX_free);
   if (decoder == nullptr) return {};
@@ -126,18 +126,19 @@ std::string der_of(std::string_view lines) {
 
 Result<CertificateSummary> summarize_certificates(std::string_view pem) {
   constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----", kEnd = "-----END CERTIFICATE-----";
-  if (pem.size() > kMaxPemBytes) return certificate_failure("the certificates are longer than allowed");
+  if (pem.size() > kMaxPemBytes) return make_certificate_error("the certificates are longer than allowed");
   CertificateSummary summary;
   summary.validity.not_after_ms = std::numeric_limits<std::int64_t>::max();
   bool is_first = true;
   for (std::size_t begin = pem.find(kBegin); begin != std::string_view::npos; begin = pem.find(kBegin)) {
     pem.remove_prefix(begin + kBegin.size());
     const std::size_t end = pem.find(kEnd);
-    if (end == std::string_view::npos || !add_to_summary(der_of(pem.substr(0, end)), is_first, summary))
-      return certificate_failure("a certificate cannot be read");
+    if (end == std::string_view::npos ||
+        !add_to_summary(decode_pem_body(pem.substr(0, end)), is_first, summary))
+      return make_certificate_error("a certificate cannot be read");
     is_first = false;
   }
-  if (is_first) return certificate_failure("the text has no certificate");
+  if (is_first) return make_certificate_error("the text has no certificate");
   ERR_clear_error();
   return summary;
 }

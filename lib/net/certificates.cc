@@ -62,7 +62,7 @@ bool add_names(X509* certificate, const std::vector<std::string>& names) {
 }
 
 // The path length allows a chain of successor CAs, each signed by the previous one; see cross_sign().
-bool add_authority_extensions(X509* certificate, X509* issuer) {
+bool add_ca_extensions(X509* certificate, X509* issuer) {
   return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:TRUE,pathlen:8") &&
          add_extension(certificate, issuer, NID_key_usage, "critical,keyCertSign,cRLSign") &&
          add_extension(certificate, issuer, NID_subject_key_identifier, "hash");
@@ -72,12 +72,12 @@ struct Signer {
   KeyPtr key;
   X509Ptr certificate;
 };
-Result<Signer> signer_of(const SigningCa& authority) {
-  Signer signer{read_key_pem(authority.key), read_certificate_pem(authority.certificate)};
+Result<Signer> load_signer(const SigningCa& ca) {
+  Signer signer{read_key_pem(ca.key), read_certificate_pem(ca.certificate)};
   if (signer.key == nullptr || signer.certificate == nullptr ||
       X509_check_private_key(signer.certificate.get(), signer.key.get()) != 1 ||
       X509_check_ca(signer.certificate.get()) != 1)
-    return certificate_failure("this is not a certificate authority with its key");
+    return make_certificate_error("this is not a certificate authority with its key");
   return signer;
 }
 
@@ -90,24 +90,24 @@ Result<SigningCa> make_self_signed_ca(std::string_view common_name, const Validi
   const KeyPtr key = read_key_pem(*key_pem);
   const X509Ptr made(X509_new());
   X509* const certificate = made.get();
-  const bool is_made = key != nullptr && certificate != nullptr &&
-                       X509_set_version(certificate, X509_VERSION_3) == 1 && set_serial(certificate) &&
-                       set_validity(certificate, validity) && set_subject(certificate, common_name) &&
-                       X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) == 1 &&
-                       X509_set_pubkey(certificate, key.get()) == 1 &&
-                       add_authority_extensions(certificate, certificate) &&
-                       X509_sign(certificate, key.get(), EVP_sha256()) > 0;
-  if (!is_made) return tls_failure("cannot create a certificate authority", ErrorSource::kEdge);
+  const bool is_made =
+      key != nullptr && certificate != nullptr && X509_set_version(certificate, X509_VERSION_3) == 1 &&
+      set_serial(certificate) && set_validity(certificate, validity) &&
+      set_subject_common_name(certificate, common_name) &&
+      X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) == 1 &&
+      X509_set_pubkey(certificate, key.get()) == 1 && add_ca_extensions(certificate, certificate) &&
+      X509_sign(certificate, key.get(), EVP_sha256()) > 0;
+  if (!is_made) return make_tls_error("cannot create a certificate authority", ErrorSource::kEdge);
   return SigningCa{*std::move(key_pem), certificate_to_pem(certificate)};
 }
 
-Result<std::string> cross_sign(const SigningCa& signer_pem, std::string_view authority) {
+Result<std::string> cross_sign_ca(const SigningCa& signer_pem, std::string_view ca) {
   ERR_clear_error();
-  Result<Signer> signer = signer_of(signer_pem);
+  Result<Signer> signer = load_signer(signer_pem);
   if (!signer) return Failure(signer.error());
-  const X509Ptr subject = read_certificate_pem(authority);
+  const X509Ptr subject = read_certificate_pem(ca);
   if (subject == nullptr || X509_check_ca(subject.get()) != 1)
-    return certificate_failure("this is not a certificate authority");
+    return make_certificate_error("this is not a certificate authority");
   X509* const issuer = signer->certificate.get();
   const X509Ptr made(X509_new());
   X509* const certificate = made.get();
@@ -120,44 +120,45 @@ Result<std::string> cross_sign(const SigningCa& signer_pem, std::string_view aut
                        X509_set_subject_name(certificate, X509_get_subject_name(subject.get())) == 1 &&
                        X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
                        X509_set_pubkey(certificate, X509_get0_pubkey(subject.get())) == 1 &&
-                       add_authority_extensions(certificate, issuer) &&
+                       add_ca_extensions(certificate, issuer) &&
                        add_extension(certificate, issuer, NID_authority_key_identifier, "keyid:always") &&
                        X509_sign(certificate, signer->key.get(), EVP_sha256()) > 0;
-  if (!is_made) return tls_failure("cannot sign a certificate authority", ErrorSource::kEdge);
+  if (!is_made) return make_tls_error("cannot sign a certificate authority", ErrorSource::kEdge);
   return certificate_to_pem(certificate);
 }
 
-Result<std::string> sign_certificate(const SigningCa& authority, std::string_view request,
-                                     const CertificateProfile& purpose) {
-  if (const auto read = read_certificate_request(request); !read) return Failure(read.error());
-  Result<Signer> signer = signer_of(authority);
+Result<std::string> sign_certificate(const SigningCa& ca, std::string_view request,
+                                     const CertificateProfile& profile) {
+  if (const auto read = parse_and_verify_csr(request); !read) return Failure(read.error());
+  Result<Signer> signer = load_signer(ca);
   if (!signer) return Failure(signer.error());
   const BioPtr bio = make_read_bio(request);
-  const X509RequestPtr asked(bio == nullptr ? nullptr
-                                            : PEM_read_bio_X509_REQ(bio.get(), nullptr, nullptr, nullptr));
+  const X509RequestPtr csr(bio == nullptr ? nullptr
+                                          : PEM_read_bio_X509_REQ(bio.get(), nullptr, nullptr, nullptr));
   X509* const issuer = signer->certificate.get();
   const X509Ptr made(X509_new());
   X509* const certificate = made.get();
-  ValidityPeriod validity = purpose.validity;
+  ValidityPeriod validity = profile.validity;
   validity.not_before_ms =
       std::max(validity.not_before_ms, asn1_time_to_unix_ms(X509_get0_notBefore(issuer)));
   validity.not_after_ms = std::min(validity.not_after_ms, asn1_time_to_unix_ms(X509_get0_notAfter(issuer)));
-  const std::string usages = std::string(purpose.for_servers ? "serverAuth" : "") +
-                             (purpose.for_servers && purpose.for_clients ? "," : "") +
-                             (purpose.for_clients ? "clientAuth" : "");
-  const bool is_made = asked != nullptr && certificate != nullptr &&
+  const std::string usages = std::string(profile.for_servers ? "serverAuth" : "") +
+                             (profile.for_servers && profile.for_clients ? "," : "") +
+                             (profile.for_clients ? "clientAuth" : "");
+  const bool is_made = csr != nullptr && certificate != nullptr &&
                        X509_set_version(certificate, X509_VERSION_3) == 1 && set_serial(certificate) &&
-                       set_validity(certificate, validity) && set_subject(certificate, purpose.common_name) &&
+                       set_validity(certificate, validity) &&
+                       set_subject_common_name(certificate, profile.common_name) &&
                        X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
-                       X509_set_pubkey(certificate, X509_REQ_get0_pubkey(asked.get())) == 1 &&
+                       X509_set_pubkey(certificate, X509_REQ_get0_pubkey(csr.get())) == 1 &&
                        add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:FALSE") &&
                        add_extension(certificate, issuer, NID_key_usage, "critical,digitalSignature") &&
                        add_extension(certificate, issuer, NID_ext_key_usage, usages) &&
                        add_extension(certificate, issuer, NID_subject_key_identifier, "hash") &&
                        add_extension(certificate, issuer, NID_authority_key_identifier, "keyid:always") &&
-                       (purpose.names.empty() || add_names(certificate, purpose.names)) &&
+                       (profile.names.empty() || add_names(certificate, profile.names)) &&
                        X509_sign(certificate, signer->key.get(), EVP_sha256()) > 0;
-  if (!is_made) return tls_failure("cannot sign a certificate", ErrorSource::kEdge);
+  if (!is_made) return make_tls_error("cannot sign a certificate", ErrorSource::kEdge);
   return certificate_to_pem(certificate);
 }
 

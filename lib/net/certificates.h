@@ -20,8 +20,7 @@ inline constexpr std::size_t kMaxCertificatesInChain = 16;
 [[nodiscard]] Result<std::string> make_private_key();
 
 // Creates a certificate signing request (PKCS #10, RFC 2986) for the key, containing only a common name.
-[[nodiscard]] Result<std::string> make_certificate_request(std::string_view key,
-                                                           std::string_view common_name);
+[[nodiscard]] Result<std::string> make_csr(std::string_view key, std::string_view common_name);
 
 // The fields used from a certificate signing request. The signer decides everything else.
 struct CertificateRequest {
@@ -31,7 +30,7 @@ struct CertificateRequest {
 // Parses and verifies exactly one self-signed certificate signing request, with no trailing text. Its key
 // must be ECDSA on P-256 or P-384, Ed25519, or RSA of 2048 to 4096 bits. Requested attributes and extensions
 // are ignored.
-[[nodiscard]] Result<CertificateRequest> read_certificate_request(std::string_view request);
+[[nodiscard]] Result<CertificateRequest> parse_and_verify_csr(std::string_view request);
 
 struct CertificateInfo {
   std::string common_name;
@@ -62,7 +61,7 @@ struct ValidityPeriod {
                                                     const ValidityPeriod& validity);
 // Returns the CA certificate `authority`, with the same name and key, signed by `signer`. Clients that trust
 // `signer` then also trust the certificates that this CA issues.
-[[nodiscard]] Result<std::string> cross_sign(const SigningCa& signer, std::string_view authority);
+[[nodiscard]] Result<std::string> cross_sign_ca(const SigningCa& signer, std::string_view ca);
 
 struct CertificateProfile {
   std::string common_name;
@@ -73,13 +72,13 @@ struct CertificateProfile {
 };
 // Issues a certificate for a signing request, using only the request's public key. The serial number is
 // random (159 bits).
-[[nodiscard]] Result<std::string> sign_certificate(const SigningCa& authority, std::string_view request,
-                                                   const CertificateProfile& purpose);
+[[nodiscard]] Result<std::string> sign_certificate(const SigningCa& ca, std::string_view request,
+                                                   const CertificateProfile& profile);
 
 // Verifies that `certificate` is valid at `at_ms` and chains to one of the CAs in `authorities` (concatenated
 // PEM), directly or through the intermediates in `intermediates`.
 [[nodiscard]] Result<void> verify_certificate(std::string_view certificate, std::string_view intermediates,
-                                              std::string_view authorities, std::int64_t at_ms);
+                                              std::string_view trusted_cas, std::int64_t at_ms);
 
 // Normalizes a fingerprint such as "sha256:AB:CD...", with or without colons and in any case, to 64 lowercase
 // hex digits.

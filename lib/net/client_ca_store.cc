@@ -16,13 +16,13 @@ namespace {
 // Calls `take` for each object that `read` parses from the file. Returns false if there is none or any is
 // invalid.
 template <class Read, class Take>
-bool for_each_in_file(const std::string& file, Read read, Take take) {
+bool for_each_in_file(const std::string& file, Read read, Take on_object) {
   ERR_clear_error();
   const BioPtr bio(BIO_new_file(file.c_str(), "r"));
   if (bio == nullptr) return false;
   bool has_any = false;
   while (auto* const next = read(bio.get(), nullptr, reject_passphrase_prompt, nullptr)) {
-    if (!take(next)) return false;
+    if (!on_object(next)) return false;
     has_any = true;
   }
   // OpenSSL reports a clean end of file as PEM_R_NO_START_LINE.
@@ -31,9 +31,9 @@ bool for_each_in_file(const std::string& file, Read read, Take take) {
   return true;
 }
 
-std::vector<std::string> client_names_of(const X509* certificate) {
+std::vector<std::string> client_certificate_names(const X509* certificate) {
   std::vector<std::string> names;
-  if (std::string common = common_name_of(X509_get_subject_name(certificate)); !common.empty())
+  if (std::string common = subject_common_name(X509_get_subject_name(certificate)); !common.empty())
     names.push_back(std::move(common));
   const GeneralNamesPtr list(
       static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
@@ -63,20 +63,20 @@ Result<std::shared_ptr<const ClientCaStore>> ClientCaStore::load(const std::stri
                                                                  const std::string& crl_file) {
   auto made = std::make_shared<ClientCaStore>();
   X509_STORE* const store = made->trust_->store.get();
-  if (store == nullptr) return tls_failure("cannot create a store of authorities", ErrorSource::kEdge);
+  if (store == nullptr) return make_tls_error("cannot create a store of authorities", ErrorSource::kEdge);
   std::string prints;
-  const auto take_authority = [&](X509* authority) {
-    made->trust_->authorities.emplace_back(authority);
-    prints += fingerprint_of(authority);
-    return X509_STORE_add_cert(store, authority) == 1;
+  const auto add_ca = [&](X509* ca) {
+    made->trust_->authorities.emplace_back(ca);
+    prints += certificate_fingerprint(ca);
+    return X509_STORE_add_cert(store, ca) == 1;
   };
   if (Result<void> size = check_pem_file_size(ca_file); !size) return Failure(size.error());
   if (Result<void> size = check_pem_file_size(crl_file); !size) return Failure(size.error());
-  if (!for_each_in_file(ca_file, PEM_read_bio_X509, take_authority))
-    return tls_failure("cannot use the CA certificates in " + ca_file);
+  if (!for_each_in_file(ca_file, PEM_read_bio_X509, add_ca))
+    return make_tls_error("cannot use the CA certificates in " + ca_file);
   // Allow an intermediate CA to be a trust anchor without its root.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-  const auto take_list = [&](X509_CRL* list) {
+  const auto add_crl = [&](X509_CRL* list) {
     std::array<unsigned char, 32> print{};
     const bool is_taken = X509_CRL_digest(list, EVP_sha256(), print.data(), nullptr) == 1 &&
                           X509_STORE_add_crl(store, list) == 1;
@@ -85,8 +85,8 @@ Result<std::shared_ptr<const ClientCaStore>> ClientCaStore::load(const std::stri
     return is_taken;
   };
   if (!crl_file.empty()) {
-    if (!for_each_in_file(crl_file, PEM_read_bio_X509_CRL, take_list))
-      return tls_failure("cannot use the revocation lists in " + crl_file);
+    if (!for_each_in_file(crl_file, PEM_read_bio_X509_CRL, add_crl))
+      return make_tls_error("cannot use the revocation lists in " + crl_file);
     X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
   }
   made->digest_ = sha256(prints);
@@ -95,13 +95,14 @@ Result<std::shared_ptr<const ClientCaStore>> ClientCaStore::load(const std::stri
 
 bool ClientCaStore::request_client_certificate(ssl_st* connection) const {
   SSL_set_verify(connection, SSL_VERIFY_PEER, nullptr);
-  for (const X509Ptr& authority : trust_->authorities) {
-    if (SSL_add_client_CA(connection, authority.get()) != 1) return false;
+  for (const X509Ptr& ca : trust_->authorities) {
+    if (SSL_add_client_CA(connection, ca.get()) != 1) return false;
   }
   return SSL_set1_verify_cert_store(connection, trust_->store.get()) == 1;
 }
 
-PresentedCertificate::PresentedCertificate(const ssl_st* connection, const ClientCaStore& handshake_cas)
+PresentedClientCertificate::PresentedClientCertificate(const ssl_st* connection,
+                                                       const ClientCaStore& handshake_cas)
     : connection_(connection), handshake_ca_digest_(handshake_cas.digest()) {
   const X509* const certificate = SSL_get0_peer_certificate(connection);
   if (certificate == nullptr) return;
@@ -109,9 +110,9 @@ PresentedCertificate::PresentedCertificate(const ssl_st* connection, const Clien
   handshake_result_ = result == X509_V_OK                 ? VerifyResult::kValid
                       : result == X509_V_ERR_CERT_REVOKED ? VerifyResult::kRevoked
                                                           : VerifyResult::kInvalid;
-  until_ms_ = verified_until_ms(SSL_get_session(connection));
-  names_ = client_names_of(certificate);
-  if (const BioPtr text = memory_bio()) {
+  until_ms_ = verification_expiry_ms(SSL_get_session(connection));
+  names_ = client_certificate_names(certificate);
+  if (const BioPtr text = make_memory_bio()) {
     X509_NAME_print_ex(text.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253);
     subject_ = bio_contents(text.get());
   }
@@ -122,35 +123,35 @@ PresentedCertificate::PresentedCertificate(const ssl_st* connection, const Clien
   ERR_clear_error();
 }
 
-PresentedCertificate::VerifyResult PresentedCertificate::check_against(const ClientCaStore& authority,
-                                                                       std::int64_t wall_ms) const {
-  const bool is_same = authority.digest() == handshake_ca_digest_;
-  if (!is_same && authority.digest() != other_digest_) {
-    other_result_ = verify_chain_again(authority);
-    other_digest_ = authority.digest();
+PresentedClientCertificate::VerifyResult PresentedClientCertificate::verify_against_cas(
+    const ClientCaStore& ca, std::int64_t wall_ms) const {
+  const bool is_same = ca.digest() == handshake_ca_digest_;
+  if (!is_same && ca.digest() != other_digest_) {
+    other_result_ = verify_chain_again(ca);
+    other_digest_ = ca.digest();
   }
   const VerifyResult outcome = is_same ? handshake_result_ : other_result_;
   if (outcome != VerifyResult::kValid) return outcome;
-  const std::int64_t until_ms = is_same ? until_ms_ : verified_until_ms(SSL_get_session(connection_));
+  const std::int64_t until_ms = is_same ? until_ms_ : verification_expiry_ms(SSL_get_session(connection_));
   return wall_ms < until_ms ? VerifyResult::kValid : VerifyResult::kInvalid;
 }
 
 // Verifies against changed CAs, so that a connection survives a reload that adds a CRL or a CA. A failure is
 // not final, because the client may have another certificate for these CAs.
-PresentedCertificate::VerifyResult PresentedCertificate::verify_chain_again(
-    const ClientCaStore& authority) const {
+PresentedClientCertificate::VerifyResult PresentedClientCertificate::verify_chain_again(
+    const ClientCaStore& ca) const {
   X509* const certificate = SSL_get0_peer_certificate(connection_);
   const X509StoreContextPtr context(X509_STORE_CTX_new());
   SSL_SESSION* const session = SSL_get_session(connection_);
   // A resumed session has no peer chain, so fall back to the issuers stored in the session.
   STACK_OF(X509)* chain = SSL_get_peer_cert_chain(connection_);
-  const std::vector<X509Ptr> issuers = verified_issuers(session);
+  const std::vector<X509Ptr> issuers = verified_intermediates(session);
   const X509ListPtr noted(sk_X509_new_null());
   for (const X509Ptr& each : issuers) sk_X509_push(noted.get(), each.get());
   if (chain == nullptr) chain = noted.get();
-  VerifyResult outcome = VerifyResult::kNotAsked;
+  VerifyResult outcome = VerifyResult::kNotRequested;
   if (certificate != nullptr && context != nullptr &&
-      X509_STORE_CTX_init(context.get(), authority.trust_->store.get(), certificate, chain) == 1 &&
+      X509_STORE_CTX_init(context.get(), ca.trust_->store.get(), certificate, chain) == 1 &&
       X509_STORE_CTX_set_default(context.get(), "ssl_client") == 1) {
     X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context.get()),
                                      SSL_get_security_level(connection_));

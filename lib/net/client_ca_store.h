@@ -28,7 +28,7 @@ class ClientCaStore {
   bool request_client_certificate(ssl_st* connection) const;
 
  private:
-  friend class PresentedCertificate;
+  friend class PresentedClientCertificate;
   struct Trust;
   const std::unique_ptr<Trust> trust_;
   std::string digest_;
@@ -36,24 +36,24 @@ class ClientCaStore {
 
 // The certificate, if any, that a client presented on one connection, and its verification result. Use only
 // on the connection's event loop.
-class PresentedCertificate {
+class PresentedClientCertificate {
  public:
   enum class VerifyResult : std::uint8_t {
     kValid,
     kMissing,
     kInvalid,
     kRevoked,
-    kNotAsked,  // the handshake named other CAs, so a new handshake may succeed
+    kNotRequested,  // the handshake named other CAs, so a new handshake may succeed
   };
 
   // `connection` must have completed a handshake configured by `handshake_cas`, and must outlive all use of
   // this object.
-  PresentedCertificate(const ssl_st* connection, const ClientCaStore& handshake_cas);
+  PresentedClientCertificate(const ssl_st* connection, const ClientCaStore& handshake_cas);
 
-  bool exists() const { return !der_base64_.empty(); }
+  bool is_present() const { return !der_base64_.empty(); }
   // Checks the certificate against `authority`. The result is cached, and the chain is verified again only if
   // the CAs or CRLs changed.
-  VerifyResult check_against(const ClientCaStore& authority, std::int64_t wall_ms) const;
+  VerifyResult verify_against_cas(const ClientCaStore& ca, std::int64_t wall_ms) const;
   // Returns the certificate's common name, and the DNS names, e-mail addresses and URIs among its alternative
   // names.
   const std::vector<std::string>& names() const { return names_; }
@@ -62,13 +62,13 @@ class PresentedCertificate {
   const std::string& der_base64() const { return der_base64_; }
 
  private:
-  VerifyResult verify_chain_again(const ClientCaStore& authority) const;
+  VerifyResult verify_chain_again(const ClientCaStore& ca) const;
 
   const ssl_st* const connection_;
   const std::string handshake_ca_digest_;
   VerifyResult handshake_result_ = VerifyResult::kMissing;
   mutable std::string other_digest_;
-  mutable VerifyResult other_result_ = VerifyResult::kNotAsked;
+  mutable VerifyResult other_result_ = VerifyResult::kNotRequested;
   std::int64_t until_ms_ = 0;
   std::vector<std::string> names_;
   std::string subject_;

@@ -72,14 +72,14 @@ bool verify_client_chain(X509_STORE_CTX* context, SSL_SESSION* session) {
   return is_valid;
 }
 
-std::int64_t verified_until_ms(SSL_SESSION* session) {
+std::int64_t verification_expiry_ms(SSL_SESSION* session) {
   const std::string_view note = session_app_data(session);
   std::int64_t until_ms = 0;
   std::from_chars(note.data(), note.data() + note.size(), until_ms);
   return until_ms;
 }
 
-std::vector<X509Ptr> verified_issuers(SSL_SESSION* session) {
+std::vector<X509Ptr> verified_intermediates(SSL_SESSION* session) {
   Result<std::vector<X509Ptr>> issuers = read_certificates_pem(session_app_data(session));
   return issuers ? *std::move(issuers) : std::vector<X509Ptr>();
 }
@@ -96,7 +96,7 @@ SSL_TICKET_RETURN check_session_resumption(SSL* ssl, SSL_SESSION* session, const
   if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
     return SSL_TICKET_RETURN_IGNORE_RENEW;
   if ((SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER) != 0 &&
-      verified_until_ms(session) <= system_clock().wall_ms())
+      verification_expiry_ms(session) <= system_clock().wall_ms())
     return SSL_TICKET_RETURN_IGNORE_RENEW;
   return status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_USE_RENEW;
 }

@@ -18,9 +18,9 @@ bool verify_client_chain(X509_STORE_CTX* context, SSL_SESSION* session);
 
 // Returns the earliest expiry among the last verified chain's certificates and CRLs, in Unix milliseconds, or
 // 0 if no chain was verified.
-std::int64_t verified_until_ms(SSL_SESSION* session);
+std::int64_t verification_expiry_ms(SSL_SESSION* session);
 // Returns the intermediate certificates of the last verified chain.
-std::vector<X509Ptr> verified_issuers(SSL_SESSION* session);
+std::vector<X509Ptr> verified_intermediates(SSL_SESSION* session);
 
 // OpenSSL verification callback. Always lets the handshake continue; PresentedCertificate reports the result
 // afterwards.

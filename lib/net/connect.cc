@@ -15,7 +15,7 @@
 namespace meridian {
 namespace {
 
-ErrorCode code_of(int error) {
+ErrorCode error_code_for_errno(int error) {
   switch (error) {
     case ECONNREFUSED:
       return ErrorCode::kRefused;
@@ -59,7 +59,7 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     // Enable TCP keepalive, or an idle response such as an event stream would wait forever on a dead peer.
     static_cast<void>(enable_tcp_keepalive(fd_));
     if (options_.source.valid() && options_.source.family() == address_.family()) bind_to_source();
-    if (::connect(fd_, address_.raw(), address_.raw_size()) != 0 && errno != EINPROGRESS) {
+    if (::connect(fd_, address_.as_sockaddr(), address_.sockaddr_size()) != 0 && errno != EINPROGRESS) {
       return finish_soon(failure_of(errno));
     }
     watch_.reset(new FdWatch(loop_, fd_, *this));
@@ -72,7 +72,7 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     source.set_port(0);
     const int one = 1;
     ::setsockopt(fd_, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &one, sizeof one);
-    static_cast<void>(::bind(fd_, source.raw(), source.raw_size()));
+    static_cast<void>(::bind(fd_, source.as_sockaddr(), source.sockaddr_size()));
   }
 
   void on_fd_ready(bool, bool) override {
@@ -126,7 +126,8 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
   }
 
   Failure failure_of(int error) const {
-    return io_failure("cannot connect to " + where(), error, code_of(error), ErrorSource::kOrigin, true);
+    return io_failure("cannot connect to " + where(), error, error_code_for_errno(error),
+                      ErrorSource::kOrigin, true);
   }
 
   void finish_soon(Result<std::unique_ptr<Stream>> result) {

@@ -126,9 +126,9 @@ void UnresponsiveAddresses::move_unresponsive_last(std::vector<SocketAddress>& a
   });
 }
 
-std::unique_ptr<Operation> connect_any(EventLoop& loop, std::vector<SocketAddress> addresses,
-                                       const ConnectOptions& options, UnresponsiveAddresses& unanswered,
-                                       ConnectCallback done) {
+std::unique_ptr<Operation> connect_to_any_address(EventLoop& loop, std::vector<SocketAddress> addresses,
+                                                  const ConnectOptions& options,
+                                                  UnresponsiveAddresses& unanswered, ConnectCallback done) {
   return std::make_unique<ConnectingToAny>(loop, std::move(addresses), options, unanswered, std::move(done));
 }
 

@@ -38,8 +38,10 @@ class UnresponsiveAddresses {
 inline constexpr std::int64_t kAttemptDelayMs = 250;
 inline constexpr std::size_t kMaxParallelAttempts = 4;
 // `addresses` must not be empty. `unanswered` must outlive the operation.
-[[nodiscard]] std::unique_ptr<Operation> connect_any(EventLoop& loop, std::vector<SocketAddress> addresses,
-                                                     const ConnectOptions& options,
-                                                     UnresponsiveAddresses& unanswered, ConnectCallback done);
+[[nodiscard]] std::unique_ptr<Operation> connect_to_any_address(EventLoop& loop,
+                                                                std::vector<SocketAddress> addresses,
+                                                                const ConnectOptions& options,
+                                                                UnresponsiveAddresses& unanswered,
+                                                                ConnectCallback done);
 
 }  // namespace meridian

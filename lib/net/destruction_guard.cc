@@ -5,7 +5,7 @@
 namespace meridian {
 
 DestructionGuard::~DestructionGuard() {
-  if (scope_ != nullptr) scope_->line_ = nullptr;
+  if (scope_ != nullptr) scope_->guard_ = nullptr;
 }
 
 // Suppress a false positive: g++ 12 does not see that the destructor clears the stored pointer.
@@ -13,7 +13,7 @@ DestructionGuard::~DestructionGuard() {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdangling-pointer"
 #endif
-DestructionGuard::Scope::Scope(DestructionGuard& guard) : line_(&guard) {
+DestructionGuard::Scope::Scope(DestructionGuard& guard) : guard_(&guard) {
   DCHECK(guard.scope_ == nullptr);
   guard.scope_ = this;
 }
@@ -22,7 +22,7 @@ DestructionGuard::Scope::Scope(DestructionGuard& guard) : line_(&guard) {
 #endif
 
 DestructionGuard::Scope::~Scope() {
-  if (line_ != nullptr) line_->scope_ = nullptr;
+  if (guard_ != nullptr) guard_->scope_ = nullptr;
 }
 
 }  // namespace meridian

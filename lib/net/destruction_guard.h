@@ -13,11 +13,11 @@ class DestructionGuard {
     ~Scope();
     Scope(const Scope&) = delete;
     Scope& operator=(const Scope&) = delete;
-    bool alive() const { return line_ != nullptr; }
+    bool alive() const { return guard_ != nullptr; }
 
    private:
     friend class DestructionGuard;
-    DestructionGuard* line_;
+    DestructionGuard* guard_;
   };
 
   DestructionGuard() = default;

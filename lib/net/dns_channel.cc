@@ -29,30 +29,30 @@ bool library_is_ready() {
 // Maps the wildcard address to loopback. "0.0.0.0" reaches this machine, but the replies would come from a
 // different source address.
 SocketAddress reachable(const SocketAddress& server) {
-  if (!server.is_any()) return server;
+  if (!server.is_unspecified()) return server;
   return SocketAddress::from_ip(server.family() == AF_INET ? "127.0.0.1" : "::1", server.port()).value();
 }
 
-ares_addr_port_node node_of(const SocketAddress& server) {
+ares_addr_port_node to_ares_server_node(const SocketAddress& server) {
   ares_addr_port_node node{};
   node.family = server.family();
   node.udp_port = node.tcp_port = server.port();
   if (server.family() == AF_INET) {
-    node.addr.addr4 = reinterpret_cast<const sockaddr_in*>(server.raw())->sin_addr;
+    node.addr.addr4 = reinterpret_cast<const sockaddr_in*>(server.as_sockaddr())->sin_addr;
   } else {
-    const auto& bytes = reinterpret_cast<const sockaddr_in6*>(server.raw())->sin6_addr.s6_addr;
+    const auto& bytes = reinterpret_cast<const sockaddr_in6*>(server.as_sockaddr())->sin6_addr.s6_addr;
     std::copy(std::begin(bytes), std::end(bytes), reinterpret_cast<unsigned char*>(&node.addr.addr6));
   }
   return node;
 }
 
-SocketAddress address_of(const ares_addrttl& record) {
+SocketAddress to_socket_address(const ares_addrttl& record) {
   sockaddr_in v4{};
   v4.sin_family = AF_INET;
   v4.sin_addr = record.ipaddr;
   return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
 }
-SocketAddress address_of(const ares_addr6ttl& record) {
+SocketAddress to_socket_address(const ares_addr6ttl& record) {
   sockaddr_in6 v6{};
   v6.sin6_family = AF_INET6;
   std::copy_n(reinterpret_cast<const unsigned char*>(&record.ip6addr), sizeof v6.sin6_addr,
@@ -70,7 +70,7 @@ int parse_address_records(Parse parse, const unsigned char* packet, int size, Dn
   int ttl_s = records[0].ttl;
   for (int i = 0; i < count; ++i) {
     const Record& record = records[static_cast<std::size_t>(i)];
-    answer.addresses.push_back(address_of(record));
+    answer.addresses.push_back(to_socket_address(record));
     ttl_s = std::min(ttl_s, record.ttl);
   }
   answer.kind = DnsAnswer::Kind::kFound;
@@ -96,7 +96,7 @@ int parse_srv_records(const unsigned char* packet, int size, DnsAnswer& answer) 
   return ARES_SUCCESS;
 }
 
-int code_of(DnsType type) {
+int dns_type_code(DnsType type) {
   return type == DnsType::kA ? ns_t_a : type == DnsType::kAaaa ? ns_t_aaaa : ns_t_srv;
 }
 
@@ -104,7 +104,7 @@ int code_of(DnsType type) {
 
 // A pending query. The channel owns it from query() until c-ares calls back, which happens exactly once per
 // query.
-struct DnsChannel::Question {
+struct DnsChannel::PendingQuery {
   DnsChannel& channel;
   std::string name;
   DnsType type;
@@ -160,7 +160,7 @@ DnsChannel::DnsChannel(EventLoop& loop, const Options& options)
   CHECK(ares_init_options(&channel_, &settings, given) == ARES_SUCCESS);
   std::vector<ares_addr_port_node> nodes;
   for (const SocketAddress& server : options.servers) {
-    nodes.push_back(node_of(reachable(server)));
+    nodes.push_back(to_ares_server_node(reachable(server)));
     server_names_ += (server_names_.empty() ? "" : ", ") + server.to_string();
   }
   for (std::size_t i = 1; i < nodes.size(); ++i) nodes[i - 1].next = &nodes[i];
@@ -171,18 +171,18 @@ DnsChannel::DnsChannel(EventLoop& loop, const Options& options)
 DnsChannel::~DnsChannel() { ares_destroy(channel_); }
 
 void DnsChannel::query(const std::string& name, DnsType type, Done done) {
-  auto owned =
-      std::make_unique<Question>(Question{*this, name, type, std::move(done), loop_.now_ms() + timeout_ms_});
-  Question& question = *owned;
-  questions_.emplace(&question, std::move(owned));
+  auto owned = std::make_unique<PendingQuery>(
+      PendingQuery{*this, name, type, std::move(done), loop_.now_ms() + timeout_ms_});
+  PendingQuery& question = *owned;
+  pending_queries_.emplace(&question, std::move(owned));
   waiting_.push_back(&question);
   send_queued_queries();
-  set_timer();
+  rearm_timeout_timer();
 }
 
 void DnsChannel::send_queued_queries() {
   while (running_ < kMaxConcurrentQueries && !waiting_.empty()) {
-    Question& next = *waiting_.front();
+    PendingQuery& next = *waiting_.front();
     waiting_.pop_front();
     // Fail queries that expired in the queue: while all servers time out, queries may arrive faster than they
     // can be sent.
@@ -190,7 +190,7 @@ void DnsChannel::send_queued_queries() {
       DnsAnswer late;
       late.error_text = "no answer from " + server_names_;
       answered_.emplace_back(std::move(next.done), std::move(late));
-      questions_.erase(&next);
+      pending_queries_.erase(&next);
       deferred_callbacks_.schedule();
       continue;
     }
@@ -199,8 +199,8 @@ void DnsChannel::send_queued_queries() {
   }
 }
 
-void DnsChannel::send(Question& question) {
-  ares_query(channel_, question.name.c_str(), ns_c_in, code_of(question.type), on_answer, &question);
+void DnsChannel::send(PendingQuery& question) {
+  ares_query(channel_, question.name.c_str(), ns_c_in, dns_type_code(question.type), on_answer, &question);
 }
 
 void DnsChannel::on_socket(void* self, int fd, int readable, int writable) {
@@ -217,10 +217,10 @@ void DnsChannel::on_socket(void* self, int fd, int readable, int writable) {
 void DnsChannel::process_sockets(int readable_fd, int writable_fd) {
   ares_process_fd(channel_, readable_fd, writable_fd);
   send_queued_queries();
-  set_timer();
+  rearm_timeout_timer();
 }
 
-void DnsChannel::set_timer() {
+void DnsChannel::rearm_timeout_timer() {
   timeval left{};
   if (ares_timeout(channel_, nullptr, &left) == nullptr) return timer_.cancel();
   timer_.arm(std::int64_t{left.tv_sec} * 1000 + left.tv_usec / 1000 + 1);
@@ -228,21 +228,21 @@ void DnsChannel::set_timer() {
 
 // Defers the caller's callback, because it may destroy the channel, which is unsafe inside a c-ares callback.
 void DnsChannel::on_answer(void* argument, int status, int timeouts, unsigned char* packet, int size) {
-  auto& question = *static_cast<Question*>(argument);
+  auto& question = *static_cast<PendingQuery*>(argument);
   DnsChannel& channel = question.channel;
   // A server without EDNS support answers every in-flight query with FORMERR, but c-ares retries only the
   // first without EDNS. Retry the others here.
   if (status == ARES_EFORMERR && !std::exchange(question.is_second, true)) return channel.send(question);
   --channel.running_;
   if (timeouts > 0 && status != ARES_ETIMEOUT && channel.has_several_servers_)
-    channel.first_server_timed_out_ = true;
+    channel.has_first_server_timed_out_ = true;
   channel.answered_.emplace_back(std::move(question.done),
                                  channel.parse_answer(question, status, packet, size));
-  channel.questions_.erase(&question);
+  channel.pending_queries_.erase(&question);
   channel.deferred_callbacks_.schedule();
 }
 
-DnsAnswer DnsChannel::parse_answer(const Question& question, int status, const unsigned char* packet,
+DnsAnswer DnsChannel::parse_answer(const PendingQuery& question, int status, const unsigned char* packet,
                                    int size) const {
   DnsAnswer answer;
   if (status == ARES_SUCCESS) {
@@ -279,7 +279,7 @@ DnsAnswer DnsChannel::parse_answer(const Question& question, int status, const u
 }
 
 void DnsChannel::run_callbacks() {
-  const DestructionGuard::Scope scope(lifeline_);
+  const DestructionGuard::Scope scope(destruction_guard_);
   while (scope.alive() && !answered_.empty()) {
     auto [done, answer] = std::move(answered_.front());
     answered_.pop_front();

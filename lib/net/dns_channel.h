@@ -58,37 +58,38 @@ class DnsChannel {
   using Done = std::function<void(DnsAnswer)>;
   // Starts a query. `done` is called once, never from inside query(), and may destroy the channel.
   void query(const std::string& name, DnsType type, Done done);
-  bool idle() const { return questions_.empty() && answered_.empty(); }
+  bool idle() const { return pending_queries_.empty() && answered_.empty(); }
   // Returns true if the first server timed out and a later server answered.
-  bool first_server_timed_out() const { return first_server_timed_out_; }
+  bool has_first_server_timed_out() const { return has_first_server_timed_out_; }
 
  private:
-  struct Question;
+  struct PendingQuery;
   class Socket;
   static void on_answer(void* question, int status, int timeouts, unsigned char* packet, int size);
   static void on_socket(void* channel, int fd, int readable, int writable);
 
   void send_queued_queries();
-  void send(Question& question);
+  void send(PendingQuery& question);
   void process_sockets(int readable_fd, int writable_fd);
-  void set_timer();
+  void rearm_timeout_timer();
   void run_callbacks();
-  DnsAnswer parse_answer(const Question& question, int status, const unsigned char* packet, int size) const;
+  DnsAnswer parse_answer(const PendingQuery& question, int status, const unsigned char* packet,
+                         int size) const;
 
   EventLoop& loop_;
   const std::int64_t timeout_ms_;
   std::string server_names_;
   ares_channeldata* channel_ = nullptr;
   std::unordered_map<int, std::unique_ptr<Socket>> sockets_;
-  std::unordered_map<const Question*, std::unique_ptr<Question>> questions_;
-  std::deque<Question*> waiting_;
+  std::unordered_map<const PendingQuery*, std::unique_ptr<PendingQuery>> pending_queries_;
+  std::deque<PendingQuery*> waiting_;
   std::size_t running_ = 0;
   std::deque<std::pair<Done, DnsAnswer>> answered_;
   bool has_several_servers_;
-  bool first_server_timed_out_ = false;
+  bool has_first_server_timed_out_ = false;
   Timer timer_;
   DeferredCall deferred_callbacks_;
-  DestructionGuard lifeline_;
+  DestructionGuard destruction_guard_;
 };
 
 }  // namespace meridian

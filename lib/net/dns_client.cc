@@ -23,12 +23,12 @@ void DnsClient::read_configuration() {
 void DnsClient::refresh_channel() {
   std::erase_if(outdated_, [](const auto& channel) { return channel->idle(); });
   const std::int64_t now_ms = loop_.now_ms();
-  const bool changed = options_.nameserver.empty() && watch_.changed(now_ms);
+  const bool changed = options_.nameserver.empty() && watch_.has_changed(now_ms);
   if (channel_ == nullptr || changed) read_configuration();
   if (channel_ == nullptr || changed || (avoids_until_ms_ != 0 && now_ms >= avoids_until_ms_)) {
     servers_ = conf_.servers;
     avoids_until_ms_ = 0;
-  } else if (channel_->first_server_timed_out()) {
+  } else if (channel_->has_first_server_timed_out()) {
     std::rotate(servers_.begin(), servers_.begin() + 1, servers_.end());
     avoids_until_ms_ = now_ms + kAvoidMs;
   } else {

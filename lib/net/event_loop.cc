@@ -50,8 +50,8 @@ EventLoop::EventLoop(const Clock& clock, Network& network, Random& random)
     : clock_(clock),
       network_(network),
       random_(random),
-      wheel_(std::make_unique<TimerWheel>(clock.mono_ms())),
-      scratch_(std::make_unique<char[]>(kScratchBytes)) {}
+      timer_wheel_(std::make_unique<TimerWheel>(clock.mono_ms())),
+      scratch_buffer_(std::make_unique<char[]>(kScratchBytes)) {}
 
 Result<std::unique_ptr<EventLoop>> EventLoop::create(const Clock& clock, Network& network, Random& random) {
   ignore_sigpipe();
@@ -67,7 +67,7 @@ Result<void> EventLoop::open() {
   if (posted_fd_ < 0) return io_failure("cannot create an eventfd", errno);
   wake_fd_ = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
   if (wake_fd_ < 0) return io_failure("cannot create a timerfd", errno);
-  auto on_posted = [](int, short, void* self) { static_cast<EventLoop*>(self)->on_posted(); };
+  auto on_posted = [](int, short, void* self) { static_cast<EventLoop*>(self)->on_post_wakeup(); };
   auto on_wake = [](int, short, void* self) { static_cast<EventLoop*>(self)->on_wake_timer(); };
   posted_event_ = event_new(base_, posted_fd_, EV_READ | EV_PERSIST, on_posted, this);
   wake_event_ = event_new(base_, wake_fd_, EV_READ | EV_PERSIST, on_wake, this);
@@ -89,7 +89,7 @@ EventLoop::~EventLoop() {
 }
 
 void EventLoop::run() {
-  use_signal_stack();
+  install_signal_stack();
   do {
     run_iteration(!stopping_.load(std::memory_order_acquire));
   } while (!stopping_.load(std::memory_order_acquire));
@@ -99,8 +99,8 @@ void EventLoop::run() {
 void EventLoop::run_once() { run_iteration(false); }
 
 void EventLoop::run_once_simulated() {
-  if (has_posted_work()) run_posted();
-  run_local_work();
+  if (has_posted_work()) run_posted_callbacks();
+  run_timers_and_callbacks();
 }
 
 bool EventLoop::has_local_work() const {
@@ -113,18 +113,18 @@ bool EventLoop::has_posted_work() const {
   return !posted_.empty();
 }
 
-bool EventLoop::has_work() const { return has_local_work() || has_posted_work(); }
+bool EventLoop::has_queued_work() const { return has_local_work() || has_posted_work(); }
 
 void EventLoop::run_iteration(bool may_wait) {
   may_wait = may_wait && !has_local_work();
   if (may_wait) set_wake_timer();
   event_base_loop(base_, may_wait ? EVLOOP_ONCE : EVLOOP_ONCE | EVLOOP_NONBLOCK);
-  run_local_work();
+  run_timers_and_callbacks();
 }
 
-void EventLoop::run_local_work() {
+void EventLoop::run_timers_and_callbacks() {
   ensure_time_is_fresh();
-  wheel_->advance(now_ms_);
+  timer_wheel_->advance(now_ms_);
   run_deferred_calls();
   if (send_batch_) send_batch_->flush();
   run_end_of_iteration();
@@ -141,7 +141,7 @@ void EventLoop::update_cached_time() {
 // Arms the timerfd for the next timer deadline. The deadline rarely changes between iterations of a busy
 // loop, so this rarely makes a system call.
 void EventLoop::set_wake_timer() {
-  const std::int64_t next_ms = wheel_->next_ms();
+  const std::int64_t next_ms = timer_wheel_->next_wakeup_ms();
   if (next_ms == wake_ms_) return;
   wake_ms_ = next_ms;
   itimerspec when{};  // all zero disarms the timerfd
@@ -187,13 +187,13 @@ void EventLoop::at_end_of_iteration(std::function<void()> work) {
 
 void EventLoop::enable_send_batching() { send_batch_ = std::make_unique<SendBatch>(); }
 
-void EventLoop::on_posted() {
+void EventLoop::on_post_wakeup() {
   std::uint64_t count = 0;
   CHECK(::read(posted_fd_, &count, sizeof count) == sizeof count || errno == EAGAIN);
-  run_posted();
+  run_posted_callbacks();
 }
 
-void EventLoop::run_posted() {
+void EventLoop::run_posted_callbacks() {
   ensure_time_is_fresh();
   {
     MutexLock lock(posted_mutex_);

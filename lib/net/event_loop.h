@@ -87,7 +87,7 @@ class EventLoop {
   void run_once_simulated() EXCLUDES(posted_mutex_);
   // Returns true if callbacks or sends are queued for the next iteration. Timers and I/O readiness are not
   // considered.
-  bool has_work() const EXCLUDES(posted_mutex_);
+  bool has_queued_work() const EXCLUDES(posted_mutex_);
   // Makes flush() return. Thread-safe.
   void stop();
   // Queues `work` to run on the loop's thread, in FIFO order. Thread-safe. Consecutive posts wake the loop
@@ -105,8 +105,8 @@ class EventLoop {
   Network& network() const { return network_; }
   Random& random() const { return random_; }
 
-  event_base* base() const { return base_; }
-  TimerWheel& wheel() { return *wheel_; }
+  event_base* libevent_base() const { return base_; }
+  TimerWheel& timer_wheel() { return *timer_wheel_; }
 
   // Enables batching of the small sends of each loop iteration; see BatchedSend.
   void enable_send_batching();
@@ -129,7 +129,7 @@ class EventLoop {
   void run_deferred_calls();
   // Size of the scratch buffer, which any code on this loop may use within one call, never across calls.
   static constexpr std::size_t kScratchBytes = 16384;
-  char* scratch() { return scratch_.get(); }
+  char* scratch_buffer() { return scratch_buffer_.get(); }
 
  private:
   friend class DeferredCall;
@@ -137,18 +137,18 @@ class EventLoop {
   EventLoop(const Clock& clock, Network& network, Random& random);
   Result<void> open();
   void run_iteration(bool may_wait);
-  void run_local_work();
+  void run_timers_and_callbacks();
   bool has_local_work() const;  // excludes work posted by other threads
   bool has_posted_work() const EXCLUDES(posted_mutex_);
   void update_cached_time();
   void run_end_of_iteration();
-  void on_posted() EXCLUDES(posted_mutex_);
-  void run_posted();
+  void on_post_wakeup() EXCLUDES(posted_mutex_);
+  void run_posted_callbacks();
   void set_wake_timer();
   void on_wake_timer();
   // Returns the time from which timer delays are measured: the cached time during a loop iteration, otherwise
   // the clock's time.
-  std::int64_t deadline_base_ms() const { return time_is_fresh_ ? now_ms_ : clock_.mono_ms(); }
+  std::int64_t timer_start_time_ms() const { return time_is_fresh_ ? now_ms_ : clock_.mono_ms(); }
 
   const Clock& clock_;
   Network& network_;
@@ -163,10 +163,10 @@ class EventLoop {
   std::int64_t now_us_ = 0;
   std::int64_t wall_ms_ = 0;
   std::int64_t wake_ms_ = 0;  // the deadline of wake_fd_; 0: not set
-  std::unique_ptr<TimerWheel> wheel_;
+  std::unique_ptr<TimerWheel> timer_wheel_;
   std::unique_ptr<SendBatch> send_batch_;
   std::size_t min_sendfile_bytes_ = kMinFileBytes;
-  std::unique_ptr<char[]> scratch_;
+  std::unique_ptr<char[]> scratch_buffer_;
   DeferredCallLink deferred_calls_;  // sentinel of the circular list of deferred callbacks
   std::vector<std::function<void()>> end_of_iteration_;
   std::vector<std::function<void()>> end_of_iteration_running_;

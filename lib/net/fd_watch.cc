@@ -15,7 +15,7 @@ FdWatch::~FdWatch() {
 // Uses one libevent event per direction, so that changing the interest in either takes a single epoll_ctl.
 void FdWatch::set_event_enabled(event*& event, short kind, bool on) {
   if (on && event == nullptr) {
-    event = event_new(loop_.base(), fd_, static_cast<short>(kind | EV_PERSIST), on_event, this);
+    event = event_new(loop_.libevent_base(), fd_, static_cast<short>(kind | EV_PERSIST), on_event, this);
     CHECK(event != nullptr);
   }
   const int failed = on ? event_add(event, nullptr) : event_del(event);

@@ -16,7 +16,7 @@ FileStamp FileStamp::from_path(const std::string& path) {
           info.st_size};
 }
 
-bool FileWatch::changed(std::int64_t now_ms) {
+bool FileWatch::has_changed(std::int64_t now_ms) {
   if (now_ms < next_check_ms_) return false;
   next_check_ms_ = now_ms + kCheckIntervalMs;
   const FileStamp now = FileStamp::from_path(path_);

@@ -23,7 +23,7 @@ class FileWatch {
   const std::string& path() const { return path_; }
   // Returns true if the file has changed since the last call (on the first call, if it exists). Calls stat()
   // at most once a second.
-  bool changed(std::int64_t now_ms);
+  bool has_changed(std::int64_t now_ms);
 
  private:
   const std::string path_;

@@ -18,7 +18,7 @@ std::string_view next_word(std::string_view& line) {
 
 }  // namespace
 
-std::string lower_case(std::string_view name) {
+std::string lowercase_dns_name(std::string_view name) {
   std::string lower(name);
   for (char& c : lower) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
@@ -27,7 +27,7 @@ std::string lower_case(std::string_view name) {
 }
 
 void HostsFile::refresh(std::int64_t now_ms) {
-  if (watch_.changed(now_ms)) read();
+  if (watch_.has_changed(now_ms)) read();
 }
 
 void HostsFile::read() {
@@ -50,7 +50,7 @@ void HostsFile::add_line(std::string_view line) {
   const Result<SocketAddress> address = SocketAddress::from_ip(next_word(line), 0);
   if (!address) return;
   for (std::string_view name = next_word(line); !name.empty(); name = next_word(line)) {
-    auto& addresses = names_[lower_case(name)];
+    auto& addresses = names_[lowercase_dns_name(name)];
     if (std::find(addresses.begin(), addresses.end(), *address) == addresses.end())
       addresses.push_back(*address);
   }

@@ -31,6 +31,6 @@ class HostsFile {
 };
 
 // Lower-cases ASCII letters only, as DNS name comparison does (RFC 4343).
-std::string lower_case(std::string_view name);
+std::string lowercase_dns_name(std::string_view name);
 
 }  // namespace meridian

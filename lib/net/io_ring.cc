@@ -99,7 +99,7 @@ IoRing::~IoRing() {
 }
 
 // Returns nullptr if the submission queue is full.
-io_uring_sqe* IoRing::next_entry(std::uint8_t operation, std::uint64_t tag) {
+io_uring_sqe* IoRing::next_submission_entry(std::uint8_t operation, std::uint64_t tag) {
   const unsigned tail = *submit_tail_;
   if (tail - load(submit_head_) > submit_mask_) return nullptr;
   io_uring_sqe& entry = entries_[tail & submit_mask_];
@@ -109,7 +109,7 @@ io_uring_sqe* IoRing::next_entry(std::uint8_t operation, std::uint64_t tag) {
   return &entry;
 }
 
-void IoRing::queue_entry() {
+void IoRing::queue_submission_entry() {
   const unsigned tail = *submit_tail_;
   submit_array_[tail & submit_mask_] = tail & submit_mask_;
   store(submit_tail_, tail + 1);
@@ -117,25 +117,25 @@ void IoRing::queue_entry() {
 }
 
 bool IoRing::read(std::uint64_t offset, char* to, std::uint32_t bytes, std::uint64_t tag) {
-  io_uring_sqe* const entry = next_entry(IORING_OP_READ, tag);
+  io_uring_sqe* const entry = next_submission_entry(IORING_OP_READ, tag);
   if (entry == nullptr) return false;
   entry->fd = fixed_file_ ? 0 : file_;
   entry->flags = fixed_file_ ? IOSQE_FIXED_FILE : std::uint8_t{0};
   entry->off = offset;
   entry->addr = reinterpret_cast<std::uintptr_t>(to);
   entry->len = bytes;
-  queue_entry();
+  queue_submission_entry();
   return true;
 }
 
 bool IoRing::send(int socket, std::string_view bytes, std::uint64_t tag) {
-  io_uring_sqe* const entry = next_entry(IORING_OP_SEND, tag);
+  io_uring_sqe* const entry = next_submission_entry(IORING_OP_SEND, tag);
   if (entry == nullptr) return false;
   entry->fd = socket;
   entry->addr = reinterpret_cast<std::uintptr_t>(bytes.data());
   entry->len = static_cast<std::uint32_t>(bytes.size());
   entry->msg_flags = MSG_DONTWAIT | MSG_NOSIGNAL;
-  queue_entry();
+  queue_submission_entry();
   return true;
 }
 
@@ -148,13 +148,13 @@ void IoRing::VectoredMessage::set(std::string_view first, std::string_view secon
 }
 
 bool IoRing::send(int socket, const VectoredMessage& pieces, std::uint64_t tag) {
-  io_uring_sqe* const entry = next_entry(IORING_OP_SENDMSG, tag);
+  io_uring_sqe* const entry = next_submission_entry(IORING_OP_SENDMSG, tag);
   if (entry == nullptr) return false;
   entry->fd = socket;
   entry->addr = reinterpret_cast<std::uintptr_t>(&pieces.header);
   entry->len = 1;
   entry->msg_flags = MSG_DONTWAIT | MSG_NOSIGNAL;
-  queue_entry();
+  queue_submission_entry();
   return true;
 }
 
@@ -172,7 +172,7 @@ int IoRing::submit(unsigned wait_for) {
 }
 
 // Rewinding the tail is safe, because the kernel reads the submission queue only during submit().
-std::optional<std::uint64_t> IoRing::pop_unsubmitted() {
+std::optional<std::uint64_t> IoRing::pop_unsubmitted_operation() {
   if (queued_ == 0) return std::nullopt;
   const unsigned tail = *submit_tail_ - 1;
   store(submit_tail_, tail);

@@ -45,7 +45,7 @@ class IoRing {
 
   // Removes one operation that the kernel has not accepted, and returns its tag. Call repeatedly until it
   // returns nullopt.
-  std::optional<std::uint64_t> pop_unsubmitted();
+  std::optional<std::uint64_t> pop_unsubmitted_operation();
 
   struct Completion {
     std::uint64_t tag = 0;
@@ -57,8 +57,8 @@ class IoRing {
   IoRing() = default;
   Result<void> open(int file, unsigned entries);
   Result<void> map_rings(const io_uring_params& params);
-  io_uring_sqe* next_entry(std::uint8_t operation, std::uint64_t tag);
-  void queue_entry();
+  io_uring_sqe* next_submission_entry(std::uint8_t operation, std::uint64_t tag);
+  void queue_submission_entry();
 
   int fd_ = -1;
   bool fixed_file_ = false;

@@ -53,19 +53,19 @@ Result<void> ListenSocket::check_port_unused(const SocketAddress& address) {
   const ListenSocket socket(fd, address);
   // Bind without SO_REUSEPORT, because only then does the kernel report that the port is in use.
   if (fd >= 0 && turn_on(fd, SOL_SOCKET, SO_REUSEADDR) && set_v6_only(fd, address) &&
-      ::bind(fd, address.raw(), address.raw_size()) == 0)
+      ::bind(fd, address.as_sockaddr(), address.sockaddr_size()) == 0)
     return {};
   return cannot_listen(address);
 }
 
 Result<ListenSocket> ListenSocket::open(const SocketAddress& address, int backlog, PortSharing port) {
-  if (port == PortSharing::kFree) {
+  if (port == PortSharing::kExclusive) {
     if (auto free = check_port_unused(address); !free) return Failure(free.error());
   }
   const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return cannot_listen(address);
   ListenSocket socket(fd, address);
-  if (!prepare(fd, address) || ::bind(fd, address.raw(), address.raw_size()) != 0 ||
+  if (!prepare(fd, address) || ::bind(fd, address.as_sockaddr(), address.sockaddr_size()) != 0 ||
       ::listen(fd, backlog) != 0) {
     return cannot_listen(address);
   }

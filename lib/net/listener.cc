@@ -47,7 +47,7 @@ class Listener::Impl final : private FdHandler {
   Impl(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, DescriptorReserve* reserve)
       : fd_(socket.fd()),
         on_socket_(std::make_shared<OnSocket>(std::move(on_socket))),
-        keeper_(reserve),
+        descriptor_reserve_(reserve),
         reserve_fd_(open_reserve()),
         watch_(loop, socket.fd(), *this),
         resume_(loop, [this] { watch_.set_interest(true, false); }) {
@@ -61,7 +61,7 @@ class Listener::Impl final : private FdHandler {
 
  private:
   void on_fd_ready(bool, bool) override {
-    const DestructionGuard::Scope scope(lifeline_);
+    const DestructionGuard::Scope scope(destruction_guard_);
     for (int i = 0; i < kAcceptsPerIteration && scope.alive(); ++i) {
       if (!accept_one()) break;
     }
@@ -74,14 +74,15 @@ class Listener::Impl final : private FdHandler {
     auto* raw = reinterpret_cast<sockaddr*>(&storage);
     int fd = ::accept4(fd_, raw, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) {
-      if (keeper_ != nullptr && fd >= keeper_->first_reserved_fd()) fd = move_below(fd);
-      if (fd >= 0) hand_out(fd, SocketAddress::from_sockaddr(raw, size));
+      if (descriptor_reserve_ != nullptr && fd >= descriptor_reserve_->first_reserved_fd())
+        fd = move_below(fd);
+      if (fd >= 0) deliver_socket(fd, SocketAddress::from_sockaddr(raw, size));
       return true;
     }
     if (errno == EAGAIN || errno == EWOULDBLOCK) return false;
     if (is_per_connection_error(errno)) return true;
     ++errors_;
-    if (keeper_ != nullptr) keeper_->on_client_rejected();
+    if (descriptor_reserve_ != nullptr) descriptor_reserve_->on_client_rejected();
     shed_one();
     watch_.set_interest(false, false);
     resume_.arm(kPauseMs);
@@ -91,15 +92,15 @@ class Listener::Impl final : private FdHandler {
   // Moves the connection to the lowest free descriptor number and returns it, or closes it and returns -1.
   // The number matters because it is used to estimate descriptor usage.
   int move_below(int fd) {
-    keeper_->free_descriptors();
+    descriptor_reserve_->close_expendable_connections();
     const int moved = ::fcntl(fd, F_DUPFD_CLOEXEC, 0);
-    if (moved < 0) keeper_->on_client_rejected();
+    if (moved < 0) descriptor_reserve_->on_client_rejected();
     ::close(fd);
     return moved;
   }
 
   // Holds a reference to the callback during the call, because the callback may destroy this listener.
-  void hand_out(int fd, const SocketAddress& peer) {
+  void deliver_socket(int fd, const SocketAddress& peer) {
     const std::shared_ptr<OnSocket> on_socket = on_socket_;
     if (!(*on_socket)(fd, peer)) ++errors_;
   }
@@ -116,10 +117,10 @@ class Listener::Impl final : private FdHandler {
 
   const int fd_;
   std::shared_ptr<OnSocket> on_socket_;
-  DescriptorReserve* const keeper_;
+  DescriptorReserve* const descriptor_reserve_;
   int reserve_fd_;
   std::uint64_t errors_ = 0;
-  DestructionGuard lifeline_;
+  DestructionGuard destruction_guard_;
   FdWatch watch_;
   Timer resume_;
 };

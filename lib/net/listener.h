@@ -18,10 +18,10 @@ class ListenSocket {
   // Whether other sockets may already be bound to the port. With SO_REUSEPORT the kernel would spread
   // connections across them, even to other programs of the same user, so kFree first checks that the port is
   // unused.
-  enum class PortSharing : std::uint8_t { kFree, kShared };
+  enum class PortSharing : std::uint8_t { kExclusive, kShared };
   static constexpr int kBacklog = 4096;
   [[nodiscard]] static Result<ListenSocket> open(const SocketAddress& address, int backlog = kBacklog,
-                                                 PortSharing port = PortSharing::kFree);
+                                                 PortSharing port = PortSharing::kExclusive);
   // Fails if another socket already listens on the address.
   [[nodiscard]] static Result<void> check_port_unused(const SocketAddress& address);
   // Takes over a descriptor inherited from the process that this one replaces.
@@ -45,7 +45,7 @@ class DescriptorReserve {
   virtual int first_reserved_fd() const = 0;
   // Closes expendable connections. The new client then gets the lowest free descriptor, which may be a
   // reserved one.
-  virtual void free_descriptors() = 0;
+  virtual void close_expendable_connections() = 0;
   // Called when a client was rejected because no descriptor was available.
   virtual void on_client_rejected() = 0;
 

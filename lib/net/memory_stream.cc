@@ -49,7 +49,7 @@ class MemoryStream final : public Stream {
   const TlsInfo* tls() const override { return nullptr; }
   const SocketAddress& peer() const override { return peer_; }
   const SocketAddress& local() const override { return local_; }
-  bool stale() const override { return can_read(); }
+  bool is_unfit_for_reuse() const override { return can_read(); }
   int fd() const override { return -1; }
 
   // Schedules the handler if a requested event is ready. Also called by the other end.
@@ -71,7 +71,7 @@ class MemoryStream final : public Stream {
   bool want_read_ = false;
   bool want_write_ = false;
   bool reset_on_close_ = false;
-  DestructionGuard lifeline_;
+  DestructionGuard destruction_guard_;
 };
 
 void wake(MemoryStream* stream) {
@@ -92,7 +92,7 @@ MemoryStream::~MemoryStream() {
 }
 
 void MemoryStream::notify() {
-  const DestructionGuard::Scope scope(lifeline_);
+  const DestructionGuard::Scope scope(destruction_guard_);
   if (handler_ != nullptr && want_read_ && can_read()) handler_->on_readable();
   if (scope.alive() && handler_ != nullptr && want_write_ && can_write()) handler_->on_writable();
   if (scope.alive()) check_readiness();
@@ -132,8 +132,8 @@ void MemoryStream::shutdown_write() {
 
 }  // namespace
 
-std::pair<std::unique_ptr<Stream>, std::unique_ptr<Stream>> memory_stream_pair(EventLoop& loop,
-                                                                               std::size_t window_bytes) {
+std::pair<std::unique_ptr<Stream>, std::unique_ptr<Stream>> make_memory_stream_pair(
+    EventLoop& loop, std::size_t window_bytes) {
   constexpr std::uint16_t kFirstPort = 1;
   constexpr std::uint16_t kSecondPort = 2;
   auto there = std::make_shared<Pipe>();

@@ -49,11 +49,11 @@ std::string pop_openssl_error() {
   return reason != nullptr ? reason : "unknown cause";
 }
 
-Failure tls_failure(std::string what, ErrorSource source) {
+Failure make_tls_error(std::string what, ErrorSource source) {
   return fail(ErrorCode::kTls, source, std::move(what) + ": " + pop_openssl_error());
 }
 
-Result<void> set_common_options(SSL_CTX* context, const std::string& min_version) {
+Result<void> set_default_tls_options(SSL_CTX* context, const std::string& min_version) {
   if (min_version != "1.2" && min_version != "1.3") {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 "the TLS version \"" + min_version + "\" is unknown; expected 1.2 or 1.3");
@@ -69,7 +69,7 @@ Result<void> set_common_options(SSL_CTX* context, const std::string& min_version
   SSL_CTX_set_default_passwd_cb(context, reject_passphrase_prompt);
   if (SSL_CTX_set_cipher_list(context, kTls12Ciphers) != 1 ||
       SSL_CTX_set_ciphersuites(context, kTls13Ciphers) != 1 || !set_key_exchange_groups(context)) {
-    return tls_failure("cannot set the TLS ciphers", ErrorSource::kEdge);
+    return make_tls_error("cannot set the TLS ciphers", ErrorSource::kEdge);
   }
   return {};
 }
@@ -80,7 +80,7 @@ Result<void> load_certificate(SSL_CTX* context, const std::string& certificate_f
   if (Result<void> size = check_pem_file_size(key_file); !size) return size;
   ERR_clear_error();
   if (SSL_CTX_use_certificate_chain_file(context, certificate_file.c_str()) != 1) {
-    return tls_failure("cannot use the certificate in " + certificate_file);
+    return make_tls_error("cannot use the certificate in " + certificate_file);
   }
   if (SSL_CTX_use_PrivateKey_file(context, key_file.c_str(), SSL_FILETYPE_PEM) != 1) {
     const unsigned long error = ERR_peek_last_error();
@@ -89,7 +89,7 @@ Result<void> load_certificate(SSL_CTX* context, const std::string& certificate_f
       return fail(ErrorCode::kTls, ErrorSource::kOperator,
                   "the key in " + key_file + " does not belong to the certificate in " + certificate_file);
     }
-    return tls_failure("cannot use the key in " + key_file);
+    return make_tls_error("cannot use the key in " + key_file);
   }
   ERR_clear_error();
   return {};
@@ -103,11 +103,12 @@ Result<void> load_certificate_pem(SSL_CTX* context, std::string_view certificate
   if (key == nullptr) return fail(ErrorCode::kTls, ErrorSource::kOperator, "the key cannot be read");
   ERR_clear_error();
   if (SSL_CTX_use_certificate(context, chain->front().get()) != 1)
-    return tls_failure("cannot use the certificate");
+    return make_tls_error("cannot use the certificate");
   for (std::size_t i = 1; i < chain->size(); ++i) {
-    if (SSL_CTX_add1_chain_cert(context, (*chain)[i].get()) != 1) return tls_failure("cannot use the chain");
+    if (SSL_CTX_add1_chain_cert(context, (*chain)[i].get()) != 1)
+      return make_tls_error("cannot use the chain");
   }
-  if (SSL_CTX_use_PrivateKey(context, key.get()) != 1) return tls_failure("cannot use the key");
+  if (SSL_CTX_use_PrivateKey(context, key.get()) != 1) return make_tls_error("cannot use the key");
   return {};
 }
 
@@ -116,7 +117,7 @@ Result<void> add_trusted_cas(SSL_CTX* context, std::string_view pem) {
   if (!all) return Failure(all.error());
   for (const X509Ptr& each : *all) {
     if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), each.get()) != 1)
-      return tls_failure("cannot trust an authority");
+      return make_tls_error("cannot trust an authority");
   }
   ERR_clear_error();
   return {};
@@ -135,7 +136,7 @@ Result<std::vector<unsigned char>> encode_alpn_list(const std::vector<std::strin
   return wire;
 }
 
-ValidityPeriod chain_validity(SSL_CTX* context) {
+ValidityPeriod chain_validity_period(SSL_CTX* context) {
   const X509* const own = SSL_CTX_get0_certificate(context);
   if (own == nullptr) return {};
   ValidityPeriod validity{asn1_time_to_unix_ms(X509_get0_notBefore(own)),

@@ -27,10 +27,10 @@ using SslSessionPtr = std::unique_ptr<SSL_SESSION, SslDeleter>;
 std::string pop_openssl_error();
 
 // Builds a TLS error from `what` and the cause in this thread's OpenSSL error queue.
-Failure tls_failure(std::string what, ErrorSource source = ErrorSource::kOperator);
+Failure make_tls_error(std::string what, ErrorSource source = ErrorSource::kOperator);
 
 // Sets the protocol versions, ciphers, groups and modes. `min_version` is "1.2" or "1.3".
-[[nodiscard]] Result<void> set_common_options(SSL_CTX* context, const std::string& min_version);
+[[nodiscard]] Result<void> set_default_tls_options(SSL_CTX* context, const std::string& min_version);
 
 // Loads a certificate chain and its private key from PEM files.
 [[nodiscard]] Result<void> load_certificate(SSL_CTX* context, const std::string& certificate_file,
@@ -42,7 +42,7 @@ Failure tls_failure(std::string what, ErrorSource source = ErrorSource::kOperato
 
 // Returns the period in which every certificate of the context's chain is valid, or zeros if it has no
 // certificate.
-ValidityPeriod chain_validity(SSL_CTX* context);
+ValidityPeriod chain_validity_period(SSL_CTX* context);
 
 // Adds the CA certificates in `pem` to the context's trust store.
 [[nodiscard]] Result<void> add_trusted_cas(SSL_CTX* context, std::string_view pem);

@@ -16,8 +16,8 @@ constexpr std::string_view kProxyBinary{"\r\n\r\n\0\r\nQUIT\n", 12};
 ProxyHeader whole_proxy_header(std::size_t size, const SocketAddress& client) {
   const bool is_mapped =
       client.family() == AF_INET6 &&
-      IN6_IS_ADDR_V4MAPPED(&reinterpret_cast<const sockaddr_in6*>(client.raw())->sin6_addr);
-  return {ProxyHeader::Kind::kComplete, size, is_mapped ? embedded_v4(client) : client};
+      IN6_IS_ADDR_V4MAPPED(&reinterpret_cast<const sockaddr_in6*>(client.as_sockaddr())->sin6_addr);
+  return {ProxyHeader::Kind::kComplete, size, is_mapped ? extract_embedded_ipv4(client) : client};
 }
 
 std::optional<SocketAddress> proxy_text_address(std::string_view ip, std::string_view port, int family) {

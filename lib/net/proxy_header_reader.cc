@@ -12,7 +12,7 @@ namespace meridian {
 static_assert(EventLoop::kScratchBytes >= ProxyHeader::kMaxBytes);
 
 ProxyHeaderReader::ProxyHeaderReader(EventLoop& loop, int fd, const SocketAddress& balancer,
-                                     std::int64_t timeout_ms, RejectionListener& watcher, Done done)
+                                     std::int64_t timeout_ms, ConnectionRejectionListener& watcher, Done done)
     : loop_(loop),
       fd_(fd),
       balancer_(balancer),
@@ -31,7 +31,7 @@ ProxyHeaderReader::~ProxyHeaderReader() {
 
 // Peeks before reading, so that no TLS or HTTP bytes are consumed.
 void ProxyHeaderReader::on_fd_ready(bool, bool) {
-  char* const bytes = loop_.scratch();
+  char* const bytes = loop_.scratch_buffer();
   const std::size_t before = partial_header_.copy(bytes, partial_header_.size());
   const ssize_t got = ::recv(fd_, bytes + before, ProxyHeader::kMaxBytes - before, MSG_PEEK);
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;

@@ -19,7 +19,7 @@ class ProxyHeaderReader final : private FdHandler {
   using Done = std::function<void(ProxyHeaderReader& reader, int fd, const SocketAddress& client)>;
   // Takes ownership of `fd`. `watcher` must outlive the reader. `done` is never called from the constructor.
   ProxyHeaderReader(EventLoop& loop, int fd, const SocketAddress& balancer, std::int64_t timeout_ms,
-                    RejectionListener& watcher, Done done);
+                    ConnectionRejectionListener& watcher, Done done);
   ~ProxyHeaderReader();
   ProxyHeaderReader(const ProxyHeaderReader&) = delete;
   ProxyHeaderReader& operator=(const ProxyHeaderReader&) = delete;
@@ -32,7 +32,7 @@ class ProxyHeaderReader final : private FdHandler {
   EventLoop& loop_;
   int fd_;
   const SocketAddress balancer_;
-  RejectionListener& watcher_;
+  ConnectionRejectionListener& watcher_;
   Done done_;
   std::string partial_header_;  // bytes of an incomplete header consumed so far
   std::optional<FdWatch> watch_;

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::uint16_t kDnsPort = 53;
 
-std::vector<std::string_view> words_of(std::string_view line) {
+std::vector<std::string_view> split_words(std::string_view line) {
   constexpr std::string_view kBlank = " \t\r";
   std::vector<std::string_view> words;
   for (std::size_t at = line.find_first_not_of(kBlank); at != std::string_view::npos;) {
@@ -53,7 +53,7 @@ ResolvConf ResolvConf::parse(std::string_view text) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     const std::string_view line = text.substr(0, std::min(text.find_first_of("#;"), end));
     text.remove_prefix(std::min(end + 1, text.size()));
-    const std::vector<std::string_view> words = words_of(line);
+    const std::vector<std::string_view> words = split_words(line);
     if (words.size() < 2) continue;
     if (words[0] == "nameserver") add_server(conf, words[1]);
     if (words[0] == "search" || words[0] == "domain") set_domains(conf, words);

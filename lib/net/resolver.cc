@@ -66,7 +66,7 @@ struct Entry {
   std::vector<std::string> full_names;  // search list candidates, tried until one has addresses
   std::size_t name_index = 0;           // index into `full_names` of the running query
   std::uint64_t round = 0;              // query generation, used to ignore late answers
-  int open_questions = 0;               // number of A and AAAA queries in flight
+  int queries_in_flight = 0;            // number of A and AAAA queries in flight
   DnsAnswer v4;
   DnsAnswer v6;
   Timer deadline;
@@ -91,7 +91,7 @@ class DnsResolver final : public Resolver {
   std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port, Done done) override;
 
  private:
-  Entry& entry_of(const std::string& name);
+  Entry& find_or_create_entry(const std::string& name);
   void evict_if_full();
   bool answer_from_cache(const Entry& entry, std::uint16_t port, const Done& done);
   bool has_usable_addresses(const Entry& entry) const;
@@ -105,7 +105,7 @@ class DnsResolver final : public Resolver {
   void store_addresses(Entry& entry) const;
   void report(const Entry& entry) const;
   static void notify_waiters(Entry& entry, const Result<Addresses>& result);
-  static Failure failure_of(const Entry& entry);
+  static Failure make_lookup_error(const Entry& entry);
 
   EventLoop& loop_;
   const Options options_;
@@ -120,13 +120,14 @@ std::unique_ptr<Operation> DnsResolver::resolve(const std::string& host, std::ui
     done(Addresses{*literal});
     return nullptr;
   }
-  const std::string asked = lower_case(host);
-  const std::string name = asked.substr(0, asked.size() - (asked.ends_with('.') ? 1 : 0));
+  const std::string requested_name = lowercase_dns_name(host);
+  const std::string name =
+      requested_name.substr(0, requested_name.size() - (requested_name.ends_with('.') ? 1 : 0));
   if (name.empty() || name.size() > kLongestName) {
     done(fail(ErrorCode::kInvalid, ErrorSource::kOperator, "\"" + host + "\" is not a valid host name"));
     return nullptr;
   }
-  if (port == 0 && is_service_name(name)) return services_.resolve(asked, std::move(done));
+  if (port == 0 && is_srv_name(name)) return services_.resolve(requested_name, std::move(done));
   hosts_.refresh(loop_.now_ms());
   if (const Addresses* listed = hosts_.find(name)) {
     done(with_port(*listed, port));
@@ -136,15 +137,15 @@ std::unique_ptr<Operation> DnsResolver::resolve(const std::string& host, std::ui
     done(with_port(localhost(), port));
     return nullptr;
   }
-  Entry& entry = entry_of(asked);
-  if (entry.open_questions == 0 && entry.refresh_at_ms <= loop_.now_ms()) start_lookup(entry);
+  Entry& entry = find_or_create_entry(requested_name);
+  if (entry.queries_in_flight == 0 && entry.refresh_at_ms <= loop_.now_ms()) start_lookup(entry);
   if (answer_from_cache(entry, port, done)) return nullptr;
   auto waiter = std::make_shared<Waiter>(Waiter{std::move(done), port});
   entry.waiters.push_back(waiter);
   return std::make_unique<Waiting>(std::move(waiter));
 }
 
-Entry& DnsResolver::entry_of(const std::string& name) {
+Entry& DnsResolver::find_or_create_entry(const std::string& name) {
   if (const auto found = entries_.find(name); found != entries_.end()) return *found->second;
   evict_if_full();
   auto entry = std::make_unique<Entry>(
@@ -158,7 +159,7 @@ void DnsResolver::evict_if_full() {
   if (entries_.size() < kMaxCachedNames) return;
   auto oldest = entries_.end();
   for (auto it = entries_.begin(); it != entries_.end(); ++it) {
-    if (it->second->open_questions != 0) continue;
+    if (it->second->queries_in_flight != 0) continue;
     if (oldest == entries_.end() || it->second->refresh_at_ms < oldest->second->refresh_at_ms) oldest = it;
   }
   if (oldest != entries_.end()) entries_.erase(oldest);
@@ -179,7 +180,7 @@ bool DnsResolver::answer_from_cache(const Entry& entry, std::uint16_t port, cons
   if (has_usable_addresses(entry)) {
     done(with_port(entry.addresses, port));
   } else {
-    done(failure_of(entry));
+    done(make_lookup_error(entry));
   }
   return true;
 }
@@ -194,7 +195,7 @@ void DnsResolver::start_lookup(Entry& entry) {
 
 void DnsResolver::query_next_name(Entry& entry) {
   ++entry.round;
-  entry.open_questions = 2;
+  entry.queries_in_flight = 2;
   entry.v4 = entry.v6 = DnsAnswer{};
   entry.v4.error_text = entry.v6.error_text =
       "no answer within " + std::to_string(options_.timeout_ms) + " ms";
@@ -219,11 +220,12 @@ bool DnsResolver::should_try_next_name(const Entry& entry) const {
 
 void DnsResolver::on_answer(const std::string& name, std::uint64_t round, DnsType type, DnsAnswer answer) {
   const auto found = entries_.find(name);
-  if (found == entries_.end() || found->second->round != round || found->second->open_questions == 0) return;
+  if (found == entries_.end() || found->second->round != round || found->second->queries_in_flight == 0)
+    return;
   Entry& entry = *found->second;
   const bool addresses = answer.kind == DnsAnswer::Kind::kFound;
   (type == DnsType::kA ? entry.v4 : entry.v6) = std::move(answer);
-  if (--entry.open_questions == 0) {
+  if (--entry.queries_in_flight == 0) {
     if (!should_try_next_name(entry)) return finish_lookup(entry);
     ++entry.name_index;
     return query_next_name(entry);
@@ -242,7 +244,7 @@ void DnsResolver::on_grace_timeout(const std::string& name) {
 }
 
 void DnsResolver::finish_lookup(Entry& entry) {
-  entry.open_questions = 0;
+  entry.queries_in_flight = 0;
   entry.deadline.cancel();
   entry.grace_timer.cancel();
   store_answer(entry);
@@ -250,7 +252,7 @@ void DnsResolver::finish_lookup(Entry& entry) {
   if (has_usable_addresses(entry)) {
     notify_waiters(entry, entry.addresses);
   } else {
-    notify_waiters(entry, failure_of(entry));
+    notify_waiters(entry, make_lookup_error(entry));
   }
 }
 
@@ -309,7 +311,7 @@ void DnsResolver::report(const Entry& entry) const {
   options_.on_lookup(lookup);
 }
 
-Failure DnsResolver::failure_of(const Entry& entry) {
+Failure DnsResolver::make_lookup_error(const Entry& entry) {
   return fail(ErrorCode::kUnresolved, ErrorSource::kOrigin,
               "cannot resolve " + entry.name + ": " + entry.failure, true);
 }

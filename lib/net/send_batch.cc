@@ -10,7 +10,7 @@ namespace {
 
 constexpr unsigned kMaxSendsAtOnce = 256;
 
-IoResult result_of(long sent) {
+IoResult to_io_result(long sent) {
   if (sent >= 0) return {IoResult::Kind::kOk, static_cast<std::size_t>(sent), 0};
   const int error = static_cast<int>(-sent);
   if (error == EAGAIN || error == EWOULDBLOCK || error == EINTR) return {IoResult::Kind::kWouldBlock, 0, 0};
@@ -21,7 +21,7 @@ IoResult send_alone(int socket, const BatchedSend::Message& message) {
   IoRing::VectoredMessage pieces;
   pieces.set(message.first, message.second);
   const ssize_t sent = ::sendmsg(socket, &pieces.header, MSG_NOSIGNAL | MSG_DONTWAIT);
-  return result_of(sent < 0 ? -errno : sent);
+  return to_io_result(sent < 0 ? -errno : sent);
 }
 
 }  // namespace
@@ -51,7 +51,7 @@ void SendBatch::flush() {
   DeferredCallLink sends;
   sends.insert_before(waiting_);
   waiting_.unlink();
-  if (const bool is_one = sends.next == sends.prev; is_one || !open_ring()) {
+  if (const bool is_one = sends.next == sends.prev; is_one || !open_io_uring()) {
     for (DeferredCallLink* at = sends.next; at != &sends; at = at->next) {
       auto& send = static_cast<BatchedSend&>(*at);
       send.result_ = send_alone(send.socket_, send.owner_.pending_message());
@@ -68,7 +68,7 @@ void SendBatch::flush() {
 }
 
 // Opens the io_uring lazily, on the thread that uses it. Returns false if io_uring is unavailable.
-bool SendBatch::open_ring() {
+bool SendBatch::open_io_uring() {
   if (ring_ || ring_unavailable_) return !ring_unavailable_;
   Result<std::unique_ptr<IoRing>> ring = IoRing::create(IoRing::kNoFile, kMaxSendsAtOnce);
   ring_unavailable_ = !ring;
@@ -98,14 +98,14 @@ void SendBatch::send_via_io_uring(DeferredCallLink& sends) {
     ring_->submit();
     std::size_t open = submitted_.size();
     // Sends that the kernel did not accept keep the result kWouldBlock, so their owners retry them.
-    while (ring_->pop_unsubmitted()) --open;
+    while (ring_->pop_unsubmitted_operation()) --open;
     IoRing::Completion answer;
     while (open > 0) {
       if (!ring_->pop_completion(&answer)) {
         ring_->submit(1);
         continue;
       }
-      submitted_[answer.tag]->result_ = result_of(answer.result);
+      submitted_[answer.tag]->result_ = to_io_result(answer.result);
       --open;
     }
   }

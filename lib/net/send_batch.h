@@ -67,7 +67,7 @@ class SendBatch {
 
  private:
   friend class BatchedSend;
-  bool open_ring();
+  bool open_io_uring();
   void send_via_io_uring(DeferredCallLink& sends);
 
   DeferredCallLink waiting_;                     // sentinel of the circular list of scheduled sends

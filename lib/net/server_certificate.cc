@@ -22,7 +22,7 @@ ServerCertificate::ServerCertificate(std::string source, std::string chain_pem, 
     : source_(std::move(source)), texts_hash_(hash_bytes(chain_pem, hash_bytes(key_pem))) {
   Result<CertificateSummary> summary = summarize_certificates(chain_pem);
   if (!summary) {
-    set_broken(summary.error().context);
+    mark_invalid(summary.error().context);
     return;
   }
   summary_ = *std::move(summary);
@@ -30,16 +30,16 @@ ServerCertificate::ServerCertificate(std::string source, std::string chain_pem, 
   key_pem_ = std::move(key_pem);
 }
 
-ServerCertificate::ServerCertificate(std::string source, std::string trouble)
-    : source_(std::move(source)), error_message_(std::move(trouble)), state_(State::kBroken) {}
+ServerCertificate::ServerCertificate(std::string source, std::string load_error)
+    : source_(std::move(source)), error_message_(std::move(load_error)), state_(State::kBroken) {}
 
 ServerCertificate::~ServerCertificate() = default;
 
-bool ServerCertificate::matches_pem(std::string_view chain_pem, std::string_view key_pem) const {
+bool ServerCertificate::has_same_pem(std::string_view chain_pem, std::string_view key_pem) const {
   return texts_hash_ == hash_bytes(chain_pem, hash_bytes(key_pem));
 }
 
-void ServerCertificate::set_broken(const std::string& why) {
+void ServerCertificate::mark_invalid(const std::string& why) {
   error_message_ = "cannot use the certificate in " + source_ + ": " + why;
   state_.store(State::kBroken, std::memory_order_release);
 }
@@ -55,7 +55,7 @@ bool ServerCertificate::load() {
   if (decoded)
     state_.store(State::kLoaded, std::memory_order_release);
   else
-    set_broken(decoded.error().context);
+    mark_invalid(decoded.error().context);
   return !decoded;
 }
 
@@ -65,25 +65,27 @@ Result<void> ServerCertificate::decode() {
   if (!chain) return Failure(chain.error());
   decoded->chain = *std::move(chain);
   decoded->key = read_key_pem(key_pem_);
-  if (decoded->key == nullptr) return certificate_failure("its key is missing, broken or needs a passphrase");
+  if (decoded->key == nullptr)
+    return make_certificate_error("its key is missing, broken or needs a passphrase");
   if (X509_check_private_key(decoded->chain.front().get(), decoded->key.get()) != 1)
-    return certificate_failure("the key does not belong to the certificate");
+    return make_certificate_error("the key does not belong to the certificate");
   for (std::size_t i = 1; i < decoded->chain.size(); ++i) {
     if (sk_X509_push(decoded->issuers.get(), decoded->chain[i].get()) <= 0)
-      return certificate_failure("out of memory");
+      return make_certificate_error("out of memory");
   }
   decoded_ = std::move(decoded);
   // Try the certificate on a dummy connection, because OpenSSL has further requirements such as a minimum key
   // size.
   static SSL_CTX* const kTrials = SSL_CTX_new(TLS_server_method());
   const SslPtr trial(SSL_new(kTrials));
-  if (trial == nullptr || !install_on(trial.get())) return certificate_failure(pop_openssl_error());
+  if (trial == nullptr || !install_on_connection(trial.get()))
+    return make_certificate_error(pop_openssl_error());
   return {};
 }
 
 int ServerCertificate::key_type() const { return EVP_PKEY_get_base_id(decoded_->key.get()); }
 
-bool ServerCertificate::install_on(ssl_st* connection) const {
+bool ServerCertificate::install_on_connection(ssl_st* connection) const {
   return SSL_use_cert_and_key(connection, decoded_->chain.front().get(), decoded_->key.get(),
                               decoded_->issuers.get(), 1) == 1;
 }

@@ -24,14 +24,14 @@ class ServerCertificate {
   // is kBroken at once.
   ServerCertificate(std::string source, std::string chain_pem, std::string key_pem);
   // Creates a certificate in state kBroken, for files that cannot be read.
-  ServerCertificate(std::string source, std::string trouble);
+  ServerCertificate(std::string source, std::string load_error);
   ~ServerCertificate();
   ServerCertificate(const ServerCertificate&) = delete;
   ServerCertificate& operator=(const ServerCertificate&) = delete;
 
   const std::string& source() const { return source_; }
   const CertificateSummary& summary() const { return summary_; }
-  bool matches_pem(std::string_view chain_pem, std::string_view key_pem) const;
+  bool has_same_pem(std::string_view chain_pem, std::string_view key_pem) const;
   State state() const { return state_.load(std::memory_order_acquire); }
   // Decodes the chain and key unless already done. Returns true if this call found them to be invalid.
   bool load();
@@ -40,12 +40,12 @@ class ServerCertificate {
 
   // The key type of a loaded certificate. A connection can offer one certificate for each type of key.
   int key_type() const;
-  bool install_on(ssl_st* connection) const;
+  bool install_on_connection(ssl_st* connection) const;
 
  private:
   struct Decoded;
   Result<void> decode() REQUIRES(mutex_);
-  void set_broken(const std::string& why);
+  void mark_invalid(const std::string& why);
 
   const std::string source_;
   const std::uint64_t texts_hash_ = 0;

@@ -46,7 +46,7 @@ class MessageReader {
 
 }  // namespace
 
-bool is_service_name(std::string_view name) {
+bool is_srv_name(std::string_view name) {
   const std::size_t dot = name.find('.');
   return name.starts_with('_') && dot != std::string_view::npos && name.substr(dot).starts_with("._") &&
          name.find('.', dot + 1) != std::string_view::npos;
@@ -63,12 +63,12 @@ void order_srv_records(std::vector<ServiceRecord>& records, Random& random) {
     std::uint64_t total = 0;
     for (auto each = first; each != end; ++each) total += each->weight;
     // Zero-weight servers are sorted first, so they have a small chance of being chosen.
-    std::uint64_t left = random.u64() % (total + 1);
+    std::uint64_t left = random.next_u64() % (total + 1);
     auto chosen = first;
     while (chosen + 1 != end && chosen->weight < left) left -= (chosen++)->weight;
     // If all weights are zero, choose uniformly.
     if (total == 0)
-      chosen += static_cast<std::ptrdiff_t>(random.u64() % static_cast<std::uint64_t>(end - first));
+      chosen += static_cast<std::ptrdiff_t>(random.next_u64() % static_cast<std::uint64_t>(end - first));
     std::rotate(first, chosen, chosen + 1);
   }
 }
@@ -84,15 +84,15 @@ std::uint32_t min_answer_ttl_s(const unsigned char* packet, std::size_t size) {
     reader.skip_name();
     reader.skip(kTypeAndClass);
   }
-  std::uint32_t least = UINT32_MAX;
+  std::uint32_t min_ttl_s = UINT32_MAX;
   for (std::uint32_t i = 0; i < answers && reader.ok(); ++i) {
     reader.skip_name();
     reader.skip(kTypeAndClass);
-    least = std::min(least, reader.number(4));
+    min_ttl_s = std::min(min_ttl_s, reader.number(4));
     reader.skip(reader.number(2));
   }
   // RFC 2181 section 8: a TTL with the highest bit set is 0.
-  return !reader.ok() || least > INT32_MAX ? 0 : least;
+  return !reader.ok() || min_ttl_s > INT32_MAX ? 0 : min_ttl_s;
 }
 
 }  // namespace meridian

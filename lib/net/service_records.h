@@ -20,7 +20,7 @@ struct ServiceRecord {
 };
 
 // Returns true if `name` has the form of an SRV name, such as "_http._tcp.example.test".
-bool is_service_name(std::string_view name);
+bool is_srv_name(std::string_view name);
 
 // Sorts SRV records into the order in which a client tries them: by priority, then by weighted random choice
 // (RFC 2782, "Usage rules").

@@ -80,12 +80,12 @@ void SessionTicketKeys::derive_keys() {
 
 void SessionTicketKeys::install(SSL_CTX* context) {
   SSL_CTX_set_app_data(context, this);
-  SSL_CTX_set_tlsext_ticket_key_evp_cb(context, on_ticket);
+  SSL_CTX_set_tlsext_ticket_key_evp_cb(context, ticket_key_callback);
   SSL_CTX_set_timeout(context, static_cast<long>(life_ms_ / 1000));
 }
 
-int SessionTicketKeys::on_ticket(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
-                                 EVP_MAC_CTX* mac, int sealing) {
+int SessionTicketKeys::ticket_key_callback(SSL* ssl, unsigned char* name, unsigned char* iv,
+                                           EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac, int sealing) {
   auto* keys = static_cast<SessionTicketKeys*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
   if (sealing == 1) return keys->init_encryption(name, iv, cipher, mac);
   const int opened = keys->init_decryption(name, iv, cipher, mac);

@@ -36,8 +36,8 @@ class SessionTicketKeys {
     std::array<unsigned char, 32> mac;
     std::int64_t created_ms;  // creation time on the monotonic clock
   };
-  static int on_ticket(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
-                       EVP_MAC_CTX* mac, int sealing);
+  static int ticket_key_callback(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
+                                 EVP_MAC_CTX* mac, int sealing);
   static bool generate_key(Key& key, std::int64_t now_ms);
   int init_encryption(unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac);
   int init_decryption(const unsigned char* name, const unsigned char* iv, EVP_CIPHER_CTX* cipher,

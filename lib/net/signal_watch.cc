@@ -9,7 +9,7 @@
 namespace meridian {
 namespace {
 
-sigset_t set_of(std::initializer_list<int> signals) {
+sigset_t make_signal_set(std::initializer_list<int> signals) {
   sigset_t set;
   sigemptyset(&set);
   for (const int signal : signals) sigaddset(&set, signal);
@@ -17,14 +17,14 @@ sigset_t set_of(std::initializer_list<int> signals) {
 }
 
 int open_for(std::initializer_list<int> signals) {
-  const sigset_t set = set_of(signals);
+  const sigset_t set = make_signal_set(signals);
   return ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
 }
 
 }  // namespace
 
-void SignalWatch::block(std::initializer_list<int> signals) {
-  const sigset_t set = set_of(signals);
+void SignalWatch::block_signals(std::initializer_list<int> signals) {
+  const sigset_t set = make_signal_set(signals);
   ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
 }
 

@@ -13,7 +13,7 @@ class SignalWatch final : FdHandler {
  public:
   // Blocks the signals in this thread and in all threads that it starts later, so that only the watch
   // receives them. Call this before any other thread runs.
-  static void block(std::initializer_list<int> signals);
+  static void block_signals(std::initializer_list<int> signals);
 
   SignalWatch(EventLoop& loop, std::initializer_list<int> signals, std::function<void(int)> on_signal);
   ~SignalWatch();

@@ -14,21 +14,22 @@
 
 namespace meridian {
 
-SniContext::SniContext(Options options, std::shared_ptr<CertificateStore> store, Logger logger)
+SniTlsContext::SniTlsContext(Options options, std::shared_ptr<CertificateStore> store, Logger logger)
     : options_(std::move(options)), store_(std::move(store)), logger_(std::move(logger)) {}
 
-SniContext::~SniContext() { SSL_CTX_free(context_); }
+SniTlsContext::~SniTlsContext() { SSL_CTX_free(context_); }
 
-Result<std::shared_ptr<SniContext>> SniContext::create(const Options& options,
-                                                       std::shared_ptr<CertificateStore> store,
-                                                       Logger logger) {
-  std::shared_ptr<SniContext> made(new SniContext(options, std::move(store), std::move(logger)));
+Result<std::shared_ptr<SniTlsContext>> SniTlsContext::create(const Options& options,
+                                                             std::shared_ptr<CertificateStore> store,
+                                                             Logger logger) {
+  std::shared_ptr<SniTlsContext> made(new SniTlsContext(options, std::move(store), std::move(logger)));
   Result<std::vector<unsigned char>> alpn = encode_alpn_list(options.alpn);
   if (!alpn) return Failure(std::move(alpn.error()));
   made->alpn_ = *std::move(alpn);
   SSL_CTX* const context = made->context_ = SSL_CTX_new(TLS_server_method());
-  if (context == nullptr) return tls_failure("cannot create a TLS context", ErrorSource::kEdge);
-  if (Result<void> set = set_common_options(context, options.min_version); !set) return Failure(set.error());
+  if (context == nullptr) return make_tls_error("cannot create a TLS context", ErrorSource::kEdge);
+  if (Result<void> set = set_default_tls_options(context, options.min_version); !set)
+    return Failure(set.error());
   SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 1);
@@ -40,18 +41,18 @@ Result<std::shared_ptr<SniContext>> SniContext::create(const Options& options,
   return made;
 }
 
-void SniContext::set_settings(std::shared_ptr<const SniSettings> offer) {
+void SniTlsContext::set_settings(std::shared_ptr<const SniSettings> new_settings) {
   const MutexLock lock(mutex_);
-  settings_.swap(offer);
+  settings_.swap(new_settings);
 }
 
-std::shared_ptr<const SniSettings> SniContext::current_settings() const {
+std::shared_ptr<const SniSettings> SniTlsContext::current_settings() const {
   const MutexLock lock(mutex_);
   return settings_;
 }
 
-std::unique_ptr<Stream> SniContext::accept(EventLoop& loop, int fd, const SocketAddress& peer,
-                                           RejectionListener& watcher) {
+std::unique_ptr<Stream> SniTlsContext::accept(EventLoop& loop, int fd, const SocketAddress& peer,
+                                              ConnectionRejectionListener& watcher) {
   SslPtr ssl(SSL_new(context_));
   if (ssl == nullptr) {
     ERR_clear_error();

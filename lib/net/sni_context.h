@@ -25,7 +25,7 @@ namespace meridian {
 struct SniSettings {
   // The handshake settings of a host's site.
   struct Host {
-    std::shared_ptr<const ClientCaStore> client_authority;  // nullptr if no client certificate is requested
+    std::shared_ptr<const ClientCaStore> client_ca_store;  // nullptr if no client certificate is requested
   };
   // Looks up a lower-case host name ("" if the client sent no SNI). Returns nullopt if no site has that host.
   // Thread-safe.
@@ -40,7 +40,7 @@ struct SniSettings {
 
 // The TLS context of a client-facing listener, shared by all workers. The SNI host name (RFC 6066) selects
 // the certificate and whether a client certificate is requested. Thread-safe.
-class SniContext : public std::enable_shared_from_this<SniContext> {
+class SniTlsContext : public std::enable_shared_from_this<SniTlsContext> {
  public:
   struct Options {
     std::string min_version = "1.2";  // "1.2" or "1.3"
@@ -50,27 +50,27 @@ class SniContext : public std::enable_shared_from_this<SniContext> {
   // Logs that a certificate is invalid. May be called from any thread.
 
   // Creates the context. Call set_settings() before accepting the first connection.
-  [[nodiscard]] static Result<std::shared_ptr<SniContext>> create(const Options& options,
-                                                                  std::shared_ptr<CertificateStore> store,
-                                                                  Logger logger);
-  ~SniContext();
-  SniContext(const SniContext&) = delete;
-  SniContext& operator=(const SniContext&) = delete;
+  [[nodiscard]] static Result<std::shared_ptr<SniTlsContext>> create(const Options& options,
+                                                                     std::shared_ptr<CertificateStore> store,
+                                                                     Logger logger);
+  ~SniTlsContext();
+  SniTlsContext(const SniTlsContext&) = delete;
+  SniTlsContext& operator=(const SniTlsContext&) = delete;
 
   const Options& options() const { return options_; }
   // Replaces the settings for all future handshakes.
-  void set_settings(std::shared_ptr<const SniSettings> offer);
+  void set_settings(std::shared_ptr<const SniSettings> new_settings);
   std::shared_ptr<const SniSettings> current_settings() const;
   const TlsServerContext::HandshakeCounters& handshake_counters() const { return handshakes_; }
 
   // Wraps a newly accepted socket in a server-side TLS stream. If out of memory, closes the descriptor and
   // returns nullptr. `watcher` must outlive the stream.
   std::unique_ptr<Stream> accept(EventLoop& loop, int fd, const SocketAddress& peer,
-                                 RejectionListener& watcher);
+                                 ConnectionRejectionListener& watcher);
 
  private:
   friend class SniHandshake;
-  SniContext(Options options, std::shared_ptr<CertificateStore> store, Logger logger);
+  SniTlsContext(Options options, std::shared_ptr<CertificateStore> store, Logger logger);
 
   const Options options_;
   const std::shared_ptr<CertificateStore> store_;

@@ -24,7 +24,7 @@ std::string_view hello_extension(SSL* ssl, unsigned int type) {
 
 // Returns the SNI host name, or "" if there is none or it is an IP address, which RFC 6066 section 3 forbids.
 // OpenSSL validates the extension's lengths later, and allows only one name.
-std::string named_host(SSL* ssl) {
+std::string sni_host_name(SSL* ssl) {
   constexpr std::size_t kHeadBytes = 5;  // list length (2), name type (1), name length (2)
   std::string_view name = hello_extension(ssl, TLSEXT_TYPE_server_name);
   name.remove_prefix(std::min(kHeadBytes, name.size()));
@@ -40,7 +40,7 @@ bool is_dns_name(std::string_view host) {
 }
 
 // Returns true if the client offers only "acme-tls/1", as a validating CA must (RFC 8737 section 3).
-bool asks_for_challenge(SSL* ssl) {
+bool offers_only_acme_alpn(SSL* ssl) {
   constexpr std::size_t kHeadBytes = 2;
   const std::string_view names = hello_extension(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation);
   return names.size() > kHeadBytes && names.substr(kHeadBytes) == kChallengeProtocol;
@@ -56,8 +56,8 @@ struct SniHandshake::CertificateWait {
   Timer timer;
 };
 
-SniHandshake::SniHandshake(EventLoop& loop, SniContext& context, const SocketAddress& peer,
-                           RejectionListener& watcher)
+SniHandshake::SniHandshake(EventLoop& loop, SniTlsContext& context, const SocketAddress& peer,
+                           ConnectionRejectionListener& watcher)
     : loop_(loop), context_(context), peer_(peer), watcher_(watcher) {}
 
 SniHandshake::~SniHandshake() { end_certificate_wait(); }
@@ -73,7 +73,7 @@ void SniHandshake::install_callbacks(SSL_CTX* context) {
       [](SSL* ssl, void*) {
         const CertificateIndex::Certificates& chosen = from_ssl(ssl).chosen_;
         return std::all_of(chosen.begin(), chosen.end(),
-                           [&](const auto& each) { return each->install_on(ssl); })
+                           [&](const auto& each) { return each->install_on_connection(ssl); })
                    ? 1
                    : 0;
       },
@@ -83,7 +83,8 @@ void SniHandshake::install_callbacks(SSL_CTX* context) {
       [](SSL* ssl, const unsigned char** chosen, unsigned char* size, const unsigned char* offered,
          unsigned int offered_size, void*) {
         if (!from_ssl(ssl).is_acme_challenge_)
-          return choose_alpn(ssl, chosen, size, offered, offered_size, &from_ssl(ssl).context_.alpn_);
+          return select_alpn_protocol(ssl, chosen, size, offered, offered_size,
+                                      &from_ssl(ssl).context_.alpn_);
         *chosen = reinterpret_cast<const unsigned char*>(kChallengeProtocol.data() + 1);
         *size = static_cast<unsigned char>(kChallengeProtocol.size() - 1);
         return SSL_TLSEXT_ERR_OK;
@@ -91,40 +92,44 @@ void SniHandshake::install_callbacks(SSL_CTX* context) {
       nullptr);
 }
 
-void SniHandshake::attach(SSL* ssl, std::function<void()> go_on) {
+void SniHandshake::attach(SSL* ssl, std::function<void()> resume) {
   ssl_ = ssl;
-  resume_ = std::move(go_on);
+  resume_ = std::move(resume);
   SSL_set_app_data(ssl, this);
 }
 
 int SniHandshake::on_client_hello(int& alert) {
   // This is the second ClientHello after a HelloRetryRequest; the certificates are already selected.
   if (!chosen_.empty()) return SSL_CLIENT_HELLO_SUCCESS;
-  const std::shared_ptr<const SniSettings> offer = context_.current_settings();
-  std::string host = named_host(ssl_);
-  if (asks_for_challenge(ssl_))
+  const std::shared_ptr<const SniSettings> sni_settings = context_.current_settings();
+  std::string host = sni_host_name(ssl_);
+  if (offers_only_acme_alpn(ssl_))
     return accept_acme_challenge(host) ? SSL_CLIENT_HELLO_SUCCESS
                                        : reject_handshake("tls-no-certificate", alert);
-  const std::vector<std::string>& balancers = offer->balancer_names;
-  if (std::find(balancers.begin(), balancers.end(), host) != balancers.end() && !offer->find_host(host))
+  const std::vector<std::string>& balancers = sni_settings->balancer_names;
+  if (std::find(balancers.begin(), balancers.end(), host) != balancers.end() &&
+      !sni_settings->find_host(host))
     host.clear();
-  const std::optional<SniSettings::Host> site = is_dns_name(host) ? offer->find_host(host) : std::nullopt;
-  if (!site && !host.empty() && !offer->serves_any_name) return reject_handshake("tls-unknown-name", alert);
-  if (site && !host.empty() && !select_host_certificates(*offer, host) && !std::exchange(has_waited_, true)) {
+  const std::optional<SniSettings::Host> site =
+      is_dns_name(host) ? sni_settings->find_host(host) : std::nullopt;
+  if (!site && !host.empty() && !sni_settings->serves_any_name)
+    return reject_handshake("tls-unknown-name", alert);
+  if (site && !host.empty() && !select_host_certificates(*sni_settings, host) &&
+      !std::exchange(has_waited_, true)) {
     const CertificateStore::WaitResult wait = begin_certificate_wait(host);
     if (wait == CertificateStore::WaitResult::kBegun) return SSL_CLIENT_HELLO_RETRY;
     if (wait == CertificateStore::WaitResult::kTooMany)
       return reject_handshake("tls-too-many-waiting", alert);
   }
-  if (chosen_.empty() && !select_default_certificate(*offer, !host.empty()))
+  if (chosen_.empty() && !select_default_certificate(*sni_settings, !host.empty()))
     return reject_handshake("tls-no-certificate", alert);
-  if (site) client_authority_ = site->client_authority;
-  if (client_authority_ != nullptr && !client_authority_->request_client_certificate(ssl_)) {
+  if (site) client_ca_store_ = site->client_ca_store;
+  if (client_ca_store_ != nullptr && !client_ca_store_->request_client_certificate(ssl_)) {
     alert = SSL_AD_INTERNAL_ERROR;
     return SSL_CLIENT_HELLO_ERROR;
   }
-  set_session_context(client_authority_ == nullptr ? std::string_view("open") : client_authority_->digest(),
-                      host);
+  set_session_id_context(client_ca_store_ == nullptr ? std::string_view("open") : client_ca_store_->digest(),
+                         host);
   return SSL_CLIENT_HELLO_SUCCESS;
 }
 
@@ -132,14 +137,14 @@ bool SniHandshake::accept_acme_challenge(const std::string& host) {
   is_acme_challenge_ = select_certificates({context_.store_->challenge_certificate(host)});
   SSL_set_num_tickets(ssl_, 0);
   SSL_set_options(ssl_, SSL_OP_NO_TICKET);
-  set_session_context("challenge", host);
+  set_session_id_context("challenge", host);
   return is_acme_challenge_;
 }
 
 // Certificate files take precedence; a managed certificate is used only if they are missing, invalid or
 // expired.
-bool SniHandshake::select_host_certificates(const SniSettings& offer, const std::string& host) {
-  CertificateIndex::Certificates candidates = offer.files->find(host);
+bool SniHandshake::select_host_certificates(const SniSettings& sni_settings, const std::string& host) {
+  CertificateIndex::Certificates candidates = sni_settings.files->find(host);
   const std::int64_t now_ms = context_.store_->clock().wall_ms();
   const auto is_served_by = [&](const CertificateIndex::Certificates& some) {
     if (!select_certificates(some)) return false;
@@ -157,14 +162,14 @@ bool SniHandshake::select_host_certificates(const SniSettings& offer, const std:
   return select_certificates(std::move(candidates));
 }
 
-bool SniHandshake::select_default_certificate(const SniSettings& offer, bool names_host) {
-  const CertificateIndex::Certificates& files = offer.files->all();
-  if (names_host) return offer.has_default && select_certificates({files.front()});
+bool SniHandshake::select_default_certificate(const SniSettings& sni_settings, bool names_host) {
+  const CertificateIndex::Certificates& files = sni_settings.files->all();
+  if (names_host) return sni_settings.has_default && select_certificates({files.front()});
   const auto is_taken = [this](const auto& each) { return select_certificates({each}); };
   const auto is_valid_and_taken = [&, now_ms = context_.store_->clock().wall_ms()](const auto& each) {
     return now_ms < each->summary().validity.not_after_ms && is_taken(each);
   };
-  return (!offer.has_default && std::any_of(files.begin(), files.end(), is_valid_and_taken)) ||
+  return (!sni_settings.has_default && std::any_of(files.begin(), files.end(), is_valid_and_taken)) ||
          std::any_of(files.begin(), files.end(), is_taken) ||
          select_certificates({context_.store_->any_managed_certificate()});
 }
@@ -190,16 +195,16 @@ bool SniHandshake::select_certificates(CertificateIndex::Certificates candidates
 }
 
 CertificateStore::WaitResult SniHandshake::begin_certificate_wait(const std::string& host) {
-  const auto go_on = [this] {
+  const auto resume = [this] {
     const std::function<void()> next = resume_;
     end_certificate_wait();
     next();
   };
-  waiting_ = std::make_shared<CertificateWait>(loop_, host, go_on);
-  waiting_->waiter = {&loop_, [go_on, still = std::weak_ptr<CertificateWait>(waiting_)] {
-                        if (!still.expired()) go_on();
+  waiting_ = std::make_shared<CertificateWait>(loop_, host, resume);
+  waiting_->waiter = {&loop_, [resume, still = std::weak_ptr<CertificateWait>(waiting_)] {
+                        if (!still.expired()) resume();
                       }};
-  const CertificateStore::WaitResult wait = context_.store_->begin_wait(host, waiting_->waiter);
+  const CertificateStore::WaitResult wait = context_.store_->begin_certificate_wait(host, waiting_->waiter);
   if (wait == CertificateStore::WaitResult::kBegun)
     waiting_->timer.arm(CertificateStore::kMaxWaitMs);
   else
@@ -209,13 +214,13 @@ CertificateStore::WaitResult SniHandshake::begin_certificate_wait(const std::str
 
 void SniHandshake::end_certificate_wait() {
   if (waiting_ == nullptr) return;
-  context_.store_->end_wait(waiting_->host, waiting_->waiter);
+  context_.store_->end_certificate_wait(waiting_->host, waiting_->waiter);
   waiting_.reset();
 }
 
 // OpenSSL resumes a session only within the same session ID context. A ticket carries the client certificate
 // and its verification result, so the context includes the host and the trusted CAs.
-void SniHandshake::set_session_context(std::string_view settings, const std::string& host) {
+void SniHandshake::set_session_id_context(std::string_view settings, const std::string& host) {
   const std::string context = sha256(std::to_string(host.size()) + " " + host + std::string(settings));
   SSL_set_session_id_context(ssl_, reinterpret_cast<const unsigned char*>(context.data()),
                              SSL_MAX_SID_CTX_LENGTH);
@@ -228,9 +233,9 @@ int SniHandshake::reject_handshake(std::string_view reason, int& alert) {
 }
 
 void SniHandshake::finish() {
-  if (client_authority_ != nullptr)
-    client_certificate_ = std::make_unique<PresentedCertificate>(ssl_, *client_authority_);
-  client_authority_.reset();
+  if (client_ca_store_ != nullptr)
+    client_certificate_ = std::make_unique<PresentedClientCertificate>(ssl_, *client_ca_store_);
+  client_ca_store_.reset();
   chosen_ = CertificateIndex::Certificates();
 }
 

@@ -17,7 +17,8 @@ namespace meridian {
 class SniHandshake {
  public:
   // All arguments must outlive this object.
-  SniHandshake(EventLoop& loop, SniContext& context, const SocketAddress& peer, RejectionListener& watcher);
+  SniHandshake(EventLoop& loop, SniTlsContext& context, const SocketAddress& peer,
+               ConnectionRejectionListener& watcher);
   ~SniHandshake();
   SniHandshake(const SniHandshake&) = delete;
   SniHandshake& operator=(const SniHandshake&) = delete;
@@ -25,7 +26,7 @@ class SniHandshake {
   // Installs the OpenSSL callbacks that dispatch to each connection's SniHandshake.
   static void install_callbacks(SSL_CTX* context);
   // Binds this object to `ssl`. `go_on` resumes a suspended handshake, and may destroy this object.
-  void attach(SSL* ssl, std::function<void()> go_on);
+  void attach(SSL* ssl, std::function<void()> resume);
   // Stops waiting for a certificate. Call when the suspended handshake resumes or is abandoned.
   void end_certificate_wait();
   // Records the client certificate and releases handshake state. Call after a successful handshake.
@@ -34,29 +35,29 @@ class SniHandshake {
   // Returns true if the client is a CA performing TLS-ALPN-01 validation (RFC 8737). Such a connection
   // carries no application data.
   bool is_acme_challenge() const { return is_acme_challenge_; }
-  const PresentedCertificate* client_certificate() const { return client_certificate_.get(); }
+  const PresentedClientCertificate* client_certificate() const { return client_certificate_.get(); }
 
  private:
   struct CertificateWait;
   static SniHandshake& from_ssl(SSL* ssl);
   int on_client_hello(int& alert);
   bool accept_acme_challenge(const std::string& host);
-  bool select_host_certificates(const SniSettings& offer, const std::string& host);
-  bool select_default_certificate(const SniSettings& offer, bool names_host);
+  bool select_host_certificates(const SniSettings& sni_settings, const std::string& host);
+  bool select_default_certificate(const SniSettings& sni_settings, bool names_host);
   bool select_certificates(CertificateIndex::Certificates candidates);
   CertificateStore::WaitResult begin_certificate_wait(const std::string& host);
-  void set_session_context(std::string_view settings, const std::string& host);
+  void set_session_id_context(std::string_view settings, const std::string& host);
   int reject_handshake(std::string_view reason, int& alert);
 
   EventLoop& loop_;
-  SniContext& context_;
+  SniTlsContext& context_;
   const SocketAddress& peer_;
-  RejectionListener& watcher_;
+  ConnectionRejectionListener& watcher_;
   SSL* ssl_ = nullptr;
   std::function<void()> resume_;
   CertificateIndex::Certificates chosen_;  // selected certificates, one per key type
-  std::shared_ptr<const ClientCaStore> client_authority_;
-  std::unique_ptr<PresentedCertificate> client_certificate_;
+  std::shared_ptr<const ClientCaStore> client_ca_store_;
+  std::unique_ptr<PresentedClientCertificate> client_certificate_;
   std::shared_ptr<CertificateWait> waiting_;
   bool has_waited_ = false;
   bool is_acme_challenge_ = false;

@@ -7,8 +7,8 @@
 namespace meridian {
 
 // The cache entry for one SRV name.
-struct SrvResolver::Service {
-  Service(EventLoop& loop, std::string its_name)
+struct SrvResolver::CachedService {
+  CachedService(EventLoop& loop, std::string its_name)
       : name(std::move(its_name)), grace_timer(loop, [this] { on_grace_timeout(); }) {}
   // Serves the stale records to the waiters while the query continues.
   void on_grace_timeout() {
@@ -37,7 +37,7 @@ class SrvResolver::Lookup final : public Operation {
   Lookup(SrvResolver& resolver, Resolver::Done done)
       : resolver_(resolver),
         done_(std::move(done)),
-        next_(resolver.loop_, [this] { is_asking_ ? finish() : resolve_targets(); }),
+        next_(resolver.loop_, [this] { is_resolving_targets_ ? finish() : resolve_targets(); }),
         others_(resolver.loop_, [this] { finish(); }) {}
   ~Lookup() override {
     if (service_ != nullptr) std::erase(service_->waiting, this);
@@ -45,12 +45,12 @@ class SrvResolver::Lookup final : public Operation {
   Lookup(const Lookup&) = delete;
   Lookup& operator=(const Lookup&) = delete;
 
-  void wait_for(Service& service) {
+  void wait_for(CachedService& service) {
     service_ = &service;
     service.waiting.push_back(this);
   }
-  void forget_service() { service_ = nullptr; }
-  void accept_records(const Service& service) {
+  void detach_from_service() { service_ = nullptr; }
+  void accept_records(const CachedService& service) {
     service_ = nullptr;
     records_ = service.records;
     order_srv_records(records_, resolver_.loop_.random());
@@ -64,12 +64,12 @@ class SrvResolver::Lookup final : public Operation {
   // Resolves the targets; cached answers arrive synchronously. The trailing dot bypasses the search list,
   // since SRV targets are fully qualified.
   void resolve_targets() {
-    is_asking_ = true;
+    is_resolving_targets_ = true;
     open_ = records_.size();
     found_.resize(records_.size());
-    questions_.resize(records_.size());
+    address_lookups_.resize(records_.size());
     for (std::size_t i = 0; i < records_.size(); ++i) {
-      questions_[i] = resolver_.hosts_.resolve(
+      address_lookups_[i] = resolver_.hosts_.resolve(
           records_[i].host + ".", records_[i].port,
           [this, i](Result<std::vector<SocketAddress>> addresses) { on_host(i, std::move(addresses)); });
     }
@@ -89,7 +89,7 @@ class SrvResolver::Lookup final : public Operation {
   void finish() {
     next_.cancel();
     others_.cancel();
-    questions_.clear();
+    address_lookups_.clear();
     std::vector<SocketAddress> all;
     for (const auto& addresses : found_) all.insert(all.end(), addresses.begin(), addresses.end());
     const Resolver::Done done = std::move(done_);
@@ -99,12 +99,13 @@ class SrvResolver::Lookup final : public Operation {
 
   SrvResolver& resolver_;
   Resolver::Done done_;
-  Service* service_ = nullptr;  // set while waiting for this service's records
+  CachedService* service_ = nullptr;  // set while waiting for this service's records
   std::vector<ServiceRecord> records_;
-  std::vector<std::vector<SocketAddress>> found_;      // resolved addresses, indexed like `records_`
-  std::vector<std::unique_ptr<Operation>> questions_;  // pending address lookups, indexed like `records_`
+  std::vector<std::vector<SocketAddress>> found_;  // resolved addresses, indexed like `records_`
+  std::vector<std::unique_ptr<Operation>>
+      address_lookups_;  // pending address lookups, indexed like `records_`
   std::size_t open_ = 0;
-  bool is_asking_ = false;  // true once the targets' addresses are being resolved
+  bool is_resolving_targets_ = false;  // true once the targets' addresses are being resolved
   Error error_;
   DeferredCall next_;
   Timer others_;
@@ -115,12 +116,12 @@ SrvResolver::SrvResolver(EventLoop& loop, DnsClient& dns, Resolver& hosts, const
 
 SrvResolver::~SrvResolver() {
   for (const auto& [name, service] : services_) {
-    for (Lookup* const lookup : service->waiting) lookup->forget_service();
+    for (Lookup* const lookup : service->waiting) lookup->detach_from_service();
   }
 }
 
 std::unique_ptr<Operation> SrvResolver::resolve(const std::string& name, Resolver::Done done) {
-  Service& service = find_or_add_service(name);
+  CachedService& service = find_or_add_service(name);
   if (!service.is_open && service.refresh_at_ms <= loop_.now_ms()) send_query(service);
   auto lookup = std::make_unique<Lookup>(*this, std::move(done));
   // While DNS is failing, serve stale records at once instead of waiting for the query.
@@ -132,23 +133,23 @@ std::unique_ptr<Operation> SrvResolver::resolve(const std::string& name, Resolve
   return lookup;
 }
 
-SrvResolver::Service& SrvResolver::find_or_add_service(const std::string& name) {
+SrvResolver::CachedService& SrvResolver::find_or_add_service(const std::string& name) {
   if (const auto found = services_.find(name); found != services_.end()) return *found->second;
   if (services_.size() >= Resolver::kMaxCachedNames) {
     std::erase_if(services_, [this](const auto& each) {
       return !each.second->is_open && each.second->refresh_at_ms <= loop_.now_ms();
     });
   }
-  return *services_.emplace(name, std::make_unique<Service>(loop_, name)).first->second;
+  return *services_.emplace(name, std::make_unique<CachedService>(loop_, name)).first->second;
 }
 
-bool SrvResolver::has_usable_records(const Service& service) const {
+bool SrvResolver::has_usable_records(const CachedService& service) const {
   const std::int64_t now_ms = loop_.now_ms();
   return !service.records.empty() && now_ms < service.good_until_ms + Resolver::kMaxStaleMs &&
          (service.gone_until_ms == 0 || now_ms < service.gone_until_ms);
 }
 
-void SrvResolver::send_query(Service& service) {
+void SrvResolver::send_query(CachedService& service) {
   if (!service.is_open) {
     service.is_open = true;
     service.name_index = 0;
@@ -163,7 +164,7 @@ void SrvResolver::send_query(Service& service) {
 
 // Returns true if the next search list candidate should be tried. A name that resolved before and is briefly
 // missing must not be replaced by a later candidate; earlier candidates never resolved.
-bool SrvResolver::should_try_next_name(const Service& service, const DnsAnswer& answer) const {
+bool SrvResolver::should_try_next_name(const CachedService& service, const DnsAnswer& answer) const {
   using Kind = DnsAnswer::Kind;
   if (answer.kind == Kind::kFound || service.name_index + 1 == service.full_names.size()) return false;
   if (!has_usable_records(service)) return true;
@@ -173,7 +174,7 @@ bool SrvResolver::should_try_next_name(const Service& service, const DnsAnswer& 
 void SrvResolver::on_answer(const std::string& name, std::uint64_t round, DnsAnswer answer) {
   const auto found = services_.find(name);
   if (found == services_.end() || found->second->round != round) return;
-  Service& service = *found->second;
+  CachedService& service = *found->second;
   if (should_try_next_name(service, answer)) {
     ++service.name_index;
     return send_query(service);
@@ -185,7 +186,7 @@ void SrvResolver::on_answer(const std::string& name, std::uint64_t round, DnsAns
   notify_waiters(service);
 }
 
-void SrvResolver::store_answer(Service& service, DnsAnswer answer) {
+void SrvResolver::store_answer(CachedService& service, DnsAnswer answer) {
   const std::int64_t now_ms = loop_.now_ms();
   if (answer.kind == DnsAnswer::Kind::kFound) {
     const std::int64_t ttl_ms = std::max(std::min(answer.ttl_ms, options_.max_ttl_ms), options_.min_ttl_ms);
@@ -202,7 +203,7 @@ void SrvResolver::store_answer(Service& service, DnsAnswer answer) {
   if (!has_usable_records(service)) service.records.clear();
 }
 
-void SrvResolver::report_lookup(const Service& service, const DnsAnswer& answer) const {
+void SrvResolver::report_lookup(const CachedService& service, const DnsAnswer& answer) const {
   using End = Resolver::LookupOutcome::Status;
   Resolver::LookupOutcome lookup;
   lookup.name = service.name;
@@ -218,7 +219,7 @@ void SrvResolver::report_lookup(const Service& service, const DnsAnswer& answer)
   options_.on_lookup(lookup);
 }
 
-void SrvResolver::notify_waiters(Service& service) {
+void SrvResolver::notify_waiters(CachedService& service) {
   for (Lookup* const lookup : std::exchange(service.waiting, {})) lookup->accept_records(service);
 }
 

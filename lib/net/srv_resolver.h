@@ -33,23 +33,23 @@ class SrvResolver {
   [[nodiscard]] std::unique_ptr<Operation> resolve(const std::string& name, Resolver::Done done);
 
  private:
-  struct Service;
+  struct CachedService;
   class Lookup;
 
-  Service& find_or_add_service(const std::string& name);
-  bool has_usable_records(const Service& service) const;
-  void send_query(Service& service);
-  bool should_try_next_name(const Service& service, const DnsAnswer& answer) const;
+  CachedService& find_or_add_service(const std::string& name);
+  bool has_usable_records(const CachedService& service) const;
+  void send_query(CachedService& service);
+  bool should_try_next_name(const CachedService& service, const DnsAnswer& answer) const;
   void on_answer(const std::string& name, std::uint64_t round, DnsAnswer answer);
-  void store_answer(Service& service, DnsAnswer answer);
-  void report_lookup(const Service& service, const DnsAnswer& answer) const;
-  static void notify_waiters(Service& service);
+  void store_answer(CachedService& service, DnsAnswer answer);
+  void report_lookup(const CachedService& service, const DnsAnswer& answer) const;
+  static void notify_waiters(CachedService& service);
 
   EventLoop& loop_;
   DnsClient& dns_;
   Resolver& hosts_;
   const Resolver::Options& options_;
-  std::unordered_map<std::string, std::unique_ptr<Service>> services_;
+  std::unordered_map<std::string, std::unique_ptr<CachedService>> services_;
 };
 
 }  // namespace meridian

@@ -30,17 +30,17 @@ class StreamHandler {
   ~StreamHandler() = default;
 };
 
-class PresentedCertificate;
+class PresentedClientCertificate;
 
 // Is notified of connections that are rejected before they can carry a request. Called on the connection's
 // loop.
-class RejectionListener {
+class ConnectionRejectionListener {
  public:
   // `reason` is a stable token, such as "tls-unknown-name".
   virtual void on_rejected(std::string_view reason, const SocketAddress& peer) = 0;
 
  protected:
-  ~RejectionListener() = default;
+  ~ConnectionRejectionListener() = default;
 };
 
 struct TlsInfo {
@@ -59,7 +59,7 @@ struct TlsInfo {
   std::int64_t client_until_ms = 0;  // certificate expiry as Unix time
   // The client's response to the certificate request, or nullptr if none was requested. SniContext
   // connections set this instead of the client fields above.
-  const PresentedCertificate* client_certificate = nullptr;
+  const PresentedClientCertificate* client_certificate = nullptr;
 };
 
 // A non-blocking byte stream on one loop: TCP, TLS over TCP, or an in-memory pair for tests. Readiness is
@@ -94,7 +94,7 @@ class Stream {
   virtual std::size_t unacked_bytes() const { return 0; }
   // True when the peer of an idle connection has sent data or disconnected, so that the connection can no
   // longer be used.
-  virtual bool stale() const = 0;
+  virtual bool is_unfit_for_reuse() const = 0;
   virtual int fd() const = 0;  // -1 for in-memory streams
   // A description of the last kError if errno is not specific enough, as for a TLS failure. Otherwise empty.
   virtual std::string_view error_detail() const { return {}; }

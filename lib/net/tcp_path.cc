@@ -6,7 +6,7 @@
 
 namespace meridian {
 
-std::uint64_t round_trip_us(int socket) {
+std::uint64_t tcp_rtt_us(int socket) {
   tcp_info info{};
   socklen_t size = sizeof info;
   if (socket < 0 || ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return 0;

@@ -7,7 +7,7 @@
 namespace meridian {
 
 // Returns the smoothed RTT, or 0 if it is unknown or `socket` is not a TCP socket.
-std::uint64_t round_trip_us(int socket);
+std::uint64_t tcp_rtt_us(int socket);
 
 // Sets TCP_NOTSENT_LOWAT: the socket accepts no more data while it holds `bytes` unsent bytes. In-flight
 // bytes do not count.

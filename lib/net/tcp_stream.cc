@@ -45,7 +45,7 @@ class TcpStream final : public Stream, private FdHandler {
   const SocketAddress& peer() const override { return socket_.peer(); }
   const SocketAddress& local() const override { return socket_.local(); }
   std::size_t unacked_bytes() const override { return socket_.unacked_bytes(); }
-  bool stale() const override { return socket_.readable(); }
+  bool is_unfit_for_reuse() const override { return socket_.is_readable(); }
   int fd() const override { return socket_.fd(); }
 
  private:
@@ -97,7 +97,7 @@ IoResult TcpSocket::read(char* to, std::size_t size) {
 }
 
 // Remembers a reset, because the kernel reports it only once and a later read would see a clean EOF.
-IoResult TcpSocket::write_failure() {
+IoResult TcpSocket::handle_write_error() {
   was_reset_ = was_reset_ || errno == ECONNRESET;
   return from_errno();
 }
@@ -107,7 +107,7 @@ IoResult TcpSocket::write(const iovec* parts, int count) {
     const ssize_t sent = count == 1 ? ::send(fd_, parts->iov_base, parts->iov_len, MSG_NOSIGNAL)
                                     : ::writev(fd_, parts, std::min(count, IOV_MAX));
     if (sent >= 0) return {IoResult::Kind::kOk, static_cast<std::size_t>(sent), 0};
-    if (errno != EINTR) return write_failure();
+    if (errno != EINTR) return handle_write_error();
   }
 }
 
@@ -124,7 +124,7 @@ IoResult TcpSocket::write_file(const iovec* parts, int count, const FileLocation
     do {
       sent = ::sendmsg(fd_, &message, MSG_NOSIGNAL | MSG_MORE);
     } while (sent < 0 && errno == EINTR);
-    if (sent < 0) return write_failure();
+    if (sent < 0) return handle_write_error();
     before = static_cast<std::size_t>(sent);
     if (before < offered) return {IoResult::Kind::kOk, before, 0};
   }
@@ -134,7 +134,7 @@ IoResult TcpSocket::write_file(const iovec* parts, int count, const FileLocation
     if (sent >= 0) return {IoResult::Kind::kOk, before + static_cast<std::size_t>(sent), 0};
     if (errno == EINTR) continue;
     // Report the bytes already sent; the sendfile() error will recur on the next write.
-    const IoResult failure = write_failure();
+    const IoResult failure = handle_write_error();
     return before > 0 ? IoResult{IoResult::Kind::kOk, before, 0} : failure;
   }
 }
@@ -146,7 +146,7 @@ std::size_t TcpSocket::unacked_bytes() const {
   return ::ioctl(fd_, SIOCOUTQ, &bytes) == 0 ? static_cast<std::size_t>(bytes) : 0;
 }
 
-bool TcpSocket::readable() const {
+bool TcpSocket::is_readable() const {
   char byte = 0;
   const ssize_t got = ::recv(fd_, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
   return got >= 0 || (errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR);

@@ -25,13 +25,13 @@ class TcpSocket {
   IoResult write_file(const iovec* parts, int count, const FileLocation& place, std::size_t size);
   void shutdown_write();
   void reset_on_close() { reset_on_close_ = true; }
-  bool will_reset() const { return reset_on_close_; }
+  bool will_reset_on_close() const { return reset_on_close_; }
   std::size_t unacked_bytes() const;
   // Returns true if a read would return data, EOF or an error.
-  bool readable() const;
+  bool is_readable() const;
 
  private:
-  IoResult write_failure();
+  IoResult handle_write_error();
 
   int fd_;
   bool reset_on_close_ = false;

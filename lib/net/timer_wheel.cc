@@ -7,21 +7,21 @@ namespace meridian {
 
 void TimerWheel::schedule(Timer& timer) {
   const std::int64_t last = position_ + static_cast<std::int64_t>(kSlots) - 1;
-  const std::int64_t tick = std::clamp(tick_of(timer.deadline_ms_), position_ + 1, last);
+  const std::int64_t tick = std::clamp(deadline_to_tick(timer.deadline_ms_), position_ + 1, last);
   if (timer.slot_tick_ != 0) {
     if (timer.slot_tick_ <= tick) return;
-    unlink(timer);
+    remove_from_slot(timer);
   }
-  link(timer, tick);
+  insert_into_slot(timer, tick);
 }
 
 void TimerWheel::remove(Timer& timer) {
-  if (timer.slot_tick_ != 0) unlink(timer);
+  if (timer.slot_tick_ != 0) remove_from_slot(timer);
   if (firing_ == &timer) firing_ = nullptr;
 }
 
-void TimerWheel::link(Timer& timer, std::int64_t tick) {
-  const std::size_t index = index_of(tick);
+void TimerWheel::insert_into_slot(Timer& timer, std::int64_t tick) {
+  const std::size_t index = slot_index(tick);
   Slot& slot = slots_[index];
   timer.slot_tick_ = tick;
   timer.prev_ = slot.tail;
@@ -32,8 +32,8 @@ void TimerWheel::link(Timer& timer, std::int64_t tick) {
   if (next_tick_ == 0 || tick < next_tick_) next_tick_ = tick;
 }
 
-void TimerWheel::unlink(Timer& timer) {
-  const std::size_t index = index_of(timer.slot_tick_);
+void TimerWheel::remove_from_slot(Timer& timer) {
+  const std::size_t index = slot_index(timer.slot_tick_);
   Slot& slot = slots_[index];
   (timer.prev_ != nullptr ? timer.prev_->next_ : slot.head) = timer.next_;
   (timer.next_ != nullptr ? timer.next_->prev_ : slot.tail) = timer.prev_;
@@ -44,7 +44,7 @@ void TimerWheel::unlink(Timer& timer) {
 // All occupied slots are within the kSlots - 1 ticks after `position_`, so a slot's distance around the wheel
 // determines its tick.
 std::int64_t TimerWheel::next_occupied_tick() const {
-  const std::size_t start = index_of(position_ + 1);
+  const std::size_t start = slot_index(position_ + 1);
   constexpr std::size_t kWords = kSlots / 64;
   for (std::size_t step = 0; step <= kWords; ++step) {
     const std::size_t word = (start / 64 + step) % kWords;
@@ -65,20 +65,20 @@ void TimerWheel::advance(std::int64_t now_ms) {
     const std::int64_t tick = next_occupied_tick();
     if (tick == 0 || tick > now_tick) break;
     position_ = tick;
-    run_slot();
+    expire_current_slot();
   }
   position_ = std::max(position_, now_tick);
   if (due) next_tick_ = next_occupied_tick();
 }
 
 // Timers are only ever inserted after `position_`, so the slot being drained gains no new entries.
-void TimerWheel::run_slot() {
-  Slot& slot = slots_[index_of(position_)];
+void TimerWheel::expire_current_slot() {
+  Slot& slot = slots_[slot_index(position_)];
   while (slot.head != nullptr) {
     Timer& timer = *slot.head;
-    unlink(timer);
+    remove_from_slot(timer);
     if (timer.deadline_ms_ == 0) continue;
-    if (tick_of(timer.deadline_ms_) <= position_) {
+    if (deadline_to_tick(timer.deadline_ms_) <= position_) {
       fire(timer);
     } else {
       schedule(timer);
@@ -98,12 +98,12 @@ void TimerWheel::fire(Timer& timer) {
 
 Timer::Timer(EventLoop& loop, std::function<void()> on_fire) : loop_(loop), on_fire_(std::move(on_fire)) {}
 
-Timer::~Timer() { loop_.wheel().remove(*this); }
+Timer::~Timer() { loop_.timer_wheel().remove(*this); }
 
 // The delay is at least 1 ms, so a timer that re-arms itself with no delay fires in a later loop iteration.
 void Timer::arm(std::int64_t delay_ms) {
-  deadline_ms_ = loop_.deadline_base_ms() + std::max<std::int64_t>(delay_ms, 1);
-  loop_.wheel().schedule(*this);
+  deadline_ms_ = loop_.timer_start_time_ms() + std::max<std::int64_t>(delay_ms, 1);
+  loop_.timer_wheel().schedule(*this);
 }
 
 }  // namespace meridian

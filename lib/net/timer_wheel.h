@@ -27,19 +27,21 @@ class TimerWheel {
   void advance(std::int64_t now_ms);
   // Returns when advance() should next be called, which may be before any timer is due. Returns 0 if the
   // wheel is empty.
-  std::int64_t next_ms() const { return next_tick_ * kTickMs; }
+  std::int64_t next_wakeup_ms() const { return next_tick_ * kTickMs; }
 
  private:
   struct Slot {
     Timer* head = nullptr;
     Timer* tail = nullptr;
   };
-  static std::size_t index_of(std::int64_t tick) { return static_cast<std::size_t>(tick) % kSlots; }
-  static std::int64_t tick_of(std::int64_t deadline_ms) { return (deadline_ms + kTickMs - 1) / kTickMs; }
-  void link(Timer& timer, std::int64_t tick);
-  void unlink(Timer& timer);
+  static std::size_t slot_index(std::int64_t tick) { return static_cast<std::size_t>(tick) % kSlots; }
+  static std::int64_t deadline_to_tick(std::int64_t deadline_ms) {
+    return (deadline_ms + kTickMs - 1) / kTickMs;
+  }
+  void insert_into_slot(Timer& timer, std::int64_t tick);
+  void remove_from_slot(Timer& timer);
   std::int64_t next_occupied_tick() const;
-  void run_slot();
+  void expire_current_slot();
   void fire(Timer& timer);
 
   std::int64_t position_;       // last tick processed

@@ -6,8 +6,8 @@
 
 namespace meridian {
 
-int choose_alpn(SSL*, const unsigned char** chosen, unsigned char* chosen_size, const unsigned char* offered,
-                unsigned int offered_size, void* names) {
+int select_alpn_protocol(SSL*, const unsigned char** chosen, unsigned char* chosen_size,
+                         const unsigned char* offered, unsigned int offered_size, void* names) {
   const auto& ours = *static_cast<const std::vector<unsigned char>*>(names);
   const int found = SSL_select_next_proto(const_cast<unsigned char**>(chosen), chosen_size, ours.data(),
                                           static_cast<unsigned int>(ours.size()), offered, offered_size);

@@ -10,8 +10,8 @@ namespace meridian {
 // Selects the ALPN protocol in the server's order of preference. `names` points to the std::vector<unsigned
 // char> from encode_alpn_list(). Aborts the handshake if no protocol matches (RFC 7301 section 3.2), which
 // prevents cross-protocol attacks.
-int choose_alpn(SSL* ssl, const unsigned char** chosen, unsigned char* chosen_size,
-                const unsigned char* offered, unsigned int offered_size, void* names);
+int select_alpn_protocol(SSL* ssl, const unsigned char** chosen, unsigned char* chosen_size,
+                         const unsigned char* offered, unsigned int offered_size, void* names);
 
 // A client with an untrusted certificate is accepted like one without a certificate: TlsInfo has the result.
 // Such a client gets no session ticket, because the result may change, for example when a clock is corrected.

@@ -27,7 +27,7 @@ int name_index() {
 }
 
 // TLS 1.3 sessions are single-use (RFC 8446 appendix C.4), so several are cached per server.
-constexpr std::size_t kSessionsOfName = 8;
+constexpr std::size_t kMaxSessionsPerName = 8;
 
 // A cache of recent TLS sessions per server name. When it is full, the name that was added first is evicted.
 class SessionCache {
@@ -38,7 +38,7 @@ class SessionCache {
     MutexLock lock(mutex_);
     const auto found = by_name_.find(name);
     std::vector<SslSessionPtr>& sessions = found != by_name_.end() ? found->second : add(name);
-    if (sessions.size() == kSessionsOfName) sessions.erase(sessions.begin());
+    if (sessions.size() == kMaxSessionsPerName) sessions.erase(sessions.begin());
     sessions.push_back(std::move(session));
   }
 
@@ -116,16 +116,16 @@ class ClientContext final : public TlsClientContext {
 
     Result<void> set_up(const TlsClientOptions& options, ClientContext& owner) {
       context.reset(SSL_CTX_new(TLS_client_method()));
-      if (context == nullptr) return tls_failure("cannot create a TLS context", ErrorSource::kEdge);
+      if (context == nullptr) return make_tls_error("cannot create a TLS context", ErrorSource::kEdge);
       verify = options.verify;
-      if (Result<void> set = set_common_options(context.get(), "1.2"); !set) return set;
+      if (Result<void> set = set_default_tls_options(context.get(), "1.2"); !set) return set;
       if (Result<void> set = set_trust(options); !set) return set;
       if (Result<void> set = set_certificate(options); !set) return set;
-      validity = chain_validity(context.get());
+      validity = chain_validity_period(context.get());
       const Result<std::vector<unsigned char>> alpn = encode_alpn_list(options.alpn);
       if (!alpn) return Failure(alpn.error());
       if (SSL_CTX_set_alpn_protos(context.get(), alpn->data(), static_cast<unsigned int>(alpn->size())) != 0)
-        return tls_failure("cannot set the ALPN names", ErrorSource::kEdge);
+        return make_tls_error("cannot set the ALPN names", ErrorSource::kEdge);
       SSL_CTX_set_app_data(context.get(), &owner);
       if (!verify && options.verify_dates) {
         SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
@@ -149,13 +149,13 @@ class ClientContext final : public TlsClientContext {
       SSL_CTX_set_verify(context.get(), verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
       ERR_clear_error();
       if (!options.ca_file.empty() && SSL_CTX_load_verify_file(context.get(), options.ca_file.c_str()) != 1)
-        return tls_failure("cannot use the CA certificates in " + options.ca_file);
+        return make_tls_error("cannot use the CA certificates in " + options.ca_file);
       if (!options.ca_pem.empty()) {
         if (Result<void> trusted = add_trusted_cas(context.get(), options.ca_pem); !trusted) return trusted;
       }
       const bool is_named = !options.ca_file.empty() || !options.ca_pem.empty() || !options.pin.empty();
       if (verify && !is_named && SSL_CTX_set_default_verify_paths(context.get()) != 1)
-        return tls_failure("cannot use the system's CA certificates");
+        return make_tls_error("cannot use the system's CA certificates");
       if (!options.pin.empty()) trust_pinned_certificate(context.get(), options.pin);
       ERR_clear_error();
       return {};

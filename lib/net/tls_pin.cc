@@ -22,7 +22,7 @@ int verify(X509_STORE_CTX* context, void*) {
   X509* pinned = nullptr;
   for (int i = 0; pinned == nullptr && i < sk_X509_num(chain); ++i) {
     X509* const each = sk_X509_value(chain, i);
-    if (fingerprint_of(each) == *pin) pinned = each;
+    if (certificate_fingerprint(each) == *pin) pinned = each;
   }
   // If the chain lacks the pinned certificate, verify it against the other trusted CAs, if any.
   if (pinned == nullptr) return X509_verify_cert(context);

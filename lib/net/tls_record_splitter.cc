@@ -5,14 +5,14 @@
 
 namespace meridian {
 
-void TlsRecordSplitter::skip_empty() {
+void TlsRecordSplitter::skip_empty_buffers() {
   while (part_ != end_ && offset_ == part_->iov_len) {
     ++part_;
     offset_ = 0;
   }
 }
 
-TlsRecordSplitter::Record TlsRecordSplitter::peek(std::size_t least) {
+TlsRecordSplitter::Record TlsRecordSplitter::peek(std::size_t min_bytes) {
   if (part_ == end_) return {};
   const std::size_t here = part_->iov_len - offset_;
   const bool last = part_ + 1 == end_;
@@ -20,12 +20,12 @@ TlsRecordSplitter::Record TlsRecordSplitter::peek(std::size_t least) {
     const char* data = static_cast<const char*>(part_->iov_base) + offset_;
     return {data, std::min(here, kRecordBytes)};
   }
-  return {scratch_, coalesce_parts(least)};
+  return {scratch_, coalesce_parts(min_bytes)};
 }
 
 // Coalesces buffers into the scratch buffer. Copies only enough of a large buffer that its remainder is a
 // whole number of records, which can be sent in place.
-std::size_t TlsRecordSplitter::coalesce_parts(std::size_t least) {
+std::size_t TlsRecordSplitter::coalesce_parts(std::size_t min_bytes) {
   std::size_t size = 0;
   std::size_t offset = offset_;
   for (const iovec* part = part_; part != end_ && size < kRecordBytes; ++part, offset = 0) {
@@ -33,7 +33,7 @@ std::size_t TlsRecordSplitter::coalesce_parts(std::size_t least) {
     std::size_t bytes = part->iov_len - offset;
     if (bytes > free_bytes) {
       const std::size_t odd = bytes % kRecordBytes;
-      bytes = odd <= free_bytes && size + odd >= least ? odd : free_bytes;
+      bytes = odd <= free_bytes && size + odd >= min_bytes ? odd : free_bytes;
     }
     if (bytes != 0) std::memcpy(scratch_ + size, static_cast<const char*>(part->iov_base) + offset, bytes);
     size += bytes;
@@ -47,7 +47,7 @@ void TlsRecordSplitter::consume(std::size_t bytes) {
     const std::size_t step = std::min(bytes, part_->iov_len - offset_);
     offset_ += step;
     bytes -= step;
-    skip_empty();
+    skip_empty_buffers();
   }
 }
 

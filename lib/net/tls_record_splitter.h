@@ -15,7 +15,7 @@ class TlsRecordSplitter {
   // `scratch` must have space for kRecordBytes.
   TlsRecordSplitter(const iovec* parts, int count, char* scratch)
       : part_(parts), end_(parts + count), scratch_(scratch) {
-    skip_empty();
+    skip_empty_buffers();
   }
 
   struct Record {
@@ -24,12 +24,12 @@ class TlsRecordSplitter {
   };
   // Returns the next record without consuming it. The record has at least `least` bytes if that many remain,
   // because OpenSSL requires a retried write to be at least as long as the original.
-  Record peek(std::size_t least);
+  Record peek(std::size_t min_bytes);
   void consume(std::size_t bytes);
 
  private:
-  std::size_t coalesce_parts(std::size_t least);
-  void skip_empty();
+  std::size_t coalesce_parts(std::size_t min_bytes);
+  void skip_empty_buffers();
 
   const iovec* part_;
   const iovec* end_;

@@ -23,7 +23,7 @@ std::string digest_of_trusted_cas(SSL_CTX* context) {
   std::vector<std::string> prints;
   for (int i = 0; i < sk_X509_num(all.get()); ++i) {
     const X509Ptr each(sk_X509_value(all.get(), i));
-    prints.push_back(fingerprint_of(each.get()));
+    prints.push_back(certificate_fingerprint(each.get()));
   }
   std::sort(prints.begin(), prints.end());
   std::string joined(kSessionContext);
@@ -42,10 +42,10 @@ class ServerContext final : public TlsServerContext {
     SslContextPtr fresh;
     if (!options.certificate_file.empty() || !options.certificate_pem.empty()) {
       fresh.reset(SSL_CTX_new(TLS_server_method()));
-      if (fresh == nullptr) return tls_failure("cannot create a TLS context", ErrorSource::kEdge);
+      if (fresh == nullptr) return make_tls_error("cannot create a TLS context", ErrorSource::kEdge);
       if (Result<void> set = set_up(fresh.get(), options); !set) return set;
     }
-    const ValidityPeriod validity = fresh == nullptr ? ValidityPeriod() : chain_validity(fresh.get());
+    const ValidityPeriod validity = fresh == nullptr ? ValidityPeriod() : chain_validity_period(fresh.get());
     MutexLock lock(mutex_);
     options_ = options;
     context_.swap(fresh);
@@ -73,7 +73,7 @@ class ServerContext final : public TlsServerContext {
   }
 
   Result<void> set_up(SSL_CTX* context, const TlsServerOptions& options) {
-    if (Result<void> set = set_common_options(context, options.min_version); !set) return set;
+    if (Result<void> set = set_default_tls_options(context, options.min_version); !set) return set;
     Result<void> loaded = options.certificate_pem.empty()
                               ? load_certificate(context, options.certificate_file, options.key_file)
                               : load_certificate_pem(context, options.certificate_pem, options.key_pem);
@@ -88,7 +88,8 @@ class ServerContext final : public TlsServerContext {
                                    SSL_MAX_SID_CTX_LENGTH);
     SSL_CTX_set_tlsext_servername_callback(context, accept_server_name);
     if (!alpn_.empty())
-      SSL_CTX_set_alpn_select_cb(context, choose_alpn, const_cast<std::vector<unsigned char>*>(&alpn_));
+      SSL_CTX_set_alpn_select_cb(context, select_alpn_protocol,
+                                 const_cast<std::vector<unsigned char>*>(&alpn_));
     keys_.install(context);
     return {};
   }
@@ -103,14 +104,14 @@ class ServerContext final : public TlsServerContext {
       STACK_OF(X509_NAME)* names = SSL_load_client_CA_file(options.client_ca_file.c_str());
       if (names == nullptr || SSL_CTX_load_verify_file(context, options.client_ca_file.c_str()) != 1) {
         sk_X509_NAME_pop_free(names, X509_NAME_free);
-        return tls_failure("cannot use the CA certificates in " + options.client_ca_file);
+        return make_tls_error("cannot use the CA certificates in " + options.client_ca_file);
       }
       SSL_CTX_set_client_CA_list(context, names);
     }
     if (!options.client_ca_pem.empty()) {
       if (Result<void> trusted = add_trusted_cas(context, options.client_ca_pem); !trusted) return trusted;
-      const auto authorities = read_certificates_pem(options.client_ca_pem);
-      for (const X509Ptr& each : *authorities) SSL_CTX_add_client_CA(context, each.get());
+      const auto client_cas = read_certificates_pem(options.client_ca_pem);
+      for (const X509Ptr& each : *client_cas) SSL_CTX_add_client_CA(context, each.get());
     }
     SSL_CTX_set_verify(
         context, SSL_VERIFY_PEER | (options.allow_unverified_clients ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),

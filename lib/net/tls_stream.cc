@@ -28,7 +28,7 @@ TlsStream::TlsStream(EventLoop& loop, int fd, const SocketAddress& peer, SslPtr 
       deferred_notify_(loop, [this] {
         notify_handler(want_read_ && has_pending_read(), want_write_ && phase_ == Phase::kFailed);
       }) {
-  if (SSL_set_fd(ssl_.get(), fd) != 1) fail_with(ENOMEM, pop_openssl_error());
+  if (SSL_set_fd(ssl_.get(), fd) != 1) set_fatal_error(ENOMEM, pop_openssl_error());
   update_poll_interest();
 }
 
@@ -36,7 +36,7 @@ TlsStream::TlsStream(EventLoop& loop, int fd, const SocketAddress& peer, SslPtr 
 // Makes only one attempt, since nobody waits for it. Skipped after a failure, during the handshake and in
 // mid-record, which are real truncations.
 TlsStream::~TlsStream() {
-  if (phase_ == Phase::kOpen && !write_ended_ && !socket_.will_reset() && record_bytes_ == 0) {
+  if (phase_ == Phase::kOpen && !write_ended_ && !socket_.will_reset_on_close() && record_bytes_ == 0) {
     SSL_shutdown(ssl_.get());
     ERR_clear_error();
   }
@@ -51,18 +51,19 @@ void TlsStream::set_interest(bool readable, bool writable) {
   want_read_ = readable;
   want_write_ = writable;
   update_poll_interest();
-  if (!lifeline_.in_scope() &&
+  if (!destruction_guard_.in_scope() &&
       ((want_read_ && has_pending_read()) || (want_write_ && phase_ == Phase::kFailed)))
     deferred_notify_.schedule();
 }
 
 bool TlsStream::has_pending_read() const {
   if (phase_ == Phase::kHandshake) return false;
-  return phase_ == Phase::kFailed || ended_ || (!starved_ && SSL_has_pending(ssl_.get()) == 1);
+  return phase_ == Phase::kFailed || ended_ || (!has_partial_record_ && SSL_has_pending(ssl_.get()) == 1);
 }
 
 void TlsStream::update_poll_interest() {
-  if (phase_ == Phase::kFailed || waiting_ == Waiting::kNotPolling) return watch_.set_interest(false, false);
+  if (phase_ == Phase::kFailed || waiting_ == CertificateWaitState::kNotPolling)
+    return watch_.set_interest(false, false);
   if (phase_ == Phase::kHandshake) return watch_.set_interest(!read_needs_writable_, read_needs_writable_);
   const bool reading = want_read_ && !ended_;
   const bool writing = want_write_ || ending_;
@@ -71,9 +72,9 @@ void TlsStream::update_poll_interest() {
 }
 
 void TlsStream::on_fd_ready(bool readable, bool writable) {
-  if (readable) starved_ = false;
+  if (readable) has_partial_record_ = false;
   if (phase_ == Phase::kHandshake)
-    return waiting_ == Waiting::kNo ? continue_handshake() : check_client_disconnect();
+    return waiting_ == CertificateWaitState::kNo ? continue_handshake() : check_client_disconnect();
   if (ending_ && writable) send_close_notify();
   notify_handler(want_read_ && (read_needs_writable_ ? writable : readable),
                  want_write_ && (write_needs_readable_ ? readable : writable));
@@ -82,7 +83,7 @@ void TlsStream::on_fd_ready(bool readable, bool writable) {
 void TlsStream::notify_handler(bool readable, bool writable) {
   if (handler_ == nullptr || !(readable || writable)) return;
   {
-    const DestructionGuard::Scope scope(lifeline_);
+    const DestructionGuard::Scope scope(destruction_guard_);
     if (readable) handler_->on_readable();
     if (scope.alive() && writable && want_write_ && handler_ != nullptr) handler_->on_writable();
     if (!scope.alive()) return;
@@ -95,16 +96,16 @@ void TlsStream::check_client_disconnect() {
   char byte = 0;
   const ssize_t got = ::recv(socket_.fd(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
-  waiting_ = Waiting::kNotPolling;
+  waiting_ = CertificateWaitState::kNotPolling;
   if (got > 0) return update_poll_interest();
   sni_->end_certificate_wait();
-  fail_with(ECONNRESET, "the client left while it waited for a certificate");
+  set_fatal_error(ECONNRESET, "the client left while it waited for a certificate");
   notify_handler(want_read_, want_write_);
 }
 
 void TlsStream::continue_handshake() {
   ERR_clear_error();
-  waiting_ = Waiting::kNo;
+  waiting_ = CertificateWaitState::kNo;
   read_needs_writable_ = false;
   errno = 0;
   const int result = SSL_do_handshake(ssl_.get());
@@ -122,7 +123,7 @@ void TlsStream::continue_handshake() {
       case SSL_ERROR_WANT_READ:
         break;
       case SSL_ERROR_WANT_CLIENT_HELLO_CB:
-        waiting_ = Waiting::kYes;
+        waiting_ = CertificateWaitState::kYes;
         break;
       case SSL_ERROR_WANT_WRITE:
         read_needs_writable_ = true;
@@ -142,7 +143,7 @@ IoResult TlsStream::handle_ssl_error(int result, bool writing) {
   const int system_error = errno;
   const int cause = SSL_get_error(ssl_.get(), result);
   if (cause == SSL_ERROR_WANT_READ) {
-    starved_ = true;
+    has_partial_record_ = true;
     write_needs_readable_ = writing;
     return {IoResult::Kind::kWouldBlock, 0, 0};
   }
@@ -162,18 +163,18 @@ IoResult TlsStream::handle_ssl_error(int result, bool writing) {
     return {IoResult::Kind::kError, 0, system_error};
   }
   if (cause == SSL_ERROR_SYSCALL && ERR_peek_error() == 0 && system_error != 0) {
-    fail_with(system_error, std::strerror(system_error));
-  } else if (const long verdict = SSL_get_verify_result(ssl_.get());
-             phase_ == Phase::kHandshake && verdict != X509_V_OK &&
+    set_fatal_error(system_error, std::strerror(system_error));
+  } else if (const long verify_result = SSL_get_verify_result(ssl_.get());
+             phase_ == Phase::kHandshake && verify_result != X509_V_OK &&
              SSL_get_verify_mode(ssl_.get()) != SSL_VERIFY_NONE) {
-    fail_with(EPROTO, pop_openssl_error() + ": " + X509_verify_cert_error_string(verdict));
+    set_fatal_error(EPROTO, pop_openssl_error() + ": " + X509_verify_cert_error_string(verify_result));
   } else {
-    fail_with(EPROTO, pop_openssl_error());
+    set_fatal_error(EPROTO, pop_openssl_error());
   }
   return {IoResult::Kind::kError, 0, error_};
 }
 
-void TlsStream::fail_with(int error, std::string message) {
+void TlsStream::set_fatal_error(int error, std::string message) {
   ERR_clear_error();
   if (phase_ == Phase::kHandshake && handshakes_ != nullptr) ++handshakes_->failed;
   phase_ = Phase::kFailed;
@@ -204,7 +205,7 @@ IoResult TlsStream::read(char* to, std::size_t size) {
     if (SSL_has_pending(ssl_.get()) == 0) break;
   }
   update_poll_interest();
-  if (!lifeline_.in_scope() && want_read_ && has_pending_read()) deferred_notify_.schedule();
+  if (!destruction_guard_.in_scope() && want_read_ && has_pending_read()) deferred_notify_.schedule();
   if (total == 0 && size != 0) return stopped;
   return {IoResult::Kind::kOk, total, 0};
 }
@@ -215,7 +216,7 @@ IoResult TlsStream::write(const iovec* parts, int count) {
   if (ending_ || write_ended_) return {IoResult::Kind::kError, 0, EPIPE};
   if (ERR_peek_error() != 0) ERR_clear_error();
   write_needs_readable_ = false;
-  TlsRecordSplitter source(parts, count, loop_.scratch());
+  TlsRecordSplitter source(parts, count, loop_.scratch_buffer());
   std::size_t total = 0;
   for (;;) {
     const TlsRecordSplitter::Record record = source.peek(record_bytes_);
@@ -256,9 +257,9 @@ void TlsStream::send_close_notify() {
 
 // A readable socket alone does not make the connection stale, because a TLS 1.3 server may send session
 // tickets at any time.
-bool TlsStream::stale() const {
+bool TlsStream::is_unfit_for_reuse() const {
   if (phase_ != Phase::kOpen || ended_ || SSL_pending(ssl_.get()) > 0) return true;
-  if (SSL_has_pending(ssl_.get()) == 0 && !socket_.readable()) return false;
+  if (SSL_has_pending(ssl_.get()) == 0 && !socket_.is_readable()) return false;
   char byte = 0;
   const int result = SSL_peek(ssl_.get(), &byte, 1);
   const bool idle = result <= 0 && SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_READ;
@@ -284,8 +285,8 @@ void TlsStream::fill_tls_info() const {
       SSL_get0_peer_certificate(ssl) != nullptr && SSL_get_verify_result(ssl) == X509_V_OK;
   if (info_.client_verified) {
     const X509* const certificate = SSL_get0_peer_certificate(ssl);
-    info_.client_name = client_name_ = common_name_of(X509_get_subject_name(certificate));
-    info_.client_serial = client_serial_ = serial_of(certificate);
+    info_.client_name = client_name_ = subject_common_name(X509_get_subject_name(certificate));
+    info_.client_serial = client_serial_ = certificate_serial_hex(certificate);
     info_.client_until_ms = asn1_time_to_unix_ms(X509_get0_notAfter(certificate));
   }
   const unsigned char* alpn = nullptr;

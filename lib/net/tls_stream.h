@@ -45,7 +45,7 @@ class TlsStream final : public Stream, private FdHandler {
   const TlsInfo* tls() const override;
   const SocketAddress& peer() const override { return socket_.peer(); }
   const SocketAddress& local() const override { return socket_.local(); }
-  bool stale() const override;
+  bool is_unfit_for_reuse() const override;
   int fd() const override { return socket_.fd(); }
   std::string_view error_detail() const override { return failure_; }
 
@@ -54,7 +54,7 @@ class TlsStream final : public Stream, private FdHandler {
   // Translates the result of an OpenSSL call that transferred no data into an IoResult, and updates the
   // stream's state.
   IoResult handle_ssl_error(int result, bool writing);
-  void fail_with(int error, std::string message);
+  void set_fatal_error(int error, std::string message);
   void on_fd_ready(bool readable, bool writable) override;
   void continue_handshake();
   void check_client_disconnect();
@@ -73,19 +73,23 @@ class TlsStream final : public Stream, private FdHandler {
   FdWatch watch_;
   DeferredCall deferred_notify_;
   StreamHandler* handler_ = nullptr;
-  DestructionGuard lifeline_;
+  DestructionGuard destruction_guard_;
   Phase phase_ = Phase::kHandshake;
   // Whether the handshake is suspended waiting for a certificate. kNotPolling means that the client sent more
   // data meanwhile, so the socket stays readable and is no longer polled.
-  enum class Waiting : std::uint8_t { kNo, kYes, kNotPolling } waiting_ = Waiting::kNo;
+  enum class CertificateWaitState : std::uint8_t {
+    kNo,
+    kYes,
+    kNotPolling
+  } waiting_ = CertificateWaitState::kNo;
   bool want_read_ = false;
   bool want_write_ = false;
   bool read_needs_writable_ = false;  // OpenSSL must write before it can continue reading
   bool write_needs_readable_ = false;
-  bool starved_ = false;      // OpenSSL has buffered only an incomplete record
-  bool ended_ = false;        // the peer's close_notify was received
-  bool ending_ = false;       // close_notify and then FIN still have to be sent
-  bool write_ended_ = false;  // FIN has been sent, or the peer accepts no more
+  bool has_partial_record_ = false;  // OpenSSL has buffered only an incomplete record
+  bool ended_ = false;               // the peer's close_notify was received
+  bool ending_ = false;              // close_notify and then FIN still have to be sent
+  bool write_ended_ = false;         // FIN has been sent, or the peer accepts no more
   int error_ = 0;
   const std::int64_t began_us_ = loop_.now_us();
   // Size of an encrypted record that is not yet fully sent; 0 if there is none.

@@ -20,7 +20,7 @@ std::string sha256_of_der(const unsigned char* der, int size) {
 
 int reject_passphrase_prompt(char*, int, int, void*) { return -1; }
 
-Failure certificate_failure(std::string sentence) {
+Failure make_certificate_error(std::string sentence) {
   ERR_clear_error();
   return fail(ErrorCode::kInvalid, ErrorSource::kClient, std::move(sentence));
 }
@@ -29,7 +29,7 @@ BioPtr make_read_bio(std::string_view pem) {
   return BioPtr(BIO_new_mem_buf(pem.data(), static_cast<int>(std::min(pem.size(), kMaxPemBytes))));
 }
 
-BioPtr memory_bio() { return BioPtr(BIO_new(BIO_s_mem())); }
+BioPtr make_memory_bio() { return BioPtr(BIO_new(BIO_s_mem())); }
 
 std::string bio_contents(BIO* memory) {
   char* data = nullptr;
@@ -54,28 +54,28 @@ X509Ptr read_certificate_pem(std::string_view pem) {
 }
 
 Result<std::vector<X509Ptr>> read_certificates_pem(std::string_view pem) {
-  if (pem.size() > kMaxPemBytes) return certificate_failure("the certificates are longer than allowed");
+  if (pem.size() > kMaxPemBytes) return make_certificate_error("the certificates are longer than allowed");
   const BioPtr bio = make_read_bio(pem);
-  if (bio == nullptr) return certificate_failure("out of memory for certificates");
+  if (bio == nullptr) return make_certificate_error("out of memory for certificates");
   std::vector<X509Ptr> found;
   while (true) {
     X509Ptr next(PEM_read_bio_X509(bio.get(), nullptr, reject_passphrase_prompt, nullptr));
     if (next == nullptr) break;
     if (found.size() == kMaxCertificatesInChain)
-      return certificate_failure("there are more certificates than allowed");
+      return make_certificate_error("there are more certificates than allowed");
     found.push_back(std::move(next));
   }
   // OpenSSL reports the normal end of the input as PEM_R_NO_START_LINE.
   const unsigned long error = ERR_peek_last_error();
   const bool is_end = ERR_GET_LIB(error) == ERR_LIB_PEM && ERR_GET_REASON(error) == PEM_R_NO_START_LINE;
   ERR_clear_error();
-  if (!is_end) return certificate_failure("a certificate cannot be read");
-  if (found.empty()) return certificate_failure("the text has no certificate");
+  if (!is_end) return make_certificate_error("a certificate cannot be read");
+  if (found.empty()) return make_certificate_error("the text has no certificate");
   return found;
 }
 
 std::string certificate_to_pem(X509* certificate) {
-  const BioPtr bio = memory_bio();
+  const BioPtr bio = make_memory_bio();
   return bio != nullptr && PEM_write_bio_X509(bio.get(), certificate) == 1 ? bio_contents(bio.get())
                                                                            : std::string();
 }
@@ -90,12 +90,12 @@ X509NamePtr make_subject(std::string_view common_name) {
   return name;
 }
 
-bool set_subject(X509* certificate, std::string_view common_name) {
+bool set_subject_common_name(X509* certificate, std::string_view common_name) {
   const X509NamePtr subject = make_subject(common_name);
   return subject != nullptr && X509_set_subject_name(certificate, subject.get()) == 1;
 }
 
-std::string common_name_of(const X509_NAME* name) {
+std::string subject_common_name(const X509_NAME* name) {
   const int at = X509_NAME_get_index_by_NID(name, NID_commonName, -1);
   // Reject multiple common names, which are ambiguous.
   if (at < 0 || X509_NAME_get_index_by_NID(name, NID_commonName, at) >= 0) return {};
@@ -110,7 +110,7 @@ std::string common_name_of(const X509_NAME* name) {
   return text.find('\0') == std::string::npos ? text : std::string();
 }
 
-std::string serial_of(const X509* certificate) {
+std::string certificate_serial_hex(const X509* certificate) {
   const BigNumberPtr number(ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr));
   char* const digits = number == nullptr ? nullptr : BN_bn2hex(number.get());
   if (digits == nullptr) return {};
@@ -120,7 +120,7 @@ std::string serial_of(const X509* certificate) {
   return first == std::string::npos ? "0" : text.substr(first);
 }
 
-std::string fingerprint_of(const X509* certificate) {
+std::string certificate_fingerprint(const X509* certificate) {
   unsigned char* der = nullptr;
   const int size = i2d_X509(certificate, &der);
   std::string digest = sha256_of_der(der, size);

@@ -46,11 +46,11 @@ using X509ListPtr = std::unique_ptr<STACK_OF(X509), X509Deleter>;
 int reject_passphrase_prompt(char*, int, int, void*);
 
 // Builds the error for an invalid certificate or key, and clears this thread's OpenSSL error queue.
-Failure certificate_failure(std::string sentence);
+Failure make_certificate_error(std::string sentence);
 
 // Returns a read-only BIO over `pem`, which must outlive it.
 BioPtr make_read_bio(std::string_view pem);
-BioPtr memory_bio();
+BioPtr make_memory_bio();
 std::string bio_contents(BIO* memory);
 
 // Returns nullptr if the text has no private key, or only a passphrase-protected key.
@@ -63,13 +63,13 @@ std::string certificate_to_pem(X509* certificate);
 // Returns a distinguished name that has only this common name, or nullptr on failure.
 X509NamePtr make_subject(std::string_view common_name);
 // Returns false on failure.
-bool set_subject(X509* certificate, std::string_view common_name);
+bool set_subject_common_name(X509* certificate, std::string_view common_name);
 // Returns the subject's common name, or "" unless there is exactly one and it is valid UTF-8.
-std::string common_name_of(const X509_NAME* name);
+std::string subject_common_name(const X509_NAME* name);
 // Returns the serial number in lower-case hex, without leading zeros.
-std::string serial_of(const X509* certificate);
+std::string certificate_serial_hex(const X509* certificate);
 // These return the hex SHA-256 digest of a whole certificate and of a public key, respectively.
-std::string fingerprint_of(const X509* certificate);
+std::string certificate_fingerprint(const X509* certificate);
 std::string public_key_digest(EVP_PKEY* key);
 // Lower-cases ASCII letters only, as is right for host names.
 std::string to_ascii_lower(std::string_view text);

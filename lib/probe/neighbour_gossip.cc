@@ -23,7 +23,7 @@ constexpr std::int64_t kSilentMs = 5000;
 Result<SocketAddress> bind_to(int fd, const SocketAddress& address) {
   sockaddr_in6 bound{};
   socklen_t size = sizeof bound;
-  const bool is_bound = fd >= 0 && ::bind(fd, address.raw(), address.raw_size()) == 0 &&
+  const bool is_bound = fd >= 0 && ::bind(fd, address.as_sockaddr(), address.sockaddr_size()) == 0 &&
                         ::getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) == 0;
   if (is_bound) return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&bound), size);
   const int error = errno;
@@ -50,15 +50,15 @@ NeighbourGossip::NeighbourGossip(int fd, Options options, Dependencies parts)
       socket_(fd),
       run_(random_u64()),
       watch_(parts_.loop, fd, *this),
-      timer_(parts_.loop, [this] { broadcast_view(); }) {
-  set_addresses(options_.addresses);
+      timer_(parts_.loop, [this] { broadcast_observations(); }) {
+  set_neighbour_addresses(options_.addresses);
   watch_.set_interest(true, false);
   timer_.arm(1);
 }
 
 NeighbourGossip::Socket::~Socket() { ::close(fd); }
 
-void NeighbourGossip::set_addresses(const std::vector<SocketAddress>& addresses) {
+void NeighbourGossip::set_neighbour_addresses(const std::vector<SocketAddress>& addresses) {
   const std::vector<NeighbourState> before = std::exchange(neighbours_, {});
   for (const SocketAddress& address : addresses) {
     if (address == options_.listen) continue;
@@ -69,15 +69,15 @@ void NeighbourGossip::set_addresses(const std::vector<SocketAddress>& addresses)
   }
 }
 
-void NeighbourGossip::broadcast_view() {
+void NeighbourGossip::broadcast_observations() {
   timer_.arm(kBroadcastIntervalMs);
   NeighbourMessage message{.from = options_.self, .run_id = run_, .view = parts_.local_view()};
   message.view.next_report_within_ms = kBroadcastIntervalMs;
   // Neighbours accept only increasing timestamps, so keep increasing even if the clock was set back. After a
   // step beyond the skew limit, restart from the clock: they rejected the earlier messages anyway.
   const std::int64_t now_us = parts_.loop.clock().wall_ms() * 1000;
-  message.sent_us = last_us_ - now_us > kMaxClockMs * 1000 ? now_us : std::max(now_us, last_us_ + 1);
-  const std::vector<std::string> datagrams = options_.seal.encrypt(message);
+  message.sent_us = last_us_ - now_us > kMaxClockSkewMs * 1000 ? now_us : std::max(now_us, last_us_ + 1);
+  const std::vector<std::string> datagrams = options_.cipher.encrypt(message);
   last_us_ = message.sent_us + static_cast<std::int64_t>(datagrams.size());
   for (NeighbourState& to : neighbours_) {
     if (to.is_alive && parts_.loop.clock().mono_ms() - to.received_ms > kSilentMs) {
@@ -86,7 +86,8 @@ void NeighbourGossip::broadcast_view() {
     }
     // Ignore send errors: UDP is lossy anyway, and the next message follows soon.
     for (const std::string& datagram : datagrams)
-      ::sendto(socket_.fd, datagram.data(), datagram.size(), 0, to.address.raw(), to.address.raw_size());
+      ::sendto(socket_.fd, datagram.data(), datagram.size(), 0, to.address.as_sockaddr(),
+               to.address.sockaddr_size());
   }
 }
 
@@ -105,7 +106,7 @@ void NeighbourGossip::on_fd_ready(bool, bool) {
 }
 
 void NeighbourGossip::handle_message(std::string_view datagram, const SocketAddress& from) {
-  const Result<NeighbourMessage> message = options_.seal.decrypt(datagram);
+  const Result<NeighbourMessage> message = options_.cipher.decrypt(datagram);
   const auto known = std::find_if(neighbours_.begin(), neighbours_.end(),
                                   [&](const NeighbourState& each) { return each.address == from; });
   if (known == neighbours_.end()) {
@@ -119,11 +120,11 @@ void NeighbourGossip::handle_message(std::string_view datagram, const SocketAddr
     known->is_self = true;
     return;
   }
-  const std::string trouble = handle_message(message, *known);
-  if (!trouble.empty() && trouble != known->last_error)
-    parts_.logger.warning("ignoring messages from neighbour " + from.to_string() + ": " + trouble);
-  known->last_error = trouble;
-  if (!trouble.empty()) return;
+  const std::string error_text = handle_message(message, *known);
+  if (!error_text.empty() && error_text != known->last_error)
+    parts_.logger.warning("ignoring messages from neighbour " + from.to_string() + ": " + error_text);
+  known->last_error = error_text;
+  if (!error_text.empty()) return;
   if (!std::exchange(known->is_alive, true))
     parts_.logger.info("receiving messages from neighbour " + from.to_string() + ": " +
                        known->last.from.name + " in " + known->last.from.region);
@@ -136,16 +137,17 @@ std::string NeighbourGossip::handle_message(const Result<NeighbourMessage>& mess
   if (message->from.name == options_.self.name)
     return "the neighbour has the same name as this node; give each a name of its own (`observe.name`)";
   const std::int64_t wall_ms = parts_.loop.clock().wall_ms();
-  if (std::abs(message->sent_us / 1000 - wall_ms) > kMaxClockMs)
+  if (std::abs(message->sent_us / 1000 - wall_ms) > kMaxClockSkewMs)
     return "the neighbour's clock and this node's differ by more than 30 seconds; set both by NTP";
   // Ignore a stored timestamp far in the future (from when both clocks were wrong), which would block all
   // later messages.
-  const bool is_comparable = from.last.sent_us / 1000 - wall_ms <= kMaxClockMs;
+  const bool is_comparable = from.last.sent_us / 1000 - wall_ms <= kMaxClockSkewMs;
   if (is_comparable && message->sent_us <= from.last.sent_us) return from.last_error;
   const std::int64_t now_ms = parts_.loop.clock().mono_ms();
   from.last = *message;
   from.received_ms = now_ms;
-  for (const wire::Observation& each : message->view.regions) from.regions[each.region] = {each, now_ms};
+  for (const wire::HealthObservation& each : message->view.regions)
+    from.regions[each.region] = {each, now_ms};
   std::erase_if(from.regions, [&](const auto& each) { return now_ms - each.second.second > kKeepMs; });
   return {};
 }
@@ -163,10 +165,10 @@ std::vector<NeighbourGossip::NeighbourReport> NeighbourGossip::latest_reports() 
   std::vector<NeighbourReport> all;
   for (const NeighbourState& each : neighbours_) {
     if (each.received_ms == 0) continue;
-    NeighbourReport& heard =
+    NeighbourReport& report =
         all.emplace_back(NeighbourReport{each.last.from, each.last.view, now_ms - each.received_ms});
-    heard.view.regions.clear();
-    for (const auto& [region, said] : each.regions) heard.view.regions.push_back(said.first);
+    report.view.regions.clear();
+    for (const auto& [region, observation] : each.regions) report.view.regions.push_back(observation.first);
   }
   return all;
 }

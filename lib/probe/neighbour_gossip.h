@@ -25,13 +25,13 @@ class NeighbourGossip final : FdHandler {
  public:
   static constexpr std::int64_t kBroadcastIntervalMs = 500;
   // The maximum allowed clock skew between nodes.
-  static constexpr std::int64_t kMaxClockMs = 30'000;
+  static constexpr std::int64_t kMaxClockSkewMs = 30'000;
 
   struct Options {
     health::ObserverCandidate self;
     SocketAddress listen;
     std::vector<SocketAddress> addresses;  // neighbours' addresses; may include this node's own
-    MessageCipher seal;
+    MessageCipher cipher;
   };
   struct Dependencies {
     EventLoop& loop;
@@ -44,9 +44,9 @@ class NeighbourGossip final : FdHandler {
   NeighbourGossip& operator=(const NeighbourGossip&) = delete;
 
   const SocketAddress& address() const { return options_.listen; }  // includes the port that the kernel chose
-  void broadcast_view();
+  void broadcast_observations();
   // Replaces the list of neighbours, preserving the state of those that remain.
-  void set_addresses(const std::vector<SocketAddress>& addresses);
+  void set_neighbour_addresses(const std::vector<SocketAddress>& addresses);
 
   struct NeighbourReport {
     health::ObserverCandidate member;
@@ -66,7 +66,7 @@ class NeighbourGossip final : FdHandler {
     std::int64_t received_ms = 0;
     // The neighbour's observation of each region with its arrival time, since a message may cover only some
     // regions.
-    std::map<std::string, std::pair<wire::Observation, std::int64_t>> regions;
+    std::map<std::string, std::pair<wire::HealthObservation, std::int64_t>> regions;
     std::string last_error;  // last error logged for this neighbour
     bool is_self = false;
     bool is_alive = false;  // liveness as last logged

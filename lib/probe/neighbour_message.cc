@@ -35,7 +35,7 @@ void shorten(std::vector<wire::AddressFault>& faults) {
   }
 }
 
-std::string text_of(const NeighbourMessage& message) {
+std::string serialize_message(const NeighbourMessage& message) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("name").string(message.from.name).key("region").string(message.from.region);
@@ -45,7 +45,7 @@ std::string text_of(const NeighbourMessage& message) {
   return text;
 }
 
-Result<NeighbourMessage> message_of(std::string_view text) {
+Result<NeighbourMessage> parse_message(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
@@ -53,10 +53,10 @@ Result<NeighbourMessage> message_of(std::string_view text) {
   NeighbourMessage message;
   message.from.name = wire::read_edge_or_region_name(fields, "name");
   message.from.region = wire::read_edge_or_region_name(fields, "region");
-  message.run_id = fields.number("run");
-  message.sent_us = static_cast<std::int64_t>(fields.number("sent_us", INT64_MAX));
-  if (const wire::Json* const sight = fields.object("sight")) {
-    Result<wire::HealthView> seen = wire::parse_health_view(*sight);
+  message.run_id = fields.read_number("run");
+  message.sent_us = static_cast<std::int64_t>(fields.read_number("sent_us", INT64_MAX));
+  if (const wire::Json* const view_json = fields.read_object("sight")) {
+    Result<wire::HealthView> seen = wire::parse_health_view(*view_json);
     if (!seen) return Failure(seen.error());
     message.view = *std::move(seen);
   }
@@ -101,17 +101,17 @@ std::vector<std::string> MessageCipher::encrypt(const NeighbourMessage& message)
   NeighbourMessage part = message;
   part.view.regions.clear();
   std::vector<std::string> datagrams;
-  std::string text = text_of(part);
-  for (wire::Observation each : message.view.regions) {
+  std::string text = serialize_message(part);
+  for (wire::HealthObservation each : message.view.regions) {
     each.why = wire::truncate_utf8(each.why, kMaxWhyBytes);
     if (each.faults) shorten(*each.faults);
     part.view.regions.push_back(std::move(each));
-    std::string longer = text_of(part);
+    std::string longer = serialize_message(part);
     if (longer.size() > kMaxTextBytes && part.view.regions.size() > 1) {
       datagrams.push_back(encrypt_datagram(std::move(text)));
       part.view.regions.erase(part.view.regions.begin(), part.view.regions.end() - 1);
       ++part.sent_us;
-      longer = text_of(part);
+      longer = serialize_message(part);
     }
     text = std::move(longer);
   }
@@ -129,7 +129,7 @@ Result<NeighbourMessage> MessageCipher::decrypt(std::string_view datagram) const
   for (const Aes256Gcm::Key& key : keys_) {
     std::string text(rest.substr(0, size));
     if (Aes256Gcm(key).decrypt(nonce, kVersion, text.data(), size, rest.data() + size))
-      return message_of(text);
+      return parse_message(text);
   }
   return bad("the message was encrypted with another secret");
 }

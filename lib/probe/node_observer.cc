@@ -8,13 +8,13 @@ namespace {
 
 // After this long without messages, a neighbour's probes are reassigned to other nodes. Until then, a region
 // may lose up to four of its five observers.
-constexpr std::int64_t kForgetMs = 60'000;
+constexpr std::int64_t kNeighbourExpiryMs = 60'000;
 // A neighbour counts as reachable if its last message is at most this old.
-constexpr std::int64_t kLatelyMs = 3 * NeighbourGossip::kBroadcastIntervalMs;
+constexpr std::int64_t kReachableWithinMs = 3 * NeighbourGossip::kBroadcastIntervalMs;
 
 bool has_failure(const std::vector<RegionObserver::RegionStatus>& seen) {
   return std::any_of(seen.begin(), seen.end(), [](const RegionObserver::RegionStatus& each) {
-    return each.is_in_doubt || each.observation.state == wire::RegionState::kDead;
+    return each.is_in_doubt || each.observation.state == wire::RegionHealthState::kDead;
   });
 }
 
@@ -26,29 +26,30 @@ Result<std::unique_ptr<NodeObserver>> NodeObserver::create(Options options, Depe
   self->rebalance_probes();
   if (!self->options_.neighbours) return observer;
   const NeighbourGossip::Options& given = *self->options_.neighbours;
-  if (auto opened = self->open_neighbours(given.listen, given.seal); !opened) return Failure(opened.error());
+  if (auto opened = self->open_gossip_socket(given.listen, given.cipher); !opened)
+    return Failure(opened.error());
   self->set_neighbours(given.addresses);
   return observer;
 }
 
-Result<void> NodeObserver::open_neighbours(const SocketAddress& listen, const MessageCipher& seal) {
-  neighbours_.reset();
-  const auto sight = [this] {
+Result<void> NodeObserver::open_gossip_socket(const SocketAddress& listen, const MessageCipher& cipher) {
+  gossip_.reset();
+  const auto local_view = [this] {
     rebalance_probes();
-    return build_local_view();
+    return build_local_health_view();
   };
-  auto neighbours = NeighbourGossip::open({options_.self, listen, {}, seal},
+  auto neighbours = NeighbourGossip::open({options_.self, listen, {}, cipher},
                                           {.loop = parts_.loop,
-                                           .local_view = sight,
+                                           .local_view = local_view,
                                            .on_message = [this] { on_neighbour_update(); },
                                            .logger = parts_.logger});
   if (!neighbours) return Failure(neighbours.error());
-  neighbours_ = *std::move(neighbours);
+  gossip_ = *std::move(neighbours);
   return {};
 }
 
 void NodeObserver::set_neighbours(const std::vector<SocketAddress>& addresses) {
-  if (neighbours_ != nullptr) neighbours_->set_addresses(addresses);
+  if (gossip_ != nullptr) gossip_->set_neighbour_addresses(addresses);
 }
 
 std::set<std::string> NodeObserver::reached_regions() const {
@@ -71,7 +72,7 @@ NodeObserver::NodeObserver(Options options, Dependencies parts)
                    [this, token = cancellation_.token()] {
                      parts_.loop.post([this, token] {
                        if (token.is_cancelled()) return;
-                       if (neighbours_ != nullptr) neighbours_->broadcast_view();
+                       if (gossip_ != nullptr) gossip_->broadcast_observations();
                        parts_.on_update();
                      });
                    },
@@ -86,37 +87,37 @@ void NodeObserver::on_neighbour_update() {
 
 void NodeObserver::rebalance_probes() {
   std::vector<health::ObserverCandidate> nodes = {options_.self};
-  if (neighbours_ != nullptr) {
-    for (const NeighbourGossip::NeighbourReport& each : neighbours_->latest_reports()) {
-      if (each.age_ms <= kForgetMs) nodes.push_back(each.member);
+  if (gossip_ != nullptr) {
+    for (const NeighbourGossip::NeighbourReport& each : gossip_->latest_reports()) {
+      if (each.age_ms <= kNeighbourExpiryMs) nodes.push_back(each.member);
     }
   }
   if (nodes == nodes_) return;
   nodes_ = std::move(nodes);
-  thread_.set_nodes(nodes_);
+  thread_.set_observer_nodes(nodes_);
 }
 
 void NodeObserver::configure(std::optional<ObserverThread::Settings> settings,
                              std::vector<std::string> origins) {
-  if (settings) origins_.set_origins(std::move(origins), settings->reach);
+  if (settings) origins_.set_origins(std::move(origins), settings->address_rules);
   thread_.configure(std::move(settings));
 }
 
-wire::HealthView NodeObserver::build_local_view() {
-  wire::HealthView sight;
-  sight.next_report_within_ms = NeighbourGossip::kBroadcastIntervalMs;
-  sight.nodes = 1;
-  std::vector<wire::Observation> of_neighbours;
-  if (neighbours_ != nullptr) {
-    for (const NeighbourGossip::NeighbourReport& each : neighbours_->latest_reports()) {
-      if (each.age_ms > kLatelyMs) continue;
-      if (each.member.region != options_.self.region) ++sight.nodes;
+wire::HealthView NodeObserver::build_local_health_view() {
+  wire::HealthView local_view;
+  local_view.next_report_within_ms = NeighbourGossip::kBroadcastIntervalMs;
+  local_view.nodes = 1;
+  std::vector<wire::HealthObservation> of_neighbours;
+  if (gossip_ != nullptr) {
+    for (const NeighbourGossip::NeighbourReport& each : gossip_->latest_reports()) {
+      if (each.age_ms > kReachableWithinMs) continue;
+      if (each.member.region != options_.self.region) ++local_view.nodes;
       of_neighbours.insert(of_neighbours.end(), each.view.regions.begin(), each.view.regions.end());
     }
   }
   const auto seen = thread_.region_statuses();
-  if (!seen) return sight;
-  std::vector<wire::Observation> reached, unreached;
+  if (!seen) return local_view;
+  std::vector<wire::HealthObservation> reached, unreached;
   bool reaches_region = false;
   for (const RegionObserver::RegionStatus& each : *seen) {
     (each.was_reached ? reached : unreached).push_back(each.observation);
@@ -124,21 +125,22 @@ wire::HealthView NodeObserver::build_local_view() {
     // connectivity.
     reaches_region =
         reaches_region || (each.observation.region != options_.self.region &&
-                           each.observation.state == wire::RegionState::kUp && !each.is_in_doubt);
+                           each.observation.state == wire::RegionHealthState::kUp && !each.is_in_doubt);
   }
-  sight.regions = unreached_.select_observations(std::move(reached), unreached, of_neighbours,
-                                                 parts_.loop.clock().mono_ms());
-  if (sight.nodes == 1 && has_failure(*seen)) origins_.check_if_due();
-  if (origins_.is_any_reachable() || (options_.trusts_regions && reaches_region)) sight.reaches_origin = true;
-  return sight;
+  local_view.regions = unreached_.observations_to_report(std::move(reached), unreached, of_neighbours,
+                                                         parts_.loop.clock().mono_ms());
+  if (local_view.nodes == 1 && has_failure(*seen)) origins_.check_if_due();
+  if (origins_.is_any_origin_reachable() || (options_.trusts_regions && reaches_region))
+    local_view.reaches_origin = true;
+  return local_view;
 }
 
-std::vector<NodeObserver::NodeReport> NodeObserver::collect_reports() {
-  std::vector<NodeReport> voices = {{options_.self, build_local_view(), 0}};
-  if (neighbours_ == nullptr) return voices;
-  for (NeighbourGossip::NeighbourReport& each : neighbours_->latest_reports())
-    voices.push_back({std::move(each.member), std::move(each.view), each.age_ms});
-  return voices;
+std::vector<NodeObserver::NodeReport> NodeObserver::collect_health_reports() {
+  std::vector<NodeReport> reports = {{options_.self, build_local_health_view(), 0}};
+  if (gossip_ == nullptr) return reports;
+  for (NeighbourGossip::NeighbourReport& each : gossip_->latest_reports())
+    reports.push_back({std::move(each.member), std::move(each.view), each.age_ms});
+  return reports;
 }
 
 }  // namespace meridian::probe

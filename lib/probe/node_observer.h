@@ -46,9 +46,9 @@ class NodeObserver {
 
   // Replaces the gossip socket with a new socket that has no neighbours yet. On failure, no socket remains
   // open.
-  [[nodiscard]] Result<void> open_neighbours(const SocketAddress& listen, const MessageCipher& seal);
+  [[nodiscard]] Result<void> open_gossip_socket(const SocketAddress& listen, const MessageCipher& cipher);
   void set_neighbours(const std::vector<SocketAddress>& addresses);
-  void close_neighbours() { neighbours_.reset(); }
+  void close_gossip_socket() { gossip_.reset(); }
 
   // Sets the regions that are expected to respond; see health::UnreachedRegions.
   void set_expected_regions(std::set<std::string> regions) {
@@ -65,12 +65,12 @@ class NodeObserver {
   };
   // Returns the observations of this node (first) and its neighbours. Call frequently: while probes fail and
   // no neighbour in another region is reachable, this also checks origins to detect a network partition.
-  std::vector<NodeReport> collect_reports();
-  const NeighbourGossip* neighbours() const { return neighbours_.get(); }
+  std::vector<NodeReport> collect_health_reports();
+  const NeighbourGossip* gossip() const { return gossip_.get(); }
 
  private:
   NodeObserver(Options options, Dependencies parts);
-  wire::HealthView build_local_view();
+  wire::HealthView build_local_health_view();
   void on_neighbour_update();
   void rebalance_probes();
 
@@ -78,10 +78,10 @@ class NodeObserver {
   const Dependencies parts_;
   std::vector<health::ObserverCandidate> nodes_;  // nodes among which the probing is divided
   CancellationSource cancellation_;
-  health::UnreachedRegions unreached_;
+  health::UnreachedRegionPolicy unreached_;
   OriginReachabilityCheck origins_;
   ObserverThread thread_;
-  std::unique_ptr<NeighbourGossip> neighbours_;
+  std::unique_ptr<NeighbourGossip> gossip_;
 };
 
 }  // namespace meridian::probe

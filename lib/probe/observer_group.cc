@@ -24,17 +24,17 @@ Result<ObserverGroup> parse_observer_group(std::string_view text) {
   wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
   ObserverGroup group;
-  group.self = SocketAddress::parse(fields.text("self", 1, kMaxBytes)).value_or(SocketAddress());
+  group.self = SocketAddress::parse(fields.read_string("self", 1, kMaxBytes)).value_or(SocketAddress());
   if (!group.self.valid()) fields.report_invalid("self", "must be an address and port");
-  group.secret = fields.text_or("secret", "", kMaxBytes);
+  group.secret = fields.read_string_or("secret", "", kMaxBytes);
   if (!group.secret.empty() && !MessageCipher::parse(group.secret))
     fields.report_invalid("secret", "must have 32 hex digits");
-  group.refusal = fields.text_or("refusal", "", kMaxBytes);
-  group.is_complete = fields.boolean("complete");
-  if (const wire::Json* const members = fields.array("members", ObserverGroup::kMaxMembers)) {
+  group.refusal = fields.read_string_or("refusal", "", kMaxBytes);
+  group.is_complete = fields.read_bool("complete");
+  if (const wire::Json* const members = fields.read_array("members", ObserverGroup::kMaxMembers)) {
     for (const wire::Json& each : members->items()) {
       const Result<SocketAddress> member = SocketAddress::parse(each.text());
-      if (member && member->port() != 0 && !member->is_any())
+      if (member && member->port() != 0 && !member->is_unspecified())
         group.members.push_back(*member);
       else
         fields.report_invalid("members", "must have addresses with ports");
@@ -44,14 +44,16 @@ Result<ObserverGroup> parse_observer_group(std::string_view text) {
   return group;
 }
 
-std::string observer_registration(std::uint16_t port) { return "{\"port\":" + std::to_string(port) + "}"; }
+std::string serialize_observer_registration(std::uint16_t port) {
+  return "{\"port\":" + std::to_string(port) + "}";
+}
 
 Result<std::uint16_t> parse_observer_registration(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
   wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
-  const auto port = static_cast<std::uint16_t>(fields.number("port", UINT16_MAX));
+  const auto port = static_cast<std::uint16_t>(fields.read_number("port", UINT16_MAX));
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return port;
 }

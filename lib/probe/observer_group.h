@@ -32,7 +32,7 @@ std::string serialize(const ObserverGroup& group);
 [[nodiscard]] Result<ObserverGroup> parse_observer_group(std::string_view text);
 
 // Builds the request body. Port 0 fetches the group without joining it.
-std::string observer_registration(std::uint16_t port);
+std::string serialize_observer_registration(std::uint16_t port);
 [[nodiscard]] Result<std::uint16_t> parse_observer_registration(std::string_view text);
 
 }  // namespace meridian::probe

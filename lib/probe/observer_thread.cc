@@ -12,7 +12,7 @@ void ObserverThread::configure(std::optional<Settings> settings) {
     is_on_ = is_on;
     if (settings) {
       config_.rules = settings->rules;
-      config_.reach = std::move(settings->reach);
+      config_.address_rules = std::move(settings->address_rules);
       config_.region_addresses = std::move(settings->region_addresses);
       config_.region_host_names = std::move(settings->region_host_names);
       config_.sites = std::move(settings->sites);
@@ -32,7 +32,7 @@ void ObserverThread::set_edges(std::vector<ObservedEdge> edges) {
   post_config_update();
 }
 
-void ObserverThread::set_nodes(std::vector<health::ObserverCandidate> nodes) {
+void ObserverThread::set_observer_nodes(std::vector<health::ObserverCandidate> nodes) {
   {
     MutexLock lock(mutex_);
     config_.nodes = std::move(nodes);
@@ -63,11 +63,11 @@ Result<void> ObserverThread::start() {
 }
 
 void ObserverThread::apply_pending_config() {
-  ObserverConfig orders;
+  ObserverConfig config;
   bool is_on = false;
   {
     MutexLock lock(mutex_);
-    orders = config_;
+    config = config_;
     is_on = is_on_;
     has_pending_config_ = false;
   }
@@ -81,7 +81,7 @@ void ObserverThread::apply_pending_config() {
     if (!made) return parts_.logger.error("cannot observe other regions: " + made.error().context);
     observer_ = *std::move(made);
   }
-  observer_->configure(orders);
+  observer_->configure(config);
   publish_results();
 }
 
@@ -116,8 +116,9 @@ void ObserverThread::stop() {
   observer_.reset();
 }
 
-std::vector<wire::Observation> observations(const std::vector<RegionObserver::RegionStatus>& seen) {
-  std::vector<wire::Observation> all;
+std::vector<wire::HealthObservation> extract_observations(
+    const std::vector<RegionObserver::RegionStatus>& seen) {
+  std::vector<wire::HealthObservation> all;
   all.reserve(seen.size());
   for (const RegionObserver::RegionStatus& each : seen) all.push_back(each.observation);
   return all;

@@ -36,7 +36,7 @@ class ObserverThread {
   // The probe settings from the current configuration.
   struct Settings {
     health::HealthCheckRules rules;
-    std::shared_ptr<const OutboundAddressRules> reach;
+    std::shared_ptr<const OutboundAddressRules> address_rules;
     std::map<std::string, std::vector<SocketAddress>> region_addresses;
     std::map<std::string, std::vector<std::string>> region_host_names = {};
     std::shared_ptr<const SiteDirectory::Sites> sites = {};
@@ -45,7 +45,7 @@ class ObserverThread {
   void configure(std::optional<Settings> settings) EXCLUDES(mutex_);
   // Replaces the list of the fleet's edges. Thread-safe.
   void set_edges(std::vector<ObservedEdge> edges) EXCLUDES(mutex_);
-  void set_nodes(std::vector<health::ObserverCandidate> nodes) EXCLUDES(mutex_);
+  void set_observer_nodes(std::vector<health::ObserverCandidate> nodes) EXCLUDES(mutex_);
   // Returns the latest results, or nullopt while probing is disabled. Thread-safe.
   std::optional<std::vector<RegionObserver::RegionStatus>> region_statuses() const EXCLUDES(mutex_);
   // Joins the thread; no callbacks run afterwards. Call on the main thread.
@@ -72,6 +72,7 @@ class ObserverThread {
 };
 
 // Extracts the Observation from each region's status.
-std::vector<wire::Observation> observations(const std::vector<RegionObserver::RegionStatus>& seen);
+std::vector<wire::HealthObservation> extract_observations(
+    const std::vector<RegionObserver::RegionStatus>& seen);
 
 }  // namespace meridian::probe

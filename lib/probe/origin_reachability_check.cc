@@ -17,7 +17,7 @@ OriginReachabilityCheck::Server OriginReachabilityCheck::parse_origin_url(std::s
   std::string_view host, port;
   if (!http::split_authority(parts.authority, host, port)) return {};
   if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-  const int default_port = is_service_name(host) ? 0 : url.starts_with("https") ? 443 : 80;
+  const int default_port = is_srv_name(host) ? 0 : url.starts_with("https") ? 443 : 80;
   Server server{std::string(host), static_cast<std::uint16_t>(default_port)};
   std::from_chars(port.data(), port.data() + port.size(), server.port);
   return server;
@@ -27,13 +27,13 @@ OriginReachabilityCheck::OriginReachabilityCheck(EventLoop& loop, std::function<
     : loop_(loop), found_(std::move(found)), resolver_(Resolver::create(loop, {})) {}
 
 void OriginReachabilityCheck::set_origins(std::vector<std::string> origins,
-                                          std::shared_ptr<const OutboundAddressRules> reach) {
+                                          std::shared_ptr<const OutboundAddressRules> address_rules) {
   attempts_.clear();
   origins_ = std::move(origins);
-  allowed_ = std::make_shared<FilteringResolver>(*resolver_, std::move(reach));
+  allowed_ = std::make_shared<FilteringResolver>(*resolver_, std::move(address_rules));
 }
 
-bool OriginReachabilityCheck::is_any_reachable() const {
+bool OriginReachabilityCheck::is_any_origin_reachable() const {
   return loop_.clock().mono_ms() - reached_ms_ < kResultTtlMs;
 }
 
@@ -58,12 +58,12 @@ void OriginReachabilityCheck::try_connect(const std::string& origin) {
     if (mine == nullptr || !found || found->empty()) return;
     ConnectOptions options;
     options.timeout_ms = kTimeoutMs;
-    mine->connecting = connect_any(loop_, *std::move(found), options, unanswered_,
-                                   [this](const Result<std::unique_ptr<Stream>>& stream) {
-                                     if (!stream) return;
-                                     reached_ms_ = loop_.clock().mono_ms();
-                                     found_();
-                                   });
+    mine->connecting = connect_to_any_address(loop_, *std::move(found), options, unanswered_,
+                                              [this](const Result<std::unique_ptr<Stream>>& stream) {
+                                                if (!stream) return;
+                                                reached_ms_ = loop_.clock().mono_ms();
+                                                found_();
+                                              });
   };
   attempt->resolving = allowed_->resolve(server.host, server.port, connect);
 }

@@ -35,10 +35,11 @@ class OriginReachabilityCheck {
   OriginReachabilityCheck& operator=(const OriginReachabilityCheck&) = delete;
 
   // Sets the origin URLs, such as "http://app.example:3000", and the addresses that they may resolve to.
-  void set_origins(std::vector<std::string> origins, std::shared_ptr<const OutboundAddressRules> reach);
+  void set_origins(std::vector<std::string> origins,
+                   std::shared_ptr<const OutboundAddressRules> address_rules);
   // Starts a check unless one is running or a recent check succeeded.
   void check_if_due();
-  bool is_any_reachable() const;
+  bool is_any_origin_reachable() const;
 
  private:
   struct Attempt {

@@ -10,11 +10,11 @@ namespace meridian::probe {
 namespace {
 
 // A result that arrives this long after its timeout means that this process was paused, and is discarded.
-constexpr std::int64_t kStandstillMs = 1000;
+constexpr std::int64_t kProcessPauseThresholdMs = 1000;
 
 }  // namespace
 
-std::string host_of(const std::string& url) {
+std::string url_host(const std::string& url) {
   const http::UrlParts parts = http::split_url(url);
   std::string_view host, port;
   if (!parts.is_bare_origin() || !http::split_authority(parts.authority, host, port)) return {};
@@ -31,7 +31,7 @@ PeriodicProber::PeriodicProber(const ProbeContext& context, Callbacks callbacks,
   timer_.arm(std::max<std::int64_t>(first_ms, 1));
 }
 
-void PeriodicProber::probe_soon() {
+void PeriodicProber::expedite_next_probe() {
   if (!is_running_) schedule_next_probe(context_.rules.interval_ms / 4);
 }
 
@@ -53,7 +53,7 @@ void PeriodicProber::send(const Request& request) {
   Result<http::ServerEndpoint> server = http::parse_server_url(
       request.url, request.server_name.empty() ? context_.tls : context_.date_checking_tls);
   if (!server) return on_failure(server.error());
-  server->site = request.host;
+  server->host_header = request.host;
   server->server_name = request.server_name;
   resolver_ = context_.resolver;
   client_ = std::make_unique<http::Client>(context_.loop, *resolver_, *std::move(server));
@@ -79,12 +79,12 @@ void PeriodicProber::on_response_head(const http::ResponseHead& head) {
     response.condition = wire::parse_edge_condition(field->value);
   const http::Field* const age = head.fields.find("Age");
   const http::Field* const status = head.fields.find("Cache-Status");
-  const auto says = [status](std::string_view text) {
+  const auto status_contains = [status](std::string_view text) {
     return status->value.find(text) != std::string_view::npos;
   };
-  response.is_cached =
-      status != nullptr ? says("; hit") || says("fwd=stale") : age != nullptr && age->value != "0";
-  response.is_local = !response.is_cached && status != nullptr && !says("fwd=");
+  response.is_cached = status != nullptr ? status_contains("; hit") || status_contains("fwd=stale")
+                                         : age != nullptr && age->value != "0";
+  response.is_local = !response.is_cached && status != nullptr && !status_contains("fwd=");
   finish_.schedule();
 }
 
@@ -100,7 +100,7 @@ void PeriodicProber::finish_probe() {
   client_.reset();
   Response response = *std::exchange(response_, std::nullopt);
   response.probe.latency_ms = context_.loop.clock().mono_ms() - *began_ms_;
-  if (response.probe.latency_ms <= timeout_ms_ + kStandstillMs) callbacks_.done(response);
+  if (response.probe.latency_ms <= timeout_ms_ + kProcessPauseThresholdMs) callbacks_.done(response);
   is_running_ = false;
   schedule_next_probe(callbacks_.pause_ms());
 }

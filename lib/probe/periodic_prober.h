@@ -26,7 +26,7 @@ struct ProbeContext {
 };
 
 // Returns the IP address, without brackets, or the host name of a URL.
-std::string host_of(const std::string& url);
+std::string url_host(const std::string& url);
 
 // Sends GET probes periodically, each on a new connection, and reads only the response head. Runs on one
 // loop.
@@ -61,7 +61,7 @@ class PeriodicProber {
   PeriodicProber& operator=(const PeriodicProber&) = delete;
 
   // Starts the next request early: a quarter of the probe interval after the last one.
-  void probe_soon();
+  void expedite_next_probe();
 
  private:
   void start_probe();

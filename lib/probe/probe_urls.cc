@@ -28,15 +28,15 @@ std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges
   for (const SocketAddress& address : region)
     hosts.push_back(address.family() == AF_INET6 ? "[" + address.ip() + "]" : address.ip());
   if (hosts.empty()) return edges;
-  std::vector<std::string> asked;
+  std::vector<std::string> urls;
   for (const std::string& url : edges) {
     for (const std::string& address : hosts) {
       std::string moved = replace_url_host(address, url);
-      if (!moved.empty() && std::find(asked.begin(), asked.end(), moved) == asked.end())
-        asked.push_back(std::move(moved));
+      if (!moved.empty() && std::find(urls.begin(), urls.end(), moved) == urls.end())
+        urls.push_back(std::move(moved));
     }
   }
-  return asked;
+  return urls;
 }
 
 }  // namespace meridian::probe

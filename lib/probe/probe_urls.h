@@ -17,8 +17,8 @@ std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges
 
 // Returns an empty list if the region has no entry.
 template <class Address>
-std::vector<Address> addresses_of_region(const std::map<std::string, std::vector<Address>>& all,
-                                         const std::string& region) {
+std::vector<Address> find_region_addresses(const std::map<std::string, std::vector<Address>>& all,
+                                           const std::string& region) {
   const auto found = all.find(region);
   return found == all.end() ? std::vector<Address>() : found->second;
 }

@@ -17,13 +17,13 @@ constexpr std::uint64_t kProbesBeforeWarning = 10;
 using Addresses = std::map<std::string, std::vector<std::string>>;  // URLs by region
 
 // Returns the regions that node `self` probes: its own and those assigned to it.
-std::vector<std::string> seen_by_node(const std::string& self,
-                                      const std::vector<health::ObserverCandidate>& nodes,
-                                      const Addresses& regions) {
+std::vector<std::string> regions_probed_by_node(const std::string& self,
+                                                const std::vector<health::ObserverCandidate>& nodes,
+                                                const Addresses& regions) {
   const health::ObserverAssignment observers(nodes);
   std::vector<std::string> seen;
   for (const auto& [region, addresses] : regions) {
-    const std::vector<std::string> chosen = observers.observers_of(region);
+    const std::vector<std::string> chosen = observers.observers_for_region(region);
     const bool is_own =
         std::find(nodes.begin(), nodes.end(), health::ObserverCandidate{self, region}) != nodes.end();
     if (is_own || std::find(chosen.begin(), chosen.end(), self) != chosen.end()) seen.push_back(region);
@@ -36,7 +36,7 @@ std::vector<std::string> seen_by_node(const std::string& self,
 RegionObserver::RegionObserver(Dependencies parts)
     : parts_(std::move(parts)),
       context_{parts_.loop, user_agent(parts_.program) + " (observer " + parts_.self + ")", nullptr, nullptr},
-      requests_timer_(parts_.loop, [this] { check_failed_requests(); }) {}
+      requests_timer_(parts_.loop, [this] { probe_early_if_requests_failed(); }) {}
 
 Result<std::unique_ptr<RegionObserver>> RegionObserver::create(Dependencies parts) {
   std::unique_ptr<RegionObserver> observer(new RegionObserver(std::move(parts)));
@@ -65,7 +65,7 @@ RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& 
     warn_if_never_reached(region);
     parts_.probed();
   };
-  auto sites = std::make_unique<SiteFaultDetector>(context_, region, parts_.probed);
+  auto sites = std::make_unique<SiteFaultMonitor>(context_, region, parts_.probed);
   const auto answered = [&sites = *sites](const std::string& url, const wire::EdgeCondition& condition) {
     sites.on_probe_response(url, condition);
   };
@@ -76,7 +76,7 @@ RegionObserver::RegionProbers RegionObserver::create_probers(const std::string& 
 // Logs a region that has never responded. A node that is firewalled from a region cannot detect its failure,
 // and nothing else would reveal that.
 void RegionObserver::warn_if_never_reached(const std::string& region) const {
-  const RegionProber& watch = *watches_.find(region)->second.addresses;
+  const RegionProber& watch = *probers_by_region_.find(region)->second.addresses;
   if (!is_node_ || watch.has_ever_succeeded() || watch.counts().silent != kProbesBeforeWarning) return;
   parts_.logger.warning("region " + region + " has never answered this node: " +
                         "unless the region is dead, let the node reach its addresses");
@@ -91,56 +91,57 @@ void RegionObserver::configure(const ObserverConfig& config) {
     all.insert(all.end(), edge.addresses.begin(), edge.addresses.end());
   }
   for (auto& [region, urls] : addresses) {
-    urls = region_probe_urls(urls, addresses_of_region(config.region_addresses, region),
-                             addresses_of_region(config.region_host_names, region));
+    urls = region_probe_urls(urls, find_region_addresses(config.region_addresses, region),
+                             find_region_addresses(config.region_host_names, region));
   }
   is_node_ = !config.nodes.empty();
   const std::vector<std::string> regions =
-      is_node_ ? seen_by_node(parts_.self, config.nodes, addresses)
+      is_node_ ? regions_probed_by_node(parts_.self, config.nodes, addresses)
                : health::ObserverAssignment(members).regions_observed_by(parts_.self);
   for (const health::ObserverCandidate& node : config.nodes) {
     if (node.name == parts_.self) own_region_ = node.region;
   }
-  context_.resolver = std::make_shared<FilteringResolver>(*resolver_, config.reach);
+  context_.resolver = std::make_shared<FilteringResolver>(*resolver_, config.address_rules);
   context_.rules = config.rules;
   const auto directory = std::make_shared<const SiteDirectory>(config.sites, addresses);
   std::set<std::string> watched;
   for (const std::string& region : regions) {
     if (addresses[region].empty() || watched.size() == wire::kMaxObservations) continue;
     watched.insert(region);
-    RegionProbers& watches = watches_[region];
+    RegionProbers& watches = probers_by_region_[region];
     const bool is_new = watches.addresses == nullptr;
     if (is_new) watches = create_probers(region);
     watches.sites->configure(directory, addresses[region]);
     watches.addresses->set_urls(std::move(addresses[region]));
     // Probe at once, because a name server delays its first answer until the regions have been probed.
-    if (is_new && is_node_) watches.addresses->probe_soon();
+    if (is_new && is_node_) watches.addresses->expedite_all_probes();
   }
-  std::erase_if(watches_, [&](const auto& each) { return !watched.contains(each.first); });
+  std::erase_if(probers_by_region_, [&](const auto& each) { return !watched.contains(each.first); });
   if (parts_.lost_requests && !requests_timer_.armed()) requests_timer_.arm(context_.rules.interval_ms / 4);
 }
 
-void RegionObserver::check_failed_requests() {
+void RegionObserver::probe_early_if_requests_failed() {
   requests_timer_.arm(context_.rules.interval_ms / 4);
   const std::uint64_t lost = parts_.lost_requests();
   if (std::exchange(lost_requests_, lost) == lost) return;
-  for (const auto& [region, watches] : watches_) watches.addresses->probe_soon();
+  for (const auto& [region, watches] : probers_by_region_) watches.addresses->expedite_all_probes();
 }
 
 std::vector<RegionObserver::RegionStatus> RegionObserver::region_statuses() const {
   std::vector<health::RegionProbeResults> regions;
-  regions.reserve(watches_.size());
-  const bool needs_history = is_node_ && !watches_.contains(own_region_);
-  for (const auto& [region, watches] : watches_)
-    regions.push_back({region, watches.addresses->address_readings(), region == own_region_, needs_history});
-  const health::AddressFamily unusable = health::unusable_family(regions);
+  regions.reserve(probers_by_region_.size());
+  const bool needs_history = is_node_ && !probers_by_region_.contains(own_region_);
+  for (const auto& [region, watches] : probers_by_region_)
+    regions.push_back(
+        {region, watches.addresses->address_probe_results(), region == own_region_, needs_history});
+  const health::AddressFamily unusable = health::find_unusable_address_family(regions);
   std::vector<RegionStatus> seen;
   for (const health::RegionProbeResults& readings : regions) {
-    const RegionProbers& watches = watches_.find(readings.region)->second;
-    std::optional<wire::Observation> observation =
-        health::summarize_region(readings, unusable, watches.sites->faults());
+    const RegionProbers& watches = probers_by_region_.find(readings.region)->second;
+    std::optional<wire::HealthObservation> observation =
+        health::summarize_region_probes(readings, unusable, watches.sites->faults());
     if (!observation) continue;
-    const bool is_in_doubt = health::probes_contradict_state(readings, observation->state);
+    const bool is_in_doubt = health::is_state_contradicted(readings, observation->state);
     seen.push_back({*std::move(observation), watches.addresses->counts(), is_in_doubt,
                     watches.addresses->has_ever_succeeded()});
   }

@@ -21,8 +21,8 @@ namespace meridian::probe {
 // The inputs of an observer.
 struct ObserverConfig {
   health::HealthCheckRules rules;
-  std::shared_ptr<const OutboundAddressRules> reach;  // the addresses that probes may connect to
-  std::vector<ObservedEdge> edges;                    // all edges of the fleet
+  std::shared_ptr<const OutboundAddressRules> address_rules;  // the addresses that probes may connect to
+  std::vector<ObservedEdge> edges;                            // all edges of the fleet
   // By region; only regions that have their own addresses.
   std::map<std::string, std::vector<SocketAddress>> region_addresses;
   // The control nodes and name servers that share the probing, including this node. Empty on an edge, where
@@ -53,7 +53,7 @@ class RegionObserver {
 
   void configure(const ObserverConfig& config);
   struct RegionStatus {
-    wire::Observation observation;
+    wire::HealthObservation observation;
     RegionProber::ProbeCounts counts;
     bool is_in_doubt = false;  // recent probes contradict the observation
     bool was_reached = true;   // the region has answered this observer at least once
@@ -63,18 +63,18 @@ class RegionObserver {
 
  private:
   struct RegionProbers {
-    std::unique_ptr<SiteFaultDetector> sites;
+    std::unique_ptr<SiteFaultMonitor> sites;
     std::unique_ptr<RegionProber> addresses;
   };
   explicit RegionObserver(Dependencies parts);
-  void check_failed_requests();
+  void probe_early_if_requests_failed();
   RegionProbers create_probers(const std::string& region);
   void warn_if_never_reached(const std::string& region) const;
 
   const Dependencies parts_;
   std::unique_ptr<Resolver> resolver_;
   ProbeContext context_;
-  std::map<std::string, RegionProbers> watches_;
+  std::map<std::string, RegionProbers> probers_by_region_;
   std::string own_region_;  // set only on a control node or name server
   bool is_node_ = false;
   std::uint64_t lost_requests_ = 0;

@@ -35,19 +35,19 @@ void RegionProber::set_urls(std::vector<std::string> urls) {
   for (std::vector<std::string>& group : groups) {
     const auto kept = std::find_if(before.begin(), before.end(),
                                    [&](const auto& target) { return target && target->urls == group; });
-    targets_.push_back(kept != before.end() ? std::move(*kept) : make_target(std::move(group)));
+    targets_.push_back(kept != before.end() ? std::move(*kept) : make_probe_target(std::move(group)));
     targets_.back()->probes.set_rules(context_.rules);
   }
 }
 
-std::unique_ptr<RegionProber::Target> RegionProber::make_target(std::vector<std::string> urls) {
-  std::string host = urls.size() == 1 ? host_of(urls.front()) : std::string();
+std::unique_ptr<RegionProber::Target> RegionProber::make_probe_target(std::vector<std::string> urls) {
+  std::string host = urls.size() == 1 ? url_host(urls.front()) : std::string();
   auto made =
       std::make_unique<Target>(Target{std::move(urls), std::move(host), health::ProbeState(context_.rules)});
   Target& target = *made;
   // Jitter the first probe: all observers receive the fleet configuration at the same time, and must not
   // probe in lockstep.
-  const auto first_ms = static_cast<std::int64_t>(context_.loop.random().u64() %
+  const auto first_ms = static_cast<std::int64_t>(context_.loop.random().next_u64() %
                                                   static_cast<std::uint64_t>(context_.rules.interval_ms));
   PeriodicProber::Callbacks callbacks{
       .next =
@@ -60,8 +60,8 @@ std::unique_ptr<RegionProber::Target> RegionProber::make_target(std::vector<std:
   return made;
 }
 
-void RegionProber::probe_soon() {
-  for (const auto& target : targets_) target->loop->probe_soon();
+void RegionProber::expedite_all_probes() {
+  for (const auto& target : targets_) target->loop->expedite_next_probe();
 }
 
 void RegionProber::on_response(Target& target, const PeriodicProber::Response& response) {
@@ -77,12 +77,12 @@ void RegionProber::on_response(Target& target, const PeriodicProber::Response& r
   has_ever_succeeded_ = has_ever_succeeded_ || target.probes.has_ever_succeeded();
   if (probe.status != 0) target.is_draining = response.condition.is_draining;
   // Probe the other addresses early, to see whether the change affects the whole region.
-  if (!was_in_doubt && target.probes.has_contradicting_probes()) probe_soon();
+  if (!was_in_doubt && target.probes.has_contradicting_probes()) expedite_all_probes();
   if (is_good) callbacks_.answered(url, response.condition);
   callbacks_.probed();
 }
 
-std::vector<health::AddressProbeResults> RegionProber::address_readings() const {
+std::vector<health::AddressProbeResults> RegionProber::address_probe_results() const {
   std::vector<health::AddressProbeResults> readings;
   for (const auto& target : targets_) {
     if (target->is_allowed) readings.push_back({target->host, &target->probes, target->is_draining});

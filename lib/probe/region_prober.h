@@ -39,17 +39,17 @@ class RegionProber {
   // Sets the URLs and applies the context's rules. Unchanged URLs keep their probe history.
   void set_urls(std::vector<std::string> urls);
   // Probes all addresses soon, because another request to the region has failed.
-  void probe_soon();
+  void expedite_all_probes();
 
   // Returns the probe state of each allowed address. The result is valid until the next call to set_urls().
-  std::vector<health::AddressProbeResults> address_readings() const;
+  std::vector<health::AddressProbeResults> address_probe_results() const;
   // Returns true if a probe of the region has ever succeeded.
   bool has_ever_succeeded() const { return has_ever_succeeded_; }
   const ProbeCounts& counts() const { return counts_; }
 
  private:
   struct Target;
-  std::unique_ptr<Target> make_target(std::vector<std::string> urls);
+  std::unique_ptr<Target> make_probe_target(std::vector<std::string> urls);
   void on_response(Target& target, const PeriodicProber::Response& response);
 
   const ProbeContext& context_;

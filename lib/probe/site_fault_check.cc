@@ -22,8 +22,9 @@ SiteFaultCheck::SiteFaultCheck(const ProbeContext& context, health::ProbedSite s
       reference_loop_(
           context,
           {.next = [this] { return next_reference_request(); },
-           .done = [this](const PeriodicProber::Response& response) { on_reference_response(response); },
-           .pause_ms = [this] { return reference_pause_ms(); }},
+           .done =
+               [this](const PeriodicProber::Response& response) { on_reference_probe_response(response); },
+           .pause_ms = [this] { return reference_probe_interval_ms(); }},
           context.rules.interval_ms / 4) {}
 
 void SiteFaultCheck::reconfigure(health::ProbedSite site, std::vector<std::string> references) {
@@ -34,7 +35,7 @@ void SiteFaultCheck::reconfigure(health::ProbedSite site, std::vector<std::strin
   });
 }
 
-void SiteFaultCheck::mark_suspect(const std::string& url) {
+void SiteFaultCheck::mark_url_suspect(const std::string& url) {
   Suspect& suspect = suspects_[url];
   suspect.suspected_ms = context_.loop.clock().mono_ms();
   if (suspect.loop != nullptr) return;
@@ -43,10 +44,10 @@ void SiteFaultCheck::mark_suspect(const std::string& url) {
       .next =
           [this, url, &suspect] {
             suspect.was_direct = is_direct_;
-            return build_request(url, 2 * reference_ms_);
+            return build_probe_request(url, 2 * reference_ms_);
           },
       .done = [this, &suspect](
-                  const PeriodicProber::Response& response) { on_suspect_response(suspect, response); },
+                  const PeriodicProber::Response& response) { on_suspect_probe_response(suspect, response); },
       .pause_ms =
           [this, &suspect] {
             return suspect.comparison.probe_interval_ms(reference_results_, context_.rules);
@@ -54,7 +55,7 @@ void SiteFaultCheck::mark_suspect(const std::string& url) {
   suspect.loop = std::make_unique<PeriodicProber>(context_, std::move(callbacks), 0);
 }
 
-bool SiteFaultCheck::expire_suspects() {
+bool SiteFaultCheck::expire_suspect_urls() {
   const std::int64_t oldest_ms =
       context_.loop.clock().mono_ms() - kSuspicionIntervals * context_.rules.interval_ms;
   std::erase_if(suspects_, [oldest_ms](const auto& each) {
@@ -64,16 +65,17 @@ bool SiteFaultCheck::expire_suspects() {
 }
 
 // Each request has a new cache key, so that it reaches the origin.
-PeriodicProber::Request SiteFaultCheck::build_request(const std::string& url, std::int64_t extra_ms) const {
-  const std::string number = std::to_string(context_.loop.random().u64());
+PeriodicProber::Request SiteFaultCheck::build_probe_request(const std::string& url,
+                                                            std::int64_t extra_ms) const {
+  const std::string number = std::to_string(context_.loop.random().next_u64());
   const char* const separator = site_.path.find('?') == std::string::npos ? "?" : "&";
-  return {
-      url,
-      site_.host,
-      site_.host,
-      uses_random_path() ? "/meridian-probe/" + number : site_.path + separator + "meridian-probe=" + number,
-      extra_ms,
-      is_direct_};
+  return {url,
+          site_.host,
+          site_.host,
+          should_use_random_path() ? "/meridian-probe/" + number
+                                   : site_.path + separator + "meridian-probe=" + number,
+          extra_ms,
+          is_direct_};
 }
 
 // Returns the failure reason, "" for a success, or nullopt for a cache hit, which proves nothing about the
@@ -82,18 +84,18 @@ std::optional<std::string> SiteFaultCheck::failure_reason(const PeriodicProber::
   const health::ProbeResult& probe = response.probe;
   if (probe.status == 0) return "no answer: " + probe.why;
   if (probe.status >= 500) return "status " + std::to_string(probe.status);
-  if (uses_random_path()) return "";
+  if (should_use_random_path()) return "";
   cached_in_a_row_ = response.is_cached ? cached_in_a_row_ + 1 : 0;
   return response.is_cached ? std::nullopt : std::optional<std::string>("");
 }
 
 bool SiteFaultCheck::has_failing_suspect() const {
   return std::any_of(suspects_.begin(), suspects_.end(), [this](const auto& each) {
-    return each.second.comparison.needs_reference(context_.rules);
+    return each.second.comparison.needs_reference_probe(context_.rules);
   });
 }
 
-void SiteFaultCheck::on_suspect_response(Suspect& suspect, const PeriodicProber::Response& response) {
+void SiteFaultCheck::on_suspect_probe_response(Suspect& suspect, const PeriodicProber::Response& response) {
   std::optional<std::string> failure = failure_reason(response);
   if (!failure) return;
   if (!has_failing_suspect()) is_direct_ = failure->empty() ? !suspect.was_direct : suspect.was_direct;
@@ -103,7 +105,7 @@ void SiteFaultCheck::on_suspect_response(Suspect& suspect, const PeriodicProber:
 
 std::optional<PeriodicProber::Request> SiteFaultCheck::next_reference_request() {
   const auto fails = [this](const auto& each) {
-    return each.second.comparison.needs_reference(context_.rules);
+    return each.second.comparison.needs_reference_probe(context_.rules);
   };
   const auto failing = std::find_if(suspects_.begin(), suspects_.end(), fails);
   if (failing == suspects_.end()) {
@@ -116,7 +118,7 @@ std::optional<PeriodicProber::Request> SiteFaultCheck::next_reference_request() 
     // Use a reference with the same scheme, because the other scheme may only redirect.
     if (url.starts_with("https:") != failing->first.starts_with("https:")) continue;
     const auto suspect = suspects_.find(url);
-    if (suspect == suspects_.end() || !fails(*suspect)) return build_request(url, kSlowPageMs);
+    if (suspect == suspects_.end() || !fails(*suspect)) return build_probe_request(url, kSlowPageMs);
   }
   // The site fails at every address.
   reference_results_.add(false);
@@ -124,10 +126,10 @@ std::optional<PeriodicProber::Request> SiteFaultCheck::next_reference_request() 
   return std::nullopt;
 }
 
-void SiteFaultCheck::on_reference_response(const PeriodicProber::Response& response) {
+void SiteFaultCheck::on_reference_probe_response(const PeriodicProber::Response& response) {
   const std::optional<std::string> failure = failure_reason(response);
   if (!failure) return;
-  const bool had_failed = reference_results_.failures(1) > 0;
+  const bool had_failed = reference_results_.count_recent_failures(1) > 0;
   const bool is_good = failure->empty() && !response.is_local;
   reference_results_.add(is_good);
   if (is_good)
@@ -135,20 +137,20 @@ void SiteFaultCheck::on_reference_response(const PeriodicProber::Response& respo
   else
     ++reference_;
   if (is_good && had_failed) {
-    for (const auto& [url, suspect] : suspects_) suspect.loop->probe_soon();
+    for (const auto& [url, suspect] : suspects_) suspect.loop->expedite_next_probe();
   }
   update_fault_states();
 }
 
-bool SiteFaultCheck::fails_everywhere() const {
-  return reference_results_.failures(kQuickReferences) == kQuickReferences;
+bool SiteFaultCheck::is_failing_everywhere() const {
+  return reference_results_.count_recent_failures(kQuickReferences) == kQuickReferences;
 }
 
-std::int64_t SiteFaultCheck::reference_pause_ms() const {
+std::int64_t SiteFaultCheck::reference_probe_interval_ms() const {
   const std::int64_t interval_ms = context_.rules.interval_ms;
   if (reference_results_.all_recent_succeeded(health::SiteFaultDetector::kCleanReferences))
     return interval_ms;
-  return fails_everywhere() ? health::kIdleSiteIntervals * interval_ms : interval_ms / 4;
+  return is_failing_everywhere() ? health::kIdleSiteIntervals * interval_ms : interval_ms / 4;
 }
 
 void SiteFaultCheck::update_fault_states() {
@@ -161,14 +163,14 @@ void SiteFaultCheck::update_fault_states() {
   if (has_changed) changed_();
 }
 
-void SiteFaultCheck::add_faults(std::vector<wire::AddressFault>& to) const {
+void SiteFaultCheck::append_address_faults(std::vector<wire::AddressFault>& to) const {
   std::map<std::string, std::string> why_by_address;
   for (const auto& [url, suspect] : suspects_) {
     if (suspect.comparison.is_faulty())
-      why_by_address.emplace(host_of(url), suspect.comparison.failure_reason());
+      why_by_address.emplace(url_host(url), suspect.comparison.failure_reason());
   }
   for (const auto& [address, why] : why_by_address)
-    to.push_back({address, site_.name, wire::AddressState::kFailing, why});
+    to.push_back({address, site_.name, wire::AddressFaultState::kFailing, why});
 }
 
 }  // namespace meridian::probe

@@ -30,14 +30,14 @@ class SiteFaultCheck {
   // Applies a new configuration. Suspected URLs that are not among the references any more are dropped.
   void reconfigure(health::ProbedSite site, std::vector<std::string> references);
   // Marks `url` as suspected of failing for this site, or renews the mark.
-  void mark_suspect(const std::string& url);
+  void mark_url_suspect(const std::string& url);
   // Drops expired suspicions. Returns false if none remain.
-  bool expire_suspects();
+  bool expire_suspect_urls();
 
   // Returns true if the site has recently failed at all reference URLs that were tried.
-  bool fails_everywhere() const;
+  bool is_failing_everywhere() const;
   // Adds a fault for each address that fails while the reference works.
-  void add_faults(std::vector<wire::AddressFault>& to) const;
+  void append_address_faults(std::vector<wire::AddressFault>& to) const;
 
  private:
   struct Suspect {
@@ -48,14 +48,14 @@ class SiteFaultCheck {
   };
   // Returns true once three cache hits in a row show that the site's cache key ignores the query. A single
   // hit may just come from an edge that saw the same request twice.
-  bool uses_random_path() const { return cached_in_a_row_ >= 3; }
-  PeriodicProber::Request build_request(const std::string& url, std::int64_t extra_ms) const;
+  bool should_use_random_path() const { return cached_in_a_row_ >= 3; }
+  PeriodicProber::Request build_probe_request(const std::string& url, std::int64_t extra_ms) const;
   std::optional<std::string> failure_reason(const PeriodicProber::Response& response);
   bool has_failing_suspect() const;
-  void on_suspect_response(Suspect& suspect, const PeriodicProber::Response& response);
+  void on_suspect_probe_response(Suspect& suspect, const PeriodicProber::Response& response);
   std::optional<PeriodicProber::Request> next_reference_request();
-  void on_reference_response(const PeriodicProber::Response& response);
-  std::int64_t reference_pause_ms() const;
+  void on_reference_probe_response(const PeriodicProber::Response& response);
+  std::int64_t reference_probe_interval_ms() const;
   void update_fault_states();
 
   const ProbeContext& context_;

@@ -23,30 +23,30 @@ class SiteDirectory {
 
   const Sites& sites() const { return *sites_; }
   // Returns nullptr if no site has this config::site_host_hash().
-  const health::ProbedSite* find(std::uint64_t token) const;
+  const health::ProbedSite* find_by_host_hash(std::uint64_t host_hash) const;
   // Returns the URLs of the regions that may serve the site, interleaved by region. The URLs of region `last`
   // are at the end.
-  std::vector<std::string> urls_for(const health::ProbedSite& site, const std::string& last) const;
+  std::vector<std::string> urls_serving_site(const health::ProbedSite& site, const std::string& last) const;
 
  private:
   const std::shared_ptr<const Sites> sites_;
   const Urls urls_;
-  std::unordered_map<std::uint64_t, const health::ProbedSite*> by_token_;
+  std::unordered_map<std::uint64_t, const health::ProbedSite*> by_host_hash_;
 };
 
 // Finds the sites that fail at addresses of one region while they work elsewhere. A site is suspected if an
 // edge reports many 5xx responses for it, or if its certificate has expired; a SiteFaultCheck then decides. A
 // healthy region causes no request to any origin. On one loop.
-class SiteFaultDetector {
+class SiteFaultMonitor {
  public:
   // Maximum number of sites checked at once. If that many fail at one address, the address counts as failing
   // for all sites.
   static constexpr std::size_t kMaxChecked = wire::EdgeCondition::kMaxSites;
 
   // `context` must outlive this object. `changed` is called when the result of faults() changes.
-  SiteFaultDetector(const ProbeContext& context, std::string region, std::function<void()> changed);
-  SiteFaultDetector(const SiteFaultDetector&) = delete;
-  SiteFaultDetector& operator=(const SiteFaultDetector&) = delete;
+  SiteFaultMonitor(const ProbeContext& context, std::string region, std::function<void()> changed);
+  SiteFaultMonitor(const SiteFaultMonitor&) = delete;
+  SiteFaultMonitor& operator=(const SiteFaultMonitor&) = delete;
 
   void configure(std::shared_ptr<const SiteDirectory> directory, const std::vector<std::string>& urls);
   // Handles an edge's response to a regular health probe.
@@ -60,9 +60,9 @@ class SiteFaultDetector {
     std::uint64_t checked_token = 0;
     std::unique_ptr<PeriodicProber> certificates;  // certificate prober; nullptr for plain HTTP
   };
-  void check_certificates(const std::string& url, Endpoint& endpoint);
-  bool ensure_check_slot();
-  void mark_suspect(std::uint64_t token, const std::string& url);
+  void start_certificate_probes(const std::string& url, Endpoint& endpoint);
+  bool ensure_capacity_for_check();
+  void mark_site_suspect(std::uint64_t host_hash, const std::string& url);
 
   const ProbeContext& context_;
   const std::string region_;

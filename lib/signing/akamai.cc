@@ -16,10 +16,10 @@ namespace {
 constexpr std::string_view kHmacField = "~hmac=";
 
 template <class Take>
-bool each_piece(std::string_view text, char separator, const Take& take) {
+bool each_piece(std::string_view text, char separator, const Take& on_piece) {
   for (std::size_t at = 0; at <= text.size();) {
     const std::size_t end = std::min(text.find(separator, at), text.size());
-    if (!take(text.substr(at, end - at))) return false;
+    if (!on_piece(text.substr(at, end - at))) return false;
     at = end + 1;
   }
   return true;
@@ -74,12 +74,12 @@ std::string escaped_early(std::string_view text) {
 
 }  // namespace
 
-bool has_acl(std::string_view token) {
+bool has_akamai_acl(std::string_view token) {
   return token.find(kHmacField) != std::string_view::npos && token.find("~acl=") != std::string_view::npos;
 }
 
-Expected<AccessGrant, SignatureError> verify_akamai(std::string_view token, std::string_view target,
-                                                    const Keys& keys) {
+Expected<AccessGrant, SignatureError> verify_akamai_token(std::string_view token, std::string_view target,
+                                                          const Keys& keys) {
   const std::string text =
       token.find(kHmacField) == std::string_view::npos ? http::percent_decode(token) : std::string(token);
   const Unexpected<SignatureError> malformed(SignatureError::kMalformed);
@@ -92,7 +92,7 @@ Expected<AccessGrant, SignatureError> verify_akamai(std::string_view token, std:
   const SignatureScheme scheme{hmac.size() == 32 ? DigestAlgorithm::kSha256 : DigestAlgorithm::kSha1};
   const auto is_signed = [&](const std::string& message) {
     return std::any_of(keys.begin(), keys.end(), [&](const NamedKey& each) {
-      return each.key.kind() == Key::Kind::kSecret && each.key.verifies(scheme, message, hmac);
+      return each.key.kind() == Key::Kind::kSecret && each.key.verify_signature(scheme, message, hmac);
     });
   };
   const bool holds = grant->urls.empty() ? is_signed(fields + "~url=" + std::string(target)) ||
@@ -102,7 +102,7 @@ Expected<AccessGrant, SignatureError> verify_akamai(std::string_view token, std:
   return *std::move(grant);
 }
 
-Result<std::string> sign_akamai(const SigningRequest& request, const Key& secret) {
+Result<std::string> sign_akamai_token(const SigningRequest& request, const Key& secret) {
   if (request.paths.find_first_of("~&;# ") != std::string_view::npos) {
     return fail(
         ErrorCode::kInvalid, ErrorSource::kOperator,

@@ -13,12 +13,13 @@ namespace meridian::signing {
 
 // Verifies an Akamai token as received, which may be percent-encoded as a whole. `target` is used only for
 // tokens without `acl`.
-[[nodiscard]] Expected<AccessGrant, SignatureError> verify_akamai(std::string_view token,
-                                                                  std::string_view target, const Keys& keys);
+[[nodiscard]] Expected<AccessGrant, SignatureError> verify_akamai_token(std::string_view token,
+                                                                        std::string_view target,
+                                                                        const Keys& keys);
 // Returns true only if the token has an `acl`, so that the result of verify_akamai() does not depend on the
 // target.
-bool has_acl(std::string_view token);
+bool has_akamai_acl(std::string_view token);
 
-[[nodiscard]] Result<std::string> sign_akamai(const SigningRequest& request, const Key& secret);
+[[nodiscard]] Result<std::string> sign_akamai_token(const SigningRequest& request, const Key& secret);
 
 }  // namespace meridian::signing

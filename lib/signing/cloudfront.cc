@@ -12,7 +12,7 @@
 namespace meridian::signing {
 namespace {
 
-std::string origin_of(const Url& url) { return std::string(url.scheme).append("://").append(url.authority); }
+std::string url_origin(const Url& url) { return std::string(url.scheme).append("://").append(url.authority); }
 
 // Serializes a policy. A canned policy must match the signer's text byte for byte.
 std::string policy_text(std::string_view resource, std::int64_t expires_s,
@@ -62,7 +62,7 @@ bool read_condition(std::string_view name, const wire::Json& condition, AccessGr
 // Undoes the percent-encoding that browsers apply to spaces, non-ASCII characters and (in queries)
 // apostrophes, which many apps sign unencoded. None of these is a URL delimiter, so the result names the same
 // resource.
-std::string as_before_browser(std::string_view target) {
+std::string undo_browser_escaping(std::string_view target) {
   std::string written;
   for (std::size_t i = 0; i < target.size(); ++i) {
     const std::string decoded = target[i] == '%' ? http::percent_decode(target.substr(i, 3)) : std::string();
@@ -89,8 +89,8 @@ std::optional<AccessGrant> read_cloudfront_policy(std::string_view text) {
   const wire::Json* const conditions = statement.find("Condition");
   if (conditions == nullptr || conditions->find("DateLessThan") == nullptr) return std::nullopt;
   AccessGrant grant;
-  for (std::size_t i = 0; i < conditions->names().size(); ++i) {
-    if (!read_condition(conditions->names()[i], conditions->items()[i], grant)) return std::nullopt;
+  for (std::size_t i = 0; i < conditions->member_names().size(); ++i) {
+    if (!read_condition(conditions->member_names()[i], conditions->items()[i], grant)) return std::nullopt;
   }
   const wire::Json* const resource = statement.find("Resource");
   if (resource != nullptr && !resource->is(wire::Json::Kind::kString)) return std::nullopt;
@@ -99,8 +99,8 @@ std::optional<AccessGrant> read_cloudfront_policy(std::string_view text) {
   return grant;
 }
 
-Expected<AccessGrant, SignatureError> verify_cloudfront(const CloudFrontParamValues& parts, const Url& url,
-                                                        const Keys& keys) {
+Expected<AccessGrant, SignatureError> verify_cloudfront_signature(const CloudFrontParamValues& parts,
+                                                                  const Url& url, const Keys& keys) {
   const Unexpected<SignatureError> malformed(SignatureError::kMalformed);
   // Some clients percent-encode "~".
   const std::optional<std::string> signature =
@@ -115,18 +115,18 @@ Expected<AccessGrant, SignatureError> verify_cloudfront(const CloudFrontParamVal
   if (!is_canned)
     policy = from_cloudfront_base64(http::percent_decode(parts[kPolicy]));
   else if (expires_s)
-    policy = policy_text(origin_of(url).append(url.target), *expires_s, {});
+    policy = policy_text(url_origin(url).append(url.target), *expires_s, {});
   if (!policy) return malformed;
   const SignatureScheme scheme{hash == "SHA256" ? DigestAlgorithm::kSha256 : DigestAlgorithm::kSha1};
   const auto is_signed = [&](const std::string& text) {
     return std::any_of(keys.begin(), keys.end(), [&](const NamedKey& each) {
-      return is_cloudfront_key(each.key) && each.key.verifies(scheme, text, *signature);
+      return is_cloudfront_key(each.key) && each.key.verify_signature(scheme, text, *signature);
     });
   };
   const auto is_signed_as_written = [&] {
-    const std::string written = as_before_browser(url.target);
+    const std::string written = undo_browser_escaping(url.target);
     return written != url.target &&
-           is_signed(policy_text(origin_of(url) + written, expires_s.value_or(0), {}));
+           is_signed(policy_text(url_origin(url) + written, expires_s.value_or(0), {}));
   };
   if (!is_signed(*policy) && !(is_canned && is_signed_as_written()))
     return Unexpected<SignatureError>(SignatureError::kMismatch);
@@ -136,15 +136,16 @@ Expected<AccessGrant, SignatureError> verify_cloudfront(const CloudFrontParamVal
   return *std::move(grant);
 }
 
-Result<std::array<std::string, kCloudFrontNames.size()>> sign_cloudfront(const SigningRequest& request,
-                                                                         const Key& key,
-                                                                         std::string_view key_id) {
+Result<std::array<std::string, kCloudFrontNames.size()>> sign_cloudfront_url(const SigningRequest& request,
+                                                                             const Key& key,
+                                                                             std::string_view key_id) {
   const bool is_canned = request.paths.empty() && !request.network;
   std::string target(request.paths.empty() ? request.url.target : request.paths);
   if (const std::size_t mark = target.find('?');
       !is_canned && request.paths.empty() && mark != std::string::npos)
     target.insert(mark, "\\");
-  const std::string policy = policy_text(origin_of(request.url) + target, request.expires_s, request.network);
+  const std::string policy =
+      policy_text(url_origin(request.url) + target, request.expires_s, request.network);
   const Result<std::string> signature = key.sign(DigestAlgorithm::kSha256, policy);
   if (!signature) return Failure(signature.error());
   std::array<std::string, kCloudFrontNames.size()> values;

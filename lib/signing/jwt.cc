@@ -40,7 +40,7 @@ constexpr std::array<Algorithm, 14> kAlgorithms = {{
     {"HS512", Key::Kind::kSecret, 0, {DigestAlgorithm::kSha512}},
 }};
 
-const Algorithm* algorithm_of(const NamedKey& named) {
+const Algorithm* find_key_algorithm(const NamedKey& named) {
   for (const Algorithm& each : kAlgorithms) {
     if (each.kind == named.key.kind() && (each.bits == 0 || each.bits == named.key.bits()) &&
         (named.algorithm.empty() || named.algorithm == each.name))
@@ -76,9 +76,9 @@ std::optional<JwtError> check_signature(const wire::Json& header, std::string_vi
   JwtError fault = JwtError::kUnknownKey;
   for (const NamedKey& each : keys) {
     if (id != nullptr && !each.id.empty() && each.id != id->text()) continue;
-    const Algorithm* const algorithm = algorithm_of(each);
+    const Algorithm* const algorithm = find_key_algorithm(each);
     const bool fits = algorithm != nullptr && algorithm->name == named->text();
-    if (fits && each.key.verifies(algorithm->scheme, message, signature)) return std::nullopt;
+    if (fits && each.key.verify_signature(algorithm->scheme, message, signature)) return std::nullopt;
     fault = std::max(fault, fits ? JwtError::kBadSignature : JwtError::kAlgorithm);
   }
   return fault;

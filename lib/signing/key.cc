@@ -27,15 +27,15 @@ using Number = Owned<BIGNUM, BN_free>;
 using Parameters = Owned<OSSL_PARAM_BLD, OSSL_PARAM_BLD_free>;
 using DigestContext = Owned<EVP_MD_CTX, EVP_MD_CTX_free>;
 
-const unsigned char* bytes_of(std::string_view text) {
+const unsigned char* as_unsigned_bytes(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-Number number_of(std::string_view bytes) {
-  return Number(BN_bin2bn(bytes_of(bytes), static_cast<int>(bytes.size()), nullptr));
+Number to_bignum(std::string_view bytes) {
+  return Number(BN_bin2bn(as_unsigned_bytes(bytes), static_cast<int>(bytes.size()), nullptr));
 }
 
-const EVP_MD* method_of(DigestAlgorithm digest) {
+const EVP_MD* digest_method(DigestAlgorithm digest) {
   const std::array methods = {EVP_sha1(), EVP_sha256(), EVP_sha384(), EVP_sha512()};
   return methods[static_cast<std::size_t>(digest)];
 }
@@ -46,7 +46,7 @@ Failure bad_key(std::string why) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why));
 }
 
-EVP_PKEY* public_key_of(const char* type, const Parameters& builder) {
+EVP_PKEY* build_public_key(const char* type, const Parameters& builder) {
   const Owned<OSSL_PARAM, OSSL_PARAM_free> parameters(OSSL_PARAM_BLD_to_param(builder.get()));
   const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context(EVP_PKEY_CTX_new_from_name(nullptr, type, nullptr));
   EVP_PKEY* key = nullptr;
@@ -56,12 +56,12 @@ EVP_PKEY* public_key_of(const char* type, const Parameters& builder) {
 }
 
 // Converts a raw ECDSA signature to DER. Returns "" if its length does not match the key size.
-std::string der_of(std::string_view raw, int bits) {
+std::string raw_signature_to_der(std::string_view raw, int bits) {
   const auto half = static_cast<std::size_t>(bits + 7) / 8;
   const Owned<ECDSA_SIG, ECDSA_SIG_free> pair(ECDSA_SIG_new());
   if (raw.size() != 2 * half || !pair) return {};
-  Number r = number_of(raw.substr(0, half));
-  Number s = number_of(raw.substr(half));
+  Number r = to_bignum(raw.substr(0, half));
+  Number s = to_bignum(raw.substr(half));
   if (!r || !s || ECDSA_SIG_set0(pair.get(), r.release(), s.release()) != 1) return {};
   const int size = i2d_ECDSA_SIG(pair.get(), nullptr);
   if (size <= 0) return {};
@@ -115,13 +115,13 @@ Result<Key> Key::from_pem(std::string_view block) {
 
 Result<Key> Key::from_rsa(std::string_view modulus, std::string_view exponent) {
   const Parameters parameters(OSSL_PARAM_BLD_new());
-  const Number n = number_of(modulus);
-  const Number e = number_of(exponent);
+  const Number n = to_bignum(modulus);
+  const Number e = to_bignum(exponent);
   // Reject the exponent 1, with which every message would be its own signature.
   const bool is_built = parameters && n && e && BN_is_odd(e.get()) == 1 && BN_is_one(e.get()) == 0 &&
                         OSSL_PARAM_BLD_push_BN(parameters.get(), OSSL_PKEY_PARAM_RSA_N, n.get()) == 1 &&
                         OSSL_PARAM_BLD_push_BN(parameters.get(), OSSL_PKEY_PARAM_RSA_E, e.get()) == 1;
-  return adopt(is_built ? public_key_of("RSA", parameters) : nullptr, false);
+  return adopt(is_built ? build_public_key("RSA", parameters) : nullptr, false);
 }
 
 Result<Key> Key::from_ec(const std::string& curve, std::string_view x, std::string_view y) {
@@ -132,11 +132,12 @@ Result<Key> Key::from_ec(const std::string& curve, std::string_view x, std::stri
       OSSL_PARAM_BLD_push_utf8_string(parameters.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve.c_str(), 0) == 1 &&
       OSSL_PARAM_BLD_push_octet_string(parameters.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(),
                                        point.size()) == 1;
-  return adopt(is_built ? public_key_of("EC", parameters) : nullptr, false);
+  return adopt(is_built ? build_public_key("EC", parameters) : nullptr, false);
 }
 
 Result<Key> Key::from_ed25519(std::string_view bytes) {
-  return adopt(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, bytes_of(bytes), bytes.size()), false);
+  return adopt(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, as_unsigned_bytes(bytes), bytes.size()),
+               false);
 }
 
 Result<Key> Key::from_secret(std::string bytes) {
@@ -147,19 +148,19 @@ Result<Key> Key::from_secret(std::string bytes) {
   return made;
 }
 
-bool Key::verifies(const SignatureScheme& scheme, std::string_view message,
-                   std::string_view signature) const {
+bool Key::verify_signature(const SignatureScheme& scheme, std::string_view message,
+                           std::string_view signature) const {
   if (kind_ == Kind::kSecret) {
     const Result<std::string> own = sign(scheme.digest, message);
     return own && equals_in_constant_time(*own, signature);
   }
   std::string der;
-  if (kind_ == Kind::kEc && scheme.is_raw) {
-    der = der_of(signature, bits_);
+  if (kind_ == Kind::kEc && scheme.is_raw_ecdsa) {
+    der = raw_signature_to_der(signature, bits_);
     signature = der;
   }
   const DigestContext context(EVP_MD_CTX_new());
-  const EVP_MD* const method = kind_ == Kind::kEd25519 ? nullptr : method_of(scheme.digest);
+  const EVP_MD* const method = kind_ == Kind::kEd25519 ? nullptr : digest_method(scheme.digest);
   EVP_PKEY_CTX* settings = nullptr;
   bool holds = context && !signature.empty() &&
                EVP_DigestVerifyInit(context.get(), &settings, method, nullptr, key_.get()) == 1;
@@ -167,8 +168,8 @@ bool Key::verifies(const SignatureScheme& scheme, std::string_view message,
     holds = EVP_PKEY_CTX_set_rsa_padding(settings, RSA_PKCS1_PSS_PADDING) > 0 &&
             EVP_PKEY_CTX_set_rsa_pss_saltlen(settings, RSA_PSS_SALTLEN_DIGEST) > 0;
   }
-  holds = holds && EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(), bytes_of(message),
-                                    message.size()) == 1;
+  holds = holds && EVP_DigestVerify(context.get(), as_unsigned_bytes(signature), signature.size(),
+                                    as_unsigned_bytes(message), message.size()) == 1;
   ERR_clear_error();
   return holds;
 }
@@ -180,14 +181,14 @@ Result<std::string> Key::sign(DigestAlgorithm digest, std::string_view message) 
   bool is_made = false;
   if (kind_ == Kind::kSecret) {
     unsigned length = 0;
-    is_made = HMAC(method_of(digest), secret_.data(), static_cast<int>(secret_.size()), bytes_of(message),
-                   message.size(), to, &length) != nullptr;
+    is_made = HMAC(digest_method(digest), secret_.data(), static_cast<int>(secret_.size()),
+                   as_unsigned_bytes(message), message.size(), to, &length) != nullptr;
     size = length;
   } else {
     const DigestContext context(EVP_MD_CTX_new());
     is_made = can_sign_ && context &&
-              EVP_DigestSignInit(context.get(), nullptr, method_of(digest), nullptr, key_.get()) == 1 &&
-              EVP_DigestSign(context.get(), to, &size, bytes_of(message), message.size()) == 1;
+              EVP_DigestSignInit(context.get(), nullptr, digest_method(digest), nullptr, key_.get()) == 1 &&
+              EVP_DigestSign(context.get(), to, &size, as_unsigned_bytes(message), message.size()) == 1;
   }
   if (!is_made) return bad_key("the key cannot sign; use a private RSA or EC key, or a secret");
   signature.resize(size);

@@ -18,7 +18,7 @@ struct SignatureScheme {
   DigestAlgorithm digest = DigestAlgorithm::kSha256;  // ignored for Ed25519
   bool is_pss = false;                                // RSA only: use PSS instead of PKCS #1 v1.5
   // EC only: the signature is R and S concatenated (RFC 7518 section 3.4) instead of DER.
-  bool is_raw = false;
+  bool is_raw_ecdsa = false;
 };
 
 // A public key, a private key or a shared secret. Immutable, cheap to copy and thread-safe. Error messages
@@ -42,7 +42,8 @@ class Key {
   bool can_sign() const { return can_sign_; }
 
   // Returns true if `signature` is valid for `message`. A shared secret verifies an HMAC.
-  bool verifies(const SignatureScheme& scheme, std::string_view message, std::string_view signature) const;
+  bool verify_signature(const SignatureScheme& scheme, std::string_view message,
+                        std::string_view signature) const;
   // Signs `message`. RSA uses PKCS #1 v1.5, EC signatures are DER-encoded, and a shared secret produces an
   // HMAC.
   [[nodiscard]] Result<std::string> sign(DigestAlgorithm digest, std::string_view message) const;

@@ -13,22 +13,24 @@ Failure bad_file(std::string why) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why));
 }
 
-std::string member_of(const wire::Json& key, std::string_view name) {
+std::string string_member(const wire::Json& key, std::string_view name) {
   const wire::Json* const value = key.find(name);
   return value != nullptr && value->is(wire::Json::Kind::kString) ? value->text() : std::string();
 }
 
 Result<Key> read_web_key(const wire::Json& key) {
-  const auto bytes = [&](std::string_view name) { return from_base64url(member_of(key, name)).value_or(""); };
-  const std::string type = member_of(key, "kty");
+  const auto bytes = [&](std::string_view name) {
+    return from_base64url(string_member(key, name)).value_or("");
+  };
+  const std::string type = string_member(key, "kty");
   if (type == "RSA") return Key::from_rsa(bytes("n"), bytes("e"));
-  if (type == "EC") return Key::from_ec(member_of(key, "crv"), bytes("x"), bytes("y"));
-  if (type == "OKP" && member_of(key, "crv") == "Ed25519") return Key::from_ed25519(bytes("x"));
+  if (type == "EC") return Key::from_ec(string_member(key, "crv"), bytes("x"), bytes("y"));
+  if (type == "OKP" && string_member(key, "crv") == "Ed25519") return Key::from_ed25519(bytes("x"));
   if (type == "oct") return Key::from_secret(bytes("k"));
   return bad_file("the key's type must be RSA, EC, Ed25519 or oct");
 }
 
-Result<Keys> counted(Keys keys) {
+Result<Keys> check_key_count(Keys keys) {
   if (keys.empty()) return bad_file("there is no key for signatures");
   if (keys.size() > kMaxKeys) return bad_file("there are more than " + std::to_string(kMaxKeys) + " keys");
   return keys;
@@ -42,13 +44,13 @@ Result<Keys> read_set(std::string_view text, bool is_published) {
   Keys keys;
   for (std::size_t i = 0; i < list->items().size() && keys.size() <= kMaxKeys; ++i) {
     const wire::Json& each = list->items()[i];
-    if (member_of(each, "use") == "enc") continue;
+    if (string_member(each, "use") == "enc") continue;
     Result<Key> key = read_web_key(each);
     if (is_published && (!key || key->kind() == Key::Kind::kSecret)) continue;
     if (!key) return bad_file("keys[" + std::to_string(i) + "]: " + key.error().context);
-    keys.push_back({*std::move(key), member_of(each, "kid"), member_of(each, "alg")});
+    keys.push_back({*std::move(key), string_member(each, "kid"), string_member(each, "alg")});
   }
-  return counted(std::move(keys));
+  return check_key_count(std::move(keys));
 }
 
 constexpr std::string_view kSpace = " \t\r\n";
@@ -68,7 +70,7 @@ Result<Key> read_entry(std::string_view entry) {
 
 }  // namespace
 
-Result<Keys> read_keys(std::string_view text) {
+Result<Keys> parse_key_file(std::string_view text) {
   std::size_t at = text.find_first_not_of(kSpace);
   if (at != std::string_view::npos && text[at] == '{') return read_set(text, false);
   Keys keys;
@@ -86,9 +88,9 @@ Result<Keys> read_keys(std::string_view text) {
     }
     at = text.find_first_not_of(kSpace, at + entry.size());
   }
-  return counted(std::move(keys));
+  return check_key_count(std::move(keys));
 }
 
-Result<Keys> read_published_keys(std::string_view text) { return read_set(text, true); }
+Result<Keys> parse_published_jwks(std::string_view text) { return read_set(text, true); }
 
 }  // namespace meridian::signing

@@ -22,10 +22,10 @@ inline constexpr std::size_t kMaxKeys = 32;
 
 // Parses a key file: either a JSON Web Key Set, or PEM blocks and hex-encoded secrets (one per line) with "#"
 // comments. Errors include the line number. Fails if there is no key.
-[[nodiscard]] Result<Keys> read_keys(std::string_view text);
+[[nodiscard]] Result<Keys> parse_key_file(std::string_view text);
 
 // Parses a JSON Web Key Set (RFC 7517) published by an issuer, skipping secrets and keys that cannot verify
 // signatures. Fails if no key remains.
-[[nodiscard]] Result<Keys> read_published_keys(std::string_view text);
+[[nodiscard]] Result<Keys> parse_published_jwks(std::string_view text);
 
 }  // namespace meridian::signing

@@ -73,7 +73,7 @@ struct Histogram {
   static constexpr std::size_t kCells = kStride * L::kCells;
   std::size_t first;
 
-  static constexpr std::size_t bucket_of(std::int64_t value) {
+  static constexpr std::size_t bucket_index(std::int64_t value) {
     std::size_t bucket = 0;
     while (bucket < B::kBounds.size() && value > B::kBounds[bucket]) ++bucket;
     return bucket;
@@ -89,7 +89,7 @@ struct Histogram {
 
 namespace layout {
 // The per-thread metrics in table order, from which each metric's first cell index is computed.
-enum class Row : std::size_t {
+enum class PerThreadMetric : std::size_t {
 #define COUNTER(id, program, name, labels, help) id,
 #define LEVEL(id, program, name, labels, help) id,
 #define HISTOGRAM(id, program, name, bounds, labels, help) id,
@@ -110,7 +110,7 @@ inline constexpr auto kCells = std::to_array<std::size_t>({
 #undef HISTOGRAM
 #undef SOURCED
 });
-constexpr std::size_t first_cell(Row row) {
+constexpr std::size_t first_cell_index(PerThreadMetric row) {
   std::size_t sum = 0;
   for (std::size_t i = 0; i < static_cast<std::size_t>(row); ++i) sum += kCells[i];
   return sum;
@@ -131,11 +131,12 @@ enum class SourcedMetric : std::uint8_t {
 };
 
 #define COUNTER(id, program, name, labels, help) \
-  inline constexpr Counter<labels> id{layout::first_cell(layout::Row::id)};
+  inline constexpr Counter<labels> id{layout::first_cell_index(layout::PerThreadMetric::id)};
 #define LEVEL(id, program, name, labels, help) \
-  inline constexpr Gauge<labels> id{layout::first_cell(layout::Row::id)};
+  inline constexpr Gauge<labels> id{layout::first_cell_index(layout::PerThreadMetric::id)};
 #define HISTOGRAM(id, program, name, bounds, labels, help) \
-  inline constexpr Histogram<buckets::bounds, labels> id{layout::first_cell(layout::Row::id)};
+  inline constexpr Histogram<buckets::bounds, labels> id{  \
+      layout::first_cell_index(layout::PerThreadMetric::id)};
 #define SOURCED(id, program, kind, name, labels, help)
 #include "lib/stats/metrics.def"
 #undef COUNTER
@@ -152,7 +153,7 @@ enum class SourcedMetric : std::uint8_t {
 // workers.
 class alignas(64) ThreadCounters {
  public:
-  static constexpr std::size_t kCells = layout::first_cell(layout::Row::kCount);
+  static constexpr std::size_t kCells = layout::first_cell_index(layout::PerThreadMetric::kCount);
 
   ThreadCounters() = default;
   ThreadCounters(const ThreadCounters&) = delete;
@@ -160,17 +161,17 @@ class alignas(64) ThreadCounters {
 
   template <class... L>
   void add(Counter<Labels<L...>> counter, std::type_identity_t<L>... labels) {
-    bump(counter.first + Labels<L...>::index(labels...), 1);
+    add_to_cell(counter.first + Labels<L...>::index(labels...), 1);
   }
   template <class... L>
   void add_n(Counter<Labels<L...>> counter, std::uint64_t n, std::type_identity_t<L>... labels) {
-    bump(counter.first + Labels<L...>::index(labels...), n);
+    add_to_cell(counter.first + Labels<L...>::index(labels...), n);
   }
   // Adjusts a gauge. One thread's value may go negative if another thread did the increment; only the sum is
   // meaningful.
   template <class... L>
-  void change(Gauge<Labels<L...>> gauge, std::int64_t by, std::type_identity_t<L>... labels) {
-    bump(gauge.first + Labels<L...>::index(labels...), static_cast<std::uint64_t>(by));
+  void adjust_gauge(Gauge<Labels<L...>> gauge, std::int64_t by, std::type_identity_t<L>... labels) {
+    add_to_cell(gauge.first + Labels<L...>::index(labels...), static_cast<std::uint64_t>(by));
   }
   // Records a histogram sample in the buckets' raw unit: microseconds for durations, bytes for sizes.
   // Negative values count as zero.
@@ -178,8 +179,8 @@ class alignas(64) ThreadCounters {
   void observe(Histogram<B, Labels<L...>> histogram, std::int64_t value, std::type_identity_t<L>... labels) {
     const std::size_t first = histogram.first + histogram.kStride * Labels<L...>::index(labels...);
     value = std::max<std::int64_t>(value, 0);
-    bump(first + histogram.bucket_of(value), 1);
-    bump(first + B::kBounds.size() + 1, static_cast<std::uint64_t>(value));
+    add_to_cell(first + histogram.bucket_index(value), 1);
+    add_to_cell(first + B::kBounds.size() + 1, static_cast<std::uint64_t>(value));
   }
   // Attaches a trace ID as the exemplar of the sample that observe() recorded with the same value and labels.
   template <class B, class... L>
@@ -187,14 +188,14 @@ class alignas(64) ThreadCounters {
                     std::int64_t wall_ms, std::type_identity_t<L>... labels) {
     const std::size_t first = histogram.first + histogram.kStride * Labels<L...>::index(labels...);
     value = std::max<std::int64_t>(value, 0);
-    exemplars_.put(first + histogram.bucket_of(value), {std::string(trace_id), value, wall_ms});
+    exemplars_.put(first + histogram.bucket_index(value), {std::string(trace_id), value, wall_ms});
   }
   const Exemplars& exemplars() const { return exemplars_; }
 
-  std::uint64_t cell(std::size_t at) const { return cells_[at].load(std::memory_order_relaxed); }
+  std::uint64_t read_cell(std::size_t at) const { return cells_[at].load(std::memory_order_relaxed); }
 
  private:
-  [[gnu::always_inline]] void bump(std::size_t at, std::uint64_t by) {
+  [[gnu::always_inline]] void add_to_cell(std::size_t at, std::uint64_t by) {
     std::atomic<std::uint64_t>& cell = cells_[at];
     cell.store(cell.load(std::memory_order_relaxed) + by, std::memory_order_relaxed);
   }

@@ -18,7 +18,7 @@ using LabelNames = std::array<std::vector<std::string>, static_cast<std::size_t>
 // The metric values of one scrape. Created by a Registry; any thread may format it.
 struct MetricsSnapshot {
   Program program = Program::kEdge;
-  SourcedValues sourced;
+  CollectedMetricValues sourced;
   std::vector<std::uint64_t> cells = {};  // Sheet cells, summed over all threads
   std::shared_ptr<const LabelNames> names = nullptr;
   ExemplarsByCell exemplars = {};  // latest exemplars across all threads

@@ -75,13 +75,13 @@ class Writer final : public SeriesVisitor {
     constexpr std::string_view kTotal = "_total";
     std::string_view name = row.name;
     if (row.type == MetricType::kCounter) name.remove_suffix(kTotal.size());
-    note("TYPE", name, type_name(row.type));
+    write_metadata_line("TYPE", name, type_name(row.type));
     for (const std::string_view unit : {"seconds", "bytes"}) {
-      if (name.ends_with(unit)) note("UNIT", name, unit);
+      if (name.ends_with(unit)) write_metadata_line("UNIT", name, unit);
     }
     std::string help;
     append_value(row.help, help);
-    note("HELP", name, help);
+    write_metadata_line("HELP", name, help);
     bounds_.clear();
     for (const std::int64_t bound : row.bounds)
       bounds_.push_back(bound_text(static_cast<double>(bound) / row.scale));
@@ -113,7 +113,7 @@ class Writer final : public SeriesVisitor {
   }
 
  private:
-  void note(std::string_view kind, std::string_view name, std::string_view what) {
+  void write_metadata_line(std::string_view kind, std::string_view name, std::string_view what) {
     text_.append("# ").append(kind).append(" ").append(name).append(" ").append(what) += '\n';
   }
 

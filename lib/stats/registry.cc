@@ -59,8 +59,8 @@ class RegistryImpl final : public Registry {
     return std::make_unique<SourceImpl>(*this, std::prev(sources_.end()));
   }
 
-  MetricsSnapshot read_sources() override {
-    MetricsSnapshot reading{program_, SourcedValues(program_)};
+  MetricsSnapshot run_source_callbacks() override {
+    MetricsSnapshot reading{program_, CollectedMetricValues(program_)};
     MutexLock lock(mutex_);
     for (const auto& source : sources_) source(reading.sourced);
     return reading;
@@ -75,7 +75,7 @@ class RegistryImpl final : public Registry {
       // total.
       for (const auto& counters : thread_counters_) {
         counters->exemplars().merge_into(to.exemplars);
-        for (std::size_t i = 0; i < ThreadCounters::kCells; ++i) to.cells[i] += counters->cell(i);
+        for (std::size_t i = 0; i < ThreadCounters::kCells; ++i) to.cells[i] += counters->read_cell(i);
       }
     }
     report_process_metrics(to.sourced);
@@ -114,8 +114,8 @@ class RegistryImpl final : public Registry {
 
 }  // namespace
 
-std::string Registry::text(TextFormat format) {
-  MetricsSnapshot reading = read_sources();
+std::string Registry::scrape_as_text(TextFormat format) {
+  MetricsSnapshot reading = run_source_callbacks();
   read_thread_counters(reading);
   return to_text(reading, format);
 }

@@ -37,10 +37,10 @@ class Registry {
   // A scrape has three steps: read_sources() runs the source callbacks on their thread;
   // read_thread_counters() adds the per-thread counters and process metrics, on any thread; and to_text()
   // formats the result.
-  virtual MetricsSnapshot read_sources() = 0;
+  virtual MetricsSnapshot run_source_callbacks() = 0;
   virtual void read_thread_counters(MetricsSnapshot& to) = 0;
   // Performs a complete scrape and returns the formatted text.
-  std::string text(TextFormat format = TextFormat::kPrometheus);
+  std::string scrape_as_text(TextFormat format = TextFormat::kPrometheus);
 };
 
 }  // namespace meridian::stats

@@ -22,7 +22,7 @@ class SeriesWalker {
       const bool is_shown = row.program == reading_.program || row.program == Program::kEvery;
       if (!row.sourced && is_shown) visit_counted(row);
     }
-    const std::vector<SourcedValues::Series>& all = reading_.sourced.series();
+    const std::vector<CollectedMetricValues::Series>& all = reading_.sourced.series();
     for (std::size_t i = 0; i < all.size(); ++i) {
       const MetricDefinition& row = metric_definition(all[i].metric);
       if (i == 0 || all[i - 1].metric != all[i].metric) to_.begin_metric(row);
@@ -74,16 +74,16 @@ class SeriesWalker {
     }
   }
 
-  void visit_sourced(const MetricDefinition& row, const SourcedValues::Series& series) {
+  void visit_sourced(const MetricDefinition& row, const CollectedMetricValues::Series& series) {
     std::string_view names = row.label_names;
     std::string_view values = reading_.sourced.labels(series);
     for (count_ = 0; !values.empty() && count_ < kMaxLabels; ++count_) {
       const std::string_view name = names.substr(0, names.find(','));
-      labels_[count_] = {name, SourcedValues::next_label(values)};
+      labels_[count_] = {name, CollectedMetricValues::pop_label_value(values)};
       names.remove_prefix(std::min(name.size() + 1, names.size()));
     }
     if (row.type == MetricType::kHistogram)
-      return to_.on_histogram(row, labels(), reading_.sourced.counts(series), BucketExemplars());
+      return to_.on_histogram(row, labels(), reading_.sourced.histogram_counts(series), BucketExemplars());
     to_.on_sample(row, labels(), series.value);
   }
 

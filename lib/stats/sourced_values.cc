@@ -11,12 +11,13 @@ namespace meridian::stats {
 // address.
 constexpr char kEnd = '\0';
 
-void SourcedValues::set(SourcedMetric metric, double value, std::initializer_list<std::string_view> labels) {
+void CollectedMetricValues::set(SourcedMetric metric, double value,
+                                std::initializer_list<std::string_view> labels) {
   if (begin_series(metric, labels, false)) series_.back().value = value;
 }
 
-void SourcedValues::set_histogram(SourcedMetric metric, std::span<const std::uint64_t> counts,
-                                  std::uint64_t sum, std::initializer_list<std::string_view> labels) {
+void CollectedMetricValues::set_histogram(SourcedMetric metric, std::span<const std::uint64_t> counts,
+                                          std::uint64_t sum, std::initializer_list<std::string_view> labels) {
   if (counts.size() != metric_definition(metric).bounds.size() + 1) return BUG_COUNT();
   if (!begin_series(metric, labels, true)) return;
   series_.back().counts_at = static_cast<std::uint32_t>(counts_.size());
@@ -25,8 +26,8 @@ void SourcedValues::set_histogram(SourcedMetric metric, std::span<const std::uin
 }
 
 // A wrong number of labels is counted as a bug instead of crashing the scrape.
-bool SourcedValues::begin_series(SourcedMetric metric, std::initializer_list<std::string_view> labels,
-                                 bool is_histogram) {
+bool CollectedMetricValues::begin_series(SourcedMetric metric, std::initializer_list<std::string_view> labels,
+                                         bool is_histogram) {
   const MetricDefinition& row = metric_definition(metric);
   if (row.program != program_ && row.program != Program::kEvery) return false;
   if (labels.size() != row.label_count || (row.type == MetricType::kHistogram) != is_histogram) {
@@ -40,17 +41,17 @@ bool SourcedValues::begin_series(SourcedMetric metric, std::initializer_list<std
   return true;
 }
 
-std::string_view SourcedValues::next_label(std::string_view& labels) {
+std::string_view CollectedMetricValues::pop_label_value(std::string_view& labels) {
   const std::string_view label = labels.substr(0, labels.find(kEnd));
   labels.remove_prefix(label.size() + 1);
   return label;
 }
 
-std::span<const std::uint64_t> SourcedValues::counts(const Series& of) const {
+std::span<const std::uint64_t> CollectedMetricValues::histogram_counts(const Series& of) const {
   return std::span(counts_).subspan(of.counts_at, metric_definition(of.metric).bounds.size() + 2);
 }
 
-void SourcedValues::sort_and_merge() {
+void CollectedMetricValues::sort_and_merge() {
   std::sort(series_.begin(), series_.end(), [this](const Series& a, const Series& b) {
     return a.metric != b.metric ? a.metric < b.metric : labels(a) < labels(b);
   });
@@ -64,7 +65,7 @@ void SourcedValues::sort_and_merge() {
     }
     last.value += next.value;
     if (metric_definition(next.metric).type != MetricType::kHistogram) continue;
-    for (std::size_t cell = 0; cell < counts(next).size(); ++cell)
+    for (std::size_t cell = 0; cell < histogram_counts(next).size(); ++cell)
       counts_[last.counts_at + cell] += counts_[next.counts_at + cell];
   }
   if (!series_.empty()) series_.resize(kept + 1);

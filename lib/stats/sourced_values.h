@@ -30,9 +30,9 @@ class MetricSink {
 
 // The values that a program's metric sources reported in one scrape. Filled on the sources' thread, then
 // sorted and read on any thread.
-class SourcedValues final : public MetricSink {
+class CollectedMetricValues final : public MetricSink {
  public:
-  explicit SourcedValues(Program program) : program_(program) {}
+  explicit CollectedMetricValues(Program program) : program_(program) {}
 
   void set(SourcedMetric metric, double value, std::initializer_list<std::string_view> labels) override;
   void set_histogram(SourcedMetric metric, std::span<const std::uint64_t> counts, std::uint64_t sum,
@@ -53,9 +53,9 @@ class SourcedValues final : public MetricSink {
     return std::string_view(labels_).substr(of.labels_at, of.labels_size);
   }
   // Returns a histogram's bucket counts followed by its sum.
-  std::span<const std::uint64_t> counts(const Series& of) const;
+  std::span<const std::uint64_t> histogram_counts(const Series& of) const;
   // Removes and returns the first value from a series' concatenated labels.
-  static std::string_view next_label(std::string_view& labels);
+  static std::string_view pop_label_value(std::string_view& labels);
 
  private:
   bool begin_series(SourcedMetric metric, std::initializer_list<std::string_view> labels, bool is_histogram);

@@ -21,7 +21,7 @@ void DrainingRegions::apply_drain_record(const wire::Json& record) {
     drained_.erase(drain->region);
 }
 
-std::vector<std::string> DrainingRegions::names() const {
+std::vector<std::string> DrainingRegions::region_names() const {
   std::map<std::string, bool> regions;  // region name -> whether all its edges are draining
   for (const auto& [name, edge] : edges_) {
     bool& all_drain = regions.try_emplace(edge.region, true).first->second;

@@ -19,7 +19,7 @@ class DrainingRegions {
   // Ignores a record that cannot be parsed, because a later version wrote it.
   void apply_drain_record(const wire::Json& record);
   // Returns the names of all draining regions, sorted.
-  std::vector<std::string> names() const;
+  std::vector<std::string> region_names() const;
   const std::set<std::string>& drained_by_operators() const { return drained_; }
 
  private:

@@ -10,8 +10,8 @@ namespace meridian::steering {
 
 SteeringMap::SteeringMap(std::vector<Region> regions, std::vector<RegionConstraint> classes,
                          const std::vector<std::vector<SteeringShare>>& cells, std::int64_t stepped_ms)
-    : regions_(std::move(regions)), classes_(std::move(classes)), last_rebalance_ms_(stepped_ms) {
-  CHECK(cells.size() == classes_.size() * geo::areas().size());
+    : regions_(std::move(regions)), site_classes_(std::move(classes)), last_rebalance_ms_(stepped_ms) {
+  CHECK(cells.size() == site_classes_.size() * geo::all_areas().size());
   for (const std::vector<SteeringShare>& cell : cells) {
     begins_.push_back(static_cast<std::uint32_t>(shares_.size()));
     shares_.insert(shares_.end(), cell.begin(), cell.end());
@@ -29,18 +29,19 @@ std::optional<std::uint16_t> SteeringMap::find_region_index(std::string_view nam
 
 std::optional<SteeringMap::ClassId> SteeringMap::find_site_class(RegionConstraint constraint) const {
   constraint.normalize();
-  const auto found = std::lower_bound(classes_.begin(), classes_.end(), constraint);
-  if (found == classes_.end() || *found != constraint) return std::nullopt;
-  return static_cast<ClassId>(found - classes_.begin());
+  const auto found = std::lower_bound(site_classes_.begin(), site_classes_.end(), constraint);
+  if (found == site_classes_.end() || *found != constraint) return std::nullopt;
+  return static_cast<ClassId>(found - site_classes_.begin());
 }
 
-std::span<const SteeringShare> SteeringMap::shares(ClassId of, geo::AreaId area) const {
-  const std::size_t cell = of * geo::areas().size() + area;
+std::span<const SteeringShare> SteeringMap::region_shares(ClassId site_class, geo::AreaId area) const {
+  const std::size_t cell = site_class * geo::all_areas().size() + area;
   return std::span(shares_).subspan(begins_[cell], begins_[cell + 1] - begins_[cell]);
 }
 
-std::uint16_t SteeringMap::region_for(ClassId of, geo::AreaId area, std::uint64_t network) const {
-  const std::span<const SteeringShare> all = shares(of, area);
+std::uint16_t SteeringMap::region_for_client(ClassId site_class, geo::AreaId area,
+                                             std::uint64_t network) const {
+  const std::span<const SteeringShare> all = region_shares(site_class, area);
   std::uint64_t place = (network >> 32U) * kParts >> 32U;
   for (const SteeringShare& share : all) {
     if (place < share.parts) return share.region;
@@ -53,7 +54,7 @@ bool SteeringMap::has_same_routing(const SteeringMap& other) const {
   const auto has_same_name = [](const Region& a, const Region& b) { return a.name == b.name; };
   return std::equal(regions_.begin(), regions_.end(), other.regions_.begin(), other.regions_.end(),
                     has_same_name) &&
-         classes_ == other.classes_ && begins_ == other.begins_ && shares_ == other.shares_;
+         site_classes_ == other.site_classes_ && begins_ == other.begins_ && shares_ == other.shares_;
 }
 
 bool RegionConstraint::allows(std::string_view region, geo::Country country) const {
@@ -70,10 +71,10 @@ void RegionConstraint::normalize() {
 
 std::uint64_t network_hash(const SocketAddress& client) {
   if (client.family() == AF_INET6) {
-    const auto& v6 = reinterpret_cast<const sockaddr_in6*>(client.raw())->sin6_addr;
+    const auto& v6 = reinterpret_cast<const sockaddr_in6*>(client.as_sockaddr())->sin6_addr;
     return network_hash(std::string_view(reinterpret_cast<const char*>(&v6), sizeof v6));
   }
-  const auto& v4 = reinterpret_cast<const sockaddr_in*>(client.raw())->sin_addr;
+  const auto& v4 = reinterpret_cast<const sockaddr_in*>(client.as_sockaddr())->sin_addr;
   return network_hash(std::string_view(reinterpret_cast<const char*>(&v4), sizeof v4));
 }
 

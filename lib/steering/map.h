@@ -48,7 +48,7 @@ class SteeringMap {
     std::string name;
     // State carried between calls to next(). A region that was ill or dead gets no clients before `back_ms`,
     // and then ramps up gradually.
-    bool is_out = false;
+    bool is_excluded = false;
     std::int64_t back_ms = 0;
     bool operator==(const Region&) const = default;
   };
@@ -64,15 +64,15 @@ class SteeringMap {
   const std::vector<Region>& regions() const { return regions_; }
   std::optional<std::uint16_t> find_region_index(std::string_view name) const;
   // Returns the region constraint of each site class. The first always exists and allows all regions.
-  const std::vector<RegionConstraint>& classes() const { return classes_; }
+  const std::vector<RegionConstraint>& site_classes() const { return site_classes_; }
   // Returns nullopt if no site had this region constraint when the map was built.
   std::optional<ClassId> find_site_class(RegionConstraint constraint) const;
 
   // Returns the shares for a class and area; never empty. A region may appear more than once, because the
   // order determines which clients it gets.
-  std::span<const SteeringShare> shares(ClassId of, geo::AreaId area) const;
+  std::span<const SteeringShare> region_shares(ClassId site_class, geo::AreaId area) const;
   // Returns the index of the region that serves a client. `network` comes from network_hash().
-  std::uint16_t region_for(ClassId of, geo::AreaId area, std::uint64_t network) const;
+  std::uint16_t region_for_client(ClassId site_class, geo::AreaId area, std::uint64_t network) const;
 
   // Returns the time of the last non-urgent move of clients between regions.
   std::int64_t last_rebalance_ms() const { return last_rebalance_ms_; }
@@ -82,7 +82,7 @@ class SteeringMap {
 
  private:
   std::vector<Region> regions_;
-  std::vector<RegionConstraint> classes_;
+  std::vector<RegionConstraint> site_classes_;
   std::vector<std::uint32_t> begins_;  // start offset of each cell in `shares_`, plus the end offset
   std::vector<SteeringShare> shares_;
   std::int64_t last_rebalance_ms_ = 0;
@@ -98,6 +98,6 @@ std::uint64_t network_hash(std::string_view address);
 // Serializes the map as JSON. Areas and regions are written by name for compatibility between releases with
 // different areas: when parsing, a missing area is served like the nearest listed area.
 std::string to_text(const SteeringMap& map);
-[[nodiscard]] Result<SteeringMap> parse_map(std::string_view text);
+[[nodiscard]] Result<SteeringMap> parse_steering_map(std::string_view text);
 
 }  // namespace meridian::steering

@@ -34,9 +34,9 @@ class MapReader {
  public:
   Result<SteeringMap> read(const wire::Json& json) {
     wire::JsonObjectReader fields(json, "");
-    const std::int64_t stepped_ms = fields.time_ms("stepped_ms");
-    const wire::Json* const regions = fields.array("regions", kMaxRegions);
-    const wire::Json* const classes = fields.array("classes", kMaxClasses + 1);
+    const std::int64_t stepped_ms = fields.read_time_ms("stepped_ms");
+    const wire::Json* const regions = fields.read_array("regions", kMaxRegions);
+    const wire::Json* const classes = fields.read_array("classes", kMaxClasses + 1);
     fields.allow_unknown();
     if (auto read = fields.finish(); !read) return Failure(read.error());
     for (const wire::Json& region : regions->items()) {
@@ -58,9 +58,9 @@ class MapReader {
   Result<void> read_region(const wire::Json& json) {
     wire::JsonObjectReader fields(json, "regions[" + std::to_string(regions_.size()) + "]");
     SteeringMap::Region region;
-    region.name = fields.text("name", 1, kMaxNameBytes);
-    region.is_out = fields.boolean_or("out", false);
-    if (fields.has("back_ms")) region.back_ms = fields.time_ms("back_ms");
+    region.name = fields.read_string("name", 1, kMaxNameBytes);
+    region.is_excluded = fields.read_bool_or("out", false);
+    if (fields.has("back_ms")) region.back_ms = fields.read_time_ms("back_ms");
     fields.allow_unknown();
     if (auto read = fields.finish(); !read) return read;
     if (!regions_.empty() && regions_.back().name >= region.name)
@@ -72,9 +72,9 @@ class MapReader {
   Result<void> read_class(const wire::Json& json) {
     const std::string path = "classes[" + std::to_string(classes_.size()) + "]";
     wire::JsonObjectReader fields(json, path);
-    std::string regions = fields.text_or("regions", "", kMaxRegions * (kMaxNameBytes + 1));
-    std::string countries = fields.text_or("countries", "", kMaxCountries * 3);
-    const wire::Json* const served = fields.array("served", geo::areas().size() * 2);
+    std::string regions = fields.read_string_or("regions", "", kMaxRegions * (kMaxNameBytes + 1));
+    std::string countries = fields.read_string_or("countries", "", kMaxCountries * 3);
+    const wire::Json* const served = fields.read_array("served", geo::all_areas().size() * 2);
     fields.allow_unknown();
     if (auto read = fields.finish(); !read) return read;
     RegionConstraint constraint;
@@ -90,11 +90,11 @@ class MapReader {
     if (!classes_.empty() && !(classes_.back() < constraint)) return wrong_map(path + " is out of order");
     classes_.push_back(std::move(constraint));
 
-    std::vector<std::vector<SteeringShare>> cells(geo::areas().size());
+    std::vector<std::vector<SteeringShare>> cells(geo::all_areas().size());
     for (const wire::Json& group : served->items()) {
       if (auto read = read_group(group, path, cells); !read) return read;
     }
-    if (auto filled = fill(cells); !filled) return wrong_map(path + " serves no area");
+    if (auto filled = fill_missing_areas(cells); !filled) return wrong_map(path + " serves no area");
     cells_.insert(cells_.end(), cells.begin(), cells.end());
     return {};
   }
@@ -102,11 +102,11 @@ class MapReader {
   Result<void> read_group(const wire::Json& json, const std::string& path,
                           std::vector<std::vector<SteeringShare>>& cells) {
     wire::JsonObjectReader fields(json, path + ".served");
-    const std::string areas = fields.text("areas", 1, kLimits.bytes);
-    const std::string by = fields.text("by", 1, kLimits.bytes);
+    const std::string areas = fields.read_string("areas", 1, kLimits.bytes);
+    const std::string by = fields.read_string("by", 1, kLimits.bytes);
     fields.allow_unknown();
     if (auto read = fields.finish(); !read) return read;
-    const std::vector<SteeringShare> shares = shares_of(by);
+    const std::vector<SteeringShare> shares = parse_shares(by);
     if (shares.empty()) return wrong_map(path + " has the shares \"" + by.substr(0, kMaxNameBytes) + "\"");
     for (std::string_view rest = areas; !rest.empty();) {
       const auto area = geo::find_area(wire::consume_until(" ", rest));
@@ -118,7 +118,7 @@ class MapReader {
   }
 
   // Parses the output of shares_text(). Returns an empty vector if the text is malformed.
-  std::vector<SteeringShare> shares_of(std::string_view text) const {
+  std::vector<SteeringShare> parse_shares(std::string_view text) const {
     std::vector<SteeringShare> shares;
     std::uint64_t sum = 0;
     while (!text.empty()) {
@@ -137,7 +137,7 @@ class MapReader {
   }
 
   // Gives each missing area the shares of the nearest listed area. Returns false if no area is listed.
-  static bool fill(std::vector<std::vector<SteeringShare>>& cells) {
+  static bool fill_missing_areas(std::vector<std::vector<SteeringShare>>& cells) {
     std::vector<std::size_t> known;
     for (std::size_t i = 0; i < cells.size(); ++i) {
       if (!cells[i].empty()) known.push_back(i);
@@ -146,7 +146,7 @@ class MapReader {
     for (std::size_t i = 0; i < cells.size(); ++i) {
       if (!cells[i].empty()) continue;
       const auto distance_km = [&](std::size_t to) {
-        return geo::distance_km(geo::areas()[i].centre, geo::areas()[to].centre);
+        return geo::distance_km(geo::all_areas()[i].centre, geo::all_areas()[to].centre);
       };
       cells[i] = cells[*std::min_element(known.begin(), known.end(), [&](std::size_t a, std::size_t b) {
         return distance_km(a) < distance_km(b);
@@ -161,7 +161,7 @@ class MapReader {
 };
 
 void write_class(const SteeringMap& map, SteeringMap::ClassId of, wire::JsonWriter& to) {
-  const RegionConstraint& constraint = map.classes()[of];
+  const RegionConstraint& constraint = map.site_classes()[of];
   std::string regions, countries;
   for (const std::string& name : constraint.regions) regions.append(regions.empty() ? "" : " ").append(name);
   for (const geo::Country country : constraint.countries)
@@ -170,9 +170,9 @@ void write_class(const SteeringMap& map, SteeringMap::ClassId of, wire::JsonWrit
   if (!regions.empty()) to.key("regions").string(regions);
   if (!countries.empty()) to.key("countries").string(countries);
   std::map<std::string, std::string> groups;
-  for (std::size_t i = 0; i < geo::areas().size(); ++i) {
-    std::string& areas = groups[shares_text(map, map.shares(of, static_cast<geo::AreaId>(i)))];
-    areas.append(areas.empty() ? "" : " ").append(geo::areas()[i].name);
+  for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
+    std::string& areas = groups[shares_text(map, map.region_shares(of, static_cast<geo::AreaId>(i)))];
+    areas.append(areas.empty() ? "" : " ").append(geo::all_areas()[i].name);
   }
   to.key("served").begin_array();
   for (const auto& [by, areas] : groups)
@@ -188,18 +188,18 @@ std::string to_text(const SteeringMap& map) {
   to.begin_object().key("stepped_ms").integer(map.last_rebalance_ms()).key("regions").begin_array();
   for (const SteeringMap::Region& region : map.regions()) {
     to.begin_object().key("name").string(region.name);
-    if (region.is_out) to.key("out").boolean(true);
+    if (region.is_excluded) to.key("out").boolean(true);
     if (region.back_ms != 0) to.key("back_ms").integer(region.back_ms);
     to.end_object();
   }
   to.end_array().key("classes").begin_array();
-  for (std::size_t i = 0; i < map.classes().size(); ++i)
+  for (std::size_t i = 0; i < map.site_classes().size(); ++i)
     write_class(map, static_cast<SteeringMap::ClassId>(i), to);
   to.end_array().end_object();
   return text;
 }
 
-Result<SteeringMap> parse_map(std::string_view text) {
+Result<SteeringMap> parse_steering_map(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text, kLimits);
   if (!json) return Failure(json.error());
   return MapReader().read(*json);

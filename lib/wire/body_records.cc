@@ -23,7 +23,7 @@ std::uint64_t get_record_number(std::span<const char> from) {
 
 }  // namespace
 
-RecordHeader RecordEncoder::header_for(std::string_view payload) {
+RecordHeader BodyRecordEncoder::next_record_header(std::string_view payload) {
   CHECK(payload.size() <= kMaxRecordPayloadBytes);
   if (!payload.empty()) hash_.add(payload);
   RecordHeader header{};
@@ -32,27 +32,27 @@ RecordHeader RecordEncoder::header_for(std::string_view payload) {
   return header;
 }
 
-std::string_view describe(RecordError error) {
+std::string_view describe(BodyRecordError error) {
   switch (error) {
-    case RecordError::kNone:
+    case BodyRecordError::kNone:
       return "no error";
-    case RecordError::kRecordTooLarge:
+    case BodyRecordError::kRecordTooLarge:
       return "a record has an invalid size";
-    case RecordError::kDigestMismatch:
+    case BodyRecordError::kDigestMismatch:
       return "the digest does not match";
-    case RecordError::kLengthMismatch:
+    case BodyRecordError::kLengthMismatch:
       return "the length is not the announced one";
-    case RecordError::kDataAfterEnd:
+    case BodyRecordError::kDataAfterEnd:
       return "data follows the final digest";
-    case RecordError::kFinalRecordMissing:
+    case BodyRecordError::kFinalRecordMissing:
       return "the final digest is missing";
   }
   CHECK(false);
 }
 
-RecordError RecordDecoder::add(const SharedBytes& input, std::deque<SharedBytes>& verified) {
-  for (std::size_t at = 0; at < input.size && error_ == RecordError::kNone;) {
-    if (has_ended_) return error_ = RecordError::kDataAfterEnd;
+BodyRecordError BodyRecordDecoder::add(const SharedBytes& input, std::deque<SharedBytes>& verified) {
+  for (std::size_t at = 0; at < input.size && error_ == BodyRecordError::kNone;) {
+    if (has_ended_) return error_ = BodyRecordError::kDataAfterEnd;
     if (header_bytes_ < kRecordHeaderBytes) {
       const std::size_t size = std::min(kRecordHeaderBytes - header_bytes_, input.size - at);
       std::copy_n(input.data + at, size, header_.data() + header_bytes_);
@@ -67,38 +67,38 @@ RecordError RecordDecoder::add(const SharedBytes& input, std::deque<SharedBytes>
       missing_bytes_ -= size;
       at += size;
     }
-    if (error_ == RecordError::kNone && missing_bytes_ == 0) error_ = end_record(verified);
+    if (error_ == BodyRecordError::kNone && missing_bytes_ == 0) error_ = end_record(verified);
   }
   return error_;
 }
 
-RecordError RecordDecoder::begin_record() {
+BodyRecordError BodyRecordDecoder::begin_record() {
   const std::uint64_t size = get_record_number(std::span(header_).first(kRecordSizeBytes));
-  if (size > kMaxRecordPayloadBytes) return RecordError::kRecordTooLarge;
-  if (length_ && size > *length_ - verified_bytes_) return RecordError::kLengthMismatch;
+  if (size > kMaxRecordPayloadBytes) return BodyRecordError::kRecordTooLarge;
+  if (length_ && size > *length_ - verified_bytes_) return BodyRecordError::kLengthMismatch;
   payload_bytes_ = missing_bytes_ = static_cast<std::size_t>(size);
-  return RecordError::kNone;
+  return BodyRecordError::kNone;
 }
 
-RecordError RecordDecoder::end_record(std::deque<SharedBytes>& verified) {
+BodyRecordError BodyRecordDecoder::end_record(std::deque<SharedBytes>& verified) {
   if (get_record_number(std::span(header_).subspan(kRecordSizeBytes)) != hash_.value())
-    return RecordError::kDigestMismatch;
+    return BodyRecordError::kDigestMismatch;
   header_bytes_ = 0;
   verified_bytes_ += payload_bytes_;
   has_ended_ = payload_bytes_ == 0;
-  if (length_ == verified_bytes_) return RecordError::kNone;
-  if (has_ended_ && length_) return RecordError::kLengthMismatch;
+  if (length_ == verified_bytes_) return BodyRecordError::kNone;
+  if (has_ended_ && length_) return BodyRecordError::kLengthMismatch;
   release_payloads(verified);
-  return RecordError::kNone;
+  return BodyRecordError::kNone;
 }
 
-RecordError RecordDecoder::finish(std::deque<SharedBytes>& verified) {
-  if (error_ == RecordError::kNone && !has_ended_) error_ = RecordError::kFinalRecordMissing;
-  if (error_ == RecordError::kNone) release_payloads(verified);
+BodyRecordError BodyRecordDecoder::finish(std::deque<SharedBytes>& verified) {
+  if (error_ == BodyRecordError::kNone && !has_ended_) error_ = BodyRecordError::kFinalRecordMissing;
+  if (error_ == BodyRecordError::kNone) release_payloads(verified);
   return error_;
 }
 
-void RecordDecoder::release_payloads(std::deque<SharedBytes>& verified) {
+void BodyRecordDecoder::release_payloads(std::deque<SharedBytes>& verified) {
   for (SharedBytes& piece : held_) verified.push_back(std::move(piece));
   held_.clear();
 }

@@ -21,16 +21,16 @@ inline constexpr std::size_t kMaxRecordPayloadBytes = std::size_t{64} << 10U;
 using RecordHeader = std::array<char, kRecordHeaderBytes>;
 
 // Computes the record headers of one body.
-class RecordEncoder {
+class BodyRecordEncoder {
  public:
   // Returns the header of the next record. An empty payload gives the final record.
-  RecordHeader header_for(std::string_view payload);
+  RecordHeader next_record_header(std::string_view payload);
 
  private:
   IncrementalHash hash_;
 };
 
-enum class RecordError : std::uint8_t {
+enum class BodyRecordError : std::uint8_t {
   kNone,
   kRecordTooLarge,
   kDigestMismatch,
@@ -39,25 +39,25 @@ enum class RecordError : std::uint8_t {
   kFinalRecordMissing,
 };
 // Returns a phrase for a log line.
-std::string_view describe(RecordError error);
+std::string_view describe(BodyRecordError error);
 
 // Decodes and verifies the records of one body, without copying the payloads. A payload is released only
 // after its digest has matched, so the output is always a prefix of the body that was sent. The payload that
 // completes an announced length is released only by finish(). After an error all calls return that error.
-class RecordDecoder {
+class BodyRecordDecoder {
  public:
-  explicit RecordDecoder(std::optional<std::uint64_t> length) : length_(length) {}
+  explicit BodyRecordDecoder(std::optional<std::uint64_t> length) : length_(length) {}
 
   // Consumes input that may be split anywhere, and appends released payloads to `verified`.
-  [[nodiscard]] RecordError add(const SharedBytes& input, std::deque<SharedBytes>& verified);
+  [[nodiscard]] BodyRecordError add(const SharedBytes& input, std::deque<SharedBytes>& verified);
   // Call this at the end of the input.
-  [[nodiscard]] RecordError finish(std::deque<SharedBytes>& verified);
+  [[nodiscard]] BodyRecordError finish(std::deque<SharedBytes>& verified);
   // The number of body bytes whose digest has matched.
   std::uint64_t verified_bytes() const { return verified_bytes_; }
 
  private:
-  RecordError begin_record();
-  RecordError end_record(std::deque<SharedBytes>& verified);
+  BodyRecordError begin_record();
+  BodyRecordError end_record(std::deque<SharedBytes>& verified);
   void release_payloads(std::deque<SharedBytes>& verified);
 
   const std::optional<std::uint64_t> length_;
@@ -69,7 +69,7 @@ class RecordDecoder {
   std::vector<SharedBytes> held_;
   std::uint64_t verified_bytes_ = 0;
   bool has_ended_ = false;
-  RecordError error_ = RecordError::kNone;
+  BodyRecordError error_ = BodyRecordError::kNone;
 };
 
 }  // namespace meridian::wire

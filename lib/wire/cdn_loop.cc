@@ -47,7 +47,7 @@ std::size_t member_end(std::string_view text) {
 
 }  // namespace
 
-std::optional<CdnInfo> CdnLoopReader::next() {
+std::optional<CdnLoopMember> CdnLoopReader::next() {
   while (!rest_.empty() && !is_malformed_) {
     const std::size_t end = member_end(rest_);
     const std::string_view member = trimmed(rest_.substr(0, end));
@@ -55,8 +55,8 @@ std::optional<CdnInfo> CdnLoopReader::next() {
     // Ignore empty list members (RFC 9110 section 5.6.1.2).
     if (member.empty()) continue;
     const std::size_t semicolon = std::min(member.find(';'), member.size());
-    const CdnInfo info{.id = trimmed(member.substr(0, semicolon)),
-                       .parameters = member.substr(std::min(semicolon + 1, member.size()))};
+    const CdnLoopMember info{.id = trimmed(member.substr(0, semicolon)),
+                             .parameters = member.substr(std::min(semicolon + 1, member.size()))};
     ParameterReader parameters(info.parameters);
     std::size_t count = 0;
     while (parameters.next()) ++count;

@@ -7,7 +7,7 @@
 namespace meridian::wire {
 
 // One member of CDN-Loop (RFC 8586 section 2): `cdn-id *( OWS ";" OWS parameter )`.
-struct CdnInfo {
+struct CdnLoopMember {
   std::string_view id;          // a host with or without port, or a pseudonym
   std::string_view parameters;  // validated parameters, in the form that ParameterReader accepts
 };
@@ -18,7 +18,7 @@ class CdnLoopReader {
  public:
   explicit CdnLoopReader(std::string_view field) : rest_(field) {}
   // Returns the next member, or nullopt at the end or if the field is malformed.
-  std::optional<CdnInfo> next();
+  std::optional<CdnLoopMember> next();
   bool is_malformed() const { return is_malformed_; }
 
  private:

@@ -7,12 +7,12 @@ namespace {
 
 constexpr std::uint64_t kMaxWeight = 1000;
 
-std::string text_of(const Json& record, std::string_view name) {
+std::string string_member(const Json& record, std::string_view name) {
   const Json* const value = record.find(name);
   return value == nullptr ? std::string() : value->text();
 }
 
-bool flag_of(const Json& record, std::string_view name) {
+bool bool_member(const Json& record, std::string_view name) {
   const Json* const value = record.find(name);
   return value != nullptr && value->as_bool();
 }
@@ -21,12 +21,12 @@ bool flag_of(const Json& record, std::string_view name) {
 
 EdgeRecordView parse_edge_record_view(const Json& record) {
   EdgeRecordView edge;
-  edge.name = text_of(record, "name");
-  edge.region = text_of(record, "region");
-  edge.peer = text_of(record, "peer");
-  edge.is_draining = flag_of(record, "draining");
-  edge.is_removed = flag_of(record, "removed");
-  edge.has_just_joined = flag_of(record, "join");
+  edge.name = string_member(record, "name");
+  edge.region = string_member(record, "region");
+  edge.peer = string_member(record, "peer");
+  edge.is_draining = bool_member(record, "draining");
+  edge.is_removed = bool_member(record, "removed");
+  edge.has_just_joined = bool_member(record, "join");
   if (const Json* const weight = record.find("weight"))
     edge.weight = static_cast<unsigned>(weight->number(kMaxWeight).value_or(1));
   if (const Json* const since = record.find("since_ms"))
@@ -37,8 +37,8 @@ EdgeRecordView parse_edge_record_view(const Json& record) {
     for (const Json& address : addresses->items()) edge.addresses.push_back(address.text());
   }
   const Json* const labels = record.find("labels");
-  for (std::size_t i = 0; labels != nullptr && i < labels->names().size(); ++i)
-    edge.labels.emplace_back(labels->names()[i], labels->items()[i].text());
+  for (std::size_t i = 0; labels != nullptr && i < labels->member_names().size(); ++i)
+    edge.labels.emplace_back(labels->member_names()[i], labels->items()[i].text());
   return edge;
 }
 

@@ -21,7 +21,7 @@ JsonLimits event_limits() {
 
 // Returns the JSON object in member `name`, serialized.
 std::string object_text(JsonObjectReader& fields, std::string_view name) {
-  const Json* const object = fields.object(name);
+  const Json* const object = fields.read_object(name);
   return object == nullptr ? std::string() : object->to_text();
 }
 
@@ -37,8 +37,9 @@ std::string serialize(const Event& event) {
   writer.key("epoch").number(event.epoch).key("seq").number(event.seq);
   if (event.type == Event::Type::kDelta) writer.key("prev").number(event.prev);
   writer.key("chain").string(format_chain_checksum(event.chain)).key("time_ms").integer(event.time_ms);
-  if (event.type == Event::Type::kDelta) writer.key("kind").string(event.kind).key("payload").raw(event.body);
-  if (event.type == Event::Type::kSnapshot) writer.key("state").raw(event.body);
+  if (event.type == Event::Type::kDelta)
+    writer.key("kind").string(event.kind).key("payload").raw_json(event.body);
+  if (event.type == Event::Type::kSnapshot) writer.key("state").raw_json(event.body);
   if (event.type == Event::Type::kHeartbeat && !event.is_current) writer.key("current").boolean(false);
   writer.end_object();
   return line;
@@ -51,31 +52,31 @@ Result<Event> parse_event(std::string_view line) {
   // Members that a later version adds are ignored.
   fields.allow_unknown();
   Event event;
-  const std::string type = fields.text("event", 1, 16);
+  const std::string type = fields.read_string("event", 1, 16);
   const auto* const found = std::find(kTypes.begin(), kTypes.end(), type);
   if (found == kTypes.end()) {
     fields.report_invalid("event", "must be snapshot, delta or heartbeat");
   } else {
     event.type = static_cast<Event::Type>(found - kTypes.begin());
   }
-  event.epoch = fields.number("epoch");
-  event.seq = fields.number("seq");
-  event.time_ms = fields.time_ms("time_ms");
-  const Result<std::uint64_t> chain = parse_chain_checksum(fields.text("chain", 16, 16));
+  event.epoch = fields.read_number("epoch");
+  event.seq = fields.read_number("seq");
+  event.time_ms = fields.read_time_ms("time_ms");
+  const Result<std::uint64_t> chain = parse_chain_checksum(fields.read_string("chain", 16, 16));
   if (chain) {
     event.chain = *chain;
   } else {
     fields.report_invalid("chain", "must be 16 hex digits in lower case");
   }
   if (event.type == Event::Type::kDelta) {
-    event.prev = fields.number("prev");
-    event.kind = fields.text("kind", 1, kMaxKindBytes);
+    event.prev = fields.read_number("prev");
+    event.kind = fields.read_string("kind", 1, kMaxKindBytes);
     event.body = object_text(fields, "payload");
     if (event.prev >= event.seq) fields.report_invalid("prev", "must be smaller than seq");
   } else if (event.type == Event::Type::kSnapshot) {
     event.body = object_text(fields, "state");
   } else {
-    event.is_current = fields.boolean_or("current", true);
+    event.is_current = fields.read_bool_or("current", true);
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return event;

@@ -5,21 +5,21 @@
 
 namespace meridian::wire {
 
-std::array<std::pair<std::string_view, std::size_t>, 4> count_by_kind(
+std::array<std::pair<std::string_view, std::size_t>, 4> count_faults_by_kind(
     const std::vector<AddressFault>& faults) {
   std::set<std::string_view> of_sites;
   for (const AddressFault& fault : faults) {
     if (!fault.site.empty()) of_sites.insert(fault.address);
   }
-  const auto of_state = [&faults](AddressState state) {
+  const auto of_state = [&faults](AddressFaultState state) {
     const auto count = std::count_if(faults.begin(), faults.end(), [state](const AddressFault& each) {
       return each.site.empty() && each.state == state;
     });
     return std::pair(name_of(state), static_cast<std::size_t>(count));
   };
-  return {of_state(AddressState::kDead),
-          of_state(AddressState::kFailing),
-          of_state(AddressState::kDraining),
+  return {of_state(AddressFaultState::kDead),
+          of_state(AddressFaultState::kFailing),
+          of_state(AddressFaultState::kDraining),
           {"site", of_sites.size()}};
 }
 

@@ -13,7 +13,7 @@
 namespace meridian::wire {
 
 // Returns the number of addresses for each value of the label `fault`: dead, failing, draining and site.
-std::array<std::pair<std::string_view, std::size_t>, 4> count_by_kind(
+std::array<std::pair<std::string_view, std::size_t>, 4> count_faults_by_kind(
     const std::vector<AddressFault>& faults);
 
 // Returns a text such as "192.0.2.11 is dead, 192.0.2.12 is failing for site shop".

@@ -8,20 +8,21 @@
 namespace meridian::wire {
 namespace {
 
-void write_document(const FleetConfigVersion& document, JsonWriter& to) {
-  to.key("version").number(document.version).key("digest").string(document.digest);
-  to.key("text").string(*document.text);
+void write_config_version(const FleetConfigVersion& config_version, JsonWriter& to) {
+  to.key("version").number(config_version.version).key("digest").string(config_version.digest);
+  to.key("text").string(*config_version.text);
 }
 
-FleetConfigVersion parse_document(JsonObjectReader& fields) {
-  FleetConfigVersion document;
-  document.version = fields.number("version");
-  document.digest = fields.text("digest", kDigestBytes, kDigestBytes);
-  document.text = std::make_shared<const std::string>(fields.text("text", 0, kMaxDocumentBytes));
+FleetConfigVersion parse_config_version(JsonObjectReader& fields) {
+  FleetConfigVersion config_version;
+  config_version.version = fields.read_number("version");
+  config_version.digest = fields.read_string("digest", kDigestBytes, kDigestBytes);
+  config_version.text =
+      std::make_shared<const std::string>(fields.read_string("text", 0, kMaxFleetConfigBytes));
   // Reject a configuration that was corrupted in transit or on disk.
-  if (fields.ok() && sha256_hex(*document.text) != document.digest)
+  if (fields.ok() && sha256_hex(*config_version.text) != config_version.digest)
     fields.report_invalid("text", "does not match its digest");
-  return document;
+  return config_version;
 }
 
 }  // namespace
@@ -34,10 +35,10 @@ const FleetConfigVersion* FleetConfig::version_for_edge(std::string_view region,
                                                         std::span<const Label> labels) const {
   if (rollout_) {
     for (std::size_t i = 0; i <= rollout_->stage; ++i) {
-      if (rollout_->plan.stages[i].includes_edge(region, labels)) return &rollout_->document;
+      if (rollout_->plan.stages[i].includes_edge(region, labels)) return &rollout_->config_version;
     }
   }
-  return stable();
+  return stable_version();
 }
 
 bool FleetConfig::apply(std::string_view kind, const Json& payload) {
@@ -46,10 +47,10 @@ bool FleetConfig::apply(std::string_view kind, const Json& payload) {
     return part && apply(*part);
   }
   if (kind == "config") {
-    const Result<ConfigEntry> entry = parse_config_entry(payload);
+    const Result<ConfigLogEntry> entry = parse_config_entry(payload);
     return entry && apply(*entry);
   }
-  const Result<RolloutEntry> entry =
+  const Result<RolloutLogEntry> entry =
       kind == "rollout" ? parse_rollout_entry(payload) : fail(ErrorCode::kInvalid, ErrorSource::kClient, "");
   return entry && apply(*entry);
 }
@@ -62,14 +63,14 @@ bool FleetConfig::apply(const ConfigPart& part) {
   PartialConfig next = is_first ? PartialConfig{part.digest, 0, ""} : **found;
   next.text += part.text;
   ++next.pieces;
-  if (next.text.size() > kMaxDocumentBytes) return false;
+  if (next.text.size() > kMaxFleetConfigBytes) return false;
   if (found != pending_.end()) pending_.erase(found);
   pending_.push_back(std::make_shared<const PartialConfig>(std::move(next)));
   if (pending_.size() > kMaxPending) pending_.erase(pending_.begin());
   return true;
 }
 
-std::optional<FleetConfigVersion> FleetConfig::assemble_chunks(const ConfigEntry& entry) const {
+std::optional<FleetConfigVersion> FleetConfig::assemble_chunks(const ConfigLogEntry& entry) const {
   std::string text;
   if (entry.parts > 0) {
     const auto found = std::find_if(pending_.begin(), pending_.end(),
@@ -78,36 +79,36 @@ std::optional<FleetConfigVersion> FleetConfig::assemble_chunks(const ConfigEntry
     text = (*found)->text;
   }
   text += entry.text;
-  if (text.size() > kMaxDocumentBytes || sha256_hex(text) != entry.digest) return std::nullopt;
+  if (text.size() > kMaxFleetConfigBytes || sha256_hex(text) != entry.digest) return std::nullopt;
   return FleetConfigVersion{entry.version, entry.digest,
                             std::make_shared<const std::string>(std::move(text))};
 }
 
-bool FleetConfig::apply(const ConfigEntry& entry) {
+bool FleetConfig::apply(const ConfigLogEntry& entry) {
   if (entry.version != version_ + 1 || entry.plan.stages.empty()) return false;
   const bool is_rollback = entry.restores != 0;
   // Only one version may be rolled out at a time. The exception is a halted roll-out with nothing to roll
   // back to, which only a new version can end.
-  const bool is_dead_end = rollout_ && rollout_->is_halted && !stable_;
+  const bool is_dead_end = rollout_ && rollout_->is_halted && !stable_version_;
   if (is_rollback && (entry.restores >= entry.version || !entry.plan.stages.front().includes_all_edges()))
     return false;
   if (!is_rollback && rollout_ && !is_dead_end) return false;
-  std::optional<FleetConfigVersion> document = assemble_chunks(entry);
-  if (!document) return false;
+  std::optional<FleetConfigVersion> config_version = assemble_chunks(entry);
+  if (!config_version) return false;
   version_ = entry.version;
   // Drop other partly received configurations, which would now be rejected.
   pending_.clear();
   if (is_rollback) {
-    stable_ = std::move(document);
+    stable_version_ = std::move(config_version);
     rollout_.reset();
     return true;
   }
-  rollout_ = Rollout{*std::move(document), entry.plan, 0, false, "", entry.baseline_ppm};
+  rollout_ = Rollout{*std::move(config_version), entry.plan, 0, false, "", entry.baseline_ppm};
   return true;
 }
 
-bool FleetConfig::apply(const RolloutEntry& entry) {
-  if (!rollout_ || entry.version != rollout_->document.version) return false;
+bool FleetConfig::apply(const RolloutLogEntry& entry) {
+  if (!rollout_ || entry.version != rollout_->config_version.version) return false;
   const bool is_last = rollout_->stage + 1 == rollout_->plan.stages.size();
   switch (entry.step) {
     case RolloutStep::kStage:
@@ -118,35 +119,35 @@ bool FleetConfig::apply(const RolloutEntry& entry) {
     case RolloutStep::kHalt:
       if (rollout_->is_halted) return false;
       rollout_->is_halted = true;
-      rollout_->why = entry.why;
+      rollout_->halt_reason = entry.halt_reason;
       return true;
     case RolloutStep::kResume:
       if (!rollout_->is_halted) return false;
       rollout_->is_halted = false;
-      rollout_->why.clear();
+      rollout_->halt_reason.clear();
       return true;
     case RolloutStep::kFinish:
       break;
   }
   if (rollout_->is_halted || !is_last) return false;
-  stable_ = rollout_->document;
+  stable_version_ = rollout_->config_version;
   rollout_.reset();
   return true;
 }
 
 void FleetConfig::write(JsonWriter& to) const {
   to.begin_object().key("version").number(version_);
-  if (stable_) {
+  if (stable_version_) {
     to.key("stable").begin_object();
-    write_document(*stable_, to);
+    write_config_version(*stable_version_, to);
     to.end_object();
   }
   if (rollout_) {
     to.key("rollout").begin_object();
-    write_document(rollout_->document, to);
+    write_config_version(rollout_->config_version, to);
     to.key("stage").number(rollout_->stage).key("plan");
     wire::write(rollout_->plan, to);
-    if (rollout_->is_halted) to.key("halted").string(rollout_->why);
+    if (rollout_->is_halted) to.key("halted").string(rollout_->halt_reason);
     if (rollout_->baseline_ppm) to.key("baseline_ppm").number(*rollout_->baseline_ppm);
     to.end_object();
   }
@@ -164,44 +165,44 @@ void FleetConfig::write(JsonWriter& to) const {
 Result<FleetConfig> FleetConfig::parse(const Json& json) {
   JsonObjectReader fields(json, "config");
   FleetConfig config;
-  config.version_ = fields.number("version");
-  const auto take = [&fields](Result<void> finished) {
+  config.version_ = fields.read_number("version");
+  const auto report_if_failed = [&fields](Result<void> finished) {
     if (!finished) fields.report_invalid("", finished.error().context);
   };
   if (fields.has("stable")) {
-    if (const Json* const stable = fields.object("stable")) {
+    if (const Json* const stable = fields.read_object("stable")) {
       JsonObjectReader inner(*stable, "config.stable");
-      config.stable_ = parse_document(inner);
-      take(inner.finish());
+      config.stable_version_ = parse_config_version(inner);
+      report_if_failed(inner.finish());
     }
   }
   if (fields.has("rollout")) {
-    if (const Json* const rollout = fields.object("rollout")) {
+    if (const Json* const rollout = fields.read_object("rollout")) {
       JsonObjectReader inner(*rollout, "config.rollout");
       Rollout& to = config.rollout_.emplace();
-      to.document = parse_document(inner);
-      to.stage = inner.number("stage", kMaxStages);
+      to.config_version = parse_config_version(inner);
+      to.stage = inner.read_number("stage", kMaxStages);
       to.is_halted = inner.has("halted");
-      if (to.is_halted) to.why = inner.text("halted", 0, kMaxMessageBytes);
-      if (inner.has("baseline_ppm")) to.baseline_ppm = inner.number("baseline_ppm");
-      if (const Json* const plan = inner.object("plan")) {
+      if (to.is_halted) to.halt_reason = inner.read_string("halted", 0, kMaxMessageBytes);
+      if (inner.has("baseline_ppm")) to.baseline_ppm = inner.read_number("baseline_ppm");
+      if (const Json* const plan = inner.read_object("plan")) {
         Result<RolloutPlan> parsed = parse_rollout_plan(*plan, "config.rollout.plan");
         if (!parsed) return Failure(parsed.error());
         to.plan = *std::move(parsed);
       }
       if (inner.ok() && to.stage >= to.plan.stages.size())
         inner.report_invalid("stage", "is not a stage of the plan");
-      take(inner.finish());
+      report_if_failed(inner.finish());
     }
   }
-  const Json* const pending = fields.has("pending") ? fields.array("pending", kMaxPending) : nullptr;
+  const Json* const pending = fields.has("pending") ? fields.read_array("pending", kMaxPending) : nullptr;
   for (std::size_t i = 0; pending != nullptr && i < pending->items().size(); ++i) {
     JsonObjectReader inner(pending->items()[i], "config.pending[" + std::to_string(i) + "]");
     PartialConfig read;
-    read.digest = inner.text("digest", kDigestBytes, kDigestBytes);
-    read.pieces = inner.number("pieces");
-    read.text = inner.text("text", 0, kMaxDocumentBytes);
-    take(inner.finish());
+    read.digest = inner.read_string("digest", kDigestBytes, kDigestBytes);
+    read.pieces = inner.read_number("pieces");
+    read.text = inner.read_string("text", 0, kMaxFleetConfigBytes);
+    report_if_failed(inner.finish());
     config.pending_.push_back(std::make_shared<const PartialConfig>(std::move(read)));
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());

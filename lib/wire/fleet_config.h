@@ -21,9 +21,9 @@
 // The control plane and every edge apply these entries with the same code (FleetConfig).
 namespace meridian::wire {
 
-inline constexpr std::size_t kMaxDocumentBytes = 3 * 1024 * 1024;
+inline constexpr std::size_t kMaxFleetConfigBytes = 3 * 1024 * 1024;
 // JSON-encoded size, so that a chunk fits into one log entry.
-inline constexpr std::size_t kMaxPieceBytes = 96 * 1024;
+inline constexpr std::size_t kMaxConfigChunkBytes = 96 * 1024;
 inline constexpr std::size_t kMaxMessageBytes = 1024;
 inline constexpr std::size_t kDigestBytes = 64;  // length of a configuration's SHA-256 digest in hex
 
@@ -34,7 +34,7 @@ struct ConfigPart {
   bool operator==(const ConfigPart&) const = default;
 };
 
-struct ConfigEntry {
+struct ConfigLogEntry {
   std::uint64_t version = 0;  // the previous version plus one
   std::string digest;
   std::uint64_t parts = 0;  // number of config-part entries that precede this entry
@@ -46,29 +46,29 @@ struct ConfigEntry {
   RolloutPlan plan;  // a rollback has a single stage with all edges
   // The error rate before the roll-out began, if known. The error budget is measured against it.
   std::optional<std::uint64_t> baseline_ppm;
-  bool operator==(const ConfigEntry&) const = default;
+  bool operator==(const ConfigLogEntry&) const = default;
 };
 
 enum class RolloutStep : std::uint8_t { kStage, kHalt, kResume, kFinish };
 std::string_view name_of(RolloutStep step);
 
-struct RolloutEntry {
+struct RolloutLogEntry {
   std::uint64_t version = 0;
   RolloutStep step = RolloutStep::kStage;
   std::uint64_t stage = 0;  // kStage only: the stage that begins
-  std::string why;          // kHalt only: the reason
+  std::string halt_reason;  // kHalt only: the reason
   // kStage only: prior error rate of the edges that this stage adds.
   std::optional<std::uint64_t> baseline_ppm;
-  bool operator==(const RolloutEntry&) const = default;
+  bool operator==(const RolloutLogEntry&) const = default;
 };
 
 // Overlong messages and reasons are truncated, so that the result can always be parsed.
 std::string serialize(const ConfigPart& part);
-std::string serialize(const ConfigEntry& entry);
-std::string serialize(const RolloutEntry& entry);
+std::string serialize(const ConfigLogEntry& entry);
+std::string serialize(const RolloutLogEntry& entry);
 [[nodiscard]] Result<ConfigPart> parse_config_part(const Json& json);
-[[nodiscard]] Result<ConfigEntry> parse_config_entry(const Json& json);
-[[nodiscard]] Result<RolloutEntry> parse_rollout_entry(const Json& json);
+[[nodiscard]] Result<ConfigLogEntry> parse_config_entry(const Json& json);
+[[nodiscard]] Result<RolloutLogEntry> parse_rollout_entry(const Json& json);
 
 // Splits `text` at character boundaries into chunks that each fit into a log entry. Returns at least one
 // chunk.
@@ -82,11 +82,11 @@ struct FleetConfigVersion {
 
 // A version that is being rolled out.
 struct Rollout {
-  FleetConfigVersion document;
+  FleetConfigVersion config_version;
   RolloutPlan plan;
   std::uint64_t stage = 0;  // the last stage that has begun
   bool is_halted = false;
-  std::string why;  // why the roll-out was halted; empty unless it was
+  std::string halt_reason;  // why the roll-out was halted; empty unless it was
   std::optional<std::uint64_t> baseline_ppm;
 };
 
@@ -102,7 +102,7 @@ class FleetConfig {
   // Returns the latest version number, whether or not it was rolled out, or 0 if there is none.
   std::uint64_t version() const { return version_; }
   // Returns the fully rolled-out configuration, or nullptr if there is none yet.
-  const FleetConfigVersion* stable() const { return stable_ ? &*stable_ : nullptr; }
+  const FleetConfigVersion* stable_version() const { return stable_version_ ? &*stable_version_ : nullptr; }
   const Rollout* rollout() const { return rollout_ ? &*rollout_ : nullptr; }
   // Returns the configuration that an edge with this region and these labels must run, or nullptr if there is
   // none yet.
@@ -113,8 +113,8 @@ class FleetConfig {
   // of sequence, missing chunks, or a stage out of order.
   [[nodiscard]] bool apply(std::string_view kind, const Json& payload);
   [[nodiscard]] bool apply(const ConfigPart& part);
-  [[nodiscard]] bool apply(const ConfigEntry& entry);
-  [[nodiscard]] bool apply(const RolloutEntry& entry);
+  [[nodiscard]] bool apply(const ConfigLogEntry& entry);
+  [[nodiscard]] bool apply(const RolloutLogEntry& entry);
 
   // Writes {"version": N, "stable": {...}, "rollout": {...}, "pending": [...]}, omitting absent members.
   void write(JsonWriter& to) const;
@@ -126,10 +126,10 @@ class FleetConfig {
     std::uint64_t pieces = 0;
     std::string text;
   };
-  std::optional<FleetConfigVersion> assemble_chunks(const ConfigEntry& entry) const;
+  std::optional<FleetConfigVersion> assemble_chunks(const ConfigLogEntry& entry) const;
 
   std::uint64_t version_ = 0;
-  std::optional<FleetConfigVersion> stable_;
+  std::optional<FleetConfigVersion> stable_version_;
   std::optional<Rollout> rollout_;
   std::vector<std::shared_ptr<const PartialConfig>> pending_;  // partly received configurations, oldest first
 };

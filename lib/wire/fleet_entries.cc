@@ -20,9 +20,9 @@ std::size_t json_encoded_size(char c) {
   return byte < 0x20 || byte == 0x7F ? 6 : 1;
 }
 
-std::optional<std::uint64_t> baseline_of(JsonObjectReader& fields) {
+std::optional<std::uint64_t> read_baseline_ppm(JsonObjectReader& fields) {
   if (!fields.has("baseline_ppm")) return std::nullopt;
-  return fields.number("baseline_ppm", kMillion);
+  return fields.read_number("baseline_ppm", kMillion);
 }
 
 }  // namespace
@@ -35,7 +35,7 @@ std::vector<std::string> split_into_entry_chunks(std::string_view text) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     // Split only at a character boundary. This exceeds the limit by at most one UTF-8 character, which is
     // harmless.
-    if (cost >= kMaxPieceBytes && !is_utf8_continuation(text[i])) {
+    if (cost >= kMaxConfigChunkBytes && !is_utf8_continuation(text[i])) {
       pieces.emplace_back(text.substr(begin, i - begin));
       begin = i, cost = 0;
     }
@@ -56,14 +56,14 @@ std::string serialize(const ConfigPart& part) {
 Result<ConfigPart> parse_config_part(const Json& json) {
   JsonObjectReader fields(json, "");
   ConfigPart part;
-  part.digest = fields.text("digest", kDigestBytes, kDigestBytes);
-  part.part = fields.number("part", kMaxParts);
-  part.text = fields.text("text", 1, 2 * kMaxPieceBytes);
+  part.digest = fields.read_string("digest", kDigestBytes, kDigestBytes);
+  part.part = fields.read_number("part", kMaxParts);
+  part.text = fields.read_string("text", 1, 2 * kMaxConfigChunkBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return part;
 }
 
-std::string serialize(const ConfigEntry& entry) {
+std::string serialize(const ConfigLogEntry& entry) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("version").number(entry.version).key("digest").string(entry.digest);
@@ -75,17 +75,17 @@ std::string serialize(const ConfigEntry& entry) {
   return text;
 }
 
-Result<ConfigEntry> parse_config_entry(const Json& json) {
+Result<ConfigLogEntry> parse_config_entry(const Json& json) {
   JsonObjectReader fields(json, "");
-  ConfigEntry entry;
-  entry.version = fields.number("version");
-  entry.digest = fields.text("digest", kDigestBytes, kDigestBytes);
-  entry.restores = fields.number_or("restores", 0);
-  entry.message = fields.text("message", 0, kMaxMessageBytes);
-  entry.parts = fields.number("parts", kMaxParts);
-  entry.text = fields.text("text", 0, 2 * kMaxPieceBytes);
-  entry.baseline_ppm = baseline_of(fields);
-  if (const Json* const plan = fields.object("plan")) {
+  ConfigLogEntry entry;
+  entry.version = fields.read_number("version");
+  entry.digest = fields.read_string("digest", kDigestBytes, kDigestBytes);
+  entry.restores = fields.read_number_or("restores", 0);
+  entry.message = fields.read_string("message", 0, kMaxMessageBytes);
+  entry.parts = fields.read_number("parts", kMaxParts);
+  entry.text = fields.read_string("text", 0, 2 * kMaxConfigChunkBytes);
+  entry.baseline_ppm = read_baseline_ppm(fields);
+  if (const Json* const plan = fields.read_object("plan")) {
     Result<RolloutPlan> parsed = parse_rollout_plan(*plan, "plan");
     if (!parsed) return Failure(parsed.error());
     entry.plan = *std::move(parsed);
@@ -94,22 +94,23 @@ Result<ConfigEntry> parse_config_entry(const Json& json) {
   return entry;
 }
 
-std::string serialize(const RolloutEntry& entry) {
+std::string serialize(const RolloutLogEntry& entry) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("version").number(entry.version).key("step").string(name_of(entry.step));
   if (entry.step == RolloutStep::kStage) writer.key("stage").number(entry.stage);
-  if (entry.step == RolloutStep::kHalt) writer.key("why").string(truncate_utf8(entry.why, kMaxMessageBytes));
+  if (entry.step == RolloutStep::kHalt)
+    writer.key("why").string(truncate_utf8(entry.halt_reason, kMaxMessageBytes));
   if (entry.baseline_ppm) writer.key("baseline_ppm").number(*entry.baseline_ppm);
   writer.end_object();
   return text;
 }
 
-Result<RolloutEntry> parse_rollout_entry(const Json& json) {
+Result<RolloutLogEntry> parse_rollout_entry(const Json& json) {
   JsonObjectReader fields(json, "");
-  RolloutEntry entry;
-  entry.version = fields.number("version");
-  const std::string step = fields.text("step", 1, 16);
+  RolloutLogEntry entry;
+  entry.version = fields.read_number("version");
+  const std::string step = fields.read_string("step", 1, 16);
   const auto* const found = std::find(kSteps.begin(), kSteps.end(), step);
   if (found == kSteps.end()) {
     fields.report_invalid("step", "must be stage, halt, resume or finish");
@@ -117,10 +118,10 @@ Result<RolloutEntry> parse_rollout_entry(const Json& json) {
     entry.step = static_cast<RolloutStep>(found - kSteps.begin());
   }
   if (entry.step == RolloutStep::kStage) {
-    entry.stage = fields.number("stage", kMaxStages);
-    entry.baseline_ppm = baseline_of(fields);
+    entry.stage = fields.read_number("stage", kMaxStages);
+    entry.baseline_ppm = read_baseline_ppm(fields);
   }
-  if (entry.step == RolloutStep::kHalt) entry.why = fields.text("why", 0, kMaxMessageBytes);
+  if (entry.step == RolloutStep::kHalt) entry.halt_reason = fields.read_string("why", 0, kMaxMessageBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return entry;
 }

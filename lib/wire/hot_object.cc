@@ -8,9 +8,9 @@
 namespace meridian::wire {
 
 bool append_hot_object_line(const HotObject& object, std::string& to) {
-  const auto is_sayable = [](const auto& field) { return is_utf8(field.first) && is_utf8(field.second); };
+  const auto is_encodable = [](const auto& field) { return is_utf8(field.first) && is_utf8(field.second); };
   if (object.url.size() > HotObject::kMaxUrlBytes || object.fields.size() > HotObject::kMaxFields ||
-      !is_utf8(object.url) || !std::all_of(object.fields.begin(), object.fields.end(), is_sayable))
+      !is_utf8(object.url) || !std::all_of(object.fields.begin(), object.fields.end(), is_encodable))
     return false;
   JsonWriter writer(to);
   writer.begin_object().key("url").string(object.url);
@@ -30,15 +30,15 @@ Result<HotObject> parse_hot_object(std::string_view line) {
   JsonObjectReader members(*json, "");
   members.allow_unknown();
   HotObject object;
-  object.url = members.text("url", 1, HotObject::kMaxUrlBytes);
-  object.bytes = members.number("bytes");
-  const Json* const fields = members.has("fields") ? members.object("fields") : nullptr;
-  for (std::size_t i = 0; fields != nullptr && i < fields->names().size(); ++i) {
+  object.url = members.read_string("url", 1, HotObject::kMaxUrlBytes);
+  object.bytes = members.read_number("bytes");
+  const Json* const fields = members.has("fields") ? members.read_object("fields") : nullptr;
+  for (std::size_t i = 0; fields != nullptr && i < fields->member_names().size(); ++i) {
     if (i == HotObject::kMaxFields || !fields->items()[i].is(Json::Kind::kString)) {
       members.report_invalid("fields", "must be a small object of strings");
       break;
     }
-    object.fields.emplace_back(fields->names()[i], fields->items()[i].text());
+    object.fields.emplace_back(fields->member_names()[i], fields->items()[i].text());
   }
   if (const auto finished = members.finish(); !finished) return Failure(finished.error());
   return object;

@@ -20,7 +20,7 @@ struct HotObject {
   static constexpr std::size_t kMaxUrlBytes = 16 * 1024;
   static constexpr std::size_t kMaxFields = 32;
   // The size limit of the whole list.
-  static constexpr std::size_t kMaxAnswerBytes = std::size_t{2} << 20U;
+  static constexpr std::size_t kMaxListBytes = std::size_t{2} << 20U;
 
   std::string url = {};  // the URL as requested from the origin
   // The request header fields that select this variant, with lower-case names.

@@ -45,9 +45,9 @@ Result<JoinTokenText> parse_join_token(std::string_view text) {
   token.edge = next_part(rest);
   token.secret = next_part(rest);
   if (rest != "-") token.fingerprint = rest;
-  const bool is_well = is_edge_name(token.edge) && is_hex_of(kSecretDigits, token.secret) &&
-                       (rest == "-" || is_hex_of(kFingerprintDigits, rest));
-  if (!is_well) return wrong();
+  const bool is_valid = is_edge_name(token.edge) && is_hex_of(kSecretDigits, token.secret) &&
+                        (rest == "-" || is_hex_of(kFingerprintDigits, rest));
+  if (!is_valid) return wrong();
   return token;
 }
 
@@ -68,18 +68,18 @@ Result<JoinRequest> parse_join_request(std::string_view body, bool has_token) {
   if (!json) return Failure(json.error());
   JsonObjectReader fields(*json, "");
   JoinRequest request;
-  if (has_token) request.token = fields.text("token", 1, kMaxTokenBytes);
-  request.request = fields.text("request", 1, kMaxRequestBytes);
+  if (has_token) request.token = fields.read_string("token", 1, kMaxTokenBytes);
+  request.request = fields.read_string("request", 1, kMaxRequestBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return request;
 }
 
-std::string serialize(const JoinResponse& answer) {
+std::string serialize(const JoinResponse& response) {
   std::string text;
   JsonWriter writer(text);
-  writer.begin_object().key("edge").string(answer.edge).key("region").string(answer.region);
-  writer.key("certificate").string(answer.certificate).key("authority").string(answer.authority);
-  writer.key("until_ms").integer(answer.until_ms).end_object();
+  writer.begin_object().key("edge").string(response.edge).key("region").string(response.region);
+  writer.key("certificate").string(response.certificate).key("authority").string(response.ca_bundle);
+  writer.key("until_ms").integer(response.until_ms).end_object();
   return text;
 }
 
@@ -88,16 +88,16 @@ Result<JoinResponse> parse_join_response(std::string_view body) {
   if (!json) return Failure(json.error());
   JsonObjectReader fields(*json, "");
   fields.allow_unknown();
-  JoinResponse answer;
-  answer.edge = fields.text("edge", 1, kMaxEdgeNameBytes);
-  answer.region = fields.text("region", 0, kMaxRegionBytes);
-  answer.certificate = fields.text("certificate", 1, kMaxCertificatesBytes);
-  answer.authority = fields.text("authority", 1, kMaxCertificatesBytes);
-  answer.until_ms = fields.time_ms("until_ms");
-  if (fields.ok() && !is_edge_name(answer.edge))
+  JoinResponse response;
+  response.edge = fields.read_string("edge", 1, kMaxEdgeNameBytes);
+  response.region = fields.read_string("region", 0, kMaxRegionBytes);
+  response.certificate = fields.read_string("certificate", 1, kMaxCertificatesBytes);
+  response.ca_bundle = fields.read_string("authority", 1, kMaxCertificatesBytes);
+  response.until_ms = fields.read_time_ms("until_ms");
+  if (fields.ok() && !is_edge_name(response.edge))
     fields.report_invalid("edge", "is not a valid name of an edge");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
-  return answer;
+  return response;
 }
 
 std::string edge_certificate_name(std::string_view edge) {

@@ -38,11 +38,11 @@ struct JoinResponse {
   std::string edge;
   std::string region;
   std::string certificate;  // the edge's certificate, followed by its chain
-  std::string authority;    // PEM of all CAs to trust
+  std::string ca_bundle;    // PEM of all CAs to trust
   std::int64_t until_ms = 0;
   bool operator==(const JoinResponse&) const = default;
 };
-std::string serialize(const JoinResponse& answer);
+std::string serialize(const JoinResponse& response);
 [[nodiscard]] Result<JoinResponse> parse_join_response(std::string_view body);
 
 // Returns the name in a joined edge's certificate, "NAME.edge.meridian.invalid", which other edges verify.

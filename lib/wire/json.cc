@@ -31,8 +31,9 @@ std::optional<std::uint64_t> Json::number(std::uint64_t max_value) const {
 }
 
 const Json* Json::find(std::string_view name) const {
-  const auto found = std::find(names_.begin(), names_.end(), name);
-  return found == names_.end() ? nullptr : &items_[static_cast<std::size_t>(found - names_.begin())];
+  const auto found = std::find(member_names_.begin(), member_names_.end(), name);
+  return found == member_names_.end() ? nullptr
+                                      : &items_[static_cast<std::size_t>(found - member_names_.begin())];
 }
 
 std::string Json::to_text() const {
@@ -51,7 +52,7 @@ void Json::write(std::string& to) const {
       writer.boolean(flag_);
       break;
     case Kind::kNumber:
-      writer.raw(text_);
+      writer.raw_json(text_);
       break;
     case Kind::kString:
       writer.string(text_);
@@ -62,7 +63,7 @@ void Json::write(std::string& to) const {
       for (std::size_t i = 0; i < items_.size(); ++i) {
         if (i > 0) to += ',';
         if (kind_ == Kind::kObject) {
-          append_json_string(names_[i], to);
+          append_json_string(member_names_[i], to);
           to += ':';
         }
         items_[i].write(to);
@@ -82,13 +83,13 @@ bool is_utf8(std::string_view text) {
 
 void append_json_string(std::string_view text, std::string& to) { append_json_quoted(text, to); }
 
-void JsonWriter::separate() {
+void JsonWriter::write_separator() {
   if (needs_comma_) to_ += ',';
   needs_comma_ = true;
 }
 
 JsonWriter& JsonWriter::begin(char c) {
-  separate();
+  write_separator();
   to_ += c;
   needs_comma_ = false;
   return *this;
@@ -101,7 +102,7 @@ JsonWriter& JsonWriter::end(char c) {
 }
 
 JsonWriter& JsonWriter::key(std::string_view name) {
-  separate();
+  write_separator();
   append_json_string(name, to_);
   to_ += ':';
   needs_comma_ = false;
@@ -109,17 +110,17 @@ JsonWriter& JsonWriter::key(std::string_view name) {
 }
 
 JsonWriter& JsonWriter::string(std::string_view text) {
-  separate();
+  write_separator();
   append_json_string(text, to_);
   return *this;
 }
 
-JsonWriter& JsonWriter::number(std::uint64_t number) { return raw(std::to_string(number)); }
+JsonWriter& JsonWriter::number(std::uint64_t number) { return raw_json(std::to_string(number)); }
 
-JsonWriter& JsonWriter::integer(std::int64_t number) { return raw(std::to_string(number)); }
+JsonWriter& JsonWriter::integer(std::int64_t number) { return raw_json(std::to_string(number)); }
 
-JsonWriter& JsonWriter::raw(std::string_view json) {
-  separate();
+JsonWriter& JsonWriter::raw_json(std::string_view json) {
+  write_separator();
   to_ += json;
   return *this;
 }

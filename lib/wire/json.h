@@ -41,7 +41,7 @@ class Json {
   // Returns the elements of an array, or the member values of an object.
   const std::vector<Json>& items() const { return items_; }
   // Returns the member names of an object, in the same order as items().
-  const std::vector<std::string>& names() const { return names_; }
+  const std::vector<std::string>& member_names() const { return member_names_; }
   // Returns the member `name`, or nullptr if it is absent or this is not an object.
   const Json* find(std::string_view name) const;
 
@@ -55,7 +55,7 @@ class Json {
   bool flag_ = false;
   std::string text_;
   std::vector<Json> items_;
-  std::vector<std::string> names_;
+  std::vector<std::string> member_names_;
 };
 
 // Returns the name of a JSON type for error messages, such as "a string".
@@ -80,15 +80,15 @@ class JsonWriter {
   JsonWriter& string(std::string_view text);
   JsonWriter& number(std::uint64_t number);
   JsonWriter& integer(std::int64_t number);
-  JsonWriter& boolean(bool value) { return raw(value ? "true" : "false"); }
-  JsonWriter& null() { return raw("null"); }
+  JsonWriter& boolean(bool value) { return raw_json(value ? "true" : "false"); }
+  JsonWriter& null() { return raw_json("null"); }
   // Appends an already serialized JSON value.
-  JsonWriter& raw(std::string_view json);
+  JsonWriter& raw_json(std::string_view json);
 
  private:
   JsonWriter& begin(char c);
   JsonWriter& end(char c);
-  void separate();
+  void write_separator();
 
   std::string& to_;
   bool needs_comma_ = false;

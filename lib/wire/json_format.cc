@@ -5,7 +5,7 @@
 
 namespace meridian::wire {
 
-std::string indented_json(std::string_view json) {
+std::string pretty_print_json(std::string_view json) {
   std::string text;
   std::size_t depth = 0;
   bool in_string = false;
@@ -35,7 +35,7 @@ std::string indented_json(std::string_view json) {
   return text;
 }
 
-std::string json_double(double number) {
+std::string format_json_double(double number) {
   if (!std::isfinite(number)) return "null";
   const double size = std::fabs(number);
   const bool is_fixed = size == 0 || (size >= 1e-4 && size < 1e15);

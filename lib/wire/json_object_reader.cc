@@ -30,7 +30,8 @@ const Json* JsonObjectReader::require_member(std::string_view name, Json::Kind k
   return problem_ ? nullptr : value;
 }
 
-std::string JsonObjectReader::text(std::string_view name, std::size_t min_bytes, std::size_t max_bytes) {
+std::string JsonObjectReader::read_string(std::string_view name, std::size_t min_bytes,
+                                          std::size_t max_bytes) {
   const Json* const value = require_member(name, Json::Kind::kString);
   if (value == nullptr) return {};
   if (value->text().size() < min_bytes || value->text().size() > max_bytes) {
@@ -41,7 +42,7 @@ std::string JsonObjectReader::text(std::string_view name, std::size_t min_bytes,
   return value->text();
 }
 
-std::uint64_t JsonObjectReader::number(std::string_view name, std::uint64_t limit) {
+std::uint64_t JsonObjectReader::read_number(std::string_view name, std::uint64_t limit) {
   const Json* const value = require_member(name, Json::Kind::kNumber);
   if (value == nullptr) return 0;
   const auto number = value->number(limit);
@@ -49,16 +50,16 @@ std::uint64_t JsonObjectReader::number(std::string_view name, std::uint64_t limi
   return number.value_or(0);
 }
 
-std::int64_t JsonObjectReader::time_ms(std::string_view name) {
-  return static_cast<std::int64_t>(number(name, INT64_MAX));
+std::int64_t JsonObjectReader::read_time_ms(std::string_view name) {
+  return static_cast<std::int64_t>(read_number(name, INT64_MAX));
 }
 
-bool JsonObjectReader::boolean(std::string_view name) {
+bool JsonObjectReader::read_bool(std::string_view name) {
   const Json* const value = require_member(name, Json::Kind::kBool);
   return value != nullptr && value->as_bool();
 }
 
-const Json* JsonObjectReader::array(std::string_view name, std::size_t limit) {
+const Json* JsonObjectReader::read_array(std::string_view name, std::size_t limit) {
   const Json* const value = require_member(name, Json::Kind::kArray);
   if (value != nullptr && value->items().size() > limit) {
     report_invalid(name, "must have at most " + std::to_string(limit) + " members");
@@ -67,27 +68,28 @@ const Json* JsonObjectReader::array(std::string_view name, std::size_t limit) {
   return value;
 }
 
-std::string JsonObjectReader::text_or(std::string_view name, std::string fallback, std::size_t max_bytes) {
-  if (has(name)) return text(name, 0, max_bytes);
+std::string JsonObjectReader::read_string_or(std::string_view name, std::string fallback,
+                                             std::size_t max_bytes) {
+  if (has(name)) return read_string(name, 0, max_bytes);
   known_.push_back(name);
   return fallback;
 }
 
-std::uint64_t JsonObjectReader::number_or(std::string_view name, std::uint64_t fallback,
-                                          std::uint64_t limit) {
-  if (has(name)) return number(name, limit);
+std::uint64_t JsonObjectReader::read_number_or(std::string_view name, std::uint64_t fallback,
+                                               std::uint64_t limit) {
+  if (has(name)) return read_number(name, limit);
   known_.push_back(name);
   return fallback;
 }
 
-bool JsonObjectReader::boolean_or(std::string_view name, bool fallback) {
-  if (has(name)) return boolean(name);
+bool JsonObjectReader::read_bool_or(std::string_view name, bool fallback) {
+  if (has(name)) return read_bool(name);
   known_.push_back(name);
   return fallback;
 }
 
 Result<void> JsonObjectReader::finish() {
-  for (const std::string& name : object_.names()) {
+  for (const std::string& name : object_.member_names()) {
     const bool is_known = std::find(known_.begin(), known_.end(), name) != known_.end();
     if (!is_known && !allows_unknown_)
       report_invalid(name.size() > 64 ? name.substr(0, 64) : name, "is unknown or not allowed here");

@@ -20,17 +20,18 @@ class JsonObjectReader {
 
   bool has(std::string_view name) const { return object_.find(name) != nullptr; }
   // These read required members, and return "" or 0 after an error.
-  std::string text(std::string_view name, std::size_t min_bytes, std::size_t max_bytes);
-  std::uint64_t number(std::string_view name, std::uint64_t limit = UINT64_MAX);
+  std::string read_string(std::string_view name, std::size_t min_bytes, std::size_t max_bytes);
+  std::uint64_t read_number(std::string_view name, std::uint64_t limit = UINT64_MAX);
   // Reads a required timestamp in milliseconds since the Unix epoch.
-  std::int64_t time_ms(std::string_view name);
-  bool boolean(std::string_view name);
-  const Json* object(std::string_view name) { return require_member(name, Json::Kind::kObject); }
-  const Json* array(std::string_view name, std::size_t limit);
+  std::int64_t read_time_ms(std::string_view name);
+  bool read_bool(std::string_view name);
+  const Json* read_object(std::string_view name) { return require_member(name, Json::Kind::kObject); }
+  const Json* read_array(std::string_view name, std::size_t limit);
   // These read optional members, and return `fallback` if the member is absent.
-  std::string text_or(std::string_view name, std::string fallback, std::size_t max_bytes);
-  std::uint64_t number_or(std::string_view name, std::uint64_t fallback, std::uint64_t limit = UINT64_MAX);
-  bool boolean_or(std::string_view name, bool fallback);
+  std::string read_string_or(std::string_view name, std::string fallback, std::size_t max_bytes);
+  std::uint64_t read_number_or(std::string_view name, std::uint64_t fallback,
+                               std::uint64_t limit = UINT64_MAX);
+  bool read_bool_or(std::string_view name, bool fallback);
 
   // Marks a member as known without reading it, because other code reads it.
   void skip(std::string_view name) { known_.push_back(name); }

@@ -122,7 +122,8 @@ class JsonReader {
     return consume_char('}') || set_error("expected a comma or the end of the object");
   }
   bool read_member(Json& to, std::size_t depth) {
-    if (to.names_.size() == Json::kMaxMembers) return too_large("an object with more members than allowed");
+    if (to.member_names_.size() == Json::kMaxMembers)
+      return too_large("an object with more members than allowed");
     skip_space();
     std::string name;
     if (peek() != '"') return set_error("expected the name of a member");
@@ -130,7 +131,7 @@ class JsonReader {
     if (to.find(name) != nullptr) return set_error("the object has two members of this name");
     skip_space();
     if (!consume_char(':')) return set_error("expected a colon after the name");
-    to.names_.push_back(std::move(name));
+    to.member_names_.push_back(std::move(name));
     return read_value(to.items_.emplace_back(), depth);
   }
 

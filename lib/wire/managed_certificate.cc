@@ -8,8 +8,8 @@
 namespace meridian::wire {
 namespace {
 
-constexpr std::size_t kMaxCertifiedBytes = 245;  // leaves space for a file name extension
-constexpr std::size_t kMaxPausedAuthorities = 8;
+constexpr std::size_t kMaxHostNameBytes = 245;  // leaves space for a file name extension
+constexpr std::size_t kMaxPausedCas = 8;
 
 bool is_certified_label(std::string_view label) {
   return !label.empty() && label.size() <= 63 && label.front() != '-' && label.back() != '-' &&
@@ -19,7 +19,7 @@ bool is_certified_label(std::string_view label) {
 // Reads an optional nested object, and reports its errors through `fields`.
 template <class Read>
 void read_certificate_part(JsonObjectReader& fields, std::string_view name, bool allows_unknown, Read read) {
-  const Json* const object = fields.has(name) ? fields.object(name) : nullptr;
+  const Json* const object = fields.has(name) ? fields.read_object(name) : nullptr;
   if (object == nullptr) return;
   JsonObjectReader part(*object, "");
   if (allows_unknown) part.allow_unknown();
@@ -31,7 +31,7 @@ void read_certificate_part(JsonObjectReader& fields, std::string_view name, bool
 
 bool is_publicly_certifiable(std::string_view name) {
   constexpr std::array<std::string_view, 5> kPrivate = {"localhost", "local", "internal", "arpa", "invalid"};
-  if (name.size() > kMaxCertifiedBytes) return false;
+  if (name.size() > kMaxHostNameBytes) return false;
   if (name.starts_with("*.")) name.remove_prefix(2);
   std::size_t dot = name.find('.');
   if (dot == std::string_view::npos) return false;
@@ -46,16 +46,16 @@ bool is_publicly_certifiable(std::string_view name) {
 void write_members(const ManagedCertificate& certificate, JsonWriter& to) {
   to.key("name").string(certificate.name).key("on_demand").boolean(certificate.is_on_demand);
   to.key("prefers_tls").boolean(certificate.prefers_tls).key("since_ms").integer(certificate.since_ms);
-  to.key("authority").string(certificate.authority);
+  to.key("authority").string(certificate.ca_url);
   to.key("not_before_ms").integer(certificate.not_before_ms);
   to.key("not_after_ms").integer(certificate.not_after_ms);
   to.key("obtained_ms").integer(certificate.obtained_ms).key("renew_ms").integer(certificate.renew_ms);
   to.key("failures").number(certificate.failures).key("retry_ms").integer(certificate.retry_ms);
   to.key("error").string(certificate.error).key("paused").begin_object();
-  for (const auto& [authority, until_ms] : certificate.paused) to.key(authority).integer(until_ms);
+  for (const auto& [authority, until_ms] : certificate.paused_cas) to.key(authority).integer(until_ms);
   const ManagedCertificate::Order& order = certificate.order;
   to.end_object().key("order").begin_object().key("url").string(order.url);
-  to.key("authority").string(order.authority).key("challenge").string(order.challenge);
+  to.key("authority").string(order.ca_url).key("challenge").string(order.challenge);
   to.key("interruptions").number(order.interruptions).end_object();
   to.key("chain").string(certificate.chain).key("keys").begin_object();
   to.key("certificate").string(certificate.key).key("order").string(order.key).end_object();
@@ -65,34 +65,35 @@ Result<ManagedCertificate> parse_managed_certificate(const Json& json, bool allo
   JsonObjectReader fields(json, "");
   if (allows_unknown) fields.allow_unknown();
   ManagedCertificate read;
-  read.name = fields.text("name", 1, kMaxCertifiedBytes);
+  read.name = fields.read_string("name", 1, kMaxHostNameBytes);
   if (fields.ok() && !is_publicly_certifiable(read.name))
     fields.report_invalid("name", "cannot have a certificate");
-  read.is_on_demand = fields.boolean("on_demand");
-  read.prefers_tls = fields.boolean("prefers_tls");
-  read.since_ms = fields.time_ms("since_ms");
-  read.authority = fields.text("authority", 0, kMaxAcmeTextBytes);
-  read.not_before_ms = fields.time_ms("not_before_ms");
-  read.not_after_ms = fields.time_ms("not_after_ms");
-  read.obtained_ms = fields.time_ms("obtained_ms");
-  read.renew_ms = fields.time_ms("renew_ms");
-  read.failures = fields.number("failures");
-  read.retry_ms = fields.time_ms("retry_ms");
-  read.error = fields.text("error", 0, kMaxAcmeTextBytes);
-  read.chain = fields.text("chain", 0, kMaxChainBytes);
+  read.is_on_demand = fields.read_bool("on_demand");
+  read.prefers_tls = fields.read_bool("prefers_tls");
+  read.since_ms = fields.read_time_ms("since_ms");
+  read.ca_url = fields.read_string("authority", 0, kMaxAcmeTextBytes);
+  read.not_before_ms = fields.read_time_ms("not_before_ms");
+  read.not_after_ms = fields.read_time_ms("not_after_ms");
+  read.obtained_ms = fields.read_time_ms("obtained_ms");
+  read.renew_ms = fields.read_time_ms("renew_ms");
+  read.failures = fields.read_number("failures");
+  read.retry_ms = fields.read_time_ms("retry_ms");
+  read.error = fields.read_string("error", 0, kMaxAcmeTextBytes);
+  read.chain = fields.read_string("chain", 0, kMaxChainBytes);
   read_certificate_part(fields, "paused", false, [&read](JsonObjectReader& part, const Json& object) {
-    for (const std::string& authority : object.names()) read.paused[authority] = part.time_ms(authority);
+    for (const std::string& authority : object.member_names())
+      read.paused_cas[authority] = part.read_time_ms(authority);
   });
-  if (read.paused.size() > kMaxPausedAuthorities) fields.report_invalid("paused", "has too many members");
+  if (read.paused_cas.size() > kMaxPausedCas) fields.report_invalid("paused", "has too many members");
   read_certificate_part(fields, "order", allows_unknown, [&read](JsonObjectReader& part, const Json&) {
-    read.order.url = part.text("url", 0, kMaxAcmeTextBytes);
-    read.order.authority = part.text("authority", 0, kMaxAcmeTextBytes);
-    read.order.challenge = part.text("challenge", 0, kMaxAcmeTextBytes);
-    read.order.interruptions = part.number("interruptions");
+    read.order.url = part.read_string("url", 0, kMaxAcmeTextBytes);
+    read.order.ca_url = part.read_string("authority", 0, kMaxAcmeTextBytes);
+    read.order.challenge = part.read_string("challenge", 0, kMaxAcmeTextBytes);
+    read.order.interruptions = part.read_number("interruptions");
   });
   read_certificate_part(fields, "keys", allows_unknown, [&read](JsonObjectReader& part, const Json&) {
-    read.key = part.text("certificate", 0, kMaxAcmeTextBytes);
-    read.order.key = part.text("order", 0, kMaxAcmeTextBytes);
+    read.key = part.read_string("certificate", 0, kMaxAcmeTextBytes);
+    read.order.key = part.read_string("order", 0, kMaxAcmeTextBytes);
   });
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return read;
@@ -117,7 +118,7 @@ void write_certificate_status(const ManagedCertificate& certificate, std::int64_
       .key("ordering")
       .boolean(!certificate.order.url.empty());
   if (!certificate.chain.empty())
-    to.key("authority").string(certificate.authority).key("until_ms").integer(certificate.not_after_ms);
+    to.key("authority").string(certificate.ca_url).key("until_ms").integer(certificate.not_after_ms);
   to.key("renew_ms").integer(std::max(next_ms, now_ms));
   if (!certificate.error.empty()) to.key("error").string(certificate.error);
   to.end_object();

@@ -20,7 +20,7 @@ struct ManagedCertificate {
 
   std::string chain;  // PEM; empty if no certificate has been issued yet
   std::string key;    // private key in PEM; encrypted in the log
-  std::string authority;
+  std::string ca_url;
   std::int64_t not_before_ms = 0;
   std::int64_t not_after_ms = 0;
   std::int64_t obtained_ms = 0;
@@ -29,7 +29,7 @@ struct ManagedCertificate {
   // The ACME order in progress, persisted so that the next process can resume it.
   struct Order {
     std::string url;  // empty if no order is in progress
-    std::string authority;
+    std::string ca_url;
     std::string key;        // private key for the certificate being ordered
     std::string challenge;  // key authorization that edges present for TLS-ALPN-01; may be empty
     std::uint64_t interruptions = 0;
@@ -40,7 +40,7 @@ struct ManagedCertificate {
   std::int64_t retry_ms = 0;   // earliest time of the next attempt
   std::string error;           // error of the last attempt
   // The CAs that responded with Retry-After, and when each may be contacted again.
-  std::map<std::string, std::int64_t> paused;
+  std::map<std::string, std::int64_t> paused_cas;
 
   bool operator==(const ManagedCertificate&) const = default;
 };

@@ -17,7 +17,7 @@ bool is_edge_name(std::string_view name) {
 }
 
 std::string read_edge_or_region_name(JsonObjectReader& fields, std::string_view member) {
-  std::string name = fields.text(member, 1, kMaxEdgeNameBytes);
+  std::string name = fields.read_string(member, 1, kMaxEdgeNameBytes);
   if (fields.ok() && !is_edge_name(name))
     fields.report_invalid(member, "must consist of lower-case letters, digits, '-', '_' and '.'");
   return name;

@@ -12,14 +12,14 @@ namespace {
 constexpr std::array<std::string_view, 4> kRoles = {"none", "peer", "shield", "shield-peer"};
 constexpr std::array<std::string_view, 5> kRefusals = {"behind", "loop", "overload", "unable", "unreachable"};
 constexpr std::string_view kPassRole = "pass";
-constexpr std::uint64_t kMost32 = std::numeric_limits<std::uint32_t>::max();
+constexpr std::uint64_t kMaxUint32 = std::numeric_limits<std::uint32_t>::max();
 constexpr std::string_view kBodyDigest = "xxh3";
 constexpr std::string_view kUnknownLength = "unknown";
 
 // Calls `take` for each parameter. Returns false if the value is malformed, a name repeats, or `take` returns
 // false.
 template <class Take>
-bool each_parameter(std::string_view value, const Take& take) {
+bool for_each_parameter(std::string_view value, const Take& on_parameter) {
   if (value.size() > kMaxPeerHeaderBytes) return false;
   ParameterReader reader(value);
   std::array<std::string_view, 16> seen;
@@ -30,24 +30,24 @@ bool each_parameter(std::string_view value, const Take& take) {
       return false;
     }
     seen[count++] = reader.name();
-    if (!take(reader.name(), reader.value())) return false;
+    if (!on_parameter(reader.name(), reader.value())) return false;
   }
   return !reader.is_malformed();
 }
 
 template <class Number>
-bool take_number(std::string_view text, Number& to, std::uint64_t most) {
-  const auto number = parse_number(text, most);
+bool parse_number_into(std::string_view text, Number& to, std::uint64_t max_value) {
+  const auto number = parse_number(text, max_value);
   if (number) to = static_cast<Number>(*number);
   return number.has_value();
 }
 
-bool take_text(std::string_view text, std::string& to) {
+bool parse_text_into(std::string_view text, std::string& to) {
   to = text;
   return text.size() <= kMaxPeerParameterBytes;
 }
 
-bool take_role(std::string_view text, PeerRequestHeader& to) {
+bool parse_role_into(std::string_view text, PeerRequestHeader& to) {
   if (text == kPassRole) {
     to.role = PeerRequestRole::kShieldPeer;
     to.relay = PeerRelayMode::kPass;
@@ -67,10 +67,10 @@ std::string_view name_of(PeerRefusalReason refusal) { return kRefusals[static_ca
 
 std::optional<std::string> serialize(const PeerRequestHeader& header) {
   std::string value;
-  bool is_well = is_token(header.edge) && header.role != PeerRequestRole::kNone;
+  bool is_valid = is_token(header.edge) && header.role != PeerRequestRole::kNone;
   const auto text = [&](std::string_view name, std::string_view what) {
-    is_well = is_well && what.size() <= kMaxPeerParameterBytes &&
-              (what.empty() || append_parameter(name, what, value));
+    is_valid = is_valid && what.size() <= kMaxPeerParameterBytes &&
+               (what.empty() || append_parameter(name, what, value));
   };
   append_parameter("role", header.relay == PeerRelayMode::kPass ? kPassRole : name_of(header.role), value);
   text("edge", header.edge);
@@ -85,7 +85,7 @@ std::optional<std::string> serialize(const PeerRequestHeader& header) {
   if (header.traced) append_parameter("traced", "yes", value);
   if (header.accepts_digest) append_parameter("digest", kBodyDigest, value);
   if (header.relay == PeerRelayMode::kCached) append_parameter("relay", "yes", value);
-  return is_well && value.size() <= kMaxPeerHeaderBytes ? std::optional(value) : std::nullopt;
+  return is_valid && value.size() <= kMaxPeerHeaderBytes ? std::optional(value) : std::nullopt;
 }
 
 std::string serialize(const PeerResponseHeader& fill) {
@@ -120,47 +120,47 @@ std::string serialize_purge_verifier(std::string_view verifier) {
 
 std::optional<std::string> parse_purge_verifier(std::string_view value) {
   std::string verifier;
-  const bool is_well = each_parameter(value, [&](std::string_view name, std::string_view text) {
-    return name == "verifier" && take_text(text, verifier);
+  const bool is_valid = for_each_parameter(value, [&](std::string_view name, std::string_view text) {
+    return name == "verifier" && parse_text_into(text, verifier);
   });
-  return is_well && !verifier.empty() ? std::optional(std::move(verifier)) : std::nullopt;
+  return is_valid && !verifier.empty() ? std::optional(std::move(verifier)) : std::nullopt;
 }
 
 std::optional<PeerRequestHeader> parse_peer_request_header(std::string_view value) {
   PeerRequestHeader header{.role = PeerRequestRole::kNone};
-  const bool is_well = each_parameter(value, [&](std::string_view name, std::string_view text) {
-    if (name == "role") return take_role(text, header);
-    if (name == "edge") return is_token(text) && take_text(text, header.edge);
-    if (name == "region") return take_text(text, header.region);
-    if (name == "least-seq") return take_number(text, header.min_seq, UINT64_MAX);
-    if (name == "client") return take_text(text, header.client);
-    if (name == "for") return take_text(text, header.proxied_client);
-    if (name == "scheme") return (text == "http" || text == "https") && take_text(text, header.scheme);
-    if (name == "id") return take_text(text, header.request_id);
-    if (name == "rules") return take_text(text, header.rules);
-    if (name == "access") return take_text(text, header.access);
+  const bool is_valid = for_each_parameter(value, [&](std::string_view name, std::string_view text) {
+    if (name == "role") return parse_role_into(text, header);
+    if (name == "edge") return is_token(text) && parse_text_into(text, header.edge);
+    if (name == "region") return parse_text_into(text, header.region);
+    if (name == "least-seq") return parse_number_into(text, header.min_seq, UINT64_MAX);
+    if (name == "client") return parse_text_into(text, header.client);
+    if (name == "for") return parse_text_into(text, header.proxied_client);
+    if (name == "scheme") return (text == "http" || text == "https") && parse_text_into(text, header.scheme);
+    if (name == "id") return parse_text_into(text, header.request_id);
+    if (name == "rules") return parse_text_into(text, header.rules);
+    if (name == "access") return parse_text_into(text, header.access);
     if (name == "relay" && text == "yes" && header.relay == PeerRelayMode::kNone)
       header.relay = PeerRelayMode::kCached;
     if (name == "traced") header.traced = text == "yes";
     if (name == "digest") header.accepts_digest = text == kBodyDigest;
     return true;
   });
-  if (!is_well || header.role == PeerRequestRole::kNone || header.edge.empty()) return std::nullopt;
+  if (!is_valid || header.role == PeerRequestRole::kNone || header.edge.empty()) return std::nullopt;
   return header;
 }
 
 std::optional<PeerResponseHeader> parse_peer_response_header(std::string_view value) {
   PeerResponseHeader fill;
   bool has_seq = false, has_age = false, has_lifetime = false, has_key = false, has_length = false;
-  const bool is_well = each_parameter(value, [&](std::string_view name, std::string_view text) {
-    if (name == "seq") return has_seq = take_number(text, fill.fill_seq, UINT64_MAX);
-    if (name == "age") return has_age = take_number(text, fill.age_s, kMost32);
-    if (name == "lifetime") return has_lifetime = take_number(text, fill.lifetime_s, kMost32);
-    if (name == "swr") return take_number(text, fill.stale_revalidate_s, kMost32);
-    if (name == "sie") return take_number(text, fill.stale_error_s, kMost32);
+  const bool is_valid = for_each_parameter(value, [&](std::string_view name, std::string_view text) {
+    if (name == "seq") return has_seq = parse_number_into(text, fill.fill_seq, UINT64_MAX);
+    if (name == "age") return has_age = parse_number_into(text, fill.age_s, kMaxUint32);
+    if (name == "lifetime") return has_lifetime = parse_number_into(text, fill.lifetime_s, kMaxUint32);
+    if (name == "swr") return parse_number_into(text, fill.stale_revalidate_s, kMaxUint32);
+    if (name == "sie") return parse_number_into(text, fill.stale_error_s, kMaxUint32);
     if (name == "keep") return fill.may_store = text == "yes", text == "yes" || text == "no";
-    if (name == "key") return has_key = take_number(text, fill.key_hash, UINT64_MAX);
-    if (name == "rules") return take_text(text, fill.rules);
+    if (name == "key") return has_key = parse_number_into(text, fill.key_hash, UINT64_MAX);
+    if (name == "rules") return parse_text_into(text, fill.rules);
     if (name == "digest") return fill.has_digest = text == kBodyDigest;
     if (name == "length") {
       fill.length = parse_number(text);
@@ -171,20 +171,20 @@ std::optional<PeerResponseHeader> parse_peer_response_header(std::string_view va
   // Require `digest` and `length` together, so that one corrupted name cannot make records pass for a plain
   // body.
   if (fill.has_digest != has_length) return std::nullopt;
-  if (!is_well || !has_seq || !has_age || !has_lifetime || !has_key) return std::nullopt;
+  if (!is_valid || !has_seq || !has_age || !has_lifetime || !has_key) return std::nullopt;
   return fill;
 }
 
 std::optional<PeerRefusalReason> parse_peer_refusal(std::string_view value) {
   std::optional<PeerRefusalReason> refusal;
-  const bool is_well = each_parameter(value, [&](std::string_view name, std::string_view text) {
+  const bool is_valid = for_each_parameter(value, [&](std::string_view name, std::string_view text) {
     if (name != "refused") return true;
     const auto found = std::find(kRefusals.begin(), kRefusals.end(), text);
     if (found == kRefusals.end()) return false;
     refusal = static_cast<PeerRefusalReason>(found - kRefusals.begin());
     return true;
   });
-  return is_well ? refusal : std::nullopt;
+  return is_valid ? refusal : std::nullopt;
 }
 
 }  // namespace meridian::wire

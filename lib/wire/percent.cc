@@ -4,7 +4,7 @@
 
 namespace meridian::wire {
 
-std::string percent_encoded(std::string_view text) {
+std::string percent_encode(std::string_view text) {
   std::string out;
   for (const char c : text) {
     const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||

@@ -6,6 +6,6 @@
 namespace meridian::wire {
 
 // Percent-encodes (RFC 3986) every character that may be special in a path segment or a query.
-std::string percent_encoded(std::string_view text);
+std::string percent_encode(std::string_view text);
 
 }  // namespace meridian::wire

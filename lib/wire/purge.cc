@@ -16,7 +16,7 @@ bool is_visible(char c) { return c > 0x20 && c < 0x7F; }
 
 // Checks the normal form of a URL as far as that is possible without knowing HTTP: a scheme, a host in lower
 // case, a path, and no characters that end the path or need another encoding.
-std::string_view url_problem(std::string_view url) {
+std::string_view url_validation_error(std::string_view url) {
   constexpr std::string_view kUrl = "must begin with http:// or https://, a host in lower case, and /";
   const std::size_t scheme = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : 0;
   if (scheme == 0) return kUrl;
@@ -33,21 +33,21 @@ std::string_view url_problem(std::string_view url) {
   return {};
 }
 
-PurgeScope scope_of(const Json& json, JsonObjectReader& fields) {
+PurgeScope detect_scope(const Json& json, JsonObjectReader& fields) {
   for (const PurgeScope scope : {PurgeScope::kUrl, PurgeScope::kPrefix, PurgeScope::kTag, PurgeScope::kAll}) {
     if (fields.has(name_of(scope))) return scope;
   }
   // Report an unknown member first, so that a typo such as "tg" does not produce a misleading message.
-  if (json.names().empty()) {
+  if (json.member_names().empty()) {
     fields.report_invalid("", "must have one of url, prefix, tag, site and all");
   } else if (!fields.has(name_of(PurgeScope::kSite))) {
-    fields.report_invalid(json.names()[0].substr(0, 64),
+    fields.report_invalid(json.member_names()[0].substr(0, 64),
                           "is not a known member; a target has url, prefix, tag, site or all");
   }
   return PurgeScope::kSite;
 }
 
-bool site_fits(const PurgeTarget& target, const PurgeableObject& subject) {
+bool matches_site(const PurgeTarget& target, const PurgeableObject& subject) {
   return target.site.empty() || target.site == subject.site;
 }
 
@@ -56,14 +56,14 @@ bool site_fits(const PurgeTarget& target, const PurgeableObject& subject) {
 std::string_view name_of(PurgeScope scope) { return kScopes[static_cast<std::size_t>(scope)]; }
 std::string_view name_of(PurgeMode mode) { return kModes[static_cast<std::size_t>(mode)]; }
 
-bool is_purge_tag(std::string_view tag) {
+bool is_valid_purge_tag(std::string_view tag) {
   return !tag.empty() && tag.size() <= kMaxPurgeTagBytes &&
          std::all_of(tag.begin(), tag.end(), [](char c) { return is_visible(c) && c != ','; });
 }
 
 std::string read_purge_challenge(JsonObjectReader& fields) {
   if (!fields.has("challenge")) return {};
-  std::string challenge = fields.text("challenge", 1, 64);
+  std::string challenge = fields.read_string("challenge", 1, 64);
   if (fields.ok() && (challenge.size() != 64 || !is_hex(challenge)))
     fields.report_invalid("challenge", "must be 64 hex digits in lower case");
   return challenge;
@@ -72,28 +72,28 @@ std::string read_purge_challenge(JsonObjectReader& fields) {
 Result<PurgeTarget> parse_purge_target(const Json& json, const std::string& path) {
   JsonObjectReader fields(json, path);
   PurgeTarget target;
-  target.scope = scope_of(json, fields);
+  target.scope = detect_scope(json, fields);
   const std::string_view name = name_of(target.scope);
   switch (target.scope) {
     case PurgeScope::kUrl:
     case PurgeScope::kPrefix:
-      target.value = fields.text(name, 1, kMaxPurgeUrlBytes);
-      if (const auto problem = url_problem(target.value); fields.ok() && !problem.empty())
+      target.value = fields.read_string(name, 1, kMaxPurgeUrlBytes);
+      if (const auto problem = url_validation_error(target.value); fields.ok() && !problem.empty())
         fields.report_invalid(name, problem);
       break;
     case PurgeScope::kTag:
-      target.value = fields.text(name, 1, kMaxPurgeTagBytes);
-      if (fields.ok() && !is_purge_tag(target.value))
+      target.value = fields.read_string(name, 1, kMaxPurgeTagBytes);
+      if (fields.ok() && !is_valid_purge_tag(target.value))
         fields.report_invalid(name, "must consist of visible ASCII characters other than commas");
       break;
     case PurgeScope::kSite:
-      target.value = fields.text(name, 1, kMaxSiteBytes);
+      target.value = fields.read_string(name, 1, kMaxSiteBytes);
       break;
     case PurgeScope::kAll:
-      if (!fields.boolean(name)) fields.report_invalid(name, "must be true if it is present");
+      if (!fields.read_bool(name)) fields.report_invalid(name, "must be true if it is present");
   }
   const bool may_have_site = target.scope != PurgeScope::kSite && target.scope != PurgeScope::kAll;
-  if (may_have_site && fields.has("site")) target.site = fields.text("site", 1, kMaxSiteBytes);
+  if (may_have_site && fields.has("site")) target.site = fields.read_string("site", 1, kMaxSiteBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return target;
 }
@@ -123,10 +123,10 @@ std::string serialize(const Purge& purge) {
 Result<Purge> parse_purge(const Json& json) {
   JsonObjectReader fields(json, "");
   Purge purge;
-  const std::string mode = fields.text("mode", 0, 16);
+  const std::string mode = fields.read_string("mode", 0, 16);
   const auto* const found = std::find(kModes.begin(), kModes.end(), mode);
   if (fields.ok() && found == kModes.end()) fields.report_invalid("mode", "must be hard or soft");
-  const Json* const targets = fields.array("targets", kMaxPurgeTargets);
+  const Json* const targets = fields.read_array("targets", kMaxPurgeTargets);
   if (fields.ok() && targets->items().empty())
     fields.report_invalid("targets", "must have at least one member");
   purge.challenge = read_purge_challenge(fields);
@@ -151,12 +151,12 @@ Result<Purge> parse_purge(std::string_view text) {
 bool matches(const PurgeTarget& target, const PurgeableObject& subject) {
   switch (target.scope) {
     case PurgeScope::kUrl:
-      return subject.key == target.value && site_fits(target, subject);
+      return subject.key == target.value && matches_site(target, subject);
     case PurgeScope::kPrefix:
-      return subject.key.starts_with(target.value) && site_fits(target, subject);
+      return subject.key.starts_with(target.value) && matches_site(target, subject);
     case PurgeScope::kTag:
       return std::find(subject.tags.begin(), subject.tags.end(), target.value) != subject.tags.end() &&
-             site_fits(target, subject);
+             matches_site(target, subject);
     case PurgeScope::kSite:
       return subject.site == target.value;
     case PurgeScope::kAll:

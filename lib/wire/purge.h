@@ -74,7 +74,7 @@ std::string read_purge_challenge(JsonObjectReader& fields);
 
 // Returns true if `tag` is a valid purge tag: visible ASCII without commas. Cached objects never have invalid
 // tags.
-bool is_purge_tag(std::string_view tag);
+bool is_valid_purge_tag(std::string_view tag);
 
 // The properties of a cached object that purges are matched against.
 struct PurgeableObject {

@@ -35,7 +35,7 @@ bool is_purge_summary(std::int64_t time_ms, std::string_view payload) {
                               [](const PurgeTarget& target) { return target.scope == PurgeScope::kSite; });
 }
 
-std::vector<PurgeRetention::Item> PurgeRetention::summarized(const std::vector<Item>& items) const {
+std::vector<PurgeRetention::Item> PurgeRetention::summarize_old_purges(const std::vector<Item>& items) const {
   // A purge's depth is the weight of its site's purges from it to the newest. Discarding by depth leaves
   // every site the same share. A purge of several sites has the smallest of their depths.
   std::vector<std::pair<std::size_t, std::size_t>> depths;  // pairs of depth and index
@@ -43,7 +43,7 @@ std::vector<PurgeRetention::Item> PurgeRetention::summarized(const std::vector<I
   for (std::size_t i = items.size(); i-- > 0;) {
     std::size_t depth = SIZE_MAX;
     for (const std::string& site : items[i]->sites) {
-      site_weights[site] += weight_of(*items[i]);
+      site_weights[site] += charged_bytes(*items[i]);
       depth = std::min(depth, site_weights[site]);
     }
     if (!items[i]->sites.empty()) depths.emplace_back(depth, i);
@@ -55,7 +55,7 @@ std::vector<PurgeRetention::Item> PurgeRetention::summarized(const std::vector<I
   std::size_t freed = 0;
   for (const auto& [depth, i] : depths) {
     if (freed >= max_bytes_ / 8) break;
-    freed += weight_of(*items[i]);
+    freed += charged_bytes(*items[i]);
     is_discarded[i] = true;
     for (const std::string& site : items[i]->sites)
       newest_discarded[site] = std::max(newest_discarded[site], i);

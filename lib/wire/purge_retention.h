@@ -57,16 +57,16 @@ class PurgeRetention {
  private:
   bool is_over_limit(std::size_t count) const { return count > max_purges_ || bytes_ > max_bytes_; }
   // The larger of a purge's shares of the two limits, in bytes.
-  std::size_t weight_of(const RetainedPurge& purge) const {
+  std::size_t charged_bytes(const RetainedPurge& purge) const {
     return std::max(purge.payload.size(), max_bytes_ / max_purges_);
   }
   // Returns `items` with purges worth an eighth of the size limit replaced by summaries.
-  std::vector<Item> summarized(const std::vector<Item>& items) const;
+  std::vector<Item> summarize_old_purges(const std::vector<Item>& items) const;
 
   template <class List>
   void push(List& list, Item item) {
     bytes_ += item->payload.size();
-    if (!item->sites.empty()) site_weight_ += weight_of(*item);
+    if (!item->sites.empty()) site_weight_ += charged_bytes(*item);
     if (is_purge_summary(item->time_ms, item->payload)) newest_summary_ = item->seq;
     list.push_back(std::move(item));
   }
@@ -75,7 +75,7 @@ class PurgeRetention {
     const RetainedPurge& oldest = *list.front();
     discarded_through_seq_ = oldest.seq;
     bytes_ -= oldest.payload.size();
-    if (!oldest.sites.empty()) site_weight_ -= weight_of(oldest);
+    if (!oldest.sites.empty()) site_weight_ -= charged_bytes(oldest);
     list.pop_front();
   }
   template <class List>
@@ -86,7 +86,7 @@ class PurgeRetention {
     const std::size_t target_weight = site_weight_ - max_bytes_ / 16;
     list = List();
     bytes_ = site_weight_ = 0;
-    for (Item& item : summarized(items)) push(list, std::move(item));
+    for (Item& item : summarize_old_purges(items)) push(list, std::move(item));
     // Summaries save nothing if every site has few purges. Free space anyway, or every append would summarize
     // again.
     while (site_weight_ > target_weight) discard_oldest(list);

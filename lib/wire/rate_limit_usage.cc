@@ -7,22 +7,22 @@ namespace meridian::wire {
 namespace {
 
 template <class Number>
-bool take_decimal(std::string_view& line, Number& to) {
+bool consume_decimal(std::string_view& line, Number& to) {
   const std::string_view word = line.substr(0, line.find(' '));
   line.remove_prefix(std::min(line.size(), word.size() + 1));
   const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), to);
   return error == std::errc() && end == word.data() + word.size();
 }
 
-bool take_count(std::string_view line, RateLimitUsage& to) {
+bool parse_usage_line(std::string_view line, RateLimitUsage& to) {
   constexpr auto kMaxPassed = static_cast<std::int32_t>(RateLimitQuota::kMaxRequests);
   RateLimitQuota& quota = to.quota;
-  return take_decimal(line, to.key) && take_decimal(line, quota.requests) &&
-         take_decimal(line, quota.period_s) && take_decimal(line, quota.burst) &&
-         take_decimal(line, to.passed) && take_decimal(line, to.age_ms) && quota.requests >= 1 &&
-         quota.requests <= RateLimitQuota::kMaxRequests && quota.period_s >= 1 &&
+  return consume_decimal(line, to.key) && consume_decimal(line, quota.requests) &&
+         consume_decimal(line, quota.period_s) && consume_decimal(line, quota.burst) &&
+         consume_decimal(line, to.allowed_requests) && consume_decimal(line, to.age_ms) &&
+         quota.requests >= 1 && quota.requests <= RateLimitQuota::kMaxRequests && quota.period_s >= 1 &&
          quota.period_s <= RateLimitQuota::kMaxPeriodS && quota.burst <= RateLimitQuota::kMaxRequests &&
-         to.passed >= -kMaxPassed && to.passed <= kMaxPassed;
+         to.allowed_requests >= -kMaxPassed && to.allowed_requests <= kMaxPassed;
 }
 
 }  // namespace
@@ -31,8 +31,9 @@ std::string serialize(const RateLimitUsageMessage& message) {
   std::string text = std::to_string(message.id) + "\n";
   for (const RateLimitUsage& count : message.counts) {
     text.append(std::to_string(count.key));
-    for (const std::int64_t number : std::initializer_list<std::int64_t>{
-             count.quota.requests, count.quota.period_s, count.quota.burst, count.passed, count.age_ms})
+    for (const std::int64_t number :
+         std::initializer_list<std::int64_t>{count.quota.requests, count.quota.period_s, count.quota.burst,
+                                             count.allowed_requests, count.age_ms})
       text.append(" ").append(std::to_string(number));
     text += '\n';
   }
@@ -47,10 +48,10 @@ std::optional<RateLimitUsageMessage> parse_rate_limit_usage(std::string_view tex
     return line;
   };
   RateLimitUsageMessage message;
-  if (std::string_view first = next_line(); !take_decimal(first, message.id)) return std::nullopt;
+  if (std::string_view first = next_line(); !consume_decimal(first, message.id)) return std::nullopt;
   while (!text.empty()) {
     if (message.counts.size() == RateLimitUsageMessage::kMaxCounts ||
-        !take_count(next_line(), message.counts.emplace_back()))
+        !parse_usage_line(next_line(), message.counts.emplace_back()))
       return std::nullopt;
   }
   return message;

@@ -17,8 +17,8 @@ Result<RegionDrain> parse_region_drain(const Json& json) {
   fields.allow_unknown();
   RegionDrain drain;
   drain.region = read_edge_or_region_name(fields, "region");
-  drain.draining = fields.boolean("draining");
-  if (fields.has("until_ms")) drain.until_ms = fields.time_ms("until_ms");
+  drain.draining = fields.read_bool("draining");
+  if (fields.has("until_ms")) drain.until_ms = fields.read_time_ms("until_ms");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return drain;
 }

@@ -39,7 +39,7 @@ constexpr std::array<std::uint64_t, kTableSize> kLog2 = make_table();
 
 // Returns -log2(u / 2^64) in units of 2^-32, at least 1. Interpolates linearly between table entries, with an
 // error below 2e-7.
-constexpr std::uint64_t distance_of(std::uint64_t u) {
+constexpr std::uint64_t negative_log2(std::uint64_t u) {
   u |= 1U;
   const auto zeros = static_cast<unsigned>(std::countl_zero(u));
   const std::uint64_t mantissa = (u << zeros) << 1U;  // without the leading 1 bit
@@ -78,7 +78,7 @@ RendezvousHash::RendezvousHash(std::span<const RendezvousMember> members, std::i
 std::uint64_t RendezvousHash::hash_key(std::string_view key) { return hash_bytes(key, kKeySeed); }
 
 bool RendezvousHash::Score::is_better_than(const Score& other) const {
-  if (is_early != other.is_early) return other.is_early;
+  if (is_before_ramp_in != other.is_before_ramp_in) return other.is_before_ramp_in;
   // Distances have at most 39 bits and weights 10, so the products cannot overflow.
   const std::uint64_t mine = distance * other.weight;
   const std::uint64_t theirs = other.distance * weight;
@@ -87,7 +87,7 @@ bool RendezvousHash::Score::is_better_than(const Score& other) const {
 
 // Rehashes so that the ramp-up order is independent of the score; otherwise a member would get its
 // best-scoring keys first.
-std::int64_t RendezvousHash::key_ramp_in_time_ms(const Member& member, std::uint64_t mixed_hash) const {
+std::int64_t RendezvousHash::key_takeover_time_ms(const Member& member, std::uint64_t mixed_hash) const {
   constexpr std::int64_t kParts = 1000;
   constexpr std::int64_t kAtOnce = 100;
   if (member.since_ms == 0) return 0;
@@ -99,11 +99,11 @@ RendezvousHash::Score RendezvousHash::compute_score(Index member, std::uint64_t 
                                                     std::int64_t now_ms) const {
   const Member& m = members_[member];
   const std::uint64_t mixed_hash = mixed(hash ^ m.seed);
-  return {.distance = distance_of(mixed_hash),
+  return {.distance = negative_log2(mixed_hash),
           .seed = m.seed,
           .weight = m.weight,
           .member = member,
-          .is_early = m.since_ms != 0 && key_ramp_in_time_ms(m, mixed_hash) > now_ms};
+          .is_before_ramp_in = m.since_ms != 0 && key_takeover_time_ms(m, mixed_hash) > now_ms};
 }
 
 RendezvousHash::Index RendezvousHash::owner(std::uint64_t hash, std::int64_t now_ms) const {
@@ -137,7 +137,7 @@ std::span<const RendezvousHash::Index> RendezvousHash::preference_order(std::uin
 // member left. It may also have owned the key earlier. Returns 0 if it always has.
 std::int64_t RendezvousHash::ownership_start_ms(Index owner, std::uint64_t hash, std::int64_t now_ms) const {
   const Member& m = members_[owner];
-  const std::int64_t takes_ms = key_ramp_in_time_ms(m, mixed(hash ^ m.seed));
+  const std::int64_t takes_ms = key_takeover_time_ms(m, mixed(hash ^ m.seed));
   std::int64_t from_ms = takes_ms <= now_ms ? takes_ms : m.since_ms;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     const std::int64_t left_ms = members_[i].until_ms;
@@ -155,7 +155,7 @@ std::span<const RendezvousHash::Index> RendezvousHash::previous_owners(std::uint
   const std::int64_t oldest_ms = std::max<std::int64_t>(now_ms - kRememberedMs, 0);
   if (last_change_ms_ <= oldest_ms) return choices.first(0);
   Index owner = this->owner(hash, now_ms);
-  if (owner != member && !compute_score(member, hash, now_ms).is_early) return choices.first(0);
+  if (owner != member && !compute_score(member, hash, now_ms).is_before_ramp_in) return choices.first(0);
   // Returns the last time before `ms` at which any member was present, since all may have left before the
   // next joined.
   const auto moment_before = [this](std::int64_t ms) {

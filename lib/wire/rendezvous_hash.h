@@ -82,11 +82,11 @@ class RendezvousHash {
     std::uint64_t seed;
     std::uint32_t weight;
     Index member;
-    bool is_early;  // the member's ramp-up has not yet reached this key
+    bool is_before_ramp_in;  // the member's ramp-up has not yet reached this key
     bool is_better_than(const Score& other) const;
   };
   Score compute_score(Index member, std::uint64_t hash, std::int64_t now_ms) const;
-  std::int64_t key_ramp_in_time_ms(const Member& member, std::uint64_t mixed_hash) const;
+  std::int64_t key_takeover_time_ms(const Member& member, std::uint64_t mixed_hash) const;
   std::int64_t ownership_start_ms(Index owner, std::uint64_t hash, std::int64_t now_ms) const;
 
   std::vector<Member> members_;

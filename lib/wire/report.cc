@@ -37,20 +37,21 @@ void write_sites(const std::vector<SiteTraffic>& sites, JsonWriter& writer) {
 
 // Returns the index of the first of the newest `most` items, which are at the end.
 template <class Item>
-std::size_t first_kept(const std::vector<Item>& items, std::size_t most) {
-  return items.size() - std::min(items.size(), most);
+std::size_t first_kept(const std::vector<Item>& items, std::size_t max_count) {
+  return items.size() - std::min(items.size(), max_count);
 }
 
 void read_config(const Json& json, EdgeStatusReport& to, JsonObjectReader& outer) {
   JsonObjectReader fields(json, "config");
   fields.allow_unknown();
-  to.config_version = fields.number("version");
-  to.config_hash = fields.text("hash", 0, kMaxHashBytes);
+  to.config_version = fields.read_number("version");
+  to.config_hash = fields.read_string("hash", 0, kMaxHashBytes);
   if (fields.has("refused")) {
-    if (const Json* const object = fields.object("refused")) {
+    if (const Json* const object = fields.read_object("refused")) {
       JsonObjectReader refused(*object, "config.refused");
       refused.allow_unknown();
-      to.refused = RefusedConfig{refused.number("version"), refused.text("why", 0, kMaxReasonBytes)};
+      to.refused =
+          RefusedConfig{refused.read_number("version"), refused.read_string("why", 0, kMaxReasonBytes)};
       if (const auto finished = refused.finish(); !finished)
         outer.report_invalid("config", finished.error().context);
     }
@@ -61,10 +62,10 @@ void read_config(const Json& json, EdgeStatusReport& to, JsonObjectReader& outer
 
 // Parses an optional array of objects, calling `read` for each.
 template <class Item, class Read>
-std::vector<Item> read_list(JsonObjectReader& outer, std::string_view name, std::size_t most,
+std::vector<Item> read_list(JsonObjectReader& outer, std::string_view name, std::size_t max_count,
                             const Read& read) {
   std::vector<Item> items;
-  const Json* const list = outer.has(name) ? outer.array(name, most) : nullptr;
+  const Json* const list = outer.has(name) ? outer.read_array(name, max_count) : nullptr;
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     JsonObjectReader fields(list->items()[i], std::string(name) + "[" + std::to_string(i) + "]");
     fields.allow_unknown();
@@ -77,8 +78,8 @@ std::vector<Item> read_list(JsonObjectReader& outer, std::string_view name, std:
 
 SiteTraffic read_site(JsonObjectReader& fields) {
   constexpr std::size_t kMaxCountsBytes = 1024;
-  SiteTraffic site{fields.text("site", 1, kMaxSiteNameBytes), fields.number("span_ms"), {}};
-  const auto counts = parse_site_counts(fields.text("counts", 1, kMaxCountsBytes));
+  SiteTraffic site{fields.read_string("site", 1, kMaxSiteNameBytes), fields.read_number("span_ms"), {}};
+  const auto counts = parse_site_counts(fields.read_string("counts", 1, kMaxCountsBytes));
   if (!counts) fields.report_invalid("counts", "must be at least 17 numbers");
   site.counts = counts.value_or(SiteCounts());
   return site;
@@ -87,28 +88,29 @@ SiteTraffic read_site(JsonObjectReader& fields) {
 void read_older_node(const Json& json, EdgeStatusReport& to, JsonObjectReader& outer) {
   JsonObjectReader fields(json, "older_node");
   fields.allow_unknown();
-  to.older_node = OutdatedControlNode{fields.text("url", 0, kMaxNodeUrlBytes), fields.number("log_format")};
+  to.older_node =
+      OutdatedControlNode{fields.read_string("url", 0, kMaxNodeUrlBytes), fields.read_number("log_format")};
   if (const auto finished = fields.finish(); !finished)
     outer.report_invalid("older_node", finished.error().context);
 }
 
 void read_numbers(JsonObjectReader& fields, EdgeStatusReport& to) {
-  to.started_ms = fields.time_ms("started_ms");
-  to.after_crash = fields.boolean_or("after_crash", false);
-  to.draining = fields.boolean_or("draining", false);
-  to.applied_seq = fields.number("applied_seq");
-  to.epoch = fields.number("epoch");
-  to.era = fields.number_or("era", 0);
-  const Result<std::uint64_t> chain = parse_chain_checksum(fields.text("chain", 16, 16));
+  to.started_ms = fields.read_time_ms("started_ms");
+  to.after_crash = fields.read_bool_or("after_crash", false);
+  to.draining = fields.read_bool_or("draining", false);
+  to.applied_seq = fields.read_number("applied_seq");
+  to.epoch = fields.read_number("epoch");
+  to.era = fields.read_number_or("era", 0);
+  const Result<std::uint64_t> chain = parse_chain_checksum(fields.read_string("chain", 16, 16));
   if (chain) {
     to.chain = *chain;
   } else {
     fields.report_invalid("chain", "must be 16 hex digits in lower case");
   }
-  to.load_permille = fields.number_or("load_permille", 0, 1000);
-  to.requests = fields.number_or("requests", 0);
-  to.hits = fields.number_or("hits", 0);
-  to.errors = fields.number_or("errors", 0);
+  to.load_permille = fields.read_number_or("load_permille", 0, 1000);
+  to.requests = fields.read_number_or("requests", 0);
+  to.hits = fields.read_number_or("hits", 0);
+  to.errors = fields.read_number_or("errors", 0);
 }
 
 }  // namespace
@@ -135,7 +137,7 @@ std::string serialize(const EdgeStatusReport& report) {
   for (std::size_t i = first_kept(report.widened, kMaxWidened); i < report.widened.size(); ++i) {
     const WidenedPurge& widened = report.widened[i];
     writer.begin_object().key("seq").number(widened.seq);
-    writer.key("to").string(truncate_utf8(widened.to, kMaxReasonBytes));
+    writer.key("to").string(truncate_utf8(widened.applied_scope, kMaxReasonBytes));
     writer.key("why").string(truncate_utf8(widened.why, kMaxReasonBytes)).end_object();
   }
   writer.end_array();
@@ -153,7 +155,7 @@ std::string serialize(const EdgeStatusReport& report) {
   return text;
 }
 
-Result<EdgeStatusReport> parse_report(std::string_view text) {
+Result<EdgeStatusReport> parse_edge_status_report(std::string_view text) {
   JsonLimits limits;
   limits.bytes = kMaxReportBytes;
   limits.values = 8192;
@@ -163,31 +165,31 @@ Result<EdgeStatusReport> parse_report(std::string_view text) {
   fields.allow_unknown();
   EdgeStatusReport report;
   report.edge = read_edge_or_region_name(fields, "edge");
-  const bool has_region = !fields.text_or("region", "", kMaxRegionBytes).empty();
+  const bool has_region = !fields.read_string_or("region", "", kMaxRegionBytes).empty();
   if (has_region) report.region = read_edge_or_region_name(fields, "region");
-  report.version = fields.text_or("version", "", kMaxVersionBytes);
+  report.version = fields.read_string_or("version", "", kMaxVersionBytes);
   read_numbers(fields, report);
-  if (const Json* const config = fields.object("config")) read_config(*config, report, fields);
+  if (const Json* const config = fields.read_object("config")) read_config(*config, report, fields);
   report.purge_hits =
       read_list<PurgeMatchCount>(fields, "purge_hits", kMaxPurgeHits, [](JsonObjectReader& hits) {
-        return PurgeMatchCount{hits.number("seq"), hits.number("objects")};
+        return PurgeMatchCount{hits.read_number("seq"), hits.read_number("objects")};
       });
   report.widened = read_list<WidenedPurge>(fields, "widened", kMaxWidened, [](JsonObjectReader& widened) {
-    return WidenedPurge{widened.number("seq"), widened.text("to", 1, kMaxReasonBytes),
-                        widened.text("why", 0, kMaxReasonBytes)};
+    return WidenedPurge{widened.read_number("seq"), widened.read_string("to", 1, kMaxReasonBytes),
+                        widened.read_string("why", 0, kMaxReasonBytes)};
   });
-  if (const Json* const sight = fields.has("sight") ? fields.object("sight") : nullptr) {
-    Result<HealthView> seen = parse_health_view(*sight);
+  if (const Json* const health_json = fields.has("sight") ? fields.read_object("sight") : nullptr) {
+    Result<HealthView> seen = parse_health_view(*health_json);
     if (!seen) return Failure(seen.error());
     report.health_view = *std::move(seen);
   }
-  if (auto areas = parse_area_traffic(fields.text_or("areas", "", kMaxAreasBytes)))
+  if (auto areas = parse_area_traffic(fields.read_string_or("areas", "", kMaxAreasBytes)))
     report.areas = *std::move(areas);
   else
     fields.report_invalid("areas", "must be names of areas with three numbers each");
-  report.metrics = fields.text_or("metrics", "", kMaxMetricsBytes);
+  report.metrics = fields.read_string_or("metrics", "", kMaxMetricsBytes);
   report.sites = read_list<SiteTraffic>(fields, "sites", kMaxReportedSites, read_site);
-  if (const Json* const node = fields.has("older_node") ? fields.object("older_node") : nullptr)
+  if (const Json* const node = fields.has("older_node") ? fields.read_object("older_node") : nullptr)
     read_older_node(*node, report, fields);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return report;

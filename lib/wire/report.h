@@ -41,8 +41,8 @@ struct PurgeMatchCount {
 // A purge that the edge could not fully parse, and therefore applied to a wider scope than requested.
 struct WidenedPurge {
   std::uint64_t seq = 0;
-  std::string to;   // the scope applied, such as "site shop" or "all"
-  std::string why;  // human-readable reason
+  std::string applied_scope;  // the scope applied, such as "site shop" or "all"
+  std::string why;            // human-readable reason
   bool operator==(const WidenedPurge&) const = default;
 };
 
@@ -113,6 +113,6 @@ inline constexpr std::size_t kMaxNodeUrlBytes = 300;
 // Shortens values that exceed the limits above, so that the result can always be parsed.
 std::string serialize(const EdgeStatusReport& report);
 // Parses a report. Ignores unknown members, and rejects known members with invalid values.
-[[nodiscard]] Result<EdgeStatusReport> parse_report(std::string_view text);
+[[nodiscard]] Result<EdgeStatusReport> parse_edge_status_report(std::string_view text);
 
 }  // namespace meridian::wire

@@ -12,7 +12,7 @@ Failure invalid(std::string sentence) {
   return fail(ErrorCode::kInvalid, ErrorSource::kClient, std::move(sentence));
 }
 
-std::string words_of(const std::string& path, std::string_view name) {
+std::string member_path(const std::string& path, std::string_view name) {
   return path.empty() ? std::string(name) : path + "." + std::string(name);
 }
 
@@ -55,11 +55,11 @@ void write(const RolloutStage& stage, JsonWriter& to) {
   to.key("wait_ms").integer(stage.wait_ms).end_object();
 }
 
-Result<RolloutStage> parse_stage(const Json& json, const std::string& path) {
+Result<RolloutStage> parse_rollout_stage(const Json& json, const std::string& path) {
   JsonObjectReader fields(json, path);
   RolloutStage stage;
   if (fields.has("regions")) {
-    const Json* const regions = fields.array("regions", kMaxStageTerms);
+    const Json* const regions = fields.read_array("regions", kMaxStageTerms);
     for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
       const Json& region = regions->items()[i];
       if (!region.is(Json::Kind::kString) || !is_stage_text(region.text()))
@@ -68,17 +68,17 @@ Result<RolloutStage> parse_stage(const Json& json, const std::string& path) {
     }
   }
   if (fields.has("labels")) {
-    const Json* const labels = fields.object("labels");
+    const Json* const labels = fields.read_object("labels");
     for (std::size_t i = 0; labels != nullptr && i < labels->items().size(); ++i) {
       const Json& value = labels->items()[i];
       if (!value.is(Json::Kind::kString) || value.text().size() > kMaxStageTextBytes ||
-          !is_stage_text(labels->names()[i]) || i == kMaxStageTerms)
+          !is_stage_text(labels->member_names()[i]) || i == kMaxStageTerms)
         fields.report_invalid("labels", "must be names, each with a string as its value");
-      stage.labels.emplace_back(labels->names()[i], value.text());
+      stage.labels.emplace_back(labels->member_names()[i], value.text());
     }
   }
-  stage.wait_ms =
-      static_cast<std::int64_t>(fields.number_or("wait_ms", 0, static_cast<std::uint64_t>(kMaxStageWaitMs)));
+  stage.wait_ms = static_cast<std::int64_t>(
+      fields.read_number_or("wait_ms", 0, static_cast<std::uint64_t>(kMaxStageWaitMs)));
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return stage;
 }
@@ -94,25 +94,25 @@ void write(const RolloutPlan& plan, JsonWriter& to) {
 Result<RolloutPlan> parse_rollout_plan(const Json& json, const std::string& path) {
   JsonObjectReader fields(json, path);
   RolloutPlan plan;
-  const Json* const stages = fields.array("stages", kMaxStages);
+  const Json* const stages = fields.read_array("stages", kMaxStages);
   for (std::size_t i = 0; stages != nullptr && i < stages->items().size(); ++i) {
     Result<RolloutStage> stage =
-        parse_stage(stages->items()[i], words_of(path, "stages[" + std::to_string(i) + "]"));
+        parse_rollout_stage(stages->items()[i], member_path(path, "stages[" + std::to_string(i) + "]"));
     if (!stage) return Failure(stage.error());
     plan.stages.push_back(*std::move(stage));
   }
   if (stages != nullptr && (plan.stages.empty() || !plan.stages.back().includes_all_edges()))
     fields.report_invalid("stages", "must end with a stage of all edges");
-  plan.error_budget_ppm = fields.number_or("error_budget_ppm", plan.error_budget_ppm, 1'000'000);
-  plan.min_requests = fields.number_or("least_requests", plan.min_requests, 1'000'000'000);
+  plan.error_budget_ppm = fields.read_number_or("error_budget_ppm", plan.error_budget_ppm, 1'000'000);
+  plan.min_requests = fields.read_number_or("least_requests", plan.min_requests, 1'000'000'000);
   plan.apply_timeout_ms = static_cast<std::int64_t>(
-      fields.number_or("apply_timeout_ms", static_cast<std::uint64_t>(plan.apply_timeout_ms),
-                       static_cast<std::uint64_t>(kMaxStageWaitMs)));
+      fields.read_number_or("apply_timeout_ms", static_cast<std::uint64_t>(plan.apply_timeout_ms),
+                            static_cast<std::uint64_t>(kMaxStageWaitMs)));
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return plan;
 }
 
-Result<RolloutStage> parse_stage_text(std::string_view text) {
+Result<RolloutStage> parse_rollout_stage_option(std::string_view text) {
   RolloutStage stage;
   bool says_all = false;
   while (!text.empty()) {

@@ -47,13 +47,13 @@ struct RolloutPlan {
 };
 
 void write(const RolloutStage& stage, JsonWriter& to);
-[[nodiscard]] Result<RolloutStage> parse_stage(const Json& json, const std::string& path);
+[[nodiscard]] Result<RolloutStage> parse_rollout_stage(const Json& json, const std::string& path);
 void write(const RolloutPlan& plan, JsonWriter& to);
 // Parses a plan. It must have at least one stage, and the last stage must contain every edge.
 [[nodiscard]] Result<RolloutPlan> parse_rollout_plan(const Json& json, const std::string& path);
 
 // Parses a stage's command-line form: "region=eu-west,label=canary:yes,wait=60s" or "all[,wait=60s]".
-[[nodiscard]] Result<RolloutStage> parse_stage_text(std::string_view text);
+[[nodiscard]] Result<RolloutStage> parse_rollout_stage_option(std::string_view text);
 // Returns a human-readable description of a stage, such as "region eu-west", "label canary=yes" or "all".
 std::string describe_stage(const RolloutStage& stage);
 

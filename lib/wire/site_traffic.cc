@@ -10,12 +10,13 @@ namespace {
 
 // Calls `take` with each pair of corresponding counters in `counts` and `other`, in serialization order.
 template <class Counts, class Other, class Take>
-void visit_numbers(Counts& counts, Other& other, const Take& take) {
+void visit_numbers(Counts& counts, Other& other, const Take& visit_pair) {
   for (const auto number : {&SiteCounts::requests, &SiteCounts::hits, &SiteCounts::client_errors,
                             &SiteCounts::edge_errors, &SiteCounts::origin_errors})
-    take(counts.*number, other.*number);
+    visit_pair(counts.*number, other.*number);
   for (const auto bytes : {&SiteCounts::from_cache, &SiteCounts::from_origin}) {
-    for (std::size_t i = 0; i < (counts.*bytes).size(); ++i) take((counts.*bytes)[i], (other.*bytes)[i]);
+    for (std::size_t i = 0; i < (counts.*bytes).size(); ++i)
+      visit_pair((counts.*bytes)[i], (other.*bytes)[i]);
   }
 }
 
@@ -32,7 +33,7 @@ SiteCounts& SiteCounts::operator-=(const SiteCounts& earlier) {
   return *this;
 }
 
-SiteCounts SiteCounts::prorated(std::int64_t part_ms, std::int64_t whole_ms) const {
+SiteCounts SiteCounts::scaled_to_interval(std::int64_t part_ms, std::int64_t whole_ms) const {
   const double share =
       static_cast<double>(part_ms) / static_cast<double>(std::max<std::int64_t>(whole_ms, 1));
   SiteCounts first;

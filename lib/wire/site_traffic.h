@@ -29,7 +29,7 @@ struct SiteCounts {
   // Subtracts `earlier`, saturating at 0.
   SiteCounts& operator-=(const SiteCounts& earlier);
   // Returns the counts scaled by `part_ms` / `whole_ms`, assuming a uniform rate.
-  SiteCounts prorated(std::int64_t part_ms, std::int64_t whole_ms) const;
+  SiteCounts scaled_to_interval(std::int64_t part_ms, std::int64_t whole_ms) const;
 };
 
 // One site's part of a report: the counts since the last report to a node.

@@ -9,7 +9,7 @@
 namespace meridian::wire {
 namespace {
 
-constexpr std::size_t kMaxPieceText = 2 * kMaxPieceBytes;
+constexpr std::size_t kMaxPieceText = 2 * kMaxConfigChunkBytes;
 constexpr std::size_t kMaxTextBytes = SteeringMapAssembler::kMaxParts * kMaxPieceText;
 
 }  // namespace
@@ -28,9 +28,9 @@ std::vector<std::string> SteeringMapAssembler::make_entry_payloads(std::string_v
 bool SteeringMapAssembler::apply(const Json& payload) {
   JsonObjectReader fields(payload, "");
   fields.allow_unknown();
-  const std::uint64_t part = fields.number("part");
-  const std::uint64_t parts = fields.number("parts", kMaxParts);
-  std::string text = fields.text("text", 1, kMaxPieceText);
+  const std::uint64_t part = fields.read_number("part");
+  const std::uint64_t parts = fields.read_number("parts", kMaxParts);
+  std::string text = fields.read_string("text", 1, kMaxPieceText);
   if (!fields.finish() || part >= parts) return false;
   std::vector<std::string> pieces;
   if (part > 0) {
@@ -49,7 +49,7 @@ bool SteeringMapAssembler::apply(const Json& payload) {
   return true;
 }
 
-void SteeringMapAssembler::write_members(JsonWriter& to) const {
+void SteeringMapAssembler::write_json_members(JsonWriter& to) const {
   if (text_ != nullptr) to.key("text").string(*text_);
   if (pieces_ != nullptr) {
     to.key("parts").number(parts_).key("pieces").begin_array();
@@ -63,11 +63,11 @@ Result<SteeringMapAssembler> SteeringMapAssembler::parse(const Json& json) {
   fields.allow_unknown();
   SteeringMapAssembler map;
   if (fields.has("text"))
-    map.text_ = std::make_shared<const std::string>(fields.text("text", 1, kMaxTextBytes));
-  if (const Json* const list = fields.has("pieces") ? fields.array("pieces", kMaxParts) : nullptr) {
+    map.text_ = std::make_shared<const std::string>(fields.read_string("text", 1, kMaxTextBytes));
+  if (const Json* const list = fields.has("pieces") ? fields.read_array("pieces", kMaxParts) : nullptr) {
     std::vector<std::string> pieces;
     for (const Json& piece : list->items()) pieces.push_back(piece.text());
-    map.parts_ = fields.number("parts", kMaxParts);
+    map.parts_ = fields.read_number("parts", kMaxParts);
     if (pieces.empty() || pieces.size() >= map.parts_)
       fields.report_invalid("pieces", "must be fewer than parts");
     map.pieces_ = std::make_shared<const std::vector<std::string>>(std::move(pieces));

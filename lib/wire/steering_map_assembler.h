@@ -35,7 +35,7 @@ class SteeringMapAssembler {
   [[nodiscard]] bool apply(const Json& payload);
 
   // Writes the members "text", "pieces" and "parts" into an open JSON object, omitting those that are unset.
-  void write_members(JsonWriter& to) const;
+  void write_json_members(JsonWriter& to) const;
   // Parses the members written by write_members(), ignoring any others.
   [[nodiscard]] static Result<SteeringMapAssembler> parse(const Json& json);
 

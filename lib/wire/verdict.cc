@@ -17,17 +17,17 @@ constexpr std::array<std::string_view, 3> kStates = {"up", "ill", "dead"};
 constexpr std::array<std::string_view, 3> kAddressStates = {"draining", "failing", "dead"};
 constexpr std::size_t kMaxHostBytes = 255;
 
-RegionState read_state(JsonObjectReader& fields) {
-  const std::string text = fields.text("state", 1, 8);
+RegionHealthState read_state(JsonObjectReader& fields) {
+  const std::string text = fields.read_string("state", 1, 8);
   const auto* const found = std::find(kStates.begin(), kStates.end(), text);
-  if (found != kStates.end()) return static_cast<RegionState>(found - kStates.begin());
+  if (found != kStates.end()) return static_cast<RegionHealthState>(found - kStates.begin());
   fields.report_invalid("state", "must be up, ill or dead");
-  return RegionState::kUp;
+  return RegionHealthState::kUp;
 }
 
 std::vector<std::string> read_addresses(JsonObjectReader& fields, std::string_view name) {
   std::vector<std::string> addresses;
-  const Json* const list = fields.array(name, kMaxFaults);
+  const Json* const list = fields.read_array(name, kMaxFaults);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     const Json& item = list->items()[i];
     if (!item.is(Json::Kind::kString) || item.text().empty() || item.text().size() > kMaxHostBytes)
@@ -39,18 +39,18 @@ std::vector<std::string> read_addresses(JsonObjectReader& fields, std::string_vi
 
 std::vector<AddressFault> read_faults(JsonObjectReader& outer) {
   std::vector<AddressFault> faults;
-  const Json* const list = outer.array("faults", kMaxFaults);
+  const Json* const list = outer.read_array("faults", kMaxFaults);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     JsonObjectReader fields(list->items()[i], "faults");
     fields.allow_unknown();
-    const std::string site = fields.text_or("site", "", kMaxSiteNameBytes);
-    const std::string why = fields.text_or("why", "", kMaxEvidenceBytes);
+    const std::string site = fields.read_string_or("site", "", kMaxSiteNameBytes);
+    const std::string why = fields.read_string_or("why", "", kMaxEvidenceBytes);
     // Treat an unknown state from a later release as failing.
     const auto* const known =
-        std::find(kAddressStates.begin(), kAddressStates.end(), fields.text("state", 1, 32));
-    const AddressState state = known == kAddressStates.end()
-                                   ? AddressState::kFailing
-                                   : static_cast<AddressState>(known - kAddressStates.begin());
+        std::find(kAddressStates.begin(), kAddressStates.end(), fields.read_string("state", 1, 32));
+    const AddressFaultState state = known == kAddressStates.end()
+                                        ? AddressFaultState::kFailing
+                                        : static_cast<AddressFaultState>(known - kAddressStates.begin());
     for (std::string& address : read_addresses(fields, "addresses"))
       faults.push_back({std::move(address), site, state, why});
     if (!fields.finish() || faults.size() > kMaxFaults) {
@@ -66,8 +66,8 @@ template <class Item>
 void write_item(const Item& item, JsonWriter& to) {
   to.begin_object().key("region").string(item.region).key("state").string(name_of(item.state));
   if (!item.why.empty()) to.key("why").string(truncate_utf8(item.why, kMaxEvidenceBytes));
-  if constexpr (std::is_same_v<Item, Observation>) {
-    if (item.faults) write_faults(*item.faults, to);
+  if constexpr (std::is_same_v<Item, HealthObservation>) {
+    if (item.faults) write_address_faults_json(*item.faults, to);
     if (!item.abstains.empty()) {
       to.key("abstains").begin_array();
       for (std::size_t i = 0; i < std::min(item.abstains.size(), kMaxFaults); ++i)
@@ -85,8 +85,8 @@ Result<Item> read_item(const Json& json, std::string_view what) {
   Item item;
   item.region = read_edge_or_region_name(fields, "region");
   item.state = read_state(fields);
-  item.why = fields.text_or("why", "", kMaxEvidenceBytes);
-  if constexpr (std::is_same_v<Item, Observation>) {
+  item.why = fields.read_string_or("why", "", kMaxEvidenceBytes);
+  if constexpr (std::is_same_v<Item, HealthObservation>) {
     if (fields.has("faults")) item.faults = read_faults(fields);
     if (fields.has("abstains")) item.abstains = read_addresses(fields, "abstains");
   }
@@ -96,9 +96,9 @@ Result<Item> read_item(const Json& json, std::string_view what) {
 
 }  // namespace
 
-std::string_view name_of(RegionState state) { return kStates[static_cast<std::size_t>(state)]; }
+std::string_view name_of(RegionHealthState state) { return kStates[static_cast<std::size_t>(state)]; }
 
-std::string_view name_of(AddressState state) { return kAddressStates[static_cast<std::size_t>(state)]; }
+std::string_view name_of(AddressFaultState state) { return kAddressStates[static_cast<std::size_t>(state)]; }
 
 bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<AddressFault>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const AddressFault& x, const AddressFault& y) {
@@ -106,13 +106,13 @@ bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<Addre
   });
 }
 
-bool is_same_observation(const Observation& a, const Observation& b) {
+bool is_same_observation(const HealthObservation& a, const HealthObservation& b) {
   if (a.region != b.region || a.state != b.state) return false;
   return a.faults && b.faults ? are_same_faults(*a.faults, *b.faults) : a.faults == b.faults;
 }
 
 // Consecutive faults that differ only in the address share one object.
-void write_faults(const std::vector<AddressFault>& faults, JsonWriter& to) {
+void write_address_faults_json(const std::vector<AddressFault>& faults, JsonWriter& to) {
   to.key("faults").begin_array();
   const std::size_t count = std::min(faults.size(), kMaxFaults);
   for (std::size_t i = 0; i < count;) {
@@ -131,7 +131,7 @@ void write_faults(const std::vector<AddressFault>& faults, JsonWriter& to) {
   to.end_array();
 }
 
-void write(const Vote& vote, JsonWriter& to) { write_item(vote, to); }
+void write(const RegionHealthVote& vote, JsonWriter& to) { write_item(vote, to); }
 
 void write(const HealthView& view, JsonWriter& to) {
   to.begin_object().key("again_ms").number(view.next_report_within_ms).key("nodes").number(view.nodes);
@@ -146,12 +146,12 @@ Result<HealthView> parse_health_view(const Json& json) {
   JsonObjectReader fields(json, "sight");
   fields.allow_unknown();
   HealthView view;
-  view.next_report_within_ms = fields.number("again_ms", kMaxAgainMs);
-  view.nodes = fields.number_or("nodes", 0);
-  if (fields.has("reaches_origin")) view.reaches_origin = fields.boolean("reaches_origin");
-  const Json* const regions = fields.array("regions", kMaxObservations);
+  view.next_report_within_ms = fields.read_number("again_ms", kMaxAgainMs);
+  view.nodes = fields.read_number_or("nodes", 0);
+  if (fields.has("reaches_origin")) view.reaches_origin = fields.read_bool("reaches_origin");
+  const Json* const regions = fields.read_array("regions", kMaxObservations);
   for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
-    Result<Observation> seen = read_item<Observation>(regions->items()[i], "sight.regions");
+    Result<HealthObservation> seen = read_item<HealthObservation>(regions->items()[i], "sight.regions");
     if (!seen) return Failure(seen.error());
     view.regions.push_back(*std::move(seen));
   }
@@ -167,7 +167,7 @@ void write_members(const Verdict& verdict, JsonWriter& to) {
   to.end_array().key("relapses").number(verdict.relapses).key("votes").begin_array();
   for (std::size_t i = 0; i < std::min(verdict.votes.size(), kMaxVotes); ++i) write(verdict.votes[i], to);
   to.end_array();
-  if (!verdict.faults.empty()) write_faults(verdict.faults, to);
+  if (!verdict.faults.empty()) write_address_faults_json(verdict.faults, to);
 }
 
 std::string serialize(const Verdict& verdict) { return to_json_object(verdict); }
@@ -178,17 +178,17 @@ Result<Verdict> parse_verdict(const Json& json) {
   Verdict verdict;
   verdict.region = read_edge_or_region_name(fields, "region");
   verdict.state = read_state(fields);
-  const Json* const from = fields.array("unreachable_from", kMaxVotes);
+  const Json* const from = fields.read_array("unreachable_from", kMaxVotes);
   for (std::size_t i = 0; from != nullptr && i < from->items().size(); ++i) {
     const std::string& name = from->items()[i].text();
     if (!from->items()[i].is(Json::Kind::kString) || !is_edge_name(name))
       fields.report_invalid("unreachable_from", "must be names of regions");
     verdict.unreachable_from.push_back(name);
   }
-  verdict.relapses = fields.number("relapses");
-  const Json* const votes = fields.has("votes") ? fields.array("votes", kMaxVotes) : nullptr;
+  verdict.relapses = fields.read_number("relapses");
+  const Json* const votes = fields.has("votes") ? fields.read_array("votes", kMaxVotes) : nullptr;
   for (std::size_t i = 0; votes != nullptr && i < votes->items().size(); ++i) {
-    Result<Vote> vote = read_item<Vote>(votes->items()[i], "vote");
+    Result<RegionHealthVote> vote = read_item<RegionHealthVote>(votes->items()[i], "vote");
     if (!vote) return Failure(vote.error());
     verdict.votes.push_back(*std::move(vote));
   }

@@ -13,39 +13,39 @@
 namespace meridian::wire {
 
 // The health of a region, in order of increasing severity.
-enum class RegionState : std::uint8_t {
+enum class RegionHealthState : std::uint8_t {
   kUp,
   kIll,   // responds, but slowly or with errors
   kDead,  // does not respond at all
 };
-std::string_view name_of(RegionState state);
+std::string_view name_of(RegionHealthState state);
 
 // The fault state of one address, in order of increasing severity.
-enum class AddressState : std::uint8_t {
+enum class AddressFaultState : std::uint8_t {
   kDraining,  // still serves requests, but should get no new clients
   kFailing,   // responds, but slowly, with errors, or with an expired certificate
   kDead,      // does not respond
 };
-std::string_view name_of(AddressState state);
+std::string_view name_of(AddressFaultState state);
 
 // One address of a region that should get no clients, although the region is not dead.
 struct AddressFault {
   std::string address;  // an IP address without brackets, or a host name
   std::string site;     // empty if the fault concerns all sites
-  AddressState state = AddressState::kDead;
+  AddressFaultState state = AddressFaultState::kDead;
   std::string why = {};
   bool operator==(const AddressFault&) const = default;
 };
 
 // One observer's assessment of a region's health.
-struct Observation {
+struct HealthObservation {
   std::string region;
-  RegionState state = RegionState::kUp;
+  RegionHealthState state = RegionHealthState::kUp;
   std::string why;  // the last failure; empty while the region is up
   // Per-address faults, or nullopt if the observer runs an older release that does not report them.
   std::optional<std::vector<AddressFault>> faults = {};
   std::vector<std::string> abstains = {};  // addresses for which the observer has no result
-  bool operator==(const Observation&) const = default;
+  bool operator==(const HealthObservation&) const = default;
 };
 
 // An edge's view of the health of other regions, the control plane and the origins.
@@ -54,16 +54,16 @@ struct HealthView {
   std::uint64_t nodes = 0;                  // number of control nodes that accepted the edge's last report
   // False until an origin responds again; nullopt if none was contacted recently.
   std::optional<bool> reaches_origin;
-  std::vector<Observation> regions;
+  std::vector<HealthObservation> regions;
   bool operator==(const HealthView&) const = default;
 };
 
 // One region's vote on the health of another region, derived from its observing edges.
-struct Vote {
+struct RegionHealthVote {
   std::string region;  // the voting region
-  RegionState state = RegionState::kUp;
+  RegionHealthState state = RegionHealthState::kUp;
   std::string why;  // the observing edge and the failure that it saw
-  bool operator==(const Vote&) const = default;
+  bool operator==(const RegionHealthVote&) const = default;
 };
 
 // The payload of a log entry of kind "verdict":
@@ -76,21 +76,21 @@ struct Vote {
 //   "faults":[{"addresses":["192.0.2.11"],"site":"shop","state":"failing","why":"us-1: status 502"}]
 struct Verdict {
   std::string region;
-  RegionState state = RegionState::kUp;
+  RegionHealthState state = RegionHealthState::kUp;
   // The regions that cannot reach this region, although the majority does not consider it dead.
   std::vector<std::string> unreachable_from;
   // How often the region failed again soon after it had recovered.
   std::uint64_t relapses = 0;
-  std::vector<Vote> votes;  // the votes on which the verdict is based
+  std::vector<RegionHealthVote> votes;  // the votes on which the verdict is based
   // Sorted by site and address; empty while the region is dead. Older releases ignore this member.
   std::vector<AddressFault> faults = {};
   bool operator==(const Verdict&) const = default;
 
   // Whether the region is up and all regions reach it. Single addresses may still have faults.
-  bool is_healthy() const { return state == RegionState::kUp && unreachable_from.empty(); }
+  bool is_healthy() const { return state == RegionHealthState::kUp && unreachable_from.empty(); }
   // Returns true if this verdict differs from the previous one only in its faults. The region's state then
   // still dates from the previous verdict.
-  bool only_changes_faults(const Verdict& previous) const {
+  bool differs_only_in_faults(const Verdict& previous) const {
     return state == previous.state && unreachable_from == previous.unreachable_from &&
            faults != previous.faults;
   }
@@ -103,13 +103,13 @@ inline constexpr std::size_t kMaxEvidenceBytes = 300;
 
 // These compare for equality, ignoring the `why` texts.
 bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<AddressFault>& b);
-bool is_same_observation(const Observation& a, const Observation& b);
+bool is_same_observation(const HealthObservation& a, const HealthObservation& b);
 
 // These write JSON, truncating overlong strings and lists. The parsers ignore unknown members.
 void write(const HealthView& view, JsonWriter& to);
-void write(const Vote& vote, JsonWriter& to);
+void write(const RegionHealthVote& vote, JsonWriter& to);
 // Writes the member "faults" into an open JSON object.
-void write_faults(const std::vector<AddressFault>& faults, JsonWriter& to);
+void write_address_faults_json(const std::vector<AddressFault>& faults, JsonWriter& to);
 // Writes the verdict's members into an open JSON object.
 void write_members(const Verdict& verdict, JsonWriter& to);
 std::string serialize(const Verdict& verdict);

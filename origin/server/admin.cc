@@ -90,9 +90,9 @@ class AdminApi::RequestHandler final : public http::ExchangeHandler {
     if (path == "/metrics" && is_read(exchange_.request().method)) return reply_with_metrics();
     PreparedResponse answer = admin_.handle_request(exchange_.request().method, path, body_);
     answer.headers.set("Cache-Control", "no-store");
-    send_head(exchange_, answer);
+    send_response_head(exchange_, answer);
     if (exchange_.request().method == Method::kHead) return exchange_.finish();
-    pump_.emplace(exchange_, std::move(answer.body), std::string(), FaultPlan());
+    pump_.emplace(exchange_, std::move(answer.body), std::string(), InjectedFaultPlan());
     pump_->run();
   }
 
@@ -158,13 +158,13 @@ PreparedResponse AdminApi::handle_faults(Method method, const std::string& body)
   } else if (method != Method::kGet && method != Method::kHead) {
     return unsupported_method_response(method, "GET, HEAD, PUT, POST, DELETE");
   }
-  return json_response(faults_json(*deps_.faults.snapshot(), loop_.now_ms()));
+  return json_response(format_faults_as_json(*deps_.faults.snapshot(), loop_.now_ms()));
 }
 
 PreparedResponse AdminApi::handle_delete_fault(Method method, std::string_view name) {
   if (method != Method::kDelete) return unsupported_method_response(method, "DELETE");
   if (!deps_.faults.remove(name)) return text_response(404, "No fault has this name.\n");
-  return json_response(faults_json(*deps_.faults.snapshot(), loop_.now_ms()));
+  return json_response(format_faults_as_json(*deps_.faults.snapshot(), loop_.now_ms()));
 }
 
 PreparedResponse AdminApi::handle_version(Method method, const std::string& body) {

@@ -4,7 +4,7 @@
 
 namespace meridian::origin {
 
-void SegmentBody::read_next(ReadCallback done) {
+void SegmentedBodyProducer::read_next(ReadCallback done) {
   while (at_ < segments_.size()) {
     const BodySegment& segment = segments_[at_];
     if (!segment.text.empty()) {
@@ -23,10 +23,10 @@ void SegmentBody::read_next(ReadCallback done) {
   done(SharedBytes());
 }
 
-TimedBody::TimedBody(EventLoop& loop, std::int64_t interval_ms, PieceGenerator make)
+TimedBodyProducer::TimedBodyProducer(EventLoop& loop, std::int64_t interval_ms, PieceGenerator make)
     : interval_ms_(interval_ms), make_(std::move(make)), timer_(loop, [this] { deliver_piece(); }) {}
 
-void TimedBody::read_next(ReadCallback done) {
+void TimedBodyProducer::read_next(ReadCallback done) {
   waiting_ = std::move(done);
   if (number_ == 0 || interval_ms_ == 0)
     deliver_piece();
@@ -34,7 +34,7 @@ void TimedBody::read_next(ReadCallback done) {
     timer_.arm(interval_ms_);
 }
 
-void TimedBody::deliver_piece() {
+void TimedBodyProducer::deliver_piece() {
   const std::string piece = make_(number_++);
   const ReadCallback done = std::exchange(waiting_, nullptr);
   done(piece.empty() ? SharedBytes() : SharedBytes::copy_of(piece));

@@ -29,9 +29,9 @@ struct BodySegment {
   std::uint64_t size = 0;  // length of the range; unused if `text` is set
 };
 
-class SegmentBody final : public BodyProducer {
+class SegmentedBodyProducer final : public BodyProducer {
  public:
-  SegmentBody(std::unique_ptr<SeekableContent> content, std::vector<BodySegment> segments)
+  SegmentedBodyProducer(std::unique_ptr<SeekableContent> content, std::vector<BodySegment> segments)
       : content_(std::move(content)), segments_(std::move(segments)) {}
   void read_next(ReadCallback done) override;
 
@@ -44,11 +44,11 @@ class SegmentBody final : public BodyProducer {
 
 // A body whose pieces are generated at a fixed interval, for event streams and slow responses. The first
 // piece is immediate.
-class TimedBody final : public BodyProducer {
+class TimedBodyProducer final : public BodyProducer {
  public:
   // Generates the piece with the given index. An empty string ends the body.
   using PieceGenerator = std::function<std::string(std::uint64_t number)>;
-  TimedBody(EventLoop& loop, std::int64_t interval_ms, PieceGenerator make);
+  TimedBodyProducer(EventLoop& loop, std::int64_t interval_ms, PieceGenerator make);
   void read_next(ReadCallback done) override;
 
  private:

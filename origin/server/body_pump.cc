@@ -16,7 +16,7 @@ constexpr std::uint64_t kRatePortions = 20;
 }  // namespace
 
 BodyPump::BodyPump(http::Exchange& exchange, std::unique_ptr<BodyProducer> body, std::string trailer_block,
-                   const FaultPlan& plan)
+                   const InjectedFaultPlan& plan)
     : exchange_(exchange),
       body_(std::move(body)),
       trailer_block_(std::move(trailer_block)),
@@ -46,9 +46,10 @@ BodyPump::Step BodyPump::step() {
     timer_.arm(std::exchange(plan_.body_delay_ms, 0));
     return Step::kWait;
   }
-  if (plan_.cut != FaultAbortMode::kNone && plan_.cut_in_body && sent_bytes_ >= plan_.cut_at && !ended_)
-    return inject_cut_fault();
-  if (pending_.size > 0) return send_pending();
+  if (plan_.abort_mode != FaultAbortMode::kNone && plan_.aborts_in_body &&
+      sent_bytes_ >= plan_.abort_at_bytes && !ended_)
+    return inject_abort_fault();
+  if (pending_.size > 0) return send_pending_bytes();
   if (!ended_) return request_next_piece();
   stopped_ = true;
   exchange_.finish(trailer_block_);
@@ -75,14 +76,14 @@ void BodyPump::on_piece(Result<SharedBytes> piece) {
   run();
 }
 
-BodyPump::Step BodyPump::send_pending() {
+BodyPump::Step BodyPump::send_pending_bytes() {
   std::uint64_t size = pending_.size;
   if (plan_.body_delay_ms > 0) size = std::min(size, plan_.body_delay_at - sent_bytes_);
-  if (plan_.cut != FaultAbortMode::kNone && plan_.cut_in_body)
-    size = std::min(size, plan_.cut_at - sent_bytes_);
-  const std::size_t now = allowed_by_rate(static_cast<std::size_t>(size));
+  if (plan_.abort_mode != FaultAbortMode::kNone && plan_.aborts_in_body)
+    size = std::min(size, plan_.abort_at_bytes - sent_bytes_);
+  const std::size_t now = bytes_allowed_by_rate_limit(static_cast<std::size_t>(size));
   if (now == 0) {
-    wait_for_rate();
+    wait_for_rate_limit();
     return Step::kWait;
   }
   SharedBytes part = pending_.subrange(0, now);
@@ -92,7 +93,7 @@ BodyPump::Step BodyPump::send_pending() {
   return Step::kContinue;
 }
 
-std::size_t BodyPump::allowed_by_rate(std::size_t wanted) const {
+std::size_t BodyPump::bytes_allowed_by_rate_limit(std::size_t wanted) const {
   if (plan_.rate_bytes_per_s == 0) return wanted;
   const auto elapsed_ms = static_cast<double>(exchange_.loop().now_ms() - started_ms_);
   const double budget =
@@ -100,24 +101,24 @@ std::size_t BodyPump::allowed_by_rate(std::size_t wanted) const {
   return budget < 1 ? 0 : std::min(wanted, static_cast<std::size_t>(budget));
 }
 
-void BodyPump::wait_for_rate() {
+void BodyPump::wait_for_rate_limit() {
   const std::uint64_t portion = std::max<std::uint64_t>(plan_.rate_bytes_per_s / kRatePortions, 1);
   timer_.arm(static_cast<std::int64_t>(std::max<std::uint64_t>(portion * 1000 / plan_.rate_bytes_per_s, 1)));
 }
 
-BodyPump::Step BodyPump::inject_cut_fault() {
+BodyPump::Step BodyPump::inject_abort_fault() {
   // An injected hang usually ends early, through stop(), when the client disconnects.
-  if (plan_.cut == FaultAbortMode::kHang && !std::exchange(hung_, true)) {
+  if (plan_.abort_mode == FaultAbortMode::kHang && !std::exchange(hung_, true)) {
     timer_.arm(kMaxHangMs);
     return Step::kWait;
   }
   // Wait until queued data is flushed, because a reset would discard it.
-  if (plan_.cut == FaultAbortMode::kReset && exchange_.queued_bytes() > 0) {
+  if (plan_.abort_mode == FaultAbortMode::kReset && exchange_.queued_bytes() > 0) {
     timer_.arm(kFlushPollMs);
     return Step::kWait;
   }
   stopped_ = true;
-  if (plan_.cut == FaultAbortMode::kTruncate)
+  if (plan_.abort_mode == FaultAbortMode::kTruncate)
     exchange_.truncate_response();
   else
     exchange_.abort();

@@ -18,7 +18,7 @@ namespace meridian::origin {
 class BodyPump {
  public:
   BodyPump(http::Exchange& exchange, std::unique_ptr<BodyProducer> body, std::string trailer_block,
-           const FaultPlan& plan);
+           const InjectedFaultPlan& plan);
 
   // Sends as much as backpressure and the rate limit allow. Call once to start, and again whenever the
   // exchange has drained.
@@ -30,16 +30,16 @@ class BodyPump {
   enum class Step : unsigned char { kContinue, kWait };
   Step step();
   Step request_next_piece();
-  Step send_pending();
-  Step inject_cut_fault();
+  Step send_pending_bytes();
+  Step inject_abort_fault();
   void on_piece(Result<SharedBytes> piece);
-  std::size_t allowed_by_rate(std::size_t wanted) const;
-  void wait_for_rate();
+  std::size_t bytes_allowed_by_rate_limit(std::size_t wanted) const;
+  void wait_for_rate_limit();
 
   http::Exchange& exchange_;
   std::unique_ptr<BodyProducer> body_;
   const std::string trailer_block_;
-  FaultPlan plan_;
+  InjectedFaultPlan plan_;
   SharedBytes pending_;
   std::uint64_t sent_bytes_ = 0;
   std::int64_t started_ms_;

@@ -44,7 +44,7 @@ struct Weights {
   std::optional<int> identity;
   std::optional<int> any;
 
-  void take(const Weighted& member) {
+  void record_weight(const Weighted& member) {
     if (member.coding == "*") any = member.weight;
     if (http::equals_ignoring_case(member.coding, "identity")) identity = member.weight;
     for (std::size_t i = 0; i < kCodings.size(); ++i) {
@@ -52,17 +52,17 @@ struct Weights {
       if (old_name || http::equals_ignoring_case(member.coding, kCodings[i].name)) codings[i] = member.weight;
     }
   }
-  int of_coding(std::size_t i) const { return codings[i].value_or(any.value_or(0)); }
+  int coding_weight(std::size_t i) const { return codings[i].value_or(any.value_or(0)); }
   // Returns the weight that a coding must reach to be preferred to the uncompressed file.
-  int of_identity() const { return identity.value_or(any.has_value() && *any == 0 ? 0 : 1); }
+  int identity_weight() const { return identity.value_or(any.has_value() && *any == 0 ? 0 : 1); }
 };
 
 }  // namespace
 
 std::vector<PrecompressedCoding> acceptable_codings(std::string_view accept) {
   Weights weights;
-  http::for_each_member(accept, [&](std::string_view member) {
-    if (const std::optional<Weighted> parsed = parse_member(member)) weights.take(*parsed);
+  http::for_each_list_member(accept, [&](std::string_view member) {
+    if (const std::optional<Weighted> parsed = parse_member(member)) weights.record_weight(*parsed);
     return true;
   });
   struct Choice {
@@ -71,8 +71,8 @@ std::vector<PrecompressedCoding> acceptable_codings(std::string_view accept) {
   };
   std::vector<Choice> choices;
   for (std::size_t i = 0; i < kCodings.size(); ++i) {
-    const int weight = weights.of_coding(i);
-    if (weight > 0 && weight >= weights.of_identity()) choices.push_back({i, weight});
+    const int weight = weights.coding_weight(i);
+    if (weight > 0 && weight >= weights.identity_weight()) choices.push_back({i, weight});
   }
   std::stable_sort(choices.begin(), choices.end(),
                    [](const Choice& a, const Choice& b) { return a.weight > b.weight; });

@@ -8,7 +8,7 @@
 namespace meridian::origin {
 namespace {
 
-std::size_t block_of(std::uint64_t size) {
+std::size_t clamp_to_block_size(std::uint64_t size) {
   return static_cast<std::size_t>(std::min<std::uint64_t>(size, SeekableContent::kBlockBytes));
 }
 
@@ -20,13 +20,13 @@ SharedBytes whole(Ref<Block> block, std::size_t size) {
 }  // namespace
 
 void MemoryContent::read(std::uint64_t offset, std::uint64_t size, ReadCallback done) {
-  done(bytes_.subrange(static_cast<std::size_t>(offset), block_of(size)));
+  done(bytes_.subrange(static_cast<std::size_t>(offset), clamp_to_block_size(size)));
 }
 
 void GeneratedContent::read(std::uint64_t offset, std::uint64_t size, ReadCallback done) {
-  Ref<Block> block = Block::allocate(block_of(size));
-  fill_generated_body(key_, offset, block->data(), block_of(size));
-  done(whole(std::move(block), block_of(size)));
+  Ref<Block> block = Block::allocate(clamp_to_block_size(size));
+  fill_generated_body(key_, offset, block->data(), clamp_to_block_size(size));
+  done(whole(std::move(block), clamp_to_block_size(size)));
 }
 
 FileContent::FileContent(EventLoop& loop, ThreadPool& pool, PrefetchedFile ready)
@@ -41,7 +41,7 @@ void FileContent::read(std::uint64_t offset, std::uint64_t size, ReadCallback do
     const auto at = static_cast<std::size_t>(offset);
     return done(head_.subrange(at, static_cast<std::size_t>(std::min<std::uint64_t>(size, head_.size - at))));
   }
-  auto work = [file = file_, offset, size = block_of(size)] {
+  auto work = [file = file_, offset, size = clamp_to_block_size(size)] {
     return read_if_unchanged(*file, offset, size);
   };
   if (!run_on_pool(pool_, loop_, cancellation_.token(), std::move(work), done)) {
@@ -55,7 +55,7 @@ Result<SharedBytes> read_if_unchanged(const OpenFile& file, std::uint64_t offset
   if (Result<void> read = read_exactly(file.fd.get(), offset, block->data(), size); !read) {
     return Failure(read.error());
   }
-  const Result<FileStamp> now = read_file_stamp(file.fd.get());
+  const Result<FileVersionStamp> now = read_file_stamp(file.fd.get());
   if (!now) return Failure(now.error());
   if (*now != file.stamp) {
     return fail(ErrorCode::kClosed, ErrorSource::kOrigin, "the file changed while it was being read");

@@ -66,7 +66,7 @@ Failure open_failure(int error, const std::string& relative) {
   }
 }
 
-FileStamp stamp_from(const struct stat& status) {
+FileVersionStamp stamp_from(const struct stat& status) {
   return {static_cast<std::uint64_t>(status.st_size), status.st_mtim.tv_sec, status.st_mtim.tv_nsec,
           status.st_ino};
 }
@@ -79,7 +79,7 @@ void append_hex(std::string& to, std::uint64_t number) {
 
 }  // namespace
 
-std::string entity_tag(const FileStamp& stamp, std::string_view coding) {
+std::string make_file_etag(const FileVersionStamp& stamp, std::string_view coding) {
   std::string tag = "\"";
   append_hex(tag, static_cast<std::uint64_t>(stamp.mtime_s) * 1'000'000'000ULL +
                       static_cast<std::uint64_t>(stamp.mtime_ns));
@@ -125,15 +125,15 @@ Result<OpenFile> DocumentRoot::open(const std::string& relative) const {
   return OpenFile{std::move(fd), stamp_from(status), directory};
 }
 
-Result<std::vector<ListingEntry>> DocumentRoot::list(const OpenFile& directory, bool hidden,
-                                                     std::size_t limit) const {
+Result<std::vector<DirectoryListingEntry>> DocumentRoot::list(const OpenFile& directory, bool hidden,
+                                                              std::size_t limit) const {
   const int copy = ::fcntl(directory.fd.get(), F_DUPFD_CLOEXEC, 0);
   const std::unique_ptr<DIR, int (*)(DIR*)> stream(copy < 0 ? nullptr : ::fdopendir(copy), &::closedir);
   if (!stream) {
     if (copy >= 0) ::close(copy);
     return open_failure(errno, "directory");
   }
-  std::vector<ListingEntry> entries;
+  std::vector<DirectoryListingEntry> entries;
   while (entries.size() < limit) {
     const dirent* entry = ::readdir(stream.get());
     if (entry == nullptr) break;
@@ -147,13 +147,14 @@ Result<std::vector<ListingEntry>> DocumentRoot::list(const OpenFile& directory, 
     entries.push_back(
         {name, S_ISDIR(status.st_mode), static_cast<std::uint64_t>(status.st_size), status.st_mtim.tv_sec});
   }
-  std::sort(entries.begin(), entries.end(), [](const ListingEntry& a, const ListingEntry& b) {
-    return a.directory != b.directory ? a.directory : a.name < b.name;
-  });
+  std::sort(entries.begin(), entries.end(),
+            [](const DirectoryListingEntry& a, const DirectoryListingEntry& b) {
+              return a.directory != b.directory ? a.directory : a.name < b.name;
+            });
   return entries;
 }
 
-Result<FileStamp> read_file_stamp(int fd) {
+Result<FileVersionStamp> read_file_stamp(int fd) {
   struct stat status {};
   if (::fstat(fd, &status) != 0) return fail(ErrorCode::kIo, ErrorSource::kOrigin, std::strerror(errno));
   return stamp_from(status);

@@ -12,26 +12,26 @@ namespace meridian::origin {
 
 // Identifies one version of a file. Equal stamps imply equal content, as far as the file system can detect;
 // see entity_tag() for the exception.
-struct FileStamp {
+struct FileVersionStamp {
   std::uint64_t size = 0;
   std::int64_t mtime_s = 0;
   std::int64_t mtime_ns = 0;  // nanosecond part of the modification time
   std::uint64_t inode = 0;
-  bool operator==(const FileStamp&) const = default;
+  bool operator==(const FileVersionStamp&) const = default;
 };
 
 // Builds a strong entity tag (RFC 9110 section 8.8.1) from size, modification time in nanoseconds, inode and
 // content coding. Replacing a file by rename always changes the tag. An in-place write changes it unless the
 // size is the same and the kernel clock has not ticked (a few milliseconds) since the last write.
-std::string entity_tag(const FileStamp& stamp, std::string_view coding);
+std::string make_file_etag(const FileVersionStamp& stamp, std::string_view coding);
 
 struct OpenFile {
   OwnedFd fd;
-  FileStamp stamp;
+  FileVersionStamp stamp;
   bool directory = false;  // if true, `fd` can only be used for listing
 };
 
-struct ListingEntry {
+struct DirectoryListingEntry {
   std::string name;
   bool directory = false;
   std::uint64_t size = 0;
@@ -53,8 +53,8 @@ class DocumentRoot {
   [[nodiscard]] Result<OpenFile> open(const std::string& relative) const;
 
   // Lists up to `limit` regular files and subdirectories. Includes dot files only if `hidden` is true.
-  [[nodiscard]] Result<std::vector<ListingEntry>> list(const OpenFile& directory, bool hidden,
-                                                       std::size_t limit) const;
+  [[nodiscard]] Result<std::vector<DirectoryListingEntry>> list(const OpenFile& directory, bool hidden,
+                                                                std::size_t limit) const;
 
  private:
   DocumentRoot(OwnedFd root, config::SymlinkPolicy policy) : root_(std::move(root)), policy_(policy) {}
@@ -63,7 +63,7 @@ class DocumentRoot {
 };
 
 // Returns the current size, modification time and inode of an open file.
-[[nodiscard]] Result<FileStamp> read_file_stamp(int fd);
+[[nodiscard]] Result<FileVersionStamp> read_file_stamp(int fd);
 
 // Reads exactly [offset, offset + size). Fails with kClosed at a premature end of file, and with kIo
 // otherwise.

@@ -8,7 +8,8 @@
 
 namespace meridian::origin {
 
-std::string echo_json(const http::RequestHead& head, std::string_view peer, const BodyDigest& body) {
+std::string format_request_as_json(const http::RequestHead& head, std::string_view peer,
+                                   const BodyDigest& body) {
   char digest[17];
   std::snprintf(digest, sizeof digest, "%016" PRIx64, body.fnv1a64);
   std::string text;
@@ -27,7 +28,7 @@ std::string echo_json(const http::RequestHead& head, std::string_view peer, cons
   json.key("body_bytes").number(body.bytes);
   json.key("body_fnv1a64").string(digest);
   json.end_object();
-  return wire::indented_json(text) + "\n";
+  return wire::pretty_print_json(text) + "\n";
 }
 
 }  // namespace meridian::origin

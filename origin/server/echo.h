@@ -10,6 +10,7 @@ namespace meridian::origin {
 
 // Returns the received request as JSON: method, target, version, authority, peer, headers in order, and the
 // body's size and digest.
-std::string echo_json(const http::RequestHead& head, std::string_view peer, const BodyDigest& body);
+std::string format_request_as_json(const http::RequestHead& head, std::string_view peer,
+                                   const BodyDigest& body);
 
 }  // namespace meridian::origin

@@ -19,7 +19,7 @@ bool matches_request(const FaultConfig& rule, std::string_view method, std::stri
   return method_matches && glob_matches(rule.path, path);
 }
 
-void apply_delay(const FaultConfig& rule, FaultRandom& rng, FaultPlan& plan) {
+void apply_delay(const FaultConfig& rule, FaultRandom& rng, InjectedFaultPlan& plan) {
   const std::int64_t delay_ms = rule.delay_ms + rng.uniform_up_to(rule.jitter_ms);
   if (delay_ms == 0) return;
   plan.add_kind(OriginFault::kDelay);
@@ -31,17 +31,17 @@ void apply_delay(const FaultConfig& rule, FaultRandom& rng, FaultPlan& plan) {
   }
 }
 
-void apply_cut(const FaultConfig& rule, FaultPlan& plan) {
-  if (rule.cut == FaultAbortMode::kNone || plan.cut != FaultAbortMode::kNone) return;
-  plan.cut = rule.cut;
-  plan.cut_in_body = rule.at == FaultPoint::kBody || rule.cut == FaultAbortMode::kTruncate;
-  plan.cut_at = rule.after_bytes;
+void apply_cut(const FaultConfig& rule, InjectedFaultPlan& plan) {
+  if (rule.cut == FaultAbortMode::kNone || plan.abort_mode != FaultAbortMode::kNone) return;
+  plan.abort_mode = rule.cut;
+  plan.aborts_in_body = rule.at == FaultPoint::kBody || rule.cut == FaultAbortMode::kTruncate;
+  plan.abort_at_bytes = rule.after_bytes;
   plan.add_kind(rule.cut == FaultAbortMode::kTruncate ? OriginFault::kTruncate
                 : rule.cut == FaultAbortMode::kReset  ? OriginFault::kReset
                                                       : OriginFault::kHang);
 }
 
-void apply(const FaultConfig& rule, FaultRandom& rng, FaultPlan& plan) {
+void apply(const FaultConfig& rule, FaultRandom& rng, InjectedFaultPlan& plan) {
   apply_delay(rule, rng, plan);
   apply_cut(rule, plan);
   if (rule.rate_bytes_per_s != 0) {
@@ -103,9 +103,9 @@ bool ActiveFault::is_in_effect(std::int64_t now_ms) const {
   return std::max<std::int64_t>(now_ms - since_ms, 0) % period_ms >= rule.up_ms;
 }
 
-FaultPlan plan_faults(const FaultSet& faults, std::string_view method, std::string_view path,
-                      std::int64_t now_ms, FaultRandom& rng) {
-  FaultPlan plan;
+InjectedFaultPlan combine_matching_faults(const FaultSet& faults, std::string_view method,
+                                          std::string_view path, std::int64_t now_ms, FaultRandom& rng) {
+  InjectedFaultPlan plan;
   for (const auto& fault : faults) {
     if (fault->is_in_effect(now_ms) && matches_request(fault->rule, method, path) &&
         rng.with_probability(fault->rule.probability) && fault->try_count_hit()) {

@@ -47,15 +47,15 @@ using FaultSet = std::vector<std::shared_ptr<ActiveFault>>;
 inline constexpr std::int64_t kMaxHangMs = 600'000;
 
 // The combined effect of all injected faults that match one request.
-struct FaultPlan {
+struct InjectedFaultPlan {
   std::int64_t head_delay_ms = 0;
   std::int64_t body_delay_ms = 0;
   std::uint64_t body_delay_at = 0;
   std::uint64_t rate_bytes_per_s = 0;  // 0 means no limit
   int status = 0;                      // 0 keeps the resource's own status
-  config::FaultAbortMode cut = config::FaultAbortMode::kNone;
-  bool cut_in_body = false;
-  std::uint64_t cut_at = 0;
+  config::FaultAbortMode abort_mode = config::FaultAbortMode::kNone;
+  bool aborts_in_body = false;
+  std::uint64_t abort_at_bytes = 0;
   std::uint32_t kinds = 0;  // bit set of the stats::OriginFault values in this plan
 
   void add_kind(stats::OriginFault kind) { kinds |= 1U << static_cast<unsigned>(kind); }
@@ -64,8 +64,8 @@ struct FaultPlan {
 
 // Combines all faults that match a request. Delays add up, the lowest rate wins, and the first status and the
 // first `cut` win.
-FaultPlan plan_faults(const FaultSet& faults, std::string_view method, std::string_view path,
-                      std::int64_t now_ms, FaultRandom& rng);
+InjectedFaultPlan combine_matching_faults(const FaultSet& faults, std::string_view method,
+                                          std::string_view path, std::int64_t now_ms, FaultRandom& rng);
 
 // The currently configured faults. Thread-safe; readers get an immutable snapshot.
 class FaultTable {

@@ -29,7 +29,7 @@ class ParameterList {
  private:
   static void write(config::Count, unsigned value, wire::JsonWriter& json) { json.number(value); }
   static void write(config::Share, double value, wire::JsonWriter& json) {
-    json.raw(wire::json_double(value));
+    json.raw_json(wire::format_json_double(value));
   }
   static void write(config::Tokens, const std::vector<std::string>& tokens, wire::JsonWriter& json) {
     json.begin_array();
@@ -53,7 +53,7 @@ void write_active_fault(const ActiveFault& fault, const ParameterList& defaults,
   const ParameterList parameters(fault.rule);
   for (std::size_t i = 0; i < parameters.list().size(); ++i) {
     const auto& [key, value] = parameters.list()[i];
-    if (value != defaults.list()[i].second || key == "path") json.key(key).raw(value);
+    if (value != defaults.list()[i].second || key == "path") json.key(key).raw_json(value);
   }
   json.end_object();
   const std::uint64_t hits = fault.hits.load(std::memory_order_relaxed);
@@ -65,14 +65,14 @@ void write_active_fault(const ActiveFault& fault, const ParameterList& defaults,
 
 }  // namespace
 
-std::string faults_json(const FaultSet& faults, std::int64_t now_ms) {
+std::string format_faults_as_json(const FaultSet& faults, std::int64_t now_ms) {
   const ParameterList defaults{config::FaultConfig{}};
   std::string text;
   wire::JsonWriter json(text);
   json.begin_object().key("faults").begin_array();
   for (const auto& fault : faults) write_active_fault(*fault, defaults, now_ms, json);
   json.end_array().end_object();
-  return wire::indented_json(text) + "\n";
+  return wire::pretty_print_json(text) + "\n";
 }
 
 }  // namespace meridian::origin

@@ -38,7 +38,7 @@ class Query {
     parameters_ = *std::move(parsed);
     return true;
   }
-  std::optional<std::string> take(std::string_view name) {
+  std::optional<std::string> consume(std::string_view name) {
     const auto found = std::find_if(parameters_.begin(), parameters_.end(),
                                     [&](const auto& p) { return http::equals_ignoring_case(p.first, name); });
     if (found == parameters_.end()) return std::nullopt;
@@ -48,8 +48,8 @@ class Query {
   }
   // Consumes a numeric parameter, or returns `fallback` if it is absent. An invalid value is reported by
   // problem().
-  std::uint64_t take_number(std::string_view name, std::uint64_t fallback, std::uint64_t limit) {
-    const std::optional<std::string> text = take(name);
+  std::uint64_t consume_number(std::string_view name, std::uint64_t fallback, std::uint64_t limit) {
+    const std::optional<std::string> text = consume(name);
     if (!text) return fallback;
     const std::optional<std::uint64_t> number = parse_number(*text, limit);
     if (!number)
@@ -112,9 +112,10 @@ Target split_target(std::string_view target) {
 
 // Returns the name that seeds the generated body. Includes the request headers listed in Vary, so that each
 // variant has a different body.
-std::string oracle_name(const GeneratedRequest& request, const Target& target, std::string_view vary) {
+std::string body_seed_name(const GeneratedResourceRequest& request, const Target& target,
+                           std::string_view vary) {
   std::string name(target.path);
-  http::for_each_member(vary, [&](std::string_view field) {
+  http::for_each_list_member(vary, [&](std::string_view field) {
     std::string scratch;
     name.append("\n").append(field).append(":").append(request.head.fields.combined_value(field, scratch));
     return true;
@@ -122,13 +123,13 @@ std::string oracle_name(const GeneratedRequest& request, const Target& target, s
   return name;
 }
 
-std::uint64_t take_key(const GeneratedRequest& request, const Target& target, Query& query,
-                       HeaderBlock& headers) {
-  const std::uint64_t seed = query.take_number("seed", 0, UINT64_MAX);
-  const std::uint64_t version = query.take_number("version", request.content_version, UINT64_MAX);
-  if (const std::optional<std::string> vary = query.take("vary"); vary && !vary->empty())
+std::uint64_t consume_body_key(const GeneratedResourceRequest& request, const Target& target, Query& query,
+                               HeaderBlock& headers) {
+  const std::uint64_t seed = query.consume_number("seed", 0, UINT64_MAX);
+  const std::uint64_t version = query.consume_number("version", request.content_version, UINT64_MAX);
+  if (const std::optional<std::string> vary = query.consume("vary"); vary && !vary->empty())
     headers.set("Vary", *vary);
-  return generated_body_key({oracle_name(request, target, headers.value("Vary")), seed, version});
+  return generated_body_prng_seed({body_seed_name(request, target, headers.value("Vary")), seed, version});
 }
 
 std::string hex(std::uint64_t number) {
@@ -136,18 +137,18 @@ std::string hex(std::uint64_t number) {
   return {digits, std::to_chars(digits, digits + sizeof digits, number, 16).ptr};
 }
 
-PreparedResponse answer_bytes(const GeneratedRequest& request, const Target& target, Query& query) {
+PreparedResponse answer_bytes(const GeneratedResourceRequest& request, const Target& target, Query& query) {
   const std::optional<std::uint64_t> size = parse_number(target.argument, kMaxGeneratedBytes);
   if (!size) return text_response(404, "/_bytes/N takes a number of bytes.\n");
   if (request.head.method != Method::kGet && request.head.method != Method::kHead) {
     return unsupported_method_response(request.head.method, kReadOnly);
   }
   Representation representation;
-  const std::uint64_t key = take_key(request, target, query, representation.headers);
+  const std::uint64_t key = consume_body_key(request, target, query, representation.headers);
   representation.content_type = "application/octet-stream";
-  representation.etag = query.take("etag").value_or('"' + hex(key) + '"');
-  representation.last_modified = query.take("last-modified").value_or("");
-  if (auto type = query.take("content-type")) representation.content_type = *type;
+  representation.etag = query.consume("etag").value_or('"' + hex(key) + '"');
+  representation.last_modified = query.consume("last-modified").value_or("");
+  if (auto type = query.consume("content-type")) representation.content_type = *type;
   query.apply_fields(representation.headers);
   for (const std::string& validator :
        {representation.etag, representation.last_modified, representation.content_type}) {
@@ -171,28 +172,29 @@ PreparedResponse answer_status(const Target& target, Query& query) {
   return answer;
 }
 
-PreparedResponse answer_echo(const GeneratedRequest& request, Query& query) {
-  PreparedResponse answer = text_response(200, echo_json(request.head, request.peer, request.body));
+PreparedResponse answer_echo(const GeneratedResourceRequest& request, Query& query) {
+  PreparedResponse answer =
+      text_response(200, format_request_as_json(request.head, request.peer, request.body));
   answer.headers.set("Content-Type", "application/json");
   answer.headers.set("Cache-Control", "no-store");
   query.apply_fields(answer.headers);
   return answer;
 }
 
-PreparedResponse answer_sse(const GeneratedRequest& request, Query& query) {
+PreparedResponse answer_sse(const GeneratedResourceRequest& request, Query& query) {
   if (request.head.method != Method::kGet && request.head.method != Method::kHead) {
     return unsupported_method_response(request.head.method, kReadOnly);
   }
-  const auto interval_ms = static_cast<std::int64_t>(query.take_number("interval", 1000, kMaxWaitMs));
-  const std::uint64_t count = query.take_number("count", 0, UINT64_MAX);
+  const auto interval_ms = static_cast<std::int64_t>(query.consume_number("interval", 1000, kMaxWaitMs));
+  const std::uint64_t count = query.consume_number("count", 0, UINT64_MAX);
   // Reject an endless stream without a pause, which would flood the client.
   if (interval_ms == 0 && count == 0) query.record_error("interval: 0 needs a count");
   PreparedResponse answer;
   answer.headers.set("Content-Type", "text/event-stream; charset=utf-8");
   answer.headers.set("Cache-Control", "no-store");
   query.apply_fields(answer.headers);
-  answer.body =
-      std::make_unique<TimedBody>(request.loop, interval_ms, [&loop = request.loop, count](std::uint64_t n) {
+  answer.body = std::make_unique<TimedBodyProducer>(
+      request.loop, interval_ms, [&loop = request.loop, count](std::uint64_t n) {
         if (count != 0 && n >= count) return std::string();
         return "id: " + std::to_string(n) + "\ndata: {\"number\":" + std::to_string(n) +
                ",\"time_ms\":" + std::to_string(loop.wall_ms()) + "}\n\n";
@@ -201,8 +203,8 @@ PreparedResponse answer_sse(const GeneratedRequest& request, Query& query) {
 }
 
 // Adds the ?trailer=Name:value parameter to the response's trailer section.
-void take_trailer(Query& query, PreparedResponse& answer) {
-  const std::optional<std::string> trailer = query.take("trailer");
+void consume_trailer(Query& query, PreparedResponse& answer) {
+  const std::optional<std::string> trailer = query.consume("trailer");
   if (!trailer) return;
   const std::size_t colon = trailer->find(':');
   const std::string_view name = http::trim(std::string_view(*trailer).substr(0, colon));
@@ -215,21 +217,21 @@ void take_trailer(Query& query, PreparedResponse& answer) {
   http::append_field(answer.trailer_block, name, value);
 }
 
-PreparedResponse answer_chunked(const GeneratedRequest& request, const Target& target, Query& query) {
+PreparedResponse answer_chunked(const GeneratedResourceRequest& request, const Target& target, Query& query) {
   const std::optional<std::uint64_t> size = parse_number(target.argument, kMaxGeneratedBytes);
   if (!size) return text_response(404, "/_chunked/N takes a number of bytes.\n");
   if (request.head.method != Method::kGet && request.head.method != Method::kHead) {
     return unsupported_method_response(request.head.method, kReadOnly);
   }
   PreparedResponse answer;
-  const std::uint64_t key = take_key(request, target, query, answer.headers);
-  const std::uint64_t piece = std::max<std::uint64_t>(query.take_number("piece", 4096, kMaxPieceBytes), 1);
-  const auto interval_ms = static_cast<std::int64_t>(query.take_number("interval", 0, kMaxWaitMs));
+  const std::uint64_t key = consume_body_key(request, target, query, answer.headers);
+  const std::uint64_t piece = std::max<std::uint64_t>(query.consume_number("piece", 4096, kMaxPieceBytes), 1);
+  const auto interval_ms = static_cast<std::int64_t>(query.consume_number("interval", 0, kMaxWaitMs));
   answer.headers.set("Content-Type", "application/octet-stream");
-  take_trailer(query, answer);
+  consume_trailer(query, answer);
   query.apply_fields(answer.headers);
-  answer.body =
-      std::make_unique<TimedBody>(request.loop, interval_ms, [key, size = *size, piece](std::uint64_t n) {
+  answer.body = std::make_unique<TimedBodyProducer>(
+      request.loop, interval_ms, [key, size = *size, piece](std::uint64_t n) {
         const std::uint64_t offset = n * piece;
         std::string bytes(offset >= size ? 0 : static_cast<std::size_t>(std::min(piece, size - offset)),
                           '\0');
@@ -239,7 +241,7 @@ PreparedResponse answer_chunked(const GeneratedRequest& request, const Target& t
   return answer;
 }
 
-PreparedResponse dispatch(const GeneratedRequest& request, const Target& target, Query& query) {
+PreparedResponse dispatch(const GeneratedResourceRequest& request, const Target& target, Query& query) {
   if (target.name == "_bytes") return answer_bytes(request, target, query);
   if (target.name == "_status") return answer_status(target, query);
   if (target.name == "_echo") return answer_echo(request, query);
@@ -254,19 +256,19 @@ void BodyDigest::add(std::string_view piece) {
   fnv1a64 = origin::fnv1a64(piece, fnv1a64);
 }
 
-bool is_generated_path(std::string_view path) {
+bool is_generated_resource_path(std::string_view path) {
   const std::string_view name = split_target(path).name;
   return name == "_bytes" || name == "_status" || name == "_echo" || name == "_sse" || name == "_chunked";
 }
 
 bool needs_request_body(std::string_view path) { return split_target(path).name == "_echo"; }
 
-PreparedResponse generate_response(const GeneratedRequest& request) {
+PreparedResponse generate_response(const GeneratedResourceRequest& request) {
   const Target target = split_target(request.head.path);
   Query query;
   if (!query.parse(target.query)) return text_response(400, "The query has invalid percent-encoding.\n");
-  const std::uint64_t delay_ms = query.take_number("delay", 0, kMaxWaitMs);
-  const std::optional<std::string> hint = query.take("hint");
+  const std::uint64_t delay_ms = query.consume_number("delay", 0, kMaxWaitMs);
+  const std::optional<std::string> hint = query.consume("hint");
   if (hint && !http::is_field_value(*hint))
     query.record_error("hint: the value has characters that are not allowed in a header");
   PreparedResponse answer = dispatch(request, target, query);

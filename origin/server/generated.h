@@ -31,7 +31,7 @@ struct BodyDigest {
   void add(std::string_view piece);
 };
 
-struct GeneratedRequest {
+struct GeneratedResourceRequest {
   const http::RequestHead& head;
   std::string_view peer;
   const BodyDigest& body;
@@ -44,11 +44,11 @@ struct GeneratedRequest {
 inline constexpr std::uint64_t kMaxGeneratedBytes = std::uint64_t{1} << 42;
 
 // Returns true if the path names a generated resource, such as /_bytes or /_echo.
-bool is_generated_path(std::string_view path);
+bool is_generated_resource_path(std::string_view path);
 // Returns true if the whole request body must be read before responding.
 bool needs_request_body(std::string_view path);
 // Builds the response for a generated resource. An invalid path or query yields a 400 or 404 with an
 // explanation.
-PreparedResponse generate_response(const GeneratedRequest& request);
+PreparedResponse generate_response(const GeneratedResourceRequest& request);
 
 }  // namespace meridian::origin

@@ -30,7 +30,7 @@ std::uint64_t fnv1a64(std::string_view bytes, std::uint64_t state) {
   return state;
 }
 
-std::uint64_t generated_body_key(const GeneratedBodyId& name) {
+std::uint64_t generated_body_prng_seed(const GeneratedBodyId& name) {
   return mix_number(name.version, mix_number(name.seed, fnv1a64(name.name)));
 }
 

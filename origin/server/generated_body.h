@@ -17,7 +17,7 @@ struct GeneratedBodyId {
 };
 
 // Returns the 64-bit FNV-1a hash of the name, then of seed and version as eight little-endian bytes each.
-std::uint64_t generated_body_key(const GeneratedBodyId& name);
+std::uint64_t generated_body_prng_seed(const GeneratedBodyId& name);
 
 // Generates the body bytes [offset, offset + size). Byte i is byte i % 8 (little-endian) of splitmix64(key +
 // i / 8). The data is binary so that any decoding, trimming or re-encoding in transit is detected.

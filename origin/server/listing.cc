@@ -5,7 +5,7 @@
 namespace meridian::origin {
 namespace {
 
-std::string row(const ListingEntry& entry) {
+std::string row(const DirectoryListingEntry& entry) {
   const std::string slash = entry.directory ? "/" : "";
   char date[http::kHttpDateBytes];
   http::format_http_date(entry.mtime_s, date);
@@ -23,7 +23,7 @@ constexpr std::string_view kStyle =
 
 }  // namespace
 
-std::string render_directory_listing(std::string_view path, const std::vector<ListingEntry>& entries,
+std::string render_directory_listing(std::string_view path, const std::vector<DirectoryListingEntry>& entries,
                                      bool cut_off) {
   const std::string title = escape_markup(path);
   std::string page =
@@ -32,7 +32,7 @@ std::string render_directory_listing(std::string_view path, const std::vector<Li
       title + "</title><style>" + std::string(kStyle) + "</style></head><body>\n<h1>" + title +
       "</h1>\n<table><tr><th>Name</th><th class=\"n\">Bytes</th><th>Modified</th></tr>\n";
   if (path != "/") page += "<tr><td><a href=\"../\">../</a></td><td></td><td></td></tr>\n";
-  for (const ListingEntry& entry : entries) page += row(entry);
+  for (const DirectoryListingEntry& entry : entries) page += row(entry);
   page += "</table>\n";
   if (cut_off) page += "<p>There are more entries than are shown.</p>\n";
   return page + "</body></html>\n";

@@ -32,7 +32,7 @@ char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + '
 
 }  // namespace
 
-std::string_view media_type_of(std::string_view file_name) {
+std::string_view media_type_for_file(std::string_view file_name) {
   const std::size_t dot = file_name.rfind('.');
   if (dot == std::string_view::npos || file_name.size() - dot - 1 > kLongestExtension) return kUnknown;
   std::string extension(file_name.substr(dot + 1));

@@ -30,7 +30,7 @@ struct Flags {
   LogOptions log;
 };
 
-using CommandLine = config::CommandLine<config::OriginServerConfig>;
+using CommandLine = config::CommandLineResult<config::OriginServerConfig>;
 
 CommandLine refused(std::string_view message) { return config::usage_error("meridian-origin", message); }
 
@@ -71,18 +71,18 @@ void add_options(CLI::App& app, Flags& flags) {
 
 }  // namespace
 
-config::CommandLine<config::OriginServerConfig> parse_command_line(int argc, const char* const* argv) {
+config::CommandLineResult<config::OriginServerConfig> parse_command_line(int argc, const char* const* argv) {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-origin"};
   add_options(app, flags);
-  if (auto end = config::read_command_line(app, argc, argv)) return *end;
+  if (auto end = config::parse_cli_arguments(app, argc, argv)) return *end;
   if (flags.file.empty()) return with_flags({}, flags);
   Result<config::OriginServerConfig> loaded = config::load_origin_server_config(flags.file);
   if (!loaded) return {std::nullopt, loaded.error().context + "\n", 2};
   return with_flags(*std::move(loaded), flags);
 }
 
-config::CommandDescription command_text() {
+config::CommandDescription describe_command_line() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-origin"};
   add_options(app, flags);

@@ -6,8 +6,8 @@
 namespace meridian::origin {
 
 // Parses the command line and the configuration file that it names. Flags override the file.
-config::CommandLine<config::OriginServerConfig> parse_command_line(int argc, const char* const* argv);
+config::CommandLineResult<config::OriginServerConfig> parse_command_line(int argc, const char* const* argv);
 
-config::CommandDescription command_text();
+config::CommandDescription describe_command_line();
 
 }  // namespace meridian::origin

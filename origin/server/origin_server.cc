@@ -17,7 +17,7 @@ namespace {
 std::vector<std::string_view> bad_request_reasons() {
   std::vector<std::string_view> tokens;
   for (std::size_t i = 0; i < http::kBadMessageCount; ++i)
-    tokens.push_back(token_of(static_cast<http::BadMessage>(i)));
+    tokens.push_back(bad_message_name(static_cast<http::BadMessageReason>(i)));
   return tokens;
 }
 
@@ -73,7 +73,7 @@ Result<void> OriginServer::create_workers() {
   address_ = config_.listen;
   for (unsigned i = 0; i < config_.workers; ++i) {
     // The kernel may choose the first socket's port; the other workers share that port.
-    const auto port = i == 0 ? ListenSocket::PortSharing::kFree : ListenSocket::PortSharing::kShared;
+    const auto port = i == 0 ? ListenSocket::PortSharing::kExclusive : ListenSocket::PortSharing::kShared;
     Result<ListenSocket> socket = ListenSocket::open(address_, ListenSocket::kBacklog, port);
     if (!socket) return Failure(socket.error());
     address_ = socket->address();
@@ -117,7 +117,7 @@ void OriginServer::begin_shutdown() {
   }
 }
 
-void OriginServer::reopen_log() {
+void OriginServer::reopen_access_log() {
   if (log_) log_->reopen();
 }
 

@@ -30,7 +30,7 @@ class OriginServer {
   // Starts a graceful shutdown: requests in flight may finish within `drain_timeout`. Call on the main event
   // loop.
   void begin_shutdown();
-  void reopen_log();
+  void reopen_access_log();
 
  private:
   explicit OriginServer(const config::OriginServerConfig& config);

@@ -24,66 +24,69 @@ HeaderBlock whole_headers(const Representation& representation) {
 }
 
 PreparedResponse not_modified(Representation representation) {
-  PreparedResponse answer;
-  answer.status = 304;
+  PreparedResponse response;
+  response.status = 304;
   // Omit headers that describe the body; they would only overwrite those that the client has stored (RFC 9110
   // section 15.4.5).
-  answer.headers = std::move(representation.headers);
+  response.headers = std::move(representation.headers);
   for (const char* name : {"Content-Encoding", "Content-Language", "Content-Type"})
-    answer.headers.remove(name);
+    response.headers.remove(name);
   if (!representation.etag.empty())
-    answer.headers.set("ETag", representation.etag);
+    response.headers.set("ETag", representation.etag);
   else if (!representation.last_modified.empty())
-    answer.headers.set("Last-Modified", representation.last_modified);
-  return answer;
+    response.headers.set("Last-Modified", representation.last_modified);
+  return response;
 }
 
 PreparedResponse full_response(Representation representation) {
-  PreparedResponse answer;
-  answer.headers = whole_headers(representation);
-  answer.length = representation.content->size();
-  std::vector<BodySegment> segments{{{}, 0, *answer.length}};
-  answer.body = std::make_unique<SegmentBody>(std::move(representation.content), std::move(segments));
-  return answer;
+  PreparedResponse response;
+  response.headers = whole_headers(representation);
+  response.length = representation.content->size();
+  std::vector<BodySegment> segments{{{}, 0, *response.length}};
+  response.body =
+      std::make_unique<SegmentedBodyProducer>(std::move(representation.content), std::move(segments));
+  return response;
 }
 
 PreparedResponse single_range(Representation representation, const http::ByteRange& range) {
-  PreparedResponse answer;
-  answer.status = 206;
-  answer.headers = whole_headers(representation);
+  PreparedResponse response;
+  response.status = 206;
+  response.headers = whole_headers(representation);
   char text[70];
-  answer.headers.set("Content-Range",
-                     http::format_content_range(range, representation.content->size(), text));
-  answer.length = range.size();
+  response.headers.set("Content-Range",
+                       http::format_content_range(range, representation.content->size(), text));
+  response.length = range.size();
   std::vector<BodySegment> segments{{{}, range.first, range.size()}};
-  answer.body = std::make_unique<SegmentBody>(std::move(representation.content), std::move(segments));
-  return answer;
+  response.body =
+      std::make_unique<SegmentedBodyProducer>(std::move(representation.content), std::move(segments));
+  return response;
 }
 
 PreparedResponse several_ranges(Representation representation, std::vector<http::ByteRange> ranges,
                                 std::string_view boundary) {
   const http::MultipartRanges parts(std::move(ranges), representation.content->size(),
                                     representation.content_type, boundary);
-  PreparedResponse answer;
-  answer.status = 206;
-  answer.headers = whole_headers(representation);
-  answer.headers.set("Content-Type", parts.media_type());
-  answer.length = parts.total_bytes();
+  PreparedResponse response;
+  response.status = 206;
+  response.headers = whole_headers(representation);
+  response.headers.set("Content-Type", parts.media_type());
+  response.length = parts.total_bytes();
   std::vector<BodySegment> segments;
   for (std::size_t i = 0; i < parts.count(); ++i) {
     segments.push_back({parts.part_header(i), 0, 0});
     segments.push_back({{}, parts.range(i).first, parts.range(i).size()});
   }
   segments.push_back({parts.closing_boundary(), 0, 0});
-  answer.body = std::make_unique<SegmentBody>(std::move(representation.content), std::move(segments));
-  return answer;
+  response.body =
+      std::make_unique<SegmentedBodyProducer>(std::move(representation.content), std::move(segments));
+  return response;
 }
 
 PreparedResponse unsatisfiable(const Representation& representation) {
-  PreparedResponse answer = text_response(416, "None of the requested ranges lies within this resource.\n");
+  PreparedResponse response = text_response(416, "None of the requested ranges lies within this resource.\n");
   char text[70];
-  answer.headers.set("Content-Range", http::format_unsatisfied_range(representation.content->size(), text));
-  return answer;
+  response.headers.set("Content-Range", http::format_unsatisfied_range(representation.content->size(), text));
+  return response;
 }
 
 // Returns true if the Range header applies. If-Range with a date requires a strong Last-Modified, which is
@@ -93,7 +96,7 @@ bool may_be_partial(const http::RequestHead& request, http::Validators validator
   char date[http::kHttpDateBytes];
   http::format_http_date(now_s, date);
   validators.date = {date, sizeof date};
-  return asked && http::if_range_matches(request.fields, validators, now_s);
+  return asked && http::is_if_range_satisfied(request.fields, validators, now_s);
 }
 
 PreparedResponse apply_range(const http::RequestHead& request, Representation representation,
@@ -117,35 +120,35 @@ PreparedResponse apply_range(const http::RequestHead& request, Representation re
 
 }  // namespace
 
-void send_head(http::Exchange& exchange, const PreparedResponse& answer) {
-  const std::string block = answer.headers.serialize();
+void send_response_head(http::Exchange& exchange, const PreparedResponse& response) {
+  const std::string block = response.headers.serialize();
   const std::string_view blocks[] = {block};
-  http::ResponseStart start;
-  start.status = answer.status;
+  http::OutgoingResponseHead start;
+  start.status = response.status;
   start.blocks = blocks;
-  start.has_length = answer.length.has_value();
-  start.length = answer.length.value_or(0);
+  start.has_length = response.length.has_value();
+  start.length = response.length.value_or(0);
   exchange.send_head(start);
 }
 
 PreparedResponse text_response(int status, std::string_view text) {
-  PreparedResponse answer;
-  answer.status = status;
-  answer.headers.set("Content-Type", "text/plain; charset=utf-8");
-  answer.headers.set("X-Content-Type-Options", "nosniff");
-  answer.length = text.size();
+  PreparedResponse response;
+  response.status = status;
+  response.headers.set("Content-Type", "text/plain; charset=utf-8");
+  response.headers.set("X-Content-Type-Options", "nosniff");
+  response.length = text.size();
   std::vector<BodySegment> segments{{std::string(text), 0, 0}};
-  answer.body = std::make_unique<SegmentBody>(nullptr, std::move(segments));
-  return answer;
+  response.body = std::make_unique<SegmentedBodyProducer>(nullptr, std::move(segments));
+  return response;
 }
 
 PreparedResponse unsupported_method_response(http::Method method, std::string_view allowed) {
   const bool unknown = method == http::Method::kOther;
-  PreparedResponse answer =
+  PreparedResponse response =
       unknown ? text_response(501, "This server does not know the method of the request.\n")
               : text_response(405, "This resource does not allow the method of the request.\n");
-  answer.headers.set("Allow", allowed);
-  return answer;
+  response.headers.set("Allow", allowed);
+  return response;
 }
 
 PreparedResponse respond_with_representation(const http::RequestHead& request, Representation representation,
@@ -154,7 +157,7 @@ PreparedResponse respond_with_representation(const http::RequestHead& request, R
   const std::string etag = representation.etag;
   const std::string last_modified = representation.last_modified;
   const http::Validators validators{etag, last_modified, {}, 200};
-  switch (http::evaluate_preconditions(request, validators, http::EvaluationRole::kOrigin, now_s, now_s)) {
+  switch (http::evaluate_preconditions(request, validators, http::PreconditionRole::kOrigin, now_s, now_s)) {
     case http::PreconditionResult::kNotModified:
       return not_modified(std::move(representation));
     case http::PreconditionResult::kPreconditionFailed:

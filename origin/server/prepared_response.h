@@ -36,7 +36,7 @@ struct PreparedResponse {
 };
 
 // Sends the response's status and header fields.
-void send_head(http::Exchange& exchange, const PreparedResponse& answer);
+void send_response_head(http::Exchange& exchange, const PreparedResponse& response);
 
 // Returns a plain-text response with the given status.
 PreparedResponse text_response(int status, std::string_view text);

@@ -20,14 +20,14 @@ constexpr std::array kFaultKinds{OriginFault::kDelay,     OriginFault::kRate,   
                                  OriginFault::kErrorRate, OriginFault::kTruncate, OriginFault::kReset,
                                  OriginFault::kHang,      OriginFault::kFlap};
 
-PreparedResponse options_answer() {
-  PreparedResponse answer;
-  answer.status = 204;
-  answer.headers.set("Allow", kAllowed);
-  return answer;
+PreparedResponse options_response() {
+  PreparedResponse response;
+  response.status = 204;
+  response.headers.set("Allow", kAllowed);
+  return response;
 }
 
-PreparedResponse path_answer(PathError fault) {
+PreparedResponse path_error_response(PathError fault) {
   if (fault == PathError::kInvalidFileName) return text_response(404, "Not found.\n");
   if (fault == PathError::kEscape) return text_response(400, "The path leads outside the root folder.\n");
   return text_response(400, "The path has invalid percent-encoding.\n");
@@ -49,14 +49,14 @@ void Responder::start() {
   exchange_.set_handler(this);
   const http::RequestHead& request = exchange_.request();
   if (request.path == "*")
-    return send_response(request.method == Method::kOptions ? options_answer()
-                                                            : path_answer(PathError::kMalformed));
-  const PathError fault = decode_target(request.path, target_);
-  if (fault != PathError::kNone) return send_response(path_answer(fault));
+    return send_response(request.method == Method::kOptions ? options_response()
+                                                            : path_error_response(PathError::kMalformed));
+  const PathError fault = decode_request_target(request.path, target_);
+  if (fault != PathError::kNone) return send_response(path_error_response(fault));
 
-  plan_ = plan_faults(services_.faults.faults(), request.method_name, path_for_rules(),
-                      services_.loop.now_ms(), services_.rng);
-  count_faults();
+  plan_ = combine_matching_faults(services_.faults.faults(), request.method_name, path_for_rule_matching(),
+                                  services_.loop.now_ms(), services_.rng);
+  count_injected_faults();
   if (plan_.head_delay_ms > 0)
     timer_.arm(plan_.head_delay_ms);
   else
@@ -64,37 +64,37 @@ void Responder::start() {
 }
 
 void Responder::inject_fault_or_route() {
-  const bool cut_now = plan_.cut != FaultAbortMode::kNone && !plan_.cut_in_body;
-  if (cut_now && plan_.cut == FaultAbortMode::kHang && !std::exchange(hung_, true)) {
+  const bool cut_now = plan_.abort_mode != FaultAbortMode::kNone && !plan_.aborts_in_body;
+  if (cut_now && plan_.abort_mode == FaultAbortMode::kHang && !std::exchange(hung_, true)) {
     // Hang until the client disconnects or the maximum hang time passes.
     return timer_.arm(kMaxHangMs);
   }
   if (cut_now) return exchange_.abort();
   if (plan_.status != 0)
     return send_response(text_response(plan_.status, "An active fault sent this response.\n"));
-  route();
+  route_request();
 }
 
-void Responder::route() {
+void Responder::route_request() {
   const http::RequestHead& request = exchange_.request();
-  if (services_.shared.config.generated && is_generated_path(request.path)) {
+  if (services_.shared.config.generated && is_generated_resource_path(request.path)) {
     if (request.method == Method::kOptions && !needs_request_body(request.path))
-      return send_response(options_answer());
+      return send_response(options_response());
     // Read the request body first, because /_echo reports its size and hash.
     if (needs_request_body(request.path) && exchange_.has_request_body()) return exchange_.read_body();
-    return serve_generated();
+    return serve_generated_resource();
   }
-  if (request.method == Method::kOptions) return send_response(options_answer());
+  if (request.method == Method::kOptions) return send_response(options_response());
   if (!reads(request.method)) return send_response(unsupported_method_response(request.method, kAllowed));
   if (services_.shared.files == nullptr || (target_.hidden && !services_.shared.config.hidden)) {
-    return send_response(path_answer(PathError::kInvalidFileName));
+    return send_response(path_error_response(PathError::kInvalidFileName));
   }
   serve_file();
 }
 
-void Responder::serve_generated() {
-  const std::string peer = exchange_.peer().to_string();
-  const std::string boundary = make_boundary();
+void Responder::serve_generated_resource() {
+  const std::string peer = exchange_.peer_address().to_string();
+  const std::string boundary = make_multipart_boundary();
   send_after_delay(
       generate_response({exchange_.request(), peer, body_, services_.loop,
                          services_.shared.content_version.load(std::memory_order_relaxed), boundary}));
@@ -103,9 +103,10 @@ void Responder::serve_generated() {
 void Responder::serve_file() {
   const http::RequestHead& request = exchange_.request();
   std::string scratch;
-  FileQuery query{target_.relative, target_.wants_directory, path_for_rules(),
-                  acceptable_codings(request.fields.combined_value(FieldId::kAcceptEncoding, scratch)),
-                  request.method == Method::kGet};
+  FileLookupRequest query{
+      target_.relative, target_.wants_directory, path_for_rule_matching(),
+      acceptable_codings(request.fields.combined_value(FieldId::kAcceptEncoding, scratch)),
+      request.method == Method::kGet};
   auto work = [files = services_.shared.files, query = std::move(query)] { return files->find(query); };
   auto done = [this](Result<FileLookupResult> found) { on_file_lookup_done(std::move(found)); };
   if (!run_on_pool(services_.shared.pool, services_.loop, cancellation_.token(), std::move(work),
@@ -121,14 +122,14 @@ void Responder::on_file_lookup_done(Result<FileLookupResult> found) {
 }
 
 PreparedResponse Responder::build_file_response(FileLookupResult found) {
-  const std::string path = path_for_rules();
-  if (std::holds_alternative<FoundDirectory>(found)) {
-    PreparedResponse answer = text_response(301, "The address of a folder ends in a slash.\n");
+  const std::string path = path_for_rule_matching();
+  if (std::holds_alternative<DirectoryWithoutSlash>(found)) {
+    PreparedResponse response = text_response(301, "The address of a folder ends in a slash.\n");
     std::string location = encode_path(target_, true);
     if (!target_.query.empty()) location.append("?").append(target_.query);
-    answer.headers.set("Location", location);
-    services_.shared.rules.apply(path, answer.headers);
-    return answer;
+    response.headers.set("Location", location);
+    services_.shared.rules.apply(path, response.headers);
+    return response;
   }
   Representation representation;
   if (auto* file = std::get_if<FoundFile>(&found)) {
@@ -136,38 +137,38 @@ PreparedResponse Responder::build_file_response(FileLookupResult found) {
   } else {
     representation.content_type = "text/html; charset=utf-8";
     representation.headers.set("Cache-Control", "no-cache");
-    representation.content = std::make_unique<MemoryContent>(std::get<FoundListing>(found).html);
+    representation.content = std::make_unique<MemoryContent>(std::get<DirectoryListingResult>(found).html);
   }
   services_.shared.rules.apply(path, representation.headers);
   return respond_with_representation(exchange_.request(), std::move(representation),
-                                     services_.loop.wall_ms() / 1000, make_boundary());
+                                     services_.loop.wall_ms() / 1000, make_multipart_boundary());
 }
 
-void Responder::send_after_delay(PreparedResponse answer) {
-  const std::int64_t delay_ms = answer.delay_ms;
-  if (delay_ms == 0) return send_response(std::move(answer));
-  delayed_response_ = std::move(answer);
+void Responder::send_after_delay(PreparedResponse response) {
+  const std::int64_t delay_ms = response.delay_ms;
+  if (delay_ms == 0) return send_response(std::move(response));
+  delayed_response_ = std::move(response);
   timer_.arm(delay_ms);
 }
 
-void Responder::send_response(PreparedResponse answer) {
-  status_ = answer.status;
-  for (const std::string& hint : answer.early_hints) exchange_.send_informational(103, hint);
+void Responder::send_response(PreparedResponse response) {
+  status_ = response.status;
+  for (const std::string& hint : response.early_hints) exchange_.send_1xx_response(103, hint);
   if (closed_) return;
-  if (!answer.headers.has("Date"))
-    answer.headers.set("Date", services_.date.formatted(services_.loop.wall_ms() / 1000));
-  answer.headers.set("Server", "meridian-origin");
-  send_head(exchange_, answer);
+  if (!response.headers.has("Date"))
+    response.headers.set("Date", services_.date.formatted_date(services_.loop.wall_ms() / 1000));
+  response.headers.set("Server", "meridian-origin");
+  send_response_head(exchange_, response);
   if (closed_) return;
-  if (!answer.body || exchange_.request().method == Method::kHead) return exchange_.finish();
-  pump_.emplace(exchange_, std::move(answer.body), std::move(answer.trailer_block), plan_);
+  if (!response.body || exchange_.request().method == Method::kHead) return exchange_.finish();
+  pump_.emplace(exchange_, std::move(response.body), std::move(response.trailer_block), plan_);
   pump_->run();
 }
 
 void Responder::on_request_body(std::string_view bytes, bool last, const http::FieldList&) {
   body_.add(bytes);
   if (last)
-    serve_generated();
+    serve_generated_resource();
   else
     exchange_.read_body();
 }
@@ -188,13 +189,13 @@ void Responder::on_closed(bool completed) {
   ended_(*this);
 }
 
-std::string Responder::path_for_rules() const {
+std::string Responder::path_for_rule_matching() const {
   std::string path = "/" + target_.relative;
   if (target_.wants_directory && path.size() > 1) path += '/';
   return path;
 }
 
-std::string Responder::make_boundary() {
+std::string Responder::make_multipart_boundary() {
   std::string boundary = "meridian";
   char digits[16];
   for (int i = 0; i < 2; ++i) {
@@ -203,7 +204,7 @@ std::string Responder::make_boundary() {
   return boundary;
 }
 
-void Responder::count_faults() {
+void Responder::count_injected_faults() {
   for (const OriginFault kind : kFaultKinds) {
     if (plan_.has_kind(kind)) services_.counters.add(stats::kServerFaults, kind);
   }
@@ -212,7 +213,7 @@ void Responder::count_faults() {
 void Responder::write_access_log(int status) {
   const http::RequestHead& request = exchange_.request();
   services_.shared.log->write(format_combined_log_line(
-      {exchange_.peer().ip(), services_.loop.wall_ms(), request.method_name, request.path,
+      {exchange_.peer_address().ip(), services_.loop.wall_ms(), request.method_name, request.path,
        http::version_name(request.version), status, exchange_.bytes_sent(),
        request.fields.value(FieldId::kReferer), request.fields.value(FieldId::kUserAgent)}));
 }

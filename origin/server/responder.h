@@ -28,23 +28,23 @@ class Responder final : public http::ExchangeHandler {
 
  private:
   void inject_fault_or_route();
-  void route();
-  void serve_generated();
+  void route_request();
+  void serve_generated_resource();
   void serve_file();
   void on_file_lookup_done(Result<FileLookupResult> found);
-  void send_after_delay(PreparedResponse answer);
-  void send_response(PreparedResponse answer);
+  void send_after_delay(PreparedResponse response);
+  void send_response(PreparedResponse response);
   PreparedResponse build_file_response(FileLookupResult found);
-  std::string path_for_rules() const;
-  std::string make_boundary();
-  void count_faults();
+  std::string path_for_rule_matching() const;
+  std::string make_multipart_boundary();
+  void count_injected_faults();
   void write_access_log(int status);
 
   http::Exchange& exchange_;
   WorkerContext& services_;
   FinishedCallback ended_;
   TargetPath target_;
-  FaultPlan plan_;
+  InjectedFaultPlan plan_;
   BodyDigest body_;
   std::optional<BodyPump> pump_;
   std::optional<PreparedResponse> delayed_response_;  // response held back until its `delay_ms` has passed

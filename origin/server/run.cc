@@ -13,14 +13,14 @@ namespace meridian::origin {
 namespace {
 
 int serve(const config::OriginServerConfig& config) {
-  SignalWatch::block({SIGTERM, SIGINT, SIGHUP});
+  SignalWatch::block_signals({SIGTERM, SIGINT, SIGHUP});
   auto program = OriginServer::create(config);
   if (!program) {
     process_logger().error(program.error().context);
     return 1;
   }
   SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
-    if (signal == SIGHUP) return (*program)->reopen_log();
+    if (signal == SIGHUP) return (*program)->reopen_access_log();
     notify_systemd("STOPPING=1");
     (*program)->begin_shutdown();
   });
@@ -37,11 +37,11 @@ int serve(const config::OriginServerConfig& config) {
 
 int run(int argc, char** argv) {
   // A reload signal that arrives while the configuration is read must not end the process.
-  SignalWatch::block({SIGHUP});
+  SignalWatch::block_signals({SIGHUP});
   const auto line = parse_command_line(argc, argv);
   configure_process_logger("meridian-origin", line.log);
   if (line.config) return serve(*line.config);
-  std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
+  std::fputs(line.output_text.c_str(), line.exit_status == 0 ? stdout : stderr);
   return line.exit_status;
 }
 

@@ -37,7 +37,7 @@ StaticFiles::StaticFiles(DocumentRoot root, const config::OriginServerConfig& co
       hidden_(config.hidden),
       listing_limit_(config.listing_limit) {}
 
-Result<FileLookupResult> StaticFiles::find(const FileQuery& query) const {
+Result<FileLookupResult> StaticFiles::find(const FileLookupRequest& query) const {
   Result<OpenFile> opened = root_.open(query.relative);
   if (!opened) return Failure(opened.error());
   if (!opened->directory) {
@@ -45,11 +45,11 @@ Result<FileLookupResult> StaticFiles::find(const FileQuery& query) const {
     if (query.wants_directory) return not_found(query.relative);
     return find_file(query, query.relative, *std::move(opened));
   }
-  if (!query.wants_directory) return FileLookupResult(FoundDirectory{});
+  if (!query.wants_directory) return FileLookupResult(DirectoryWithoutSlash{});
   return find_in_directory(query, *opened);
 }
 
-Result<FileLookupResult> StaticFiles::find_in_directory(const FileQuery& query,
+Result<FileLookupResult> StaticFiles::find_in_directory(const FileLookupRequest& query,
                                                         const OpenFile& directory) const {
   for (const std::string& name : index_) {
     const std::string relative = join(query.relative, name);
@@ -58,14 +58,15 @@ Result<FileLookupResult> StaticFiles::find_in_directory(const FileQuery& query,
     if (!opened && !is_not_found(opened.error())) return Failure(opened.error());
   }
   if (!listing_) return not_found(query.relative);
-  Result<std::vector<ListingEntry>> entries = root_.list(directory, hidden_, listing_limit_ + 1);
+  Result<std::vector<DirectoryListingEntry>> entries = root_.list(directory, hidden_, listing_limit_ + 1);
   if (!entries) return Failure(entries.error());
   const bool cut_off = entries->size() > listing_limit_;
   if (cut_off) entries->pop_back();
-  return FileLookupResult(FoundListing{render_directory_listing(query.display_path, *entries, cut_off)});
+  return FileLookupResult(
+      DirectoryListingResult{render_directory_listing(query.display_path, *entries, cut_off)});
 }
 
-Result<FileLookupResult> StaticFiles::find_file(const FileQuery& query, const std::string& relative,
+Result<FileLookupResult> StaticFiles::find_file(const FileLookupRequest& query, const std::string& relative,
                                                 OpenFile file) const {
   FoundFile found;
   found.name = last_segment(relative);
@@ -113,13 +114,13 @@ Result<PrefetchedFile> StaticFiles::prefetch_file(const std::string& relative, O
 
 Representation make_file_representation(FoundFile found, EventLoop& loop, ThreadPool& pool) {
   Representation representation;
-  const FileStamp stamp = found.ready.file.stamp;
-  representation.etag = entity_tag(stamp, found.coding);
+  const FileVersionStamp stamp = found.ready.file.stamp;
+  representation.etag = make_file_etag(stamp, found.coding);
   char date[http::kHttpDateBytes];
   // Last-Modified must not be in the future (RFC 9110 section 8.8.2.1).
   http::format_http_date(std::min(stamp.mtime_s, loop.wall_ms() / 1000), date);
   representation.last_modified.assign(date, sizeof date);
-  representation.content_type = media_type_of(found.name);
+  representation.content_type = media_type_for_file(found.name);
   if (!found.coding.empty()) representation.headers.set("Content-Encoding", found.coding);
   if (found.has_codings) representation.headers.add_list_member("Vary", "Accept-Encoding");
   representation.headers.set("X-Content-Type-Options", "nosniff");

@@ -19,7 +19,7 @@ namespace meridian::origin {
 
 // The inputs of a file lookup. Holds no references to connection memory, because it is passed to an I/O
 // thread.
-struct FileQuery {
+struct FileLookupRequest {
   std::string relative;
   bool wants_directory = false;
   std::string display_path;  // title of a directory listing
@@ -34,11 +34,11 @@ struct FoundFile {
   std::string_view coding;   // empty for the uncompressed file
   bool has_codings = false;  // a precompressed sibling exists, so the response varies on Accept-Encoding
 };
-struct FoundDirectory {};  // a directory requested without a trailing slash
-struct FoundListing {
+struct DirectoryWithoutSlash {};  // a directory requested without a trailing slash
+struct DirectoryListingResult {
   std::string html;
 };
-using FileLookupResult = std::variant<FoundFile, FoundDirectory, FoundListing>;
+using FileLookupResult = std::variant<FoundFile, DirectoryWithoutSlash, DirectoryListingResult>;
 
 // Resolves request paths to static files: selects index files and precompressed variants, and lists
 // directories. Immutable; one instance per process.
@@ -47,12 +47,12 @@ class StaticFiles {
   StaticFiles(DocumentRoot root, const config::OriginServerConfig& config);
 
   // Looks up the file or directory for a request. Call on an I/O thread.
-  [[nodiscard]] Result<FileLookupResult> find(const FileQuery& query) const;
+  [[nodiscard]] Result<FileLookupResult> find(const FileLookupRequest& query) const;
 
  private:
-  [[nodiscard]] Result<FileLookupResult> find_file(const FileQuery& query, const std::string& relative,
-                                                   OpenFile file) const;
-  [[nodiscard]] Result<FileLookupResult> find_in_directory(const FileQuery& query,
+  [[nodiscard]] Result<FileLookupResult> find_file(const FileLookupRequest& query,
+                                                   const std::string& relative, OpenFile file) const;
+  [[nodiscard]] Result<FileLookupResult> find_in_directory(const FileLookupRequest& query,
                                                            const OpenFile& directory) const;
   [[nodiscard]] Result<PrefetchedFile> prefetch_file(const std::string& relative, OpenFile file,
                                                      bool read_head) const;
@@ -70,7 +70,7 @@ Representation make_file_representation(FoundFile found, EventLoop& loop, Thread
 // Returns the error response for a failed find(): 404, 403, 503 or 500.
 PreparedResponse file_error_response(const Error& error);
 // Returns the HTML listing of a directory, with names escaped for HTML and URLs.
-std::string render_directory_listing(std::string_view path, const std::vector<ListingEntry>& entries,
+std::string render_directory_listing(std::string_view path, const std::vector<DirectoryListingEntry>& entries,
                                      bool cut_off);
 
 }  // namespace meridian::origin

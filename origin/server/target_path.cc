@@ -37,7 +37,7 @@ PathError add_segment(std::string_view raw, std::vector<std::string>& segments, 
 
 }  // namespace
 
-PathError decode_target(std::string_view target, TargetPath& path) {
+PathError decode_request_target(std::string_view target, TargetPath& path) {
   const std::size_t question = target.find('?');
   path = {};
   if (question != std::string_view::npos) path.query = target.substr(question + 1);

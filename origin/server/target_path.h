@@ -25,7 +25,7 @@ enum class PathError : unsigned char {
 
 // Percent-decodes each segment separately, so that an encoded slash never acts as a separator, and removes
 // plain and encoded dot segments (RFC 3986 section 5.2.4). Skips empty segments.
-PathError decode_target(std::string_view target, TargetPath& path);
+PathError decode_request_target(std::string_view target, TargetPath& path);
 
 // Returns the canonical, percent-encoded absolute path. It begins with exactly one '/', so a redirect to it
 // cannot be parsed as //another-host.

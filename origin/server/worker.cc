@@ -17,7 +17,7 @@ Result<std::unique_ptr<Worker>> Worker::create(SharedServerState& shared, Listen
 Worker::Worker(SharedServerState& shared, std::unique_ptr<EventLoop> loop, ListenSocket socket,
                stats::ThreadCounters& counters, std::uint64_t seed)
     : shared_(shared),
-      limits_(config::server_limits(shared.config.limits)),
+      limits_(config::to_http_server_limits(shared.config.limits)),
       loop_(std::move(loop)),
       socket_(std::move(socket)),
       services_(shared, *loop_, counters, seed),
@@ -43,7 +43,7 @@ void Worker::run() {
 
 void Worker::accept(std::unique_ptr<Stream> stream) {
   if (connections_.add(std::move(stream), limits_, *this)) {
-    services_.counters.change(stats::kServerConnections, +1);
+    services_.counters.adjust_gauge(stats::kServerConnections, +1);
   } else {
     shared_.refused_connections.fetch_add(1, std::memory_order_relaxed);
   }
@@ -65,8 +65,8 @@ void Worker::on_request(http::Exchange& exchange) {
 
 std::string_view Worker::on_bad_request(const http::BadRequest& bad, const SocketAddress&) {
   for (std::size_t i = 0; i < http::kBadMessageCount; ++i) {
-    const auto reason = static_cast<http::BadMessage>(i);
-    if (http::token_of(reason) != bad.reason) continue;
+    const auto reason = static_cast<http::BadMessageReason>(i);
+    if (http::bad_message_name(reason) != bad.reason) continue;
     services_.counters.add(stats::kServerBadRequests, stats::label<stats::BadRequestReason>(reason));
     break;
   }
@@ -75,7 +75,7 @@ std::string_view Worker::on_bad_request(const http::BadRequest& bad, const Socke
 
 void Worker::on_connection_closed(http::ServerConnection& connection) {
   connections_.remove(connection);
-  services_.counters.change(stats::kServerConnections, -1);
+  services_.counters.adjust_gauge(stats::kServerConnections, -1);
   if (draining_ && connections_.size() == 0) loop_->stop();
 }
 

@@ -39,7 +39,7 @@ struct WorkerContext {
   stats::ThreadCounters& counters;
   FaultTableCache faults;
   FaultRandom rng;
-  http::DateCache date;
+  http::HttpDateCache date;
 };
 
 }  // namespace meridian::origin

@@ -13,30 +13,30 @@ namespace meridian::upstream {
 // Reports each attempt of a fetch to the request's AttemptTracer, if it has one.
 class AttemptReporter {
  public:
-  explicit AttemptReporter(const Request& request) : watcher_(request.watcher), tier_(request.tier) {}
+  explicit AttemptReporter(const Request& request) : tracer_(request.tracer), tier_(request.tier) {}
 
   void begin(OutgoingRequest& request) {
-    if (watcher_ == nullptr) return;
-    parent_ = watcher_->begin_attempt();
+    if (tracer_ == nullptr) return;
+    parent_ = tracer_->begin_attempt();
     error_.reset();
     request.set_traceparent(parent_);
   }
   // Records the error that ends the current attempt.
   void record_error(ErrorCode error) { error_ = error; }
   void end(const FetchInfo& info, int status, std::int64_t now_us) {
-    if (watcher_ == nullptr) return;
-    watcher_->end_attempt(parent_, {.target = info.target,
-                                    .tier = tier_,
-                                    .repeats = repeats_++,
-                                    .began_us = info.began_us,
-                                    .ended_us = now_us,
-                                    .phases = info.phases,
-                                    .status = status,
-                                    .error = error_});
+    if (tracer_ == nullptr) return;
+    tracer_->end_attempt(parent_, {.target = info.target,
+                                   .tier = tier_,
+                                   .repeats = repeats_++,
+                                   .began_us = info.began_us,
+                                   .ended_us = now_us,
+                                   .phases = info.phases,
+                                   .status = status,
+                                   .error = error_});
   }
 
  private:
-  const std::shared_ptr<AttemptTracer> watcher_;
+  const std::shared_ptr<AttemptTracer> tracer_;
   const std::string_view tier_;
   http::TraceParent parent_;
   std::optional<ErrorCode> error_;

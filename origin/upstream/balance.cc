@@ -54,8 +54,8 @@ std::size_t RendezvousHashing::pick(std::span<const BalanceCandidate> candidates
   return best;
 }
 
-std::unique_ptr<BalancePolicy> make_balance_policy(GroupOptions::Balance kind) {
-  if (kind == GroupOptions::Balance::kConsistentHash) return std::make_unique<RendezvousHashing>();
+std::unique_ptr<BalancePolicy> make_balance_policy(UpstreamGroupOptions::Balance kind) {
+  if (kind == UpstreamGroupOptions::Balance::kConsistentHash) return std::make_unique<RendezvousHashing>();
   return std::make_unique<PowerOfTwoChoices>();
 }
 

@@ -43,7 +43,7 @@ class RendezvousHashing final : public BalancePolicy {
                    std::uint64_t random) const override;
 };
 
-std::unique_ptr<BalancePolicy> make_balance_policy(GroupOptions::Balance kind);
+std::unique_ptr<BalancePolicy> make_balance_policy(UpstreamGroupOptions::Balance kind);
 
 // A fast pseudo-random generator for load balancing and jitter. Not cryptographically secure.
 class Random {

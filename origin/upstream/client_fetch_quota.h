@@ -15,13 +15,13 @@ class ClientFetchQuota {
   // Fetches on the main connections, by Request::client_connection. Must outlive the objects that refer to
   // it.
   using Counts = std::unordered_map<std::uint64_t, unsigned>;
-  static constexpr unsigned kMaxInMainLane = 6;
+  static constexpr unsigned kMaxInMainClass = 6;
 
   ClientFetchQuota(Counts& counts, std::uint64_t connection) : counts_(counts) {
     if (connection == 0) return;
     unsigned& count = counts_[connection];
-    if (count == kMaxInMainLane) {
-      lane_ = QueueClass::kSide;
+    if (count == kMaxInMainClass) {
+      queue_class_ = QueueClass::kSide;
       return;
     }
     ++count;
@@ -33,12 +33,12 @@ class ClientFetchQuota {
   ClientFetchQuota(const ClientFetchQuota&) = delete;
   ClientFetchQuota& operator=(const ClientFetchQuota&) = delete;
 
-  QueueClass lane() const { return lane_; }
+  QueueClass queue_class() const { return queue_class_; }
 
  private:
   Counts& counts_;
   std::uint64_t counted_ = 0;  // client connection that this fetch is counted for; 0 if not counted
-  QueueClass lane_ = QueueClass::kMain;
+  QueueClass queue_class_ = QueueClass::kMain;
 };
 
 }  // namespace meridian::upstream

@@ -5,12 +5,13 @@ namespace meridian::upstream {
 // `waiter` is accessed only on the waiter's event loop; `queued` and `at` are guarded by the
 // ConcurrencyLimiter mutex.
 struct SlotQueueTicket::QueueEntry {
-  QueueEntry(ConcurrencyLimiter& slots_in, EventLoop& loop_in, SlotWaiter& waiter_in, QueueClass lane_in)
-      : slots(slots_in), loop(loop_in), waiter(&waiter_in), lane(lane_in) {}
+  QueueEntry(ConcurrencyLimiter& slots_in, EventLoop& loop_in, SlotWaiter& waiter_in,
+             QueueClass queue_class_in)
+      : slots(slots_in), loop(loop_in), waiter(&waiter_in), queue_class(queue_class_in) {}
   ConcurrencyLimiter& slots;
   EventLoop& loop;
   SlotWaiter* waiter;
-  const QueueClass lane;
+  const QueueClass queue_class;
   bool queued = true;
   std::list<std::shared_ptr<QueueEntry>>::iterator at;
 };
@@ -24,7 +25,7 @@ struct ConcurrencyLimiter::Grant {
 };
 
 void ConcurrencySlot::reset() {
-  if (slots_ != nullptr) std::exchange(slots_, nullptr)->release(lane_);
+  if (slots_ != nullptr) std::exchange(slots_, nullptr)->release(queue_class_);
 }
 
 void SlotQueueTicket::leave_queue() {
@@ -43,25 +44,26 @@ bool ConcurrencyLimiter::try_increment_running() {
 }
 
 bool ConcurrencyLimiter::side_queue_has_capacity() const {
-  const unsigned most = running_max_.load(std::memory_order_relaxed);
-  return running_in_side_ < most - most / 4;
+  const unsigned max_running = running_max_.load(std::memory_order_relaxed);
+  return running_in_side_ < max_running - max_running / 4;
 }
 
-ConcurrencySlot ConcurrencyLimiter::try_acquire(QueueClass lane) {
+ConcurrencySlot ConcurrencyLimiter::try_acquire(QueueClass queue_class) {
   if (waiting_.load(std::memory_order_seq_cst) != 0) return {};
-  if (lane == QueueClass::kMain)
-    return try_increment_running() ? ConcurrencySlot(this, lane) : ConcurrencySlot();
+  if (queue_class == QueueClass::kMain)
+    return try_increment_running() ? ConcurrencySlot(this, queue_class) : ConcurrencySlot();
   MutexLock lock(mutex_);
   if (!side_queue_has_capacity() || !try_increment_running()) return {};
   ++running_in_side_;
-  return ConcurrencySlot(this, lane);
+  return ConcurrencySlot(this, queue_class);
 }
 
-SlotQueueTicket ConcurrencyLimiter::enqueue_waiter(EventLoop& loop, SlotWaiter& waiter, QueueClass lane) {
+SlotQueueTicket ConcurrencyLimiter::enqueue_waiter(EventLoop& loop, SlotWaiter& waiter,
+                                                   QueueClass queue_class) {
   MutexLock lock(mutex_);
-  Queue& queue = queue_of(lane);
+  Queue& queue = queue_for_class(queue_class);
   if (queue.size() >= waiting_max_) return {};
-  auto entry = std::make_shared<QueueEntry>(*this, loop, waiter, lane);
+  auto entry = std::make_shared<QueueEntry>(*this, loop, waiter, queue_class);
   entry->at = queue.insert(queue.end(), entry);
   waiting_.fetch_add(1, std::memory_order_seq_cst);
   // Check again, because a slot may have been freed before `waiting_` was incremented.
@@ -75,27 +77,27 @@ void ConcurrencyLimiter::set_limit(unsigned running_max) {
   grant_free_slots();
 }
 
-void ConcurrencyLimiter::release(QueueClass lane) {
+void ConcurrencyLimiter::release(QueueClass queue_class) {
   running_.fetch_sub(1, std::memory_order_seq_cst);
-  if (lane == QueueClass::kMain && waiting_.load(std::memory_order_seq_cst) == 0) return;
+  if (queue_class == QueueClass::kMain && waiting_.load(std::memory_order_seq_cst) == 0) return;
   MutexLock lock(mutex_);
-  if (lane == QueueClass::kSide) --running_in_side_;
+  if (queue_class == QueueClass::kSide) --running_in_side_;
   grant_free_slots();
 }
 
 void ConcurrencyLimiter::grant_free_slots() {
   for (;;) {
-    const bool main_waits = !queue_of(QueueClass::kMain).empty();
-    const bool side_waits = !queue_of(QueueClass::kSide).empty() && side_queue_has_capacity();
+    const bool main_waits = !queue_for_class(QueueClass::kMain).empty();
+    const bool side_waits = !queue_for_class(QueueClass::kSide).empty() && side_queue_has_capacity();
     if (!(main_waits || side_waits) || !try_increment_running()) return;
-    const QueueClass lane = side_waits && (!main_waits || last_granted_ == QueueClass::kMain)
-                                ? QueueClass::kSide
-                                : QueueClass::kMain;
-    last_granted_ = lane;
-    if (lane == QueueClass::kSide) ++running_in_side_;
-    Queue& queue = queue_of(lane);
+    const QueueClass queue_class = side_waits && (!main_waits || last_granted_ == QueueClass::kMain)
+                                       ? QueueClass::kSide
+                                       : QueueClass::kMain;
+    last_granted_ = queue_class;
+    if (queue_class == QueueClass::kSide) ++running_in_side_;
+    Queue& queue = queue_for_class(queue_class);
     auto granted = std::make_shared<Grant>(
-        Grant{shared_from_this(), std::move(queue.front()), ConcurrencySlot(this, lane)});
+        Grant{shared_from_this(), std::move(queue.front()), ConcurrencySlot(this, queue_class)});
     queue.pop_front();
     waiting_.fetch_sub(1, std::memory_order_seq_cst);
     granted->place->queued = false;
@@ -111,7 +113,7 @@ void ConcurrencyLimiter::remove_waiter(QueueEntry& entry) {
   if (!entry.queued) return;
   entry.queued = false;
   waiting_.fetch_sub(1, std::memory_order_seq_cst);
-  queue_of(entry.lane).erase(entry.at);
+  queue_for_class(entry.queue_class).erase(entry.at);
 }
 
 }  // namespace meridian::upstream

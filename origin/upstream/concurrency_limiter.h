@@ -24,10 +24,10 @@ class ConcurrencySlot {
  public:
   ConcurrencySlot() = default;
   ConcurrencySlot(ConcurrencySlot&& other) noexcept
-      : slots_(std::exchange(other.slots_, nullptr)), lane_(other.lane_) {}
+      : slots_(std::exchange(other.slots_, nullptr)), queue_class_(other.queue_class_) {}
   ConcurrencySlot& operator=(ConcurrencySlot&& other) noexcept {
     std::swap(slots_, other.slots_);
-    std::swap(lane_, other.lane_);
+    std::swap(queue_class_, other.queue_class_);
     return *this;
   }
   ~ConcurrencySlot() { reset(); }
@@ -36,9 +36,10 @@ class ConcurrencySlot {
 
  private:
   friend class ConcurrencyLimiter;
-  ConcurrencySlot(ConcurrencyLimiter* slots, QueueClass lane) : slots_(slots), lane_(lane) {}
+  ConcurrencySlot(ConcurrencyLimiter* slots, QueueClass queue_class)
+      : slots_(slots), queue_class_(queue_class) {}
   ConcurrencyLimiter* slots_ = nullptr;
-  QueueClass lane_ = QueueClass::kMain;
+  QueueClass queue_class_ = QueueClass::kMain;
 };
 
 // Receives a concurrency slot, on its own event loop, when a slot becomes free.
@@ -84,11 +85,11 @@ class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimite
   ConcurrencyLimiter& operator=(const ConcurrencyLimiter&) = delete;
 
   // Returns an empty slot if all are taken, or others are already waiting.
-  ConcurrencySlot try_acquire(QueueClass lane = QueueClass::kMain) EXCLUDES(mutex_);
+  ConcurrencySlot try_acquire(QueueClass queue_class = QueueClass::kMain) EXCLUDES(mutex_);
   // Queues a waiter. Returns an empty ticket if the queue is full. Never calls on_slot_granted()
   // synchronously.
-  SlotQueueTicket enqueue_waiter(EventLoop& loop, SlotWaiter& waiter, QueueClass lane = QueueClass::kMain)
-      EXCLUDES(mutex_);
+  SlotQueueTicket enqueue_waiter(EventLoop& loop, SlotWaiter& waiter,
+                                 QueueClass queue_class = QueueClass::kMain) EXCLUDES(mutex_);
 
   // Changes the concurrency limit. Running requests continue; a higher limit starts waiting requests.
   void set_limit(unsigned running_max) EXCLUDES(mutex_);
@@ -104,9 +105,11 @@ class ConcurrencyLimiter : public std::enable_shared_from_this<ConcurrencyLimite
   struct Grant;
 
   bool try_increment_running();
-  void release(QueueClass lane) EXCLUDES(mutex_);
+  void release(QueueClass queue_class) EXCLUDES(mutex_);
   bool side_queue_has_capacity() const REQUIRES(mutex_);
-  Queue& queue_of(QueueClass lane) REQUIRES(mutex_) { return queues_[static_cast<std::size_t>(lane)]; }
+  Queue& queue_for_class(QueueClass queue_class) REQUIRES(mutex_) {
+    return queues_[static_cast<std::size_t>(queue_class)];
+  }
   void grant_free_slots() REQUIRES(mutex_);
   void remove_waiter(QueueEntry& entry) EXCLUDES(mutex_);
 

@@ -12,11 +12,11 @@ constexpr std::int64_t kLongFaultRetryMs = 5000;
 }  // namespace
 
 void ConnectProber::start() {
-  Reachability& reachability = core_.shared().reachability();
-  if (!reachability.claim_probe(core_.loop().now_ms())) return;
+  GroupReachability& reachability = core_.shared().reachability();
+  if (!reachability.try_claim_probe(core_.loop().now_ms())) return;
   is_running_ = true;
   started_ms_ = core_.loop().now_ms();
-  if (reachability.fault() == NetworkPathFault::kNoConnection) return timer_.arm(Reachability::kRetryMs);
+  if (reachability.fault() == NetworkPathFault::kNoConnection) return timer_.arm(GroupReachability::kRetryMs);
   connect();
 }
 
@@ -32,12 +32,12 @@ void ConnectProber::connect() {
     shared.target(i).counters().connects.fetch_add(1, std::memory_order_relaxed);
     connectors_.push_back(std::make_unique<Connector>(
         core_.loop(), core_.resolver(), shared.target(i), shared.tls(), core_.options(),
-        [this](const Result<std::unique_ptr<Stream>>& stream) { on_result(stream.has_value()); }));
+        [this](const Result<std::unique_ptr<Stream>>& stream) { on_connect_result(stream.has_value()); }));
   }
 }
 
-void ConnectProber::on_result(bool is_connected) {
-  Reachability& reachability = core_.shared().reachability();
+void ConnectProber::on_connect_result(bool is_connected) {
+  GroupReachability& reachability = core_.shared().reachability();
   if (is_connected) {
     reachability.record_connected();
     return stop();
@@ -46,7 +46,7 @@ void ConnectProber::on_result(bool is_connected) {
   connectors_.clear();
   const std::int64_t now_ms = core_.loop().now_ms();
   reachability.record_fault(NetworkPathFault::kNoConnection, now_ms);
-  timer_.arm(now_ms - started_ms_ < kLongFaultMs ? Reachability::kRetryMs : kLongFaultRetryMs);
+  timer_.arm(now_ms - started_ms_ < kLongFaultMs ? GroupReachability::kRetryMs : kLongFaultRetryMs);
 }
 
 void ConnectProber::stop() {

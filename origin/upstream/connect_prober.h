@@ -26,7 +26,7 @@ class ConnectProber {
  private:
   void on_timer();
   void connect();
-  void on_result(bool is_connected);
+  void on_connect_result(bool is_connected);
   void stop();
 
   WorkerGroupState& core_;

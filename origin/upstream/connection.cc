@@ -16,7 +16,7 @@ constexpr int kMaxReadsPerEvent = 4;
 // Parses a Keep-Alive value such as "timeout=5, max=100" and returns the timeout in milliseconds.
 std::optional<std::int64_t> keep_alive_timeout_ms(std::string_view value) {
   std::optional<std::int64_t> found;
-  http::for_each_member(value, [&found](std::string_view member) {
+  http::for_each_list_member(value, [&found](std::string_view member) {
     constexpr std::string_view kName = "timeout=";
     if (member.size() <= kName.size() || !http::equals_ignoring_case(member.substr(0, kName.size()), kName))
       return true;
@@ -36,29 +36,29 @@ bool begins_with_settings(std::string_view bytes) {
 
 }  // namespace
 
-Connection::Connection(EventLoop& loop, ReadBufferPool& blocks, std::unique_ptr<Stream> stream,
-                       const http::HeadLimits& limits)
+Http1OriginConnection::Http1OriginConnection(EventLoop& loop, ReadBufferPool& blocks,
+                                             std::unique_ptr<Stream> stream, const http::HeadLimits& limits)
     : blocks_(blocks),
       stream_(std::move(stream)),
       limits_(limits),
       batched_(loop, *stream_, *this),
       deadline_(loop, [this] { on_deadline(); }),
       resumed_(loop, [this] { on_resumed(); }),
-      chunks_(limits, http::SizePadding::kSkip) {
+      chunks_(limits, http::ChunkSizePadding::kSkip) {
   stream_->set_handler(this);
 }
 
-void Connection::begin(const Exchange& exchange) {
+void Http1OriginConnection::begin(const Exchange& exchange) {
   DCHECK(phase_ == Phase::kIdle);
   exchange_ = exchange;
   idle_owner_ = nullptr;
   phase_ = Phase::kHead;
   paused_ = received_ = is_full_ = false;
   informational_ = 0;
-  send_more();
+  send_pending_request_data();
 }
 
-void Connection::send_more() {
+void Http1OriginConnection::send_pending_request_data() {
   if (phase_ == Phase::kIdle) return;
   if (batched_.can_batch() && !is_full_ && !exchange_.request->unsent_head().empty()) {
     return batched_.schedule();  // continues in on_sent()
@@ -69,7 +69,7 @@ void Connection::send_more() {
   update_timeout();
 }
 
-void Connection::on_sent(const IoResult& result) {
+void Http1OriginConnection::on_sent(const IoResult& result) {
   is_full_ = result.kind == IoResult::Kind::kWouldBlock;
   exchange_.request->record_write_result(result);
   update_poll_events();
@@ -77,13 +77,13 @@ void Connection::on_sent(const IoResult& result) {
   exchange_.callbacks->on_request_progress();
 }
 
-void Connection::update_poll_events() {
+void Http1OriginConnection::update_poll_events() {
   const bool blocked = exchange_.request->progress() == OutgoingRequest::Progress::kBlocked;
   stream_->set_interest(!paused_, blocked && !batched_.scheduled());
 }
 
 // Arms the response timeout, or cancels it while reading is paused.
-void Connection::update_timeout() {
+void Http1OriginConnection::update_timeout() {
   const bool has_head = phase_ != Phase::kHead;
   const std::optional<std::int64_t> wait_ms = current_timeout_ms(exchange_, has_head);
   if (paused_ || (has_head && event_stream_) || !wait_ms)
@@ -92,14 +92,14 @@ void Connection::update_timeout() {
     deadline_.arm(*wait_ms);
 }
 
-void Connection::pause() {
+void Http1OriginConnection::pause() {
   if (phase_ == Phase::kIdle || paused_) return;
   paused_ = true;
   update_poll_events();
   update_timeout();
 }
 
-void Connection::resume() {
+void Http1OriginConnection::resume() {
   if (phase_ == Phase::kIdle || !paused_) return;
   paused_ = false;
   update_poll_events();
@@ -107,38 +107,38 @@ void Connection::resume() {
   if (!unparsed_bytes().empty()) resumed_.schedule();
 }
 
-void Connection::on_resumed() {
+void Http1OriginConnection::on_resumed() {
   if (phase_ == Phase::kIdle || paused_) return;
-  if (parse_buffered() == Flow::kContinue) release_empty_buffer();
+  if (parse_buffered_bytes() == Flow::kContinue) release_empty_buffer();
 }
 
-void Connection::go_idle(IdleConnectionOwner& owner, std::int64_t timeout_ms) {
+void Http1OriginConnection::enter_idle_state(IdleConnectionOwner& owner, std::int64_t timeout_ms) {
   DCHECK(phase_ == Phase::kIdle);
   idle_owner_ = &owner;
   stream_->set_interest(true, false);
   deadline_.arm(timeout_ms);
 }
 
-std::unique_ptr<Stream> Connection::release_stream() {
+std::unique_ptr<Stream> Http1OriginConnection::release_stream() {
   stream_->set_interest(false, false);
   stream_->set_handler(nullptr);
   return std::move(stream_);
 }
 
-void Connection::on_writable() {
+void Http1OriginConnection::on_writable() {
   if (phase_ == Phase::kIdle) return;
-  send_more();
+  send_pending_request_data();
   exchange_.callbacks->on_request_progress();
 }
 
-void Connection::on_readable() {
+void Http1OriginConnection::on_readable() {
   if (phase_ == Phase::kIdle) {
     if (idle_owner_ != nullptr) idle_owner_->on_connection_unusable(*this);
     return;
   }
   // The socket may become readable before on_resumed() runs. Buffered bytes precede anything that a read
   // reports, including the end of the stream.
-  if (parse_buffered() == Flow::kStop) return;
+  if (parse_buffered_bytes() == Flow::kStop) return;
   for (int i = 0; i < kMaxReadsPerEvent && !paused_; ++i) {
     ensure_read_buffer();
     const std::size_t asked = read_buffer_.free_bytes();
@@ -147,25 +147,25 @@ void Connection::on_readable() {
     if (result.kind != IoResult::Kind::kOk) return on_eof_or_error(result);
     received_ = true;
     read_buffer_.used += result.bytes;
-    if (parse_buffered() == Flow::kStop) return;
+    if (parse_buffered_bytes() == Flow::kStop) return;
     if (phase_ != Phase::kHead) update_timeout();
     if (result.bytes < asked) break;
   }
   release_empty_buffer();
 }
 
-void Connection::on_deadline() {
+void Http1OriginConnection::on_deadline() {
   if (phase_ == Phase::kIdle) {
     if (idle_owner_ != nullptr) idle_owner_->on_connection_unusable(*this);
     return;
   }
-  fail(ErrorCode::kTimeout, timeout_reason(exchange_, phase_ != Phase::kHead));
+  fail(ErrorCode::kTimeout, timeout_error_message(exchange_, phase_ != Phase::kHead));
 }
 
-void Connection::on_eof_or_error(const IoResult& result) {
+void Http1OriginConnection::on_eof_or_error(const IoResult& result) {
   const bool clean = result.kind == IoResult::Kind::kEof;
   // Only a clean EOF completes a close-delimited body (RFC 9112 section 9.8).
-  if (clean && phase_ == Phase::kUntilClose) return complete(http::FieldList());
+  if (clean && phase_ == Phase::kUntilClose) return complete_response(http::FieldList());
   if (!received_) {
     fail(ErrorCode::kClosed,
          clean ? "closed the connection without a response" : "reset the connection before a response");
@@ -178,7 +178,7 @@ void Connection::on_eof_or_error(const IoResult& result) {
 
 // --- Read buffer management
 
-void Connection::ensure_read_buffer() {
+void Http1OriginConnection::ensure_read_buffer() {
   if (!read_buffer_.block) {
     read_buffer_ = blocks_.acquire();
     begin_ = read_buffer_.used;
@@ -199,7 +199,7 @@ void Connection::ensure_read_buffer() {
 }
 
 // Replaces the first `instead_of` unparsed bytes with `head`, in a new buffer.
-void Connection::replace_buffered_head(std::string_view head, std::size_t instead_of) {
+void Http1OriginConnection::replace_buffered_head(std::string_view head, std::size_t instead_of) {
   const std::string_view rest = unparsed_bytes().substr(instead_of);
   const std::size_t size = head.size() + rest.size();
   ReadBuffer buffer{Block::allocate(std::max(ReadBufferPool::kBlockBytes, 2 * size)), size};
@@ -211,7 +211,7 @@ void Connection::replace_buffered_head(std::string_view head, std::size_t instea
 
 // Returns an empty read buffer to the pool, except in the middle of a body, so that a large body occupies its
 // own blocks.
-void Connection::release_empty_buffer() {
+void Http1OriginConnection::release_empty_buffer() {
   if (!read_buffer_.block || !unparsed_bytes().empty()) return;
   if (phase_ != Phase::kIdle && phase_ != Phase::kHead) return;
   blocks_.recycle(std::move(read_buffer_));
@@ -221,7 +221,7 @@ void Connection::release_empty_buffer() {
 
 // --- Response parsing
 
-Connection::Flow Connection::parse_buffered() {
+Http1OriginConnection::Flow Http1OriginConnection::parse_buffered_bytes() {
   bool progress = true;
   while (progress && !paused_ && !unparsed_bytes().empty()) {
     progress = false;
@@ -230,15 +230,15 @@ Connection::Flow Connection::parse_buffered() {
   return Flow::kContinue;
 }
 
-Connection::Flow Connection::parse_step(bool& progress) {
+Http1OriginConnection::Flow Http1OriginConnection::parse_step(bool& progress) {
   switch (phase_) {
     case Phase::kHead:
-      return read_head(progress);
+      return read_response_head(progress);
     case Phase::kLength:
     case Phase::kUntilClose:
       return read_unchunked_body(progress);
     case Phase::kChunked:
-      return read_chunked(progress);
+      return read_chunked_body(progress);
     case Phase::kIdle:
       break;
   }
@@ -246,7 +246,7 @@ Connection::Flow Connection::parse_step(bool& progress) {
 }
 
 // Repairs common syntax errors in a response head, which other proxies also tolerate.
-void Connection::repair_response_head(http::ParseResult& parsed) {
+void Http1OriginConnection::repair_response_head(http::ParseResult& parsed) {
   std::string text;
   const http::HeadRepairResult mended = http::repair_response_head(unparsed_bytes(), parsed, limits_, text);
   if (mended.state == http::ParseState::kBad) return;
@@ -257,7 +257,7 @@ void Connection::repair_response_head(http::ParseResult& parsed) {
   if (mended.dropped > 0) exchange_.callbacks->on_header_lines_dropped(mended.dropped);
 }
 
-Connection::Flow Connection::read_head(bool& progress) {
+Http1OriginConnection::Flow Http1OriginConnection::read_response_head(bool& progress) {
   if (begins_with_settings(unparsed_bytes()))
     return fail(ErrorCode::kInvalid, "speaks HTTP/2 alone; set `grpc` or `upstream.http2` for the site");
   http::ParseResult parsed = http::parse_response_head(unparsed_bytes(), limits_, head_);
@@ -274,7 +274,7 @@ Connection::Flow Connection::read_head(bool& progress) {
 }
 
 // Delivers a 1xx response. The head stays valid even if the callback destroys this connection.
-Connection::Flow Connection::handle_informational() {
+Http1OriginConnection::Flow Http1OriginConnection::handle_informational() {
   if (++informational_ > exchange_.interim_responses)
     return fail(ErrorCode::kTooLarge, "sent too many interim responses");
   update_timeout();
@@ -286,7 +286,7 @@ Connection::Flow Connection::handle_informational() {
   return scope.alive() ? Flow::kContinue : Flow::kStop;
 }
 
-Connection::Flow Connection::switch_protocols() {
+Http1OriginConnection::Flow Http1OriginConnection::switch_protocols() {
   if (!exchange_.upgrade) return fail(ErrorCode::kInvalid, "switched protocols without being asked");
   if (exchange_.request->progress() != OutgoingRequest::Progress::kAllSent)
     return fail(ErrorCode::kInvalid, "switched protocols before it had the whole request");
@@ -300,19 +300,19 @@ Connection::Flow Connection::switch_protocols() {
   return Flow::kStop;
 }
 
-Connection::Flow Connection::handle_final_head() {
-  http::Framing framing;
-  const http::ParseResult framed = http::response_framing(head_, exchange_.is_head_request, framing);
+Http1OriginConnection::Flow Http1OriginConnection::handle_final_head() {
+  http::MessageFraming framing;
+  const http::ParseResult framed = http::parse_response_framing(head_, exchange_.is_head_request, framing);
   if (framed.state == http::ParseState::kBad) {
     return fail(ErrorCode::kInvalid,
                 "sent a response whose length is ambiguous: " + std::string(framed.reason));
   }
-  using Kind = http::Framing::Kind;
+  using Kind = http::MessageFraming::Kind;
   // A 204 that declares a body may send it later, where it would be parsed as the next response.
   const bool has_stray_body =
       head_.status == 204 && (framing.length > 0 || head_.fields.has(http::FieldId::kTransferEncoding));
   keep_alive_ = framing.keep_alive && framing.kind != Kind::kUntilClose && !has_stray_body;
-  record_keep_alive();
+  record_keep_alive_timeout();
   const bool no_body = framing.kind == Kind::kNone || (framing.kind == Kind::kLength && framing.length == 0);
   phase_ = framing.kind == Kind::kChunked      ? Phase::kChunked
            : framing.kind == Kind::kUntilClose ? Phase::kUntilClose
@@ -334,18 +334,18 @@ Connection::Flow Connection::handle_final_head() {
   }
   head_ = std::move(head);
   if (!no_body) return Flow::kContinue;
-  complete(http::FieldList());
+  complete_response(http::FieldList());
   return Flow::kStop;
 }
 
-void Connection::record_keep_alive() {
+void Http1OriginConnection::record_keep_alive_timeout() {
   keep_alive_ms_.reset();
   if (head_.fields.has(http::FieldId::kKeepAlive)) {
     keep_alive_ms_ = keep_alive_timeout_ms(head_.fields.value(http::FieldId::kKeepAlive));
   }
 }
 
-Connection::Flow Connection::read_unchunked_body(bool& progress) {
+Http1OriginConnection::Flow Http1OriginConnection::read_unchunked_body(bool& progress) {
   progress = true;
   std::string_view bytes = unparsed_bytes();
   if (phase_ == Phase::kLength) {
@@ -355,11 +355,11 @@ Connection::Flow Connection::read_unchunked_body(bool& progress) {
   begin_ += bytes.size();
   if (deliver_body(bytes) == Flow::kStop) return Flow::kStop;
   if (phase_ != Phase::kLength || left_ != 0) return Flow::kContinue;
-  complete(http::FieldList());
+  complete_response(http::FieldList());
   return Flow::kStop;
 }
 
-Connection::Flow Connection::read_chunked(bool& progress) {
+Http1OriginConnection::Flow Http1OriginConnection::read_chunked_body(bool& progress) {
   const http::ChunkDecoder::Step step = chunks_.decode_next(unparsed_bytes());
   if (step.state == http::ParseState::kBad) {
     return fail(ErrorCode::kInvalid, "sent a malformed chunk: " + std::string(step.reason));
@@ -368,18 +368,18 @@ Connection::Flow Connection::read_chunked(bool& progress) {
   begin_ += step.consumed;
   if (!step.data.empty() && deliver_body(step.data) == Flow::kStop) return Flow::kStop;
   if (step.state != http::ParseState::kDone) return Flow::kContinue;
-  complete(chunks_.trailers());
+  complete_response(chunks_.trailers());
   return Flow::kStop;
 }
 
-Connection::Flow Connection::deliver_body(std::string_view bytes) {
+Http1OriginConnection::Flow Http1OriginConnection::deliver_body(std::string_view bytes) {
   const DestructionGuard::Scope scope(life_);
   exchange_.callbacks->on_body(
       SharedBytes{Ref<const RefCounted>(read_buffer_.block), bytes.data(), bytes.size()});
   return scope.alive() ? Flow::kContinue : Flow::kStop;
 }
 
-void Connection::complete(const http::FieldList& trailers) {
+void Http1OriginConnection::complete_response(const http::FieldList& trailers) {
   const http::FieldList kept = trailers;
   const Ref<Block> keep = kept.empty() ? Ref<Block>() : read_buffer_.block;
   // Do not reuse the connection after unexpected bytes or an incompletely sent request.
@@ -392,14 +392,14 @@ void Connection::complete(const http::FieldList& trailers) {
   user->on_complete(kept, reusable);
 }
 
-void Connection::end_exchange() {
+void Http1OriginConnection::end_exchange() {
   batched_.cancel();
   exchange_ = {};
   phase_ = Phase::kIdle;
   deadline_.cancel();
 }
 
-Connection::Flow Connection::fail(ErrorCode code, std::string what) {
+Http1OriginConnection::Flow Http1OriginConnection::fail(ErrorCode code, std::string what) {
   ExchangeCallbacks* user = exchange_.callbacks;
   const bool retryable =
       code == ErrorCode::kClosed || code == ErrorCode::kTimeout || code == ErrorCode::kInvalid;

@@ -16,13 +16,13 @@
 
 namespace meridian::upstream {
 
-class Connection;
+class Http1OriginConnection;
 
 // Owner of idle connections. Notified when a connection becomes unusable (closed by the peer, unexpected
 // bytes, or idle timeout), and must then destroy it.
 class IdleConnectionOwner {
  public:
-  virtual void on_connection_unusable(Connection& connection) = 0;
+  virtual void on_connection_unusable(Http1OriginConnection& connection) = 0;
 
  protected:
   ~IdleConnectionOwner() = default;
@@ -30,20 +30,22 @@ class IdleConnectionOwner {
 
 // A client-side HTTP/1.1 connection to an origin, running one exchange at a time. Parses responses in place
 // and delivers the body as zero-copy views of the read buffer. Owns its stream; used on one event loop.
-class Connection final : public ExchangeTransport, private StreamHandler, private BatchedSend::Owner {
+class Http1OriginConnection final : public ExchangeTransport,
+                                    private StreamHandler,
+                                    private BatchedSend::Owner {
  public:
-  Connection(EventLoop& loop, ReadBufferPool& blocks, std::unique_ptr<Stream> stream,
-             const http::HeadLimits& limits);
-  Connection(const Connection&) = delete;
-  Connection& operator=(const Connection&) = delete;
+  Http1OriginConnection(EventLoop& loop, ReadBufferPool& blocks, std::unique_ptr<Stream> stream,
+                        const http::HeadLimits& limits);
+  Http1OriginConnection(const Http1OriginConnection&) = delete;
+  Http1OriginConnection& operator=(const Http1OriginConnection&) = delete;
 
   void begin(const Exchange& exchange) override;
-  void send_more() override;
+  void send_pending_request_data() override;
   void pause() override;
   void resume() override;
-  void go_idle(IdleConnectionOwner& owner, std::int64_t timeout_ms);
+  void enter_idle_state(IdleConnectionOwner& owner, std::int64_t timeout_ms);
   // Returns true if the peer sent data or disconnected while the connection was idle. Costs a system call.
-  bool stale() const { return stream_->stale(); }
+  bool is_stale() const { return stream_->is_unfit_for_reuse(); }
 
   Stream& stream() { return *stream_; }
   // Releases the underlying stream to the caller. Call after on_protocol_switched().
@@ -69,21 +71,21 @@ class Connection final : public ExchangeTransport, private StreamHandler, privat
   std::string_view unparsed_bytes() const {
     return {read_buffer_.block ? read_buffer_.block->data() + begin_ : nullptr, read_buffer_.used - begin_};
   }
-  Flow parse_buffered();
+  Flow parse_buffered_bytes();
   Flow parse_step(bool& progress);
-  Flow read_head(bool& progress);
+  Flow read_response_head(bool& progress);
   void repair_response_head(http::ParseResult& parsed);
   Flow handle_final_head();
   Flow handle_informational();
   Flow switch_protocols();
   Flow read_unchunked_body(bool& progress);
-  Flow read_chunked(bool& progress);
+  Flow read_chunked_body(bool& progress);
   Flow deliver_body(std::string_view bytes);
-  void complete(const http::FieldList& trailers);
+  void complete_response(const http::FieldList& trailers);
   void end_exchange();
   Flow fail(ErrorCode code, std::string what);
   void on_eof_or_error(const IoResult& result);
-  void record_keep_alive();
+  void record_keep_alive_timeout();
 
   void update_timeout();
   void update_poll_events();

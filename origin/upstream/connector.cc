@@ -7,13 +7,13 @@
 
 namespace meridian::upstream {
 
-Connector::Connector(EventLoop& loop, Resolver& resolver, SharedTarget& target,
-                     std::shared_ptr<TlsClientContext> tls, const GroupOptions& group, Done done)
+Connector::Connector(EventLoop& loop, Resolver& resolver, SharedTargetState& target,
+                     std::shared_ptr<TlsClientContext> tls, const UpstreamGroupOptions& group, Done done)
     : loop_(loop),
       target_(target),
       tls_(std::move(tls)),
       deadline_ms_(loop.now_ms() + group.connect_timeout_ms),
-      reach_(group.allowed_addresses),
+      address_rules_(group.allowed_addresses),
       source_(group.source),
       done_(std::move(done)),
       deadline_(loop,
@@ -35,7 +35,7 @@ void Connector::on_resolved(Result<std::vector<SocketAddress>> addresses) {
   is_resolved_ = true;
   if (addresses) {
     addresses_ = *std::move(addresses);
-    if (reach_ != nullptr) remove_forbidden_addresses();
+    if (address_rules_ != nullptr) remove_forbidden_addresses();
   } else {
     last_error_ = std::move(addresses.error());
   }
@@ -44,7 +44,7 @@ void Connector::on_resolved(Result<std::vector<SocketAddress>> addresses) {
 
 void Connector::remove_forbidden_addresses() {
   std::erase_if(addresses_, [this](const SocketAddress& address) {
-    const std::string_view refusal = reach_->refusal_reason(address);
+    const std::string_view refusal = address_rules_->refusal_reason(address);
     if (refusal.empty()) return false;
     last_error_ = {ErrorCode::kRefused, ErrorSource::kOrigin, false,
                    "is not allowed: " + address.to_string() + " " + std::string(refusal)};
@@ -64,8 +64,9 @@ void Connector::open() {
     options.tls = tls_;
     options.server_name = target_.server_name();
   }
-  operation_ = connect_any(loop_, std::move(addresses_), options, target_.unanswered_addresses(),
-                           [this](Result<std::unique_ptr<Stream>> stream) { finish(std::move(stream)); });
+  operation_ =
+      connect_to_any_address(loop_, std::move(addresses_), options, target_.unanswered_addresses(),
+                             [this](Result<std::unique_ptr<Stream>> stream) { finish(std::move(stream)); });
 }
 
 void Connector::finish(Result<std::unique_ptr<Stream>> result) {

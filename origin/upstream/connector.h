@@ -22,8 +22,8 @@ class Connector {
  public:
   using Done = std::function<void(Result<std::unique_ptr<Stream>>)>;
   // `done` is called once, never inside the constructor; it may destroy the connector.
-  Connector(EventLoop& loop, Resolver& resolver, SharedTarget& target, std::shared_ptr<TlsClientContext> tls,
-            const GroupOptions& group, Done done);
+  Connector(EventLoop& loop, Resolver& resolver, SharedTargetState& target,
+            std::shared_ptr<TlsClientContext> tls, const UpstreamGroupOptions& group, Done done);
   Connector(const Connector&) = delete;
   Connector& operator=(const Connector&) = delete;
 
@@ -38,10 +38,10 @@ class Connector {
   void finish(Result<std::unique_ptr<Stream>> result);
 
   EventLoop& loop_;
-  SharedTarget& target_;
+  SharedTargetState& target_;
   const std::shared_ptr<TlsClientContext> tls_;
   const std::int64_t deadline_ms_;
-  const std::shared_ptr<const OutboundAddressRules> reach_;
+  const std::shared_ptr<const OutboundAddressRules> address_rules_;
   const SocketAddress source_;
   Done done_;
   Timer deadline_;

@@ -23,7 +23,7 @@ std::optional<std::int64_t> current_timeout_ms(const ExchangeTransport::Exchange
   return waits_for_first ? exchange.timeouts.first_byte_ms : exchange.timeouts.between_bytes_ms;
 }
 
-const char* timeout_reason(const ExchangeTransport::Exchange& exchange, bool has_head) {
+const char* timeout_error_message(const ExchangeTransport::Exchange& exchange, bool has_head) {
   if (exchange.request->progress() == OutgoingRequest::Progress::kBlocked)
     return "stopped reading the request";
   return has_head ? "stopped sending in the middle of a response" : "did not respond in time";

@@ -65,14 +65,14 @@ class ExchangeTransport {
     // Maximum number of 1xx responses before the final response. More indicate an attack or a bug.
     unsigned interim_responses = 32;
     // The next two fields apply to HTTP/2 only; see Request.
-    bool takes_trailers = false;
+    bool accepts_trailers = false;
     std::optional<GrpcCall> call = {};
   };
   virtual ~ExchangeTransport() = default;
   // Starts the exchange and sends the available part of the request. Invokes no callbacks.
   virtual void begin(const Exchange& exchange) = 0;
   // Sends newly available request data. Invokes no callbacks.
-  virtual void send_more() = 0;
+  virtual void send_pending_request_data() = 0;
   // Suspends on_body() callbacks until resume(), applying backpressure to the origin.
   virtual void pause() = 0;
   virtual void resume() = 0;
@@ -88,6 +88,6 @@ bool is_event_stream(const http::ResponseHead& head);
 // request body.
 std::optional<std::int64_t> current_timeout_ms(const ExchangeTransport::Exchange& exchange, bool has_head);
 // Returns the error message for an expired current_timeout_ms() timeout.
-const char* timeout_reason(const ExchangeTransport::Exchange& exchange, bool has_head);
+const char* timeout_error_message(const ExchangeTransport::Exchange& exchange, bool has_head);
 
 }  // namespace meridian::upstream

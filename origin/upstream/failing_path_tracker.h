@@ -9,13 +9,13 @@ namespace meridian::upstream {
 // unhealthy. While only one path fails, only its first failure counts against the server. After `failures`
 // consecutive failures over at least `span_ms`, requests for that path avoid the target for `open_ms`. Paths
 // are nonzero hashes. Thread-safe and lock-free, so concurrent failures may be undercounted.
-class FailingPathTracker {
+class FailingUrlPathTracker {
  public:
-  FailingPathTracker(unsigned failures, std::int64_t span_ms, std::int64_t open_ms)
+  FailingUrlPathTracker(unsigned failures, std::int64_t span_ms, std::int64_t open_ms)
       : limit_(failures), span_ms_(span_ms), open_ms_(open_ms) {}
 
   bool has_failing_path() const { return path_.load(std::memory_order_relaxed) != 0; }
-  bool is_avoided(std::uint64_t path, std::int64_t now_ms) const {
+  bool should_avoid_path(std::uint64_t path, std::int64_t now_ms) const {
     return path_.load(std::memory_order_relaxed) == path &&
            now_ms < until_ms_.load(std::memory_order_relaxed);
   }

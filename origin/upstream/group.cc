@@ -16,11 +16,11 @@ class WorkerGroup final : public UpstreamGroup {
   WorkerGroup(const WorkerGroup&) = delete;
   WorkerGroup& operator=(const WorkerGroup&) = delete;
 
-  std::unique_ptr<Fetch> start(const Request& request, FetchHandler& handler) override {
+  std::unique_ptr<Fetch> start_fetch(const Request& request, FetchHandler& handler) override {
     return std::make_unique<RunningFetch>(core_, request, handler);
   }
-  const GroupOptions& options() const override { return core_->options(); }
-  void probe() override {
+  const UpstreamGroupOptions& options() const override { return core_->options(); }
+  void probe_connectivity() override {
     if (!prober_) prober_ = std::make_unique<ConnectProber>(*core_);
     prober_->start();
   }

@@ -35,7 +35,7 @@ Error speaks_no_http2() {
           "does not speak HTTP/2; turn it on there, or turn off `upstream.http2` and `grpc` here"};
 }
 
-ExchangeFailure::Processing work_before_reset(std::uint32_t code) {
+ExchangeFailure::Processing processing_for_reset_code(std::uint32_t code) {
   if (code == NGHTTP2_REFUSED_STREAM) return ExchangeFailure::Processing::kRefused;
   return code == NGHTTP2_ENHANCE_YOUR_CALM ? ExchangeFailure::Processing::kUnknown
                                            : ExchangeFailure::Processing::kMaybeProcessed;
@@ -52,7 +52,7 @@ H2Connection::H2Connection(const Context& setting, std::unique_ptr<Stream> strea
       window_(kConnectionWindowBytes, kConnectionWindowBytes),
       probed_us_(setting.loop.now_us()),
       timer_(setting.loop, [this] { on_timer(); }),
-      deferred_flush_(setting.loop, [this] { flush_and_notify(); }) {
+      deferred_flush_(setting.loop, [this] { flush_and_notify_owner(); }) {
   const nghttp2_settings_entry ours[] = {{NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
                                          {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kFirstWindowBytes}};
   nghttp2_submit_settings(session_.get(), NGHTTP2_FLAG_NONE, ours, std::size(ours));
@@ -87,15 +87,15 @@ std::size_t H2Connection::max_window_bytes() const {
   return static_cast<std::size_t>(std::min(path_bytes, options().window_bytes));
 }
 
-void H2Connection::attach(H2Stream& stream) {
+void H2Connection::attach_stream(H2Stream& stream) {
   streams_.push_back(&stream);
   if (streams_.size() == 1 && !probed_us_) restart_timeout();
 }
 
-void H2Connection::detach(H2Stream& stream, bool is_unanswered) {
+void H2Connection::detach_stream(H2Stream& stream, bool is_unanswered) {
   std::erase(streams_, &stream);
   // Reset the stream if it is still open at the origin.
-  if (find(stream.id()) != nullptr) {
+  if (find_stream(stream.id()) != nullptr) {
     stream_entries_[stream.id()]->stream = nullptr;
     nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, stream.id(), NGHTTP2_CANCEL);
     // Probe only after a period of silence, because servers rate-limit their replies to probes.
@@ -106,14 +106,15 @@ void H2Connection::detach(H2Stream& stream, bool is_unanswered) {
   deferred_flush_.schedule();
 }
 
-H2Stream* H2Connection::find(std::int32_t id) const {
+H2Stream* H2Connection::find_stream(std::int32_t id) const {
   const auto found = stream_entries_.find(id);
   return found == stream_entries_.end() ? nullptr : found->second->stream;
 }
 
 // --- Sending
 
-std::int32_t H2Connection::submit(H2Stream& stream, const http::h2::HeaderNvList& fields, bool has_body) {
+std::int32_t H2Connection::submit_request(H2Stream& stream, const http::h2::HeaderNvList& fields,
+                                          bool has_body) {
   auto entry = std::make_unique<StreamEntry>();
   entry->session = session_.get();
   entry->stream = &stream;
@@ -133,13 +134,13 @@ http::h2::BodySource::NextChunk H2Connection::StreamEntry::peek_next_chunk(std::
   const bool has_trailers = piece.is_last && !stream->request_trailers().empty();
   if (has_trailers) {
     http::h2::HeaderNvList& trailers = http::h2::scratch_header_list();
-    trailers.add_block(stream->request_trailers());
+    trailers.add_header_block(stream->request_trailers());
     nghttp2_submit_trailer(session, stream->id(), trailers.data(), trailers.size());
   }
   return {offered.size(), piece.is_last, has_trailers};
 }
 
-void H2Connection::resume_body(std::int32_t id) {
+void H2Connection::resume_request_body(std::int32_t id) {
   nghttp2_session_resume_data(session_.get(), id);
   deferred_flush_.schedule();
 }
@@ -152,12 +153,12 @@ void H2Connection::send_window_update(std::int32_t id, const http::h2::ReceiveWi
 void H2Connection::on_frame_sent(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_GOAWAY && frame.goaway.error_code != NGHTTP2_NO_ERROR)
     fault_ = broke_protocol(nghttp2_http2_strerror(frame.goaway.error_code));
-  H2Stream* const stream = frame.hd.type == NGHTTP2_HEADERS ? find(frame.hd.stream_id) : nullptr;
+  H2Stream* const stream = frame.hd.type == NGHTTP2_HEADERS ? find_stream(frame.hd.stream_id) : nullptr;
   if (stream != nullptr) stream->on_head_sent();
 }
 
 // Writes the frames submitted in this event loop iteration, then notifies the owner of state changes.
-void H2Connection::flush_and_notify() {
+void H2Connection::flush_and_notify_owner() {
   IoResult::Kind written = IoResult::Kind::kOk;
   for (bool has_more = !is_unwritable_; has_more && written == IoResult::Kind::kOk;) {
     has_more = session_.serialize_frames(kUnsentBodyBytes);
@@ -224,12 +225,12 @@ std::optional<Error> H2Connection::receive(ReadBuffer& buffer) {
 }
 
 bool H2Connection::on_field(const nghttp2_frame& frame, std::string_view name, std::string_view value) {
-  if (H2Stream* const stream = find(frame.hd.stream_id)) stream->on_field(name, value);
+  if (H2Stream* const stream = find_stream(frame.hd.stream_id)) stream->on_field(name, value);
   return true;
 }
 
 void H2Connection::on_data(std::int32_t id, std::string_view bytes) {
-  if (H2Stream* const stream = find(id)) stream->on_data(bytes);
+  if (H2Stream* const stream = find_stream(id)) stream->on_data(bytes);
 }
 
 void H2Connection::on_frame(const nghttp2_frame& frame) {
@@ -238,7 +239,7 @@ void H2Connection::on_frame(const nghttp2_frame& frame) {
     const std::int64_t took_us = loop().now_us() - *std::exchange(probed_us_, std::nullopt);
     round_trip_us_ = std::min(round_trip_us_.value_or(took_us), took_us);
   }
-  H2Stream* const stream = find(frame.hd.stream_id);
+  H2Stream* const stream = find_stream(frame.hd.stream_id);
   if (stream == nullptr) return;
   const bool is_reset = frame.hd.type == NGHTTP2_RST_STREAM;
   const bool is_last = (frame.hd.type == NGHTTP2_HEADERS || frame.hd.type == NGHTTP2_DATA) &&
@@ -247,19 +248,19 @@ void H2Connection::on_frame(const nghttp2_frame& frame) {
   if (is_reset ||
       (is_last && nghttp2_session_get_stream_local_close(session_.get(), frame.hd.stream_id) == 1))
     stream_entries_[frame.hd.stream_id]->stream = nullptr;
-  if (frame.hd.type == NGHTTP2_HEADERS) stream->on_fields_end(is_last);
+  if (frame.hd.type == NGHTTP2_HEADERS) stream->on_header_block_end(is_last);
   if (frame.hd.type == NGHTTP2_DATA && is_last) stream->on_data_end();
   if (!is_reset) return;
   const std::uint32_t code = frame.rst_stream.error_code;
   // Node.js resets every new stream with this code while a large response waits for a slow client.
   is_overloaded_ = is_overloaded_ || code == NGHTTP2_ENHANCE_YOUR_CALM;
   stream->fail(closed_because(std::string("reset the stream with ") + nghttp2_http2_strerror(code)),
-               work_before_reset(code));
+               processing_for_reset_code(code));
 }
 
 // A stream that is still attached here was above the last stream ID of a GOAWAY, or was reset by nghttp2.
 void H2Connection::on_stream_closed(std::int32_t id, std::uint32_t error_code) {
-  H2Stream* const stream = find(id);
+  H2Stream* const stream = find_stream(id);
   stream_entries_.erase(id);
   if (stream == nullptr) return;
   if (error_code == NGHTTP2_REFUSED_STREAM)
@@ -282,7 +283,7 @@ void H2Connection::send_liveness_probe() {
 
 // Restarts the probe, idle or read timeout, whichever applies.
 void H2Connection::restart_timeout() {
-  const GroupOptions& group = options();
+  const UpstreamGroupOptions& group = options();
   timer_.arm(probed_us_         ? std::max(group.first_byte_timeout_ms, group.between_bytes_timeout_ms)
              : streams_.empty() ? group.idle_timeout_ms
                                 : group.between_bytes_timeout_ms);

@@ -48,8 +48,8 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   struct Context {
     EventLoop& loop;
     ReadBufferPool& blocks;
-    const GroupOptions& options;
-    SharedTarget& target;
+    const UpstreamGroupOptions& options;
+    SharedTargetState& target;
   };
   // `ready_within_ms` is the remainder of the connect timeout.
   H2Connection(const Context& setting, std::unique_ptr<Stream> stream, std::int64_t ready_within_ms,
@@ -67,16 +67,16 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
 
   // --- Interface for H2Stream
   EventLoop& loop() const { return context_.loop; }
-  const GroupOptions& options() const { return context_.options; }
-  const SharedTarget& target() const { return context_.target; }
+  const UpstreamGroupOptions& options() const { return context_.options; }
+  const SharedTargetState& target() const { return context_.target; }
   std::size_t max_window_bytes() const;
   std::size_t max_header_list_bytes() const { return remote_setting(NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE); }
-  void attach(H2Stream& stream);
+  void attach_stream(H2Stream& stream);
   // Removes a stream. `is_unanswered` is true if its request was sent but the response is incomplete.
-  void detach(H2Stream& stream, bool is_unanswered);
+  void detach_stream(H2Stream& stream, bool is_unanswered);
   // Submits a request. Returns the stream ID, or 0 if the connection accepts no more streams.
-  std::int32_t submit(H2Stream& stream, const http::h2::HeaderNvList& fields, bool has_body);
-  void resume_body(std::int32_t id);
+  std::int32_t submit_request(H2Stream& stream, const http::h2::HeaderNvList& fields, bool has_body);
+  void resume_request_body(std::int32_t id);
   void send_window_update(std::int32_t id, const http::h2::ReceiveWindow& window);
 
  private:
@@ -91,7 +91,7 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   };
 
   void on_readable() override;
-  void on_writable() override { flush_and_notify(); }
+  void on_writable() override { flush_and_notify_owner(); }
   void on_headers_begin(const nghttp2_frame&) override {}
   bool on_field(const nghttp2_frame& frame, std::string_view name, std::string_view value) override;
   void on_data(std::int32_t id, std::string_view bytes) override;
@@ -101,9 +101,9 @@ class H2Connection final : private StreamHandler, private http::h2::SessionListe
   void on_stream_closed(std::int32_t id, std::uint32_t error_code) override;
 
   std::uint32_t remote_setting(nghttp2_settings_id id) const;
-  H2Stream* find(std::int32_t id) const;
+  H2Stream* find_stream(std::int32_t id) const;
   std::optional<Error> receive(ReadBuffer& buffer);
-  void flush_and_notify();
+  void flush_and_notify_owner();
   void send_liveness_probe();
   void restart_timeout();
   void on_timer();

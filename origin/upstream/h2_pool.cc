@@ -19,7 +19,7 @@ class H2Pool::Waiter final : public Operation {
   Waiter(const Waiter&) = delete;
   Waiter& operator=(const Waiter&) = delete;
 
-  void give(Result<AcquiredTransport> result) {
+  void deliver_result(Result<AcquiredTransport> result) {
     pool_.waiters_.erase(place_);
     result_ = std::move(result);
     soon_.schedule();
@@ -45,7 +45,7 @@ H2Pool::~H2Pool() { close(); }
 std::unique_ptr<H2Stream> H2Pool::try_open_stream(bool checks_idle) {
   for (const auto& connection : connections_) {
     if (connection->can_open_stream() &&
-        !(checks_idle && connection->is_idle() && connection->stream().stale()))
+        !(checks_idle && connection->is_idle() && connection->stream().is_unfit_for_reuse()))
       return std::make_unique<H2Stream>(*connection);
   }
   return nullptr;
@@ -53,11 +53,11 @@ std::unique_ptr<H2Stream> H2Pool::try_open_stream(bool checks_idle) {
 
 std::unique_ptr<Operation> H2Pool::wait_for_stream(Done done) {
   auto waiter = std::make_unique<Waiter>(*this, std::move(done));
-  open_for_waiters();
+  open_connections_for_waiters();
   return waiter;
 }
 
-void H2Pool::open_for_waiters() {
+void H2Pool::open_connections_for_waiters() {
   const auto is_opening = [](const auto& connection) { return !connection->is_ready(); };
   std::size_t opening = connectors_.size() + static_cast<std::size_t>(std::count_if(
                                                  connections_.begin(), connections_.end(), is_opening));
@@ -84,25 +84,26 @@ void H2Pool::on_connected(Result<std::unique_ptr<Stream>> stream, std::int64_t d
   }
   expected_streams_ = 1;
   const std::int64_t tls_us = tls->handshake_us;
-  if (!waiters_.empty()) waiters_.front()->give(AcquiredTransport{nullptr, *std::move(stream), tls_us});
-  open_for_waiters();
+  if (!waiters_.empty())
+    waiters_.front()->deliver_result(AcquiredTransport{nullptr, *std::move(stream), tls_us});
+  open_connections_for_waiters();
 }
 
 // Fails as many waiters as the failed connection would have served.
 void H2Pool::fail_waiters(const Error& why) {
   for (std::size_t i = 0; i < expected_streams_ && !waiters_.empty(); ++i)
-    waiters_.front()->give(Failure(why));
-  open_for_waiters();
+    waiters_.front()->deliver_result(Failure(why));
+  open_connections_for_waiters();
 }
 
 void H2Pool::on_ready(H2Connection& connection) {
   expected_streams_ = connection.max_streams();
   const TlsInfo* const tls = connection.stream().tls();
   while (!waiters_.empty() && connection.can_open_stream()) {
-    waiters_.front()->give(AcquiredTransport{std::make_unique<H2Stream>(connection), nullptr,
-                                             tls == nullptr ? 0 : tls->handshake_us});
+    waiters_.front()->deliver_result(AcquiredTransport{std::make_unique<H2Stream>(connection), nullptr,
+                                                       tls == nullptr ? 0 : tls->handshake_us});
   }
-  open_for_waiters();
+  open_connections_for_waiters();
   if (connection.is_idle()) on_idle(connection);
 }
 
@@ -113,16 +114,16 @@ void H2Pool::on_idle(H2Connection& connection) {
       static_cast<std::size_t>(idle) <= context_.options.idle_connections)
     return;
   connection.send_goaway();
-  drop(connection);
+  remove_connection(connection);
 }
 
 void H2Pool::on_connection_closed(H2Connection& connection, const Error& why) {
   const bool was_ready = connection.is_ready();
-  drop(connection);
+  remove_connection(connection);
   if (!was_ready) fail_waiters(why);
 }
 
-void H2Pool::drop(H2Connection& connection) {
+void H2Pool::remove_connection(H2Connection& connection) {
   std::erase_if(connections_, [&](const auto& each) { return each.get() == &connection; });
 }
 

@@ -47,10 +47,10 @@ class H2Pool final : private H2ConnectionOwner {
   void on_idle(H2Connection& connection) override;
   void on_connection_closed(H2Connection& connection, const Error& why) override;
 
-  void open_for_waiters();
+  void open_connections_for_waiters();
   void on_connected(Result<std::unique_ptr<Stream>> stream, std::int64_t deadline_ms);
   void fail_waiters(const Error& why);
-  void drop(H2Connection& connection);
+  void remove_connection(H2Connection& connection);
 
   const H2Connection::Context context_;
   Resolver& resolver_;

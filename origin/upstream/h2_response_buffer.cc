@@ -23,12 +23,12 @@ H2ResponseBuffer::FieldError H2ResponseBuffer::add_field(std::string_view name, 
   return fits ? FieldError::kNone : FieldError::kTooLarge;
 }
 
-void H2ResponseBuffer::end_fields(bool is_last) {
+void H2ResponseBuffer::end_header_block(bool is_last) {
   field_count_ = 0;
   is_complete_ = is_last;
   if (has_head_) return;
   has_head_ = fields_.status >= 200;
-  if (!has_head_) ++interim_heads_;
+  if (!has_head_) ++interim_response_count_;
   fields_.is_last = is_last;
   heads_.push_back(std::exchange(fields_, Head()));
 }

@@ -28,7 +28,7 @@ class H2ResponseBuffer {
 
   // Adds a header or trailer field. Call end_fields() after the last field.
   [[nodiscard]] FieldError add_field(std::string_view name, std::string_view value);
-  void end_fields(bool is_last);
+  void end_header_block(bool is_last);
   void add_body(std::string_view bytes);
   void end_body() { is_complete_ = true; }
 
@@ -37,9 +37,9 @@ class H2ResponseBuffer {
   SharedBytes pop_body();
   std::string take_trailers() { return std::move(fields_.block); }
 
-  bool has_begun() const { return interim_heads_ > 0 || has_head_ || field_count_ > 0; }
+  bool has_response_begun() const { return interim_response_count_ > 0 || has_head_ || field_count_ > 0; }
   bool has_head() const { return has_head_; }  // the final (non-1xx) head has arrived
-  unsigned interim_heads() const { return interim_heads_; }
+  unsigned interim_response_count() const { return interim_response_count_; }
   bool has_body() const { return !body_.empty(); }
   bool is_complete() const { return is_complete_; }
 
@@ -50,7 +50,7 @@ class H2ResponseBuffer {
   Head fields_;  // header block being received
   std::size_t field_count_ = 0;
   std::vector<Head> heads_;
-  unsigned interim_heads_ = 0;
+  unsigned interim_response_count_ = 0;
   bool has_head_ = false;
   bool is_complete_ = false;
   std::uint64_t length_ = 0;  // Content-Length; 0 if unknown

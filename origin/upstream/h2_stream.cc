@@ -16,7 +16,7 @@ H2Stream::H2Stream(H2Connection& connection)
       window_(H2Connection::kFirstWindowBytes, connection.max_window_bytes()),
       deadline_(loop_, [this] { on_deadline(); }),
       deferred_dispatch_(loop_, [this] { dispatch_events(); }) {
-  connection.attach(*this);
+  connection.attach_stream(*this);
 }
 
 H2Stream::~H2Stream() { detach_from_connection(); }
@@ -24,7 +24,7 @@ H2Stream::~H2Stream() { detach_from_connection(); }
 void H2Stream::detach_from_connection() {
   deadline_.cancel();
   if (connection_ != nullptr)
-    std::exchange(connection_, nullptr)->detach(*this, is_sent_ && !response_.is_complete());
+    std::exchange(connection_, nullptr)->detach_stream(*this, is_sent_ && !response_.is_complete());
 }
 
 // --- Sending the request
@@ -33,9 +33,9 @@ void H2Stream::detach_from_connection() {
 // is storage for the grpc-timeout value.
 std::size_t H2Stream::build_header_list(std::string& timeout, http::h2::HeaderNvList& to) {
   using http::FieldId;
-  constexpr http::FieldSet kOfHttp1 = {FieldId::kHost,      FieldId::kConnection, FieldId::kProxyConnection,
-                                       FieldId::kKeepAlive, FieldId::kTe,         FieldId::kTransferEncoding,
-                                       FieldId::kUpgrade};
+  constexpr http::FieldIdSet kOfHttp1 = {
+      FieldId::kHost, FieldId::kConnection,       FieldId::kProxyConnection, FieldId::kKeepAlive,
+      FieldId::kTe,   FieldId::kTransferEncoding, FieldId::kUpgrade};
   std::size_t bytes = 0;
   const auto add = [&](std::string_view name, std::string_view value) {
     constexpr std::size_t kFieldBytes = 32;
@@ -49,7 +49,7 @@ std::size_t H2Stream::build_header_list(std::string& timeout, http::h2::HeaderNv
   add(":scheme", connection_->target().url().tls ? "https" : "http");
   add(":path", head.path);
   add(":authority", fields.value(FieldId::kHost));
-  if (exchange_.takes_trailers) add("te", "trailers");
+  if (exchange_.accepts_trailers) add("te", "trailers");
   // Deduct the time already spent at the edge from the gRPC timeout.
   if (exchange_.call && exchange_.call->deadline_ms) {
     timeout =
@@ -73,23 +73,23 @@ void H2Stream::begin(const Exchange& exchange) {
     return fail({ErrorCode::kTooLarge, ErrorSource::kClient, false,
                  "the request's header is larger than the origin allows"});
   }
-  id_ = connection_->submit(*this, fields, exchange_.request->has_body());
+  id_ = connection_->submit_request(*this, fields, exchange_.request->has_body());
   if (id_ == 0)
     return fail(
         {ErrorCode::kClosed, ErrorSource::kOrigin, true, "accepts no more streams on this connection"});
   update_timeout();
 }
 
-void H2Stream::send_more() {
+void H2Stream::send_pending_request_data() {
   if (connection_ == nullptr) return;
-  connection_->resume_body(id_);
+  connection_->resume_request_body(id_);
   update_timeout();
 }
 
 OutgoingRequest::BodyPiece H2Stream::next_body_piece(std::size_t max_bytes) {
   const OutgoingRequest::BodyPiece piece = exchange_.request->consume_body(max_bytes);
   if (piece.bytes.empty() && !piece.is_last) return piece;
-  has_moved_ = true;
+  has_request_progress_ = true;
   deferred_dispatch_.schedule();
   update_timeout();
   return piece;
@@ -107,9 +107,9 @@ void H2Stream::on_field(std::string_view name, std::string_view value) {
   }
 }
 
-void H2Stream::on_fields_end(bool is_last) {
-  response_.end_fields(is_last);
-  if (response_.interim_heads() > exchange_.interim_responses)
+void H2Stream::on_header_block_end(bool is_last) {
+  response_.end_header_block(is_last);
+  if (response_.interim_response_count() > exchange_.interim_responses)
     return fail({ErrorCode::kTooLarge, ErrorSource::kOrigin, false, "sent too many interim responses"});
   deferred_dispatch_.schedule();
   if (is_last) detach_from_connection();
@@ -130,12 +130,12 @@ void H2Stream::on_data_end() {
   detach_from_connection();
 }
 
-void H2Stream::fail(Error error, ExchangeFailure::Processing work) {
-  if (!is_sent_) work = ExchangeFailure::Processing::kNotReceived;
+void H2Stream::fail(Error error, ExchangeFailure::Processing processing) {
+  if (!is_sent_) processing = ExchangeFailure::Processing::kNotReceived;
   // Once a response has begun, the request cannot count as unprocessed, whatever the error code.
-  if (response_.has_begun() || error.source != ErrorSource::kOrigin)
-    work = ExchangeFailure::Processing::kUnknown;
-  failure_ = ExchangeFailure{std::move(error), response_.has_begun(), work};
+  if (response_.has_response_begun() || error.source != ErrorSource::kOrigin)
+    processing = ExchangeFailure::Processing::kUnknown;
+  failure_ = ExchangeFailure{std::move(error), response_.has_response_begun(), processing};
   detach_from_connection();
   if (exchange_.callbacks != nullptr) deferred_dispatch_.schedule();
 }
@@ -171,7 +171,7 @@ void H2Stream::dispatch_events() {
     if (!scope.alive()) return;
   }
   if (connection_ != nullptr && !is_paused_) connection_->send_window_update(id_, window_);
-  if (std::exchange(has_moved_, false)) exchange_.callbacks->on_request_progress();
+  if (std::exchange(has_request_progress_, false)) exchange_.callbacks->on_request_progress();
   if (!scope.alive() || response_.has_body() || connection_ != nullptr) return;
   deferred_dispatch_.cancel();
   if (failure_) return exchange_.callbacks->on_failed(*std::move(failure_));
@@ -214,7 +214,8 @@ void H2Stream::on_deadline() {
     return fail({ErrorCode::kTimeout, ErrorSource::kEdge, false,
                  "the call carried no data for longer than upstream.grpc_idle_timeout"});
   }
-  fail({ErrorCode::kTimeout, ErrorSource::kOrigin, true, timeout_reason(exchange_, response_.has_head())});
+  fail({ErrorCode::kTimeout, ErrorSource::kOrigin, true,
+        timeout_error_message(exchange_, response_.has_head())});
 }
 
 }  // namespace meridian::upstream

@@ -31,7 +31,7 @@ class H2Stream final : public ExchangeTransport {
   H2Stream& operator=(const H2Stream&) = delete;
 
   void begin(const Exchange& exchange) override;
-  void send_more() override;
+  void send_pending_request_data() override;
   void pause() override;
   void resume() override;
 
@@ -41,12 +41,12 @@ class H2Stream final : public ExchangeTransport {
   OutgoingRequest::BodyPiece next_body_piece(std::size_t max_bytes);
   const std::string& request_trailers() const { return exchange_.request->trailer_block(); }
   void on_field(std::string_view name, std::string_view value);
-  void on_fields_end(bool is_last);
+  void on_header_block_end(bool is_last);
   void on_data(std::string_view bytes);
   void on_data_end();
   // Detaches the stream from its connection. The callbacks receive the data buffered so far, then the
   // failure.
-  void fail(Error error, ExchangeFailure::Processing work = ExchangeFailure::Processing::kUnknown);
+  void fail(Error error, ExchangeFailure::Processing processing = ExchangeFailure::Processing::kUnknown);
 
  private:
   std::size_t build_header_list(std::string& timeout, http::h2::HeaderNvList& to);
@@ -64,8 +64,8 @@ class H2Stream final : public ExchangeTransport {
   H2ResponseBuffer response_;
   http::h2::ReceiveWindow window_;
   std::optional<ExchangeFailure> failure_;
-  bool is_sent_ = false;    // the request headers may have reached the origin
-  bool has_moved_ = false;  // request data was sent and on_request_progress() is still due
+  bool is_sent_ = false;               // the request headers may have reached the origin
+  bool has_request_progress_ = false;  // request data was sent and on_request_progress() is still due
   bool is_paused_ = false;
   bool is_event_stream_ = false;
   Timer deadline_;

@@ -23,13 +23,13 @@ HealthCheck::HealthCheck(EventLoop& loop, Resolver& resolver, std::shared_ptr<Se
     : loop_(loop),
       health_(std::move(health)),
       changed_(std::move(changed)),
-      group_(UpstreamGroup::create(loop, resolver, health_->check_group())),
+      group_(UpstreamGroup::create(loop, resolver, health_->health_check_group())),
       timer_(loop, [this] { on_timer(); }) {}
 
 void HealthCheck::set_min_interval(std::int64_t ms) {
   if (std::exchange(min_interval_ms_, ms) >= 0) return;
   // Jitter the first check, because all edges of a fleet get a new configuration at the same time.
-  timer_.arm(static_cast<std::int64_t>(loop_.random().u64() % static_cast<std::uint64_t>(ms + 1)));
+  timer_.arm(static_cast<std::int64_t>(loop_.random().next_u64() % static_cast<std::uint64_t>(ms + 1)));
 }
 
 // Runs four times per check interval, or less often if the rate limit requires.
@@ -58,8 +58,8 @@ void HealthCheck::send_probe() {
   Request request;
   request.head = &head;
   request.authority = options.host;
-  request.has_body = request.takes_trailers = options.grpc_service.has_value();
-  fetch_ = group_->start(request, *this);
+  request.has_body = request.accepts_trailers = options.grpc_service.has_value();
+  fetch_ = group_->start_fetch(request, *this);
   if (!options.grpc_service) return;
   fetch_->send_body(grpc_health_request_body(*options.grpc_service));
   fetch_->finish_body();
@@ -94,7 +94,7 @@ void HealthCheck::evaluate_grpc_result() {
 
 void HealthCheck::on_error(const Error& error) {
   // Strip the URL prefix from the error message.
-  const std::string& url = health_->check_group()->options().targets.front().url;
+  const std::string& url = health_->health_check_group()->options().targets.front().url;
   std::string why = error.context;
   if (why.starts_with(url + ": ")) why.erase(0, url.size() + 2);
   finish(error.code == ErrorCode::kTimeout

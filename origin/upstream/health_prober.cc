@@ -34,7 +34,7 @@ void HealthProber::sync_checks() {
 // Divides each server's check rate among all edges and all distinct checks of that server.
 void HealthProber::update_min_intervals() {
   const auto authority_of = [](const HealthCheck& check) -> const std::string& {
-    return check.health()->check_group()->target(0).url().authority;
+    return check.health()->health_check_group()->target(0).url().authority;
   };
   std::unordered_map<std::string, std::size_t> checks_per_server;
   for (const auto& check : checks_) ++checks_per_server[authority_of(*check)];
@@ -45,10 +45,10 @@ void HealthProber::update_min_intervals() {
 }
 
 void HealthProber::log_health_change(const ServerHealth& health) {
-  TargetState state;
+  TargetStateSnapshot state;
   health.copy_health_to(state, loop_.now_ms());
-  const std::string& url = health.check_group()->options().targets.front().url;
-  if (state.health == TargetState::Health::kDown) {
+  const std::string& url = health.health_check_group()->options().targets.front().url;
+  if (state.health == TargetStateSnapshot::Health::kDown) {
     logger_.warning("origin " + url + " is down: " + state.why_down +
                     "; requests go to the site's other origins, if any is up");
   } else {

@@ -16,21 +16,21 @@ class IdleConnectionPool final : private IdleConnectionOwner {
       : max_idle_(max_idle), timeout_ms_(timeout_ms) {}
 
   // Returns nullptr if no connection is idle.
-  std::unique_ptr<Connection> take();
+  std::unique_ptr<Http1OriginConnection> pop_idle_connection();
   // Pools the connection, or closes it if the pool is full or the peer's keep-alive timeout is too short.
-  void put(std::unique_ptr<Connection> connection);
+  void put(std::unique_ptr<Http1OriginConnection> connection);
   void clear() { idle_.clear(); }
   std::size_t size() const { return idle_.size(); }
 
  private:
-  void on_connection_unusable(Connection& connection) override;
+  void on_connection_unusable(Http1OriginConnection& connection) override;
 
   // Close idle connections this long before the origin's keep-alive timeout, because a request that races
   // with the close is lost.
   static constexpr std::int64_t kKeepAliveMarginMs = 1000;
   const std::size_t max_idle_;
   const std::int64_t timeout_ms_;
-  std::vector<std::unique_ptr<Connection>> idle_;
+  std::vector<std::unique_ptr<Http1OriginConnection>> idle_;
 };
 
 }  // namespace meridian::upstream

@@ -79,7 +79,7 @@ Result<OriginUrl> OriginUrl::parse(std::string_view url) {
   for (char& c : out.host) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
   out.name = out.host;
   // A service name uses SRV records only if the URL has no explicit port.
-  if (port.empty() && is_service_name(out.host)) {
+  if (port.empty() && is_srv_name(out.host)) {
     out.port = 0;
     const std::size_t name_at = out.host.find('.', out.host.find('.') + 1) + 1;
     out.name.erase(0, name_at);

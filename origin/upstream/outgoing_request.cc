@@ -10,9 +10,9 @@
 namespace meridian::upstream {
 namespace {
 
-constexpr http::FieldSet kGeneratedFields{http::FieldId::kHost, http::FieldId::kContentLength,
-                                          http::FieldId::kTransferEncoding, http::FieldId::kConnection,
-                                          http::FieldId::kExpect};
+constexpr http::FieldIdSet kGeneratedFields{http::FieldId::kHost, http::FieldId::kContentLength,
+                                            http::FieldId::kTransferEncoding, http::FieldId::kConnection,
+                                            http::FieldId::kExpect};
 
 constexpr std::size_t kLineEnd = 2;
 constexpr std::size_t kLineEnds = 2 * kLineEnd;  // two CRLFs
@@ -52,7 +52,7 @@ OutgoingRequest::OutgoingRequest(const Request& request, std::string head_memory
       body_left_(request.has_body ? request.body_length : std::nullopt),
       has_body_(request.has_body),
       chunked_(request.has_body && !request.body_length),
-      finished_(!request.has_body) {
+      is_finished_(!request.has_body) {
   write_head(request);
 }
 
@@ -65,7 +65,7 @@ void OutgoingRequest::write_head(const Request& request) {
   head_.clear();
   {
     const std::size_t trace_line =
-        request.watcher ? kTraceField.size() + http::kTraceParentBytes + kLineEnds : 0;
+        request.tracer ? kTraceField.size() + http::kTraceParentBytes + kLineEnds : 0;
     http::FieldWriter to(head_, host_at_ + host_size_ + trace_line + request.block.size() +
                                     http::serialized_size(from.fields) + kLineEnds);
     to.append_value(from.method_name);
@@ -74,7 +74,7 @@ void OutgoingRequest::write_head(const Request& request) {
     to.append_value(kVersionAndHost);
     to.append_value(request.authority);
     to.end_field();
-    if (request.watcher) to.write_field(kTraceField, {kNoParent.data(), kNoParent.size()});
+    if (request.tracer) to.write_field(kTraceField, {kNoParent.data(), kNoParent.size()});
     for (const http::Field& field : from.fields) {
       if (!kGeneratedFields.has(field.id)) to.write_field(field.name, field.value);
     }
@@ -91,7 +91,7 @@ void OutgoingRequest::write_head(const Request& request) {
 }
 
 void OutgoingRequest::set_traceparent(const http::TraceParent& parent) {
-  const http::TraceParentText text = http::write_traceparent(parent);
+  const http::TraceParentText text = http::format_traceparent(parent);
   const std::size_t at = host_at_ + host_size_ + kLineEnd + kTraceField.size() + kColon;
   CHECK(at + text.size() < head_.size());
   std::copy(text.begin(), text.end(), head_.begin() + static_cast<std::ptrdiff_t>(at));
@@ -115,30 +115,30 @@ std::uint64_t OutgoingRequest::path_hash() const {
 }
 
 OutgoingRequest::AddBodyResult OutgoingRequest::add_body(std::string_view bytes, Stream* stream) {
-  if (bytes.empty()) return AddBodyResult::kYes;
-  if (finished_) return AddBodyResult::kTooMuch;
+  if (bytes.empty()) return AddBodyResult::kAccepted;
+  if (is_finished_) return AddBodyResult::kExceedsLength;
   if (body_left_) {
-    if (bytes.size() > *body_left_) return AddBodyResult::kTooMuch;
+    if (bytes.size() > *body_left_) return AddBodyResult::kExceedsLength;
     *body_left_ -= bytes.size();
   }
-  if (broken_) return AddBodyResult::kYes;
+  if (broken_) return AddBodyResult::kAccepted;
   std::array<char, 20> size_line;
   const std::string_view before = chunked_ ? chunk_head(bytes.size(), size_line) : std::string_view();
   const std::string_view after = chunked_ ? "\r\n" : "";
   if (stream != nullptr && queue_.size() + bytes.size() > kQueueBytes) {
     dropped_ = true;
-    drop_sent();
+    discard_sent_body_bytes();
     if (head_sent_ == head_.size() && queue_.empty()) {
-      write_through({before, bytes, after}, *stream);
-      return AddBodyResult::kYes;
+      write_body_directly({before, bytes, after}, *stream);
+      return AddBodyResult::kAccepted;
     }
   }
   queue_.append(before).append(bytes).append(after);
-  return AddBodyResult::kYes;
+  return AddBodyResult::kAccepted;
 }
 
 // Writes directly to the stream, and queues only the unwritten remainder.
-void OutgoingRequest::write_through(const std::array<std::string_view, 3>& pieces, Stream& stream) {
+void OutgoingRequest::write_body_directly(const std::array<std::string_view, 3>& pieces, Stream& stream) {
   std::array<iovec, 3> parts;
   for (std::size_t i = 0; i < pieces.size(); ++i) {
     parts[i] = {const_cast<char*>(pieces[i].data()), pieces[i].size()};
@@ -157,7 +157,7 @@ void OutgoingRequest::write_through(const std::array<std::string_view, 3>& piece
   }
 }
 
-void OutgoingRequest::drop_sent() {
+void OutgoingRequest::discard_sent_body_bytes() {
   if (queue_sent_ == queue_.size()) {
     queue_.clear();
     queue_sent_ = 0;
@@ -168,9 +168,9 @@ void OutgoingRequest::drop_sent() {
 }
 
 bool OutgoingRequest::finish(std::string_view trailer_block) {
-  if (finished_) return true;
+  if (is_finished_) return true;
   if (body_left_ && *body_left_ != 0) return false;
-  finished_ = true;
+  is_finished_ = true;
   trailer_block_ = trailer_block;
   if (chunked_ && !broken_) queue_.append("0\r\n").append(trailer_block).append("\r\n");
   return true;
@@ -179,7 +179,7 @@ bool OutgoingRequest::finish(std::string_view trailer_block) {
 OutgoingRequest::Progress OutgoingRequest::progress() const {
   if (broken_) return Progress::kFailed;
   if (head_sent_ < head_.size() || queue_sent_ < queue_.size()) return Progress::kBlocked;
-  return finished_ ? Progress::kAllSent : Progress::kWaitsForBody;
+  return is_finished_ ? Progress::kAllSent : Progress::kWaitsForBody;
 }
 
 OutgoingRequest::Progress OutgoingRequest::flush(Stream& stream) {
@@ -193,7 +193,7 @@ OutgoingRequest::Progress OutgoingRequest::flush(Stream& stream) {
     if (result.kind == IoResult::Kind::kWouldBlock) break;
     record_write_result(result);
   }
-  if (dropped_) drop_sent();
+  if (dropped_) discard_sent_body_bytes();
   return progress();
 }
 
@@ -210,8 +210,8 @@ OutgoingRequest::Head OutgoingRequest::consume_head() {
 }
 
 OutgoingRequest::BodyPiece OutgoingRequest::consume_body(std::size_t max_bytes) {
-  dropped_ = dropped_ || (queue_sent_ > kQueueBytes && !finished_);
-  if (dropped_) drop_sent();
+  dropped_ = dropped_ || (queue_sent_ > kQueueBytes && !is_finished_);
+  if (dropped_) discard_sent_body_bytes();
   const auto rest = [this] { return std::string_view(queue_).substr(queue_sent_); };
   // Only the last chunk has a size that begins with '0'.
   const auto is_at_last_chunk = [&] { return chunk_left_ == 0 && rest().starts_with('0'); };
@@ -226,7 +226,7 @@ OutgoingRequest::BodyPiece OutgoingRequest::consume_body(std::size_t max_bytes) 
     if (chunk_left_ == 0 && !bytes.empty()) queue_sent_ += kLineEnd;
     if (is_at_last_chunk()) queue_sent_ = queue_.size();
   }
-  return {bytes, finished_ && rest().empty()};
+  return {bytes, is_finished_ && rest().empty()};
 }
 
 void OutgoingRequest::record_write_result(const IoResult& result) {

@@ -29,7 +29,7 @@ class OutgoingRequest {
   // Writes the traceparent header value. Call before each attempt, and only for a traced request.
   void set_traceparent(const http::TraceParent& parent);
 
-  enum class AddBodyResult : std::uint8_t { kYes, kTooMuch };
+  enum class AddBodyResult : std::uint8_t { kAccepted, kExceedsLength };
   // Frames and queues body bytes, or writes them to `stream` without copying if the queue is empty. Returns
   // kTooMuch if the body exceeds its declared length.
   [[nodiscard]] AddBodyResult add_body(std::string_view bytes, Stream* stream);
@@ -58,10 +58,10 @@ class OutgoingRequest {
   bool has_body() const { return has_body_; }
   const std::string& trailer_block() const { return trailer_block_; }
 
-  bool finished() const { return finished_; }
-  bool any_sent() const { return head_sent_ > 0 || broken_; }
+  bool is_finished() const { return is_finished_; }
+  bool has_sent_any_bytes() const { return head_sent_ > 0 || broken_; }
   // Returns true if all sent bytes are still buffered, so the request can be retried.
-  bool replayable() const { return !dropped_; }
+  bool is_replayable() const { return !dropped_; }
   bool writable() const { return broken_ || queue_.size() - queue_sent_ < kQueueBytes; }
   void rewind() { head_sent_ = queue_sent_ = chunk_left_ = 0, broken_ = false; }
   int error() const { return error_; }
@@ -71,8 +71,8 @@ class OutgoingRequest {
 
  private:
   void write_head(const Request& request);
-  void write_through(const std::array<std::string_view, 3>& pieces, Stream& stream);
-  void drop_sent();
+  void write_body_directly(const std::array<std::string_view, 3>& pieces, Stream& stream);
+  void discard_sent_body_bytes();
 
   std::string head_;
   std::size_t base_at_ = 0;  // offset of the target's base path in `head_`
@@ -89,7 +89,7 @@ class OutgoingRequest {
   std::string trailer_block_;
   bool has_body_ = false;
   bool chunked_ = false;
-  bool finished_ = true;
+  bool is_finished_ = true;
   bool dropped_ = false;
   bool broken_ = false;  // a write failed; further body bytes are discarded
   int error_ = 0;

@@ -10,10 +10,10 @@ namespace meridian::upstream {
 
 // Times the consecutive phases of an upstream attempt. A phase that begins and ends in the same event loop
 // iteration is not recorded.
-class PhaseClock {
+class AttemptPhaseTimer {
  public:
   // `to` receives the durations and must outlive the clock.
-  explicit PhaseClock(PhaseDurations& to) : to_(to) {}
+  explicit AttemptPhaseTimer(PhaseDurations& to) : to_(to) {}
 
   // Starts a phase, discarding the running phase without recording it.
   void begin(stats::OriginPhase phase, std::int64_t now_us) {

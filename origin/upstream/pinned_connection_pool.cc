@@ -20,14 +20,14 @@ void PinnedConnectionPool::bind(const std::shared_ptr<WorkerGroupState>& core) {
   idle_.emplace(kMaxPinnedIdle, core->options().idle_timeout_ms);
 }
 
-std::optional<std::size_t> PinnedConnectionPool::target() const {
+std::optional<std::size_t> PinnedConnectionPool::last_target_index() const {
   const bool may_be_connected = (idle_ && idle_->size() > 0) || h2_pools_.contains(target_);
   if (!may_be_connected || core_->shared().target(target_).is_down()) return std::nullopt;
   return target_;
 }
 
-std::unique_ptr<Connection> PinnedConnectionPool::take_idle(std::size_t target) {
-  return idle_ && target == target_ ? idle_->take() : nullptr;
+std::unique_ptr<Http1OriginConnection> PinnedConnectionPool::pop_idle_connection(std::size_t target) {
+  return idle_ && target == target_ ? idle_->pop_idle_connection() : nullptr;
 }
 
 H2Pool& PinnedConnectionPool::h2_pool(std::size_t target) {
@@ -36,7 +36,8 @@ H2Pool& PinnedConnectionPool::h2_pool(std::size_t target) {
   return *pool;
 }
 
-void PinnedConnectionPool::on_response_complete(std::size_t target, std::unique_ptr<Connection> connection) {
+void PinnedConnectionPool::on_response_complete(std::size_t target,
+                                                std::unique_ptr<Http1OriginConnection> connection) {
   if (!idle_) return;
   if (std::exchange(target_, target) != target || is_retired_) idle_->clear();
   if (is_retired_) {

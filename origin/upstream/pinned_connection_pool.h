@@ -24,13 +24,13 @@ class PinnedConnectionPool {
   // Associates the pool with its upstream group. Each fetch calls this first, always with the same group.
   void bind(const std::shared_ptr<WorkerGroupState>& core);
   // Returns the target of the last response, or nullopt if no connection to it was kept.
-  std::optional<std::size_t> target() const;
+  std::optional<std::size_t> last_target_index() const;
   // Returns nullptr if no HTTP/1.1 connection to the target is idle.
-  std::unique_ptr<Connection> take_idle(std::size_t target);
+  std::unique_ptr<Http1OriginConnection> pop_idle_connection(std::size_t target);
   H2Pool& h2_pool(std::size_t target);
   // Records a complete response. `connection` is the reusable HTTP/1.1 connection that carried it, or
   // nullptr.
-  void on_response_complete(std::size_t target, std::unique_ptr<Connection> connection);
+  void on_response_complete(std::size_t target, std::unique_ptr<Http1OriginConnection> connection);
   // Returns true if authentication has finished and the connections must not be reused.
   bool is_retired() const { return is_retired_; }
   // Call this when a response head arrives.

@@ -70,7 +70,7 @@ class PreemptibleSlotList {
 
 // Returns the delay until a queued request next tries to preempt a slot: five times per queue timeout, and at
 // least once a second.
-inline std::int64_t preemption_poll_ms(std::int64_t left_ms, std::int64_t timeout_ms) {
+inline std::int64_t preemption_poll_interval_ms(std::int64_t left_ms, std::int64_t timeout_ms) {
   return std::min({left_ms, timeout_ms / 5 + 1, std::int64_t{1000}});
 }
 

@@ -13,8 +13,8 @@ namespace meridian::upstream {
 class RateWindow {
  public:
   struct WindowCounts {
-    std::uint64_t all = 0;
-    std::uint64_t some = 0;
+    std::uint64_t total = 0;
+    std::uint64_t subset = 0;
   };
   static constexpr std::size_t kSeconds = 10;
 
@@ -27,8 +27,8 @@ class RateWindow {
     for (const Bucket& b : buckets_) {
       const std::int64_t second = b.second.load(std::memory_order_relaxed);
       if (second > now_s - static_cast<std::int64_t>(kSeconds) && second <= now_s) {
-        sums.all += b.all.load(std::memory_order_relaxed);
-        sums.some += b.some.load(std::memory_order_relaxed);
+        sums.total += b.all.load(std::memory_order_relaxed);
+        sums.subset += b.some.load(std::memory_order_relaxed);
       }
     }
     return sums;

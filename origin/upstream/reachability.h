@@ -9,7 +9,7 @@ namespace meridian::upstream {
 
 // Whether this process can reach any target of a group, and whether relays (other processes that fetch on its
 // behalf) can. Only callers that have relays update it. Thread-safe, without locks.
-class Reachability {
+class GroupReachability {
  public:
   // The time between two attempts to use the direct path again.
   static constexpr std::int64_t kRetryMs = 1000;
@@ -30,7 +30,7 @@ class Reachability {
   // Returns true if a request should use the direct path. A connect probe detects recovery from
   // kNoConnection, but only a trial request detects recovery from kNoResponse. A non-retryable request is
   // lost if its trial fails, so it is used only after a long time without other trials.
-  bool should_try_direct(bool is_repeatable, std::int64_t now_ms) {
+  bool should_bypass_relays(bool is_repeatable, std::int64_t now_ms) {
     const NetworkPathFault known = fault();
     if (known != NetworkPathFault::kNoResponse) return known == NetworkPathFault::kNone;
     return claim_once_per_interval(tried_ms_, is_repeatable ? kRetryMs : kUnsafeTrialMs, now_ms);
@@ -38,7 +38,7 @@ class Reachability {
 
   // Returns true if the caller may probe. Only one worker probes at a time, and rarely while no fault is
   // known.
-  bool claim_probe(std::int64_t now_ms) {
+  bool try_claim_probe(std::int64_t now_ms) {
     if (is_probed_.load(std::memory_order_relaxed)) return false;
     if (fault() != NetworkPathFault::kNoConnection && !claim_once_per_interval(checked_ms_, kCheckMs, now_ms))
       return false;

@@ -17,8 +17,8 @@ class RetryBudget {
   // Counts a retry and returns true if the budget allows it.
   bool try_consume(std::int64_t now_ms) {
     const RateWindow::WindowCounts sums = window_.window_counts(now_ms);
-    const double share = share_ * static_cast<double>(sums.all);
-    if (sums.some >= kAlwaysAllowed && static_cast<double>(sums.some) + 1 > share) return false;
+    const double share = share_ * static_cast<double>(sums.total);
+    if (sums.subset >= kAlwaysAllowed && static_cast<double>(sums.subset) + 1 > share) return false;
     window_.increment_subset(now_ms);
     return true;
   }

@@ -20,15 +20,15 @@ RunningFetch::RunningFetch(std::shared_ptr<WorkerGroupState> core, const Request
     : core_(std::move(core)),
       pinned_(request.pinned),
       handler_(handler),
-      share_(core_->client_fetch_counts(), request.client_connection),
+      quota_(core_->client_fetch_counts(), request.client_connection),
       outgoing_(request, core_->acquire_head_buffer()),
-      watched_(request),
+      reporter_(request),
       hash_(request.hash),
       idempotent_(http::is_idempotent(request.head->method)),
       method_(request.head->method),
       is_head_request_(request.head->method == http::Method::kHead),
       upgrade_(request.upgrade),
-      takes_trailers_(request.takes_trailers),
+      accepts_trailers_(request.accepts_trailers),
       call_(request.call),
       // Do not buffer a body of unknown length: it may be a live stream, and the target may respond before it
       // ends.
@@ -36,7 +36,7 @@ RunningFetch::RunningFetch(std::shared_ptr<WorkerGroupState> core, const Request
                          *request.body_length <= core_->options().max_buffered_body_bytes),
       timer_(core_->loop(), [this] { on_timer(); }),
       total_(core_->loop(), [this] { on_total_timeout(); }),
-      stall_(*core_, [this] { leave_unreachable_target(); }),
+      stall_(*core_, [this] { abandon_unreachable_target(); }),
       failing_(core_->loop(), [this] { finish_with_error(*std::exchange(failure_, std::nullopt)); }) {
   if (pinned_) pinned_->bind(core_);
   std::int64_t total_ms = core_->options().total_timeout_ms;
@@ -68,17 +68,18 @@ void RunningFetch::begin_attempt() {
   }
   choice_ = *choice;
   chosen_ = true;
-  watched_.begin(outgoing_);
+  reporter_.begin(outgoing_);
   stall_.start(choice_.target);
   info_.target = target().options().url;
-  info_.trial = choice_.pass == CircuitBreaker::Admission::kTrial;
-  if (target().rate_budget().is_limited()) return wait_for_rate_limit();
+  info_.trial = choice_.admission == CircuitBreaker::Admission::kTrial;
+  if (target().request_pacer().is_limited()) return wait_for_rate_limit();
   acquire_slot();
 }
 
 // Prefers the target of a pinned connection, because connection-based authentication is valid only there.
 std::optional<TargetChoice> RunningFetch::select_target() {
-  if (const std::optional<std::size_t> own = pinned_ && tried_.empty() ? pinned_->target() : std::nullopt) {
+  if (const std::optional<std::size_t> own =
+          pinned_ && tried_.empty() ? pinned_->last_target_index() : std::nullopt) {
     const CircuitBreaker::Admission pass =
         core_->shared().target(*own).breaker().try_admit(core_->loop().now_ms());
     if (pass != CircuitBreaker::Admission::kRefused) return TargetChoice{*own, pass};
@@ -96,9 +97,9 @@ bool RunningFetch::uses_http2() {
 
 void RunningFetch::wait_for_rate_limit() {
   const std::optional<std::int64_t> wait_ms =
-      target().rate_budget().reserve_send_time(core_->loop().now_ms(), core_->options().queue_timeout_ms);
+      target().request_pacer().reserve_send_time(core_->loop().now_ms(), core_->options().queue_timeout_ms);
   if (!wait_ms)
-    return reject_request(annotate_error({ErrorCode::kRefused, ErrorSource::kEdge, false,
+    return reject_request(add_target_url({ErrorCode::kRefused, ErrorSource::kEdge, false,
                                           "this edge's share of the origin's budget is used up"}));
   if (*wait_ms == 0) return acquire_slot();
   awaits_budget_ = true;
@@ -106,14 +107,15 @@ void RunningFetch::wait_for_rate_limit() {
 }
 
 void RunningFetch::acquire_slot() {
-  slot_ = target().slots().try_acquire(share_.lane());
+  slot_ = target().slots().try_acquire(quota_.queue_class());
   if (slot_) return reuse_or_connect(false);
-  ticket_ = target().slots().enqueue_waiter(core_->loop(), *this, share_.lane());
+  ticket_ = target().slots().enqueue_waiter(core_->loop(), *this, quota_.queue_class());
   if (!ticket_)
-    return reject_request(annotate_error(
+    return reject_request(add_target_url(
         {ErrorCode::kRefused, ErrorSource::kEdge, false, "too many requests are waiting for this origin"}));
   wait_until_ms_ = core_->loop().now_ms() + core_->options().queue_timeout_ms;
-  timer_.arm(preemption_poll_ms(core_->options().queue_timeout_ms, core_->options().queue_timeout_ms));
+  timer_.arm(
+      preemption_poll_interval_ms(core_->options().queue_timeout_ms, core_->options().queue_timeout_ms));
 }
 
 void RunningFetch::on_slot_granted(ConcurrencySlot slot) {
@@ -138,13 +140,13 @@ void RunningFetch::reuse_or_connect(bool fresh_only) {
 // Tries to reuse a pooled connection. The staleness check costs a system call, so it is skipped for requests
 // that can be resent immediately.
 bool RunningFetch::try_reuse_connection() {
-  const bool may_repeat = idempotent_ && outgoing_.finished() && outgoing_.replayable();
+  const bool may_repeat = idempotent_ && outgoing_.is_finished() && outgoing_.is_replayable();
   if (uses_http2()) stream_ = h2_pool().try_open_stream(!may_repeat);
   if (stream_) return true;
   // A gRPC call cannot use the client's pinned HTTP/1.1 connection.
   if (pinned_ && uses_http2()) return false;
   connection_ = take_idle_connection();
-  while (connection_ && !may_repeat && connection_->stale()) connection_ = take_idle_connection();
+  while (connection_ && !may_repeat && connection_->is_stale()) connection_ = take_idle_connection();
   return connection_ != nullptr;
 }
 
@@ -176,7 +178,7 @@ void RunningFetch::on_connected(Result<H2Pool::AcquiredTransport> granted) {
   end_phase();
   last_unreachable_ = !granted;
   if (!granted) {
-    Error error = annotate_error(std::move(granted.error()));
+    Error error = add_target_url(std::move(granted.error()));
     if (error.code == ErrorCode::kTimeout) stall_.probe();
     finish_attempt(AttemptOutcome::kUnreachable);
     const NetworkPathFault fault = classify_connect_error(error);
@@ -185,14 +187,14 @@ void RunningFetch::on_connected(Result<H2Pool::AcquiredTransport> granted) {
   stall_.record_connected();
   stream_ = std::move(granted->stream);
   if (!stream_) {
-    connection_ = std::make_unique<Connection>(core_->loop(), core_->read_buffers(),
-                                               std::move(granted->http1), target().options().limits);
+    connection_ = std::make_unique<Http1OriginConnection>(
+        core_->loop(), core_->read_buffers(), std::move(granted->http1), target().options().limits);
   }
   run_exchange();
 }
 
 void RunningFetch::run_exchange() {
-  const GroupOptions& options = core_->options();
+  const UpstreamGroupOptions& options = core_->options();
   begin_phase(stats::OriginPhase::kFirstByte);
   info_.is_sent = true;
   active_transport()->begin({.callbacks = this,
@@ -201,7 +203,7 @@ void RunningFetch::run_exchange() {
                              .upgrade = upgrade_,
                              .timeouts = {options.first_byte_timeout_ms, options.between_bytes_timeout_ms},
                              .interim_responses = options.interim_responses,
-                             .takes_trailers = takes_trailers_,
+                             .accepts_trailers = accepts_trailers_,
                              .call = call_});
   if (paused_) active_transport()->pause();
   start_slow_client_check();
@@ -221,13 +223,13 @@ void RunningFetch::finish_attempt(AttemptOutcome outcome) {
   awaited_stream_.reset();
   connection_.reset();
   stream_.reset();
-  slow_client_.cancel_slot_offer();
+  slow_client_.unmark_preemptible();
   slot_.reset();
   if (!std::exchange(chosen_, false)) return;
-  watched_.end(info_, status_, core_->loop().now_us());
+  reporter_.end(info_, status_, core_->loop().now_us());
   SharedGroup& shared = core_->shared();
   const std::uint64_t path = shared.needs_path_hash(outcome) ? outgoing_.path_hash() : 0;
-  shared.record_outcome(choice_.target, choice_.pass, outcome, path, core_->loop().now_ms());
+  shared.record_outcome(choice_.target, choice_.admission, outcome, path, core_->loop().now_ms());
 }
 
 // --- Response callbacks
@@ -251,9 +253,9 @@ void RunningFetch::on_head(const http::ResponseHead& head, std::optional<std::ui
   if (status_ >= 502 && try_failover()) return;
   head_delivered_ = true;
   if (pinned_) pinned_->record_status(status_);
-  if (choice_.pass != CircuitBreaker::Admission::kNormal) {
-    target().record_success(choice_.pass, core_->loop().now_ms());
-    choice_.pass = CircuitBreaker::Admission::kNormal;
+  if (choice_.admission != CircuitBreaker::Admission::kNormal) {
+    target().record_success(choice_.admission, core_->loop().now_ms());
+    choice_.admission = CircuitBreaker::Admission::kNormal;
   }
   handler_.on_head(head, length, no_body);
 }
@@ -288,11 +290,11 @@ void RunningFetch::on_protocol_switched(const http::ResponseHead& head, SharedBy
 // Returns true if the request only raced with a connection close and can be resent without counting a target
 // failure.
 bool RunningFetch::should_resend_immediately(const ExchangeFailure& failure) {
-  if (failure.response_begun || failure.error.code != ErrorCode::kClosed || !outgoing_.replayable())
+  if (failure.response_begun || failure.error.code != ErrorCode::kClosed || !outgoing_.is_replayable())
     return false;
   if (failure.processing == ExchangeFailure::Processing::kNotReceived) return missed_++ < kMaxMissed;
   return failure.processing == ExchangeFailure::Processing::kUnknown && info_.reused &&
-         (idempotent_ || !outgoing_.any_sent());
+         (idempotent_ || !outgoing_.has_sent_any_bytes());
 }
 
 void RunningFetch::on_failed(ExchangeFailure failure) {
@@ -314,19 +316,19 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
   // By default, do not retry after a timeout or malformed response: the target has done the work and would
   // repeat it.
   const bool is_silent = !failure.response_begun && failure.error.code == ErrorCode::kClosed;
-  const bool may_repeat = is_silent || core_->options().retry_on == GroupOptions::RetryOn::kAny;
+  const bool may_repeat = is_silent || core_->options().retry_on == UpstreamGroupOptions::RetryOn::kAny;
   const bool is_of_target = failure.error.source == ErrorSource::kOrigin;
-  watched_.record_error(failure.error.code);
+  reporter_.record_error(failure.error.code);
   // Add the target's URL only to target failures; other errors are shown to clients, who must not learn its
   // address.
-  Error error = is_of_target ? annotate_error(std::move(failure.error)) : std::move(failure.error);
+  Error error = is_of_target ? add_target_url(std::move(failure.error)) : std::move(failure.error);
   // Do not count failures of forced HTTP/1.1 requests (upgrades, connection authentication), because any
   // client could use them to mark an HTTP/2-only target unhealthy.
   const bool counts = is_of_target && uses_http2() == core_->options().http2;
   finish_attempt(counts ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
   if (head_delivered_ || !is_of_target) return finish_with_error(std::move(error));
   const bool is_path = is_silent && counts && core_->options().retries > 0;
-  retry_or_fail(std::move(error), outgoing_.replayable() && (is_untouched || (may_repeat && idempotent_)),
+  retry_or_fail(std::move(error), outgoing_.is_replayable() && (is_untouched || (may_repeat && idempotent_)),
                 is_path ? NetworkPathFault::kNoResponse : NetworkPathFault::kNone);
 }
 
@@ -350,15 +352,15 @@ bool RunningFetch::try_failover() {
   SharedGroup& shared = core_->shared();
   const std::int64_t now_ms = core_->loop().now_ms();
   if (shared.classify_response(choice_.target, status_) != AttemptOutcome::kUnavailable ||
-      !http::is_safe(method_) || pinned_ || !outgoing_.replayable() || retries_ >= core_->options().retries ||
-      !shared.has_usable_backup(tried_, now_ms))
+      !http::is_safe_method(method_) || pinned_ || !outgoing_.is_replayable() ||
+      retries_ >= core_->options().retries || !shared.has_usable_backup(tried_, now_ms))
     return false;
   finish_attempt(AttemptOutcome::kUnavailable);
   status_ = 0;
   has_failed_over_ = true;
   schedule_retry();
   if (retries_ == core_->options().retries || !shared.retry_budget().try_consume(now_ms))
-    shared.add_primaries(tried_);
+    shared.append_primary_indices(tried_);
   return true;
 }
 
@@ -366,21 +368,23 @@ void RunningFetch::retry_or_fail(Error error, bool safe, NetworkPathFault fault)
   if (!safe) return finish_with_error(std::move(error));
   const bool is_replaced = fault != NetworkPathFault::kNone && !has_failed_over_ &&
                            !core_->has_untried_target(tried_, choice_.target) &&
-                           handler_.has_alternative_path(error);
+                           handler_.has_other_network_path(error);
   if (!is_replaced && may_retry()) return schedule_retry();
   if (!has_failed_over_) info_.fault = fault;
-  info_.has_untried = fault != NetworkPathFault::kNone && core_->has_untried_target(tried_, choice_.target);
+  info_.has_untried_target =
+      fault != NetworkPathFault::kNone && core_->has_untried_target(tried_, choice_.target);
   finish_with_error(std::move(error));
 }
 
-void RunningFetch::leave_unreachable_target() {
+void RunningFetch::abandon_unreachable_target() {
   // Resend only safe methods. Idempotence is not enough, because the kernel may deliver the first copy much
   // later, after newer writes.
-  if (active_transport() != nullptr && (!http::is_safe(method_) || !outgoing_.replayable() || pinned_))
+  if (active_transport() != nullptr &&
+      (!http::is_safe_method(method_) || !outgoing_.is_replayable() || pinned_))
     return;
   if (retries_ >= core_->options().retries || !core_->has_healthy_untried_target(tried_, choice_.target))
     return;
-  watched_.record_error(ErrorCode::kTimeout);
+  reporter_.record_error(ErrorCode::kTimeout);
   finish_attempt(slot_ ? AttemptOutcome::kUnreachable : AttemptOutcome::kUnknown);
   last_unreachable_ = true;
   schedule_retry();
@@ -400,29 +404,29 @@ void RunningFetch::on_timer() {
   if (active_transport() != nullptr) {
     const bool waits =
         paused_ || (!call_ && outgoing_.progress() == OutgoingRequest::Progress::kWaitsForBody);
-    slow_client_.end_period(waits, *core_, target(), *this);
+    slow_client_.end_measurement(waits, *core_, target(), *this);
     return start_slow_client_check();
   }
   if (std::exchange(awaits_budget_, false)) return acquire_slot();
   if (!ticket_) return begin_attempt();
   if (const std::int64_t left_ms = wait_until_ms_ - core_->loop().now_ms(); left_ms > 0) {
     target().preemptible_slots().preempt_oldest();
-    return timer_.arm(preemption_poll_ms(left_ms, core_->options().queue_timeout_ms));
+    return timer_.arm(preemption_poll_interval_ms(left_ms, core_->options().queue_timeout_ms));
   }
-  reject_request(annotate_error(
+  reject_request(add_target_url(
       {ErrorCode::kRefused, ErrorSource::kEdge, false, "the request waited too long for a free connection"}));
 }
 
 // Attributes a missed gRPC deadline to the client, so that short deadlines cannot mark a target unhealthy.
 void RunningFetch::fail_on_grpc_deadline() {
-  watched_.record_error(ErrorCode::kTimeout);
+  reporter_.record_error(ErrorCode::kTimeout);
   finish_with_error(
       {ErrorCode::kTimeout, ErrorSource::kClient, false, "the deadline of the call has passed"});
 }
 
 void RunningFetch::on_total_timeout() {
   if (call_ && call_->is_past_deadline(core_->loop().now_ms())) return fail_on_grpc_deadline();
-  Error error = annotate_error(
+  Error error = add_target_url(
       {ErrorCode::kTimeout, ErrorSource::kOrigin, false, "the exchange took longer than total_timeout"});
   // A timeout in the edge's own queue does not count against the target.
   finish_attempt(slot_ ? AttemptOutcome::kFailed : AttemptOutcome::kUnknown);
@@ -449,8 +453,8 @@ void RunningFetch::finish_with_error(Error error) {
   handler_.on_error(error);
 }
 
-Error RunningFetch::annotate_error(Error error) {
-  watched_.record_error(error.code);
+Error RunningFetch::add_target_url(Error error) {
+  reporter_.record_error(error.code);
   error.context = target().options().url + ": " + error.context;
   return error;
 }
@@ -458,19 +462,19 @@ Error RunningFetch::annotate_error(Error error) {
 // Starts a throughput measurement while the client is uploading or not reading. gRPC uploads are exempt,
 // because they may be sparse.
 void RunningFetch::start_slow_client_check() {
-  const bool may_wait = paused_ || (!call_ && !outgoing_.finished());
+  const bool may_wait = paused_ || (!call_ && !outgoing_.is_finished());
   if (active_transport() == nullptr || !may_wait || timer_.armed() || core_->options().slow_client_bytes == 0)
     return;
-  slow_client_.begin_period();
+  slow_client_.begin_measurement();
   timer_.arm(SlowClientDetector::kPeriodMs);
 }
 
 void RunningFetch::on_slot_preempted() {
-  slow_client_.cancel_slot_offer();
+  slow_client_.unmark_preemptible();
   if (is_finished_ || !slot_) return;
   target().counters().yielded.fetch_add(1, std::memory_order_relaxed);
   finish_with_error(
-      annotate_error({ErrorCode::kRefused, ErrorSource::kEdge, false,
+      add_target_url({ErrorCode::kRefused, ErrorSource::kEdge, false,
                       "the client was slow, and other requests waited for its connection to the origin"}));
 }
 
@@ -480,11 +484,11 @@ void RunningFetch::send_body(std::string_view bytes) {
   if (is_finished_ || failure_) return;
   slow_client_.count_bytes(bytes.size());
   if (outgoing_.add_body(bytes, connection_ ? &connection_->stream() : nullptr) ==
-      OutgoingRequest::AddBodyResult::kTooMuch) {
+      OutgoingRequest::AddBodyResult::kExceedsLength) {
     return schedule_failure(
         {ErrorCode::kInvalid, ErrorSource::kClient, false, "the request's body is longer than announced"});
   }
-  if (ExchangeTransport* const to = active_transport()) to->send_more();
+  if (ExchangeTransport* const to = active_transport()) to->send_pending_request_data();
   sender_blocked_ = !writable();
 }
 
@@ -498,7 +502,7 @@ void RunningFetch::finish_body(std::string_view trailer_block) {
   if (active_transport() == nullptr) return;
   // Restart the first-byte timing, because the origin has been waiting for the client until now.
   phase_.restart_phase(core_->loop().now_us());
-  active_transport()->send_more();
+  active_transport()->send_pending_request_data();
 }
 
 void RunningFetch::pause() {

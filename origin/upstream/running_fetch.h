@@ -74,13 +74,14 @@ class RunningFetch final : public Fetch,
   // Implements PreemptibleRequest.
   void on_slot_preempted() override;
 
-  SharedTarget& target() { return core_->shared().target(choice_.target); }
+  SharedTargetState& target() { return core_->shared().target(choice_.target); }
   void begin_attempt();
   std::optional<TargetChoice> select_target();
   bool uses_http2();
   H2Pool& h2_pool() { return pinned_ ? pinned_->h2_pool(choice_.target) : core_->h2_pool(choice_.target); }
-  std::unique_ptr<Connection> take_idle_connection() {
-    return pinned_ ? pinned_->take_idle(choice_.target) : core_->take_idle_connection(choice_.target);
+  std::unique_ptr<Http1OriginConnection> take_idle_connection() {
+    return pinned_ ? pinned_->pop_idle_connection(choice_.target)
+                   : core_->take_idle_connection(choice_.target);
   }
   void wait_for_rate_limit();
   void acquire_slot();
@@ -98,7 +99,7 @@ class RunningFetch final : public Fetch,
   void end_phase() { phase_.end(core_->loop().now_us(), core_->phase_histograms()); }
   void on_timer();
   void start_slow_client_check();
-  void leave_unreachable_target();
+  void abandon_unreachable_target();
   void fail_on_grpc_deadline();
   void on_total_timeout();
   bool try_failover();
@@ -109,22 +110,22 @@ class RunningFetch final : public Fetch,
   void reject_request(Error error);
   void schedule_failure(Error error);
   void finish_with_error(Error error);
-  Error annotate_error(Error error);
+  Error add_target_url(Error error);
 
   const std::shared_ptr<WorkerGroupState> core_;
   const std::shared_ptr<PinnedConnectionPool> pinned_;
   FetchHandler& handler_;
-  const ClientFetchQuota share_;
+  const ClientFetchQuota quota_;
   FetchInfo info_;
-  PhaseClock phase_{info_.phases};
+  AttemptPhaseTimer phase_{info_.phases};
   OutgoingRequest outgoing_;
-  AttemptReporter watched_;
+  AttemptReporter reporter_;
   const std::uint64_t hash_;
   const bool idempotent_;
   const http::Method method_;
   const bool is_head_request_;
   const bool upgrade_;
-  const bool takes_trailers_;
+  const bool accepts_trailers_;
   const std::optional<GrpcCall> call_;
 
   TargetChoice choice_;
@@ -147,7 +148,7 @@ class RunningFetch final : public Fetch,
   SlowClientDetector slow_client_;
   std::unique_ptr<Connector> connector_;
   std::unique_ptr<Operation> awaited_stream_;
-  std::unique_ptr<Connection> connection_;  // either this or `stream_` carries the exchange
+  std::unique_ptr<Http1OriginConnection> connection_;  // either this or `stream_` carries the exchange
   std::unique_ptr<H2Stream> stream_;
   Timer timer_;  // rate limit delay, queue poll, retry backoff or slow-client check
   Timer total_;

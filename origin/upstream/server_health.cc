@@ -23,7 +23,7 @@ bool ServerHealth::record_check_result(std::string why, std::int64_t now_ms) {
   return before == State::kDown || seen == State::kDown;
 }
 
-void ServerHealth::copy_health_to(TargetState& to, std::int64_t now_ms) const {
+void ServerHealth::copy_health_to(TargetStateSnapshot& to, std::int64_t now_ms) const {
   const MutexLock lock(mutex_);
   to.health = state_.load(std::memory_order_relaxed);
   to.probes = probes_;
@@ -33,15 +33,15 @@ void ServerHealth::copy_health_to(TargetState& to, std::int64_t now_ms) const {
   to.down_ms = now_ms - since_ms_;
 }
 
-std::string_view name_of(TargetState::Health health) {
+std::string_view name_of(TargetStateSnapshot::Health health) {
   switch (health) {
-    case TargetState::Health::kUnchecked:
+    case TargetStateSnapshot::Health::kUnchecked:
       return "unchecked";
-    case TargetState::Health::kUnknown:
+    case TargetStateSnapshot::Health::kUnknown:
       return "unknown";
-    case TargetState::Health::kUp:
+    case TargetStateSnapshot::Health::kUp:
       return "up";
-    case TargetState::Health::kDown:
+    case TargetStateSnapshot::Health::kDown:
       break;
   }
   return "down";

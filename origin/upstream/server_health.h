@@ -15,13 +15,13 @@ namespace meridian::upstream {
 // probing event loop and read by the workers. Thread-safe.
 class ServerHealth {
  public:
-  using State = TargetState::Health;
+  using State = TargetStateSnapshot::Health;
 
   // `group` is the single-server group through which health checks are sent.
   ServerHealth(std::shared_ptr<SharedGroup> group, HealthCheckOptions options)
-      : check_group_(std::move(group)), options_(std::move(options)) {}
+      : health_check_group_(std::move(group)), options_(std::move(options)) {}
 
-  const std::shared_ptr<SharedGroup>& check_group() const { return check_group_; }
+  const std::shared_ptr<SharedGroup>& health_check_group() const { return health_check_group_; }
   const HealthCheckOptions& options() const { return options_; }
 
   static constexpr std::int64_t kNever = INT64_MIN / 2;
@@ -34,7 +34,7 @@ class ServerHealth {
       early_check_requested_.store(true, std::memory_order_relaxed);
   }
   // Fills in the health fields of a target's state.
-  void copy_health_to(TargetState& to, std::int64_t now_ms) const EXCLUDES(mutex_);
+  void copy_health_to(TargetStateSnapshot& to, std::int64_t now_ms) const EXCLUDES(mutex_);
 
   // Records a health check result; `why` is empty on success. The first result decides the state by itself,
   // so that a newly started edge avoids a server that is already down. Returns true if the server went down
@@ -46,7 +46,7 @@ class ServerHealth {
   }
 
  private:
-  const std::shared_ptr<SharedGroup> check_group_;
+  const std::shared_ptr<SharedGroup> health_check_group_;
   const HealthCheckOptions options_;
   std::atomic<State> state_{State::kUnknown};
   std::atomic<std::int64_t> recovered_at_ms_{kNever};

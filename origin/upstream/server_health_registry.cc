@@ -8,10 +8,10 @@ namespace meridian::upstream {
 namespace {
 
 // Returns the options of a single-server group for health checks: one attempt, always on a new connection.
-GroupOptions make_check_group_options(const GroupOptions& group, std::size_t index,
-                                      const std::shared_ptr<TlsClientContext>& tls) {
+UpstreamGroupOptions make_check_group_options(const UpstreamGroupOptions& group, std::size_t index,
+                                              const std::shared_ptr<TlsClientContext>& tls) {
   const HealthCheckOptions& check = *group.health_check;
-  GroupOptions to;
+  UpstreamGroupOptions to;
   to.name = "health check of " + group.targets[index].url;
   to.targets = {group.targets[index]};
   to.targets.front().backup = false;
@@ -32,7 +32,7 @@ GroupOptions make_check_group_options(const GroupOptions& group, std::size_t ind
 }
 
 // Returns a key of all options that affect a check's outcome, except the allowed addresses.
-std::string health_check_key(const GroupOptions& check_group, const HealthCheckOptions& check) {
+std::string health_check_key(const UpstreamGroupOptions& check_group, const HealthCheckOptions& check) {
   std::string text;
   for (const std::string& part :
        {check_group.targets.front().url, check_group.tls.ca_file, check_group.tls.certificate_file,
@@ -47,7 +47,7 @@ std::string health_check_key(const GroupOptions& check_group, const HealthCheckO
   return text + std::to_string(check_group.tls_files);
 }
 
-bool same_reach(const GroupOptions& a, const GroupOptions& b) {
+bool has_same_address_rules(const UpstreamGroupOptions& a, const UpstreamGroupOptions& b) {
   return a.allowed_addresses == nullptr || b.allowed_addresses == nullptr
              ? a.allowed_addresses == b.allowed_addresses
              : *a.allowed_addresses == *b.allowed_addresses;
@@ -55,14 +55,14 @@ bool same_reach(const GroupOptions& a, const GroupOptions& b) {
 
 }  // namespace
 
-Result<std::shared_ptr<ServerHealth>> ServerHealthRegistry::find_or_create(
-    const GroupOptions& group, std::size_t index, const std::shared_ptr<TlsClientContext>& tls) {
-  const GroupOptions check_group = make_check_group_options(group, index, tls);
+Result<std::shared_ptr<ServerHealth>> ServerHealthRegistry::find_or_create_health(
+    const UpstreamGroupOptions& group, std::size_t index, const std::shared_ptr<TlsClientContext>& tls) {
+  const UpstreamGroupOptions check_group = make_check_group_options(group, index, tls);
   const std::string name = health_check_key(check_group, *group.health_check);
   const MutexLock lock(mutex_);
   std::weak_ptr<ServerHealth>& place = servers_[name];
   if (std::shared_ptr<ServerHealth> known = place.lock();
-      known != nullptr && same_reach(known->check_group()->options(), check_group))
+      known != nullptr && has_same_address_rules(known->health_check_group()->options(), check_group))
     return known;
   auto shared = make_shared_group(check_group);
   if (!shared) return Failure(std::move(shared.error()));

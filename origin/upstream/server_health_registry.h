@@ -19,8 +19,8 @@ class ServerHealthRegistry {
  public:
   // Returns the health state of the group's server at `index`, shared by all groups with an identical check.
   // `tls` is the group's TLS context. Fails if the options are invalid.
-  [[nodiscard]] Result<std::shared_ptr<ServerHealth>> find_or_create(
-      const GroupOptions& group, std::size_t index, const std::shared_ptr<TlsClientContext>& tls)
+  [[nodiscard]] Result<std::shared_ptr<ServerHealth>> find_or_create_health(
+      const UpstreamGroupOptions& group, std::size_t index, const std::shared_ptr<TlsClientContext>& tls)
       EXCLUDES(mutex_);
   // Returns the health state of every server that a group still uses.
   std::vector<std::shared_ptr<ServerHealth>> servers_in_use() EXCLUDES(mutex_);

@@ -12,56 +12,57 @@ namespace {
 // Minimum number of requests for the error rate to be significant.
 constexpr std::uint64_t kMinRequestsForEjection = 20;
 
-TargetState::Breaker to_reported_state(CircuitBreaker::State state) {
+TargetStateSnapshot::Breaker to_reported_state(CircuitBreaker::State state) {
   switch (state) {
     case CircuitBreaker::State::kOpen:
-      return TargetState::Breaker::kOpen;
+      return TargetStateSnapshot::Breaker::kOpen;
     case CircuitBreaker::State::kHalfOpen:
-      return TargetState::Breaker::kHalfOpen;
+      return TargetStateSnapshot::Breaker::kHalfOpen;
     case CircuitBreaker::State::kClosed:
       break;
   }
-  return TargetState::Breaker::kClosed;
+  return TargetStateSnapshot::Breaker::kClosed;
 }
 
 }  // namespace
 
-SharedTarget::SharedTarget(const GroupOptions& group, const TargetOptions& options, OriginUrl url)
+SharedTargetState::SharedTargetState(const UpstreamGroupOptions& group, const UpstreamTargetOptions& options,
+                                     OriginUrl url)
     : options_(options),
       connections_(group.connections),
       url_(std::move(url)),
       server_name_(group.tls_server_name.empty() ? url_.name : group.tls_server_name),
       seed_(hash_bytes(options.url)),
       breaker_(group.breaker_failures, group.breaker_span_ms, group.breaker_open_ms),
-      failing_path_(group.breaker_failures, group.breaker_span_ms, group.breaker_open_ms),
+      failing_path_tracker_(group.breaker_failures, group.breaker_span_ms, group.breaker_open_ms),
       slots_(std::make_shared<ConcurrencyLimiter>(group.connections, group.queue)),
       slow_start_ms_(group.slow_start_ms) {
-  set_budget_share(1);
+  set_origin_budget_share(1);
 }
 
-void SharedTarget::set_budget_share(double share) {
-  rate_budget_.set_rate(options_.requests_per_s * share);
+void SharedTargetState::set_origin_budget_share(double share) {
+  request_pacer_.set_rate(options_.requests_per_s * share);
   if (options_.connections == 0) return;
-  const auto most = static_cast<unsigned>(options_.connections * share);
-  slots_->set_limit(std::clamp(most, 1U, connections_));
+  const auto max_connections = static_cast<unsigned>(options_.connections * share);
+  slots_->set_limit(std::clamp(max_connections, 1U, connections_));
 }
 
-TargetState SharedTarget::state(std::int64_t now_ms) const {
-  TargetState s;
-  static_cast<TargetCounts&>(s) = counters_->read();
+TargetStateSnapshot SharedTargetState::state(std::int64_t now_ms) const {
+  TargetStateSnapshot s;
+  static_cast<TargetCountersSnapshot&>(s) = counters_->read();
   s.url = options_.url;
   s.running = slots_->running();
   s.waiting = slots_->waiting();
   s.breaker = to_reported_state(breaker_.state(now_ms));
-  s.ejected = ejected(now_ms) || reachability_.is_unreachable();
-  s.share = slow_start_share(now_ms);
-  s.max_requests_per_s = rate_budget_.rate_per_s();
+  s.ejected = is_ejected(now_ms) || reachability_.is_unreachable();
+  s.share = slow_start_traffic_share(now_ms);
+  s.max_requests_per_s = request_pacer_.rate_per_s();
   s.counters = counters_;
   if (health_ != nullptr) health_->copy_health_to(s, now_ms);
   return s;
 }
 
-Result<std::shared_ptr<SharedGroup>> SharedGroup::make(const GroupOptions& options,
+Result<std::shared_ptr<SharedGroup>> SharedGroup::make(const UpstreamGroupOptions& options,
                                                        ServerHealthRegistry* health_registry) {
   if (options.targets.empty()) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
@@ -69,12 +70,12 @@ Result<std::shared_ptr<SharedGroup>> SharedGroup::make(const GroupOptions& optio
   }
   std::shared_ptr<SharedGroup> group(new SharedGroup(options));
   bool any_tls = false;
-  for (const TargetOptions& target : options.targets) {
+  for (const UpstreamTargetOptions& target : options.targets) {
     Result<OriginUrl> url = OriginUrl::parse(target.url);
     if (!url) return Failure(std::move(url.error()));
     any_tls = any_tls || url->tls;
     group->has_backups_ = group->has_backups_ || target.backup;
-    group->targets_.push_back(std::make_unique<SharedTarget>(options, target, *std::move(url)));
+    group->targets_.push_back(std::make_unique<SharedTargetState>(options, target, *std::move(url)));
   }
   if (any_tls && options.tls_context) {
     group->tls_ = options.tls_context;
@@ -91,14 +92,14 @@ Result<std::shared_ptr<SharedGroup>> SharedGroup::make(const GroupOptions& optio
     }
   }
   for (std::size_t i = 0; health_registry != nullptr && options.health_check && i < group->size(); ++i) {
-    auto health = health_registry->find_or_create(options, i, group->tls_);
+    auto health = health_registry->find_or_create_health(options, i, group->tls_);
     if (!health) return Failure(std::move(health.error()));
     group->target(i).set_server_health(*std::move(health));
   }
   return group;
 }
 
-bool SharedGroup::is_all_down() const {
+bool SharedGroup::are_all_targets_down() const {
   return std::all_of(targets_.begin(), targets_.end(), [](const auto& target) { return target->is_down(); });
 }
 
@@ -111,34 +112,34 @@ bool SharedGroup::has_usable_backup(const std::vector<std::size_t>& tried, std::
   });
 }
 
-void SharedGroup::add_primaries(std::vector<std::size_t>& to) const {
+void SharedGroup::append_primary_indices(std::vector<std::size_t>& to) const {
   for (std::size_t i = 0; i < targets_.size(); ++i) {
     if (!targets_[i]->options().backup) to.push_back(i);
   }
 }
 
-void SharedGroup::record_outcome(std::size_t index, CircuitBreaker::Admission pass, AttemptOutcome outcome,
-                                 std::uint64_t path, std::int64_t now_ms) {
-  SharedTarget& target = *targets_[index];
+void SharedGroup::record_outcome(std::size_t index, CircuitBreaker::Admission admission,
+                                 AttemptOutcome outcome, std::uint64_t path, std::int64_t now_ms) {
+  SharedTargetState& target = *targets_[index];
   if (outcome == AttemptOutcome::kUnknown) {
-    target.breaker().record_abandoned(pass);
+    target.breaker().record_abandoned(admission);
     return;
   }
   const bool is_good = outcome == AttemptOutcome::kGood ||
                        (outcome == AttemptOutcome::kServerError && !options_.server_errors_count);
   bool counts = !is_good;
-  if (path != 0 && is_good) target.failing_path().record_success(path);
+  if (path != 0 && is_good) target.failing_path_tracker().record_success(path);
   if (path != 0 && !is_good && outcome != AttemptOutcome::kUnreachable) {
     has_failing_path_.store(true, std::memory_order_relaxed);
-    counts = target.failing_path().record_failure(path, now_ms);
+    counts = target.failing_path_tracker().record_failure(path, now_ms);
   }
   // A 5xx response never counts against the circuit breaker, because the server is reachable.
   const bool is_server_error =
       outcome == AttemptOutcome::kServerError || outcome == AttemptOutcome::kUnavailable;
   if (outcome == AttemptOutcome::kGood || is_server_error) {
-    target.record_success(pass, now_ms);
-  } else if (counts || pass == CircuitBreaker::Admission::kTrial) {
-    target.breaker().record_failure(pass, now_ms);
+    target.record_success(admission, now_ms);
+  } else if (counts || admission == CircuitBreaker::Admission::kTrial) {
+    target.breaker().record_failure(admission, now_ms);
   }
   target.failure_window().increment_total(now_ms);
   if (is_good) return;
@@ -146,25 +147,25 @@ void SharedGroup::record_outcome(std::size_t index, CircuitBreaker::Admission pa
   target.request_early_check();
   if (!counts) return;
   target.failure_window().increment_subset(now_ms);
-  consider_ejection(target, is_server_error, now_ms);
+  eject_if_failing(target, is_server_error, now_ms);
 }
 
 // Ejects at most half of the primaries, or of the backups, so that a shared fault cannot disable the whole
 // group; a single target is never ejected. The cap does not apply to primaries that return 5xx while a backup
 // can take over, because their breakers never open.
-void SharedGroup::consider_ejection(SharedTarget& target, bool is_server_error, std::int64_t now_ms) {
+void SharedGroup::eject_if_failing(SharedTargetState& target, bool is_server_error, std::int64_t now_ms) {
   if (targets_.size() == 1) return;
   const RateWindow::WindowCounts sums = target.failure_window().window_counts(now_ms);
-  if (sums.all < kMinRequestsForEjection) return;
-  if (static_cast<double>(sums.some) < options_.eject_error_rate * static_cast<double>(sums.all)) return;
+  if (sums.total < kMinRequestsForEjection) return;
+  if (static_cast<double>(sums.subset) < options_.eject_error_rate * static_cast<double>(sums.total)) return;
   MutexLock lock(ejection_mutex_);
-  if (target.ejected(now_ms)) return;
+  if (target.is_ejected(now_ms)) return;
   std::size_t peers = 0;
   std::size_t out = 1;
   for (const auto& other : targets_) {
     if (other->options().backup != target.options().backup) continue;
     ++peers;
-    if (other->ejected(now_ms)) ++out;
+    if (other->is_ejected(now_ms)) ++out;
   }
   const bool is_replaced = is_server_error && !target.options().backup && has_usable_backup({}, now_ms);
   if (out * 2 > peers && !is_replaced) return;
@@ -172,21 +173,21 @@ void SharedGroup::consider_ejection(SharedTarget& target, bool is_server_error, 
   target.eject_until(now_ms + options_.eject_ms);
 }
 
-Result<std::shared_ptr<SharedGroup>> make_shared_group(const GroupOptions& options,
+Result<std::shared_ptr<SharedGroup>> make_shared_group(const UpstreamGroupOptions& options,
                                                        ServerHealthRegistry* health_registry) {
   return SharedGroup::make(options, health_registry);
 }
 
-void set_budget_share(SharedGroup& shared, double share) {
-  for (std::size_t i = 0; i < shared.size(); ++i) shared.target(i).set_budget_share(share);
+void set_origin_budget_share(SharedGroup& shared, double share) {
+  for (std::size_t i = 0; i < shared.size(); ++i) shared.target(i).set_origin_budget_share(share);
 }
 
 bool try_consume_retry(SharedGroup& shared, std::int64_t now_ms) {
   return shared.retry_budget().try_consume(now_ms);
 }
 
-std::vector<TargetState> snapshot_targets(const SharedGroup& shared, std::int64_t now_ms) {
-  std::vector<TargetState> states;
+std::vector<TargetStateSnapshot> snapshot_targets(const SharedGroup& shared, std::int64_t now_ms) {
+  std::vector<TargetStateSnapshot> states;
   states.reserve(shared.size());
   for (std::size_t i = 0; i < shared.size(); ++i) states.push_back(shared.target(i).state(now_ms));
   return states;

@@ -26,30 +26,30 @@
 namespace meridian::upstream {
 
 // The state of one upstream target that all workers share. Thread-safe.
-class SharedTarget {
+class SharedTargetState {
  public:
-  SharedTarget(const GroupOptions& group, const TargetOptions& options, OriginUrl url);
+  SharedTargetState(const UpstreamGroupOptions& group, const UpstreamTargetOptions& options, OriginUrl url);
 
-  const TargetOptions& options() const { return options_; }
+  const UpstreamTargetOptions& options() const { return options_; }
   const OriginUrl& url() const { return url_; }
   // Name for SNI and certificate verification.
   const std::string& server_name() const { return server_name_; }
   std::uint64_t seed() const { return seed_; }  // seed for consistent hashing
   CircuitBreaker& breaker() { return breaker_; }
-  FailingPathTracker& failing_path() { return failing_path_; }
+  FailingUrlPathTracker& failing_path_tracker() { return failing_path_tracker_; }
   ConcurrencyLimiter& slots() { return *slots_; }
   const ConcurrencyLimiter& slots() const { return *slots_; }
   PreemptibleSlotList& preemptible_slots() { return preemptible_slots_; }
   RateWindow& failure_window() { return failure_window_; }
-  RequestPacer& rate_budget() { return rate_budget_; }
-  void set_budget_share(double share);
+  RequestPacer& request_pacer() { return request_pacer_; }
+  void set_origin_budget_share(double share);
   UnresponsiveAddresses& unanswered_addresses() { return unanswered_addresses_; }
   TargetReachability& reachability() { return reachability_; }
   void record_reachable(std::int64_t now_ms) {
     if (reachability_.set_reachable(now_ms)) recovered_at_ms_.store(now_ms, std::memory_order_relaxed);
   }
 
-  bool ejected(std::int64_t now_ms) const {
+  bool is_ejected(std::int64_t now_ms) const {
     return now_ms < ejected_until_ms_.load(std::memory_order_acquire);
   }
   void eject_until(std::int64_t ms) {
@@ -58,13 +58,14 @@ class SharedTarget {
   }
   // Records a response. A response to a breaker trial or last-resort request means that the target has
   // recovered.
-  void record_success(CircuitBreaker::Admission pass, std::int64_t now_ms) {
-    breaker_.record_success(pass);
-    if (pass != CircuitBreaker::Admission::kNormal) recovered_at_ms_.store(now_ms, std::memory_order_relaxed);
+  void record_success(CircuitBreaker::Admission admission, std::int64_t now_ms) {
+    breaker_.record_success(admission);
+    if (admission != CircuitBreaker::Admission::kNormal)
+      recovered_at_ms_.store(now_ms, std::memory_order_relaxed);
   }
   // Returns the fraction of its normal traffic that the target receives: less than 1 during slow start after
   // a recovery.
-  double slow_start_share(std::int64_t now_ms) const {
+  double slow_start_traffic_share(std::int64_t now_ms) const {
     const std::int64_t away_ms = recovered_at_ms_.load(std::memory_order_relaxed);
     const std::int64_t down_ms = health_ == nullptr ? kNever : health_->recovered_at_ms();
     const std::int64_t since_ms = std::max<std::int64_t>(now_ms - std::max(away_ms, down_ms), 0);
@@ -83,25 +84,25 @@ class SharedTarget {
     if (health_ != nullptr) health_->request_early_check();
   }
   // Returns true if the circuit breaker allows requests.
-  bool breaker_allows(std::int64_t now_ms) const { return breaker_.would_admit(now_ms); }
+  bool is_allowed_by_breaker(std::int64_t now_ms) const { return breaker_.would_admit(now_ms); }
   // Returns true if the circuit breaker allows requests and the target is not ejected.
-  bool is_usable(std::int64_t now_ms) const { return breaker_allows(now_ms) && !ejected(now_ms); }
+  bool is_usable(std::int64_t now_ms) const { return is_allowed_by_breaker(now_ms) && !is_ejected(now_ms); }
 
   TargetCounters& counters() { return *counters_; }
-  TargetState state(std::int64_t now_ms) const;
+  TargetStateSnapshot state(std::int64_t now_ms) const;
 
  private:
-  const TargetOptions options_;
+  const UpstreamTargetOptions options_;
   const unsigned connections_;  // concurrency limit before the origin budget is applied
   const OriginUrl url_;
   const std::string server_name_;
   const std::uint64_t seed_;
   CircuitBreaker breaker_;
-  FailingPathTracker failing_path_;
+  FailingUrlPathTracker failing_path_tracker_;
   const std::shared_ptr<ConcurrencyLimiter> slots_;
   PreemptibleSlotList preemptible_slots_;
   RateWindow failure_window_;
-  RequestPacer rate_budget_;
+  RequestPacer request_pacer_;
   UnresponsiveAddresses unanswered_addresses_;
   TargetReachability reachability_;
   static constexpr double kFirstShare = 0.1;
@@ -128,15 +129,15 @@ enum class AttemptOutcome : std::uint8_t {
 class SharedGroup {
  public:
   // Creates the shared state. See make_shared_group() for `health_registry`.
-  [[nodiscard]] static Result<std::shared_ptr<SharedGroup>> make(const GroupOptions& options,
+  [[nodiscard]] static Result<std::shared_ptr<SharedGroup>> make(const UpstreamGroupOptions& options,
                                                                  ServerHealthRegistry* health_registry);
 
-  const GroupOptions& options() const { return options_; }
+  const UpstreamGroupOptions& options() const { return options_; }
   std::size_t size() const { return targets_.size(); }
-  SharedTarget& target(std::size_t index) { return *targets_[index]; }
-  const SharedTarget& target(std::size_t index) const { return *targets_[index]; }
+  SharedTargetState& target(std::size_t index) { return *targets_[index]; }
+  const SharedTargetState& target(std::size_t index) const { return *targets_[index]; }
   RetryBudget& retry_budget() { return retry_budget_; }
-  Reachability& reachability() { return reachability_; }
+  GroupReachability& reachability() { return reachability_; }
   const std::shared_ptr<TlsClientContext>& tls() const { return tls_; }  // nullptr if no target uses https
   // Returns a TLS context that offers only HTTP/1.1.
   const std::shared_ptr<TlsClientContext>& http1_tls() const { return http1_tls_ ? http1_tls_ : tls_; }
@@ -145,7 +146,7 @@ class SharedGroup {
   // breaker.
   bool has_usable_backup(const std::vector<std::size_t>& tried, std::int64_t now_ms) const;
   // Appends the indices of all primary targets.
-  void add_primaries(std::vector<std::size_t>& to) const;
+  void append_primary_indices(std::vector<std::size_t>& to) const;
   // Classifies a complete response by its status.
   AttemptOutcome classify_response(std::size_t target, int status) const {
     if (status < 500) return AttemptOutcome::kGood;
@@ -154,7 +155,7 @@ class SharedGroup {
                                                         : AttemptOutcome::kServerError;
   }
   // Returns true if probes find every server down. Target selection then ignores the probe results.
-  bool is_all_down() const;
+  bool are_all_targets_down() const;
 
   // Returns true if WorkerGroupState::choose_target() and record_outcome() need the URL path hash
   // (OutgoingRequest::path_hash()): there are several targets, and a failure may be specific to one path.
@@ -165,19 +166,19 @@ class SharedGroup {
   }
   // Records an attempt's outcome, updates the circuit breaker, and ejects a target whose failure rate is too
   // high. `path` is the URL path hash, or 0 if not needed.
-  void record_outcome(std::size_t target, CircuitBreaker::Admission pass, AttemptOutcome outcome,
+  void record_outcome(std::size_t target, CircuitBreaker::Admission admission, AttemptOutcome outcome,
                       std::uint64_t path, std::int64_t now_ms);
 
  private:
-  explicit SharedGroup(const GroupOptions& options)
+  explicit SharedGroup(const UpstreamGroupOptions& options)
       : options_(options), retry_budget_(options.retry_budget) {}
-  void consider_ejection(SharedTarget& target, bool is_server_error, std::int64_t now_ms)
+  void eject_if_failing(SharedTargetState& target, bool is_server_error, std::int64_t now_ms)
       EXCLUDES(ejection_mutex_);
 
-  const GroupOptions options_;
-  std::vector<std::unique_ptr<SharedTarget>> targets_;
+  const UpstreamGroupOptions options_;
+  std::vector<std::unique_ptr<SharedTargetState>> targets_;
   RetryBudget retry_budget_;
-  Reachability reachability_;
+  GroupReachability reachability_;
   std::shared_ptr<TlsClientContext> tls_;
   std::shared_ptr<TlsClientContext> http1_tls_;  // nullptr if `tls_` already offers only HTTP/1.1
   bool has_backups_ = false;

@@ -16,17 +16,18 @@ class SlowClientDetector {
   // inaccurate.
   static constexpr std::int64_t kPeriodMs = 3000;
 
-  void begin_period() { bytes_ = 0; }
+  void begin_measurement() { bytes_ = 0; }
   void count_bytes(std::size_t bytes) { bytes_ += bytes; }
   // Ends the period and marks the slot as preemptible if the client was slow. `waits` is true if the exchange
   // is blocked on the client.
-  void end_period(bool waits, WorkerGroupState& core, SharedTarget& target, PreemptibleRequest& holder) {
+  void end_measurement(bool waits, WorkerGroupState& core, SharedTargetState& target,
+                       PreemptibleRequest& holder) {
     if (!waits || bytes_ >= core.options().slow_client_bytes * kPeriodMs / 1000)
-      cancel_slot_offer();
+      unmark_preemptible();
     else if (!offer_)
       offer_ = target.preemptible_slots().mark_preemptible(core.loop(), holder);
   }
-  void cancel_slot_offer() { offer_ = PreemptibleSlot(); }
+  void unmark_preemptible() { offer_ = PreemptibleSlot(); }
 
  private:
   std::uint64_t bytes_ = 0;  // request and response body bytes in this period

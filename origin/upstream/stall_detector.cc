@@ -31,7 +31,7 @@ void StallDetector::record_response() {
 }
 
 void StallDetector::probe() {
-  if (core_.has_healthy_untried_target({}, target_)) core_.probe(target_);
+  if (core_.has_healthy_untried_target({}, target_)) core_.probe_target(target_);
 }
 
 void StallDetector::on_stalled() {

@@ -6,19 +6,22 @@
 namespace meridian::upstream {
 
 // A snapshot of the cumulative event counts of one upstream target.
-struct TargetCounts {
+struct TargetCountersSnapshot {
   std::uint64_t requests = 0, failures = 0, retries = 0, refused = 0, connects = 0, reuses = 0;
   std::uint64_t forbidden = 0;      // connections not made because no address is allowed
   std::uint64_t dropped_lines = 0;  // malformed response header lines that were removed
   std::uint64_t yielded = 0;        // slow-client requests aborted to free their slots for waiting requests
 };
-inline constexpr std::uint64_t TargetCounts::*kTargetCounts[] = {
-    &TargetCounts::requests,  &TargetCounts::failures,      &TargetCounts::retries,
-    &TargetCounts::refused,   &TargetCounts::connects,      &TargetCounts::reuses,
-    &TargetCounts::forbidden, &TargetCounts::dropped_lines, &TargetCounts::yielded};
-static_assert(sizeof kTargetCounts / sizeof *kTargetCounts == sizeof(TargetCounts) / sizeof(std::uint64_t));
+inline constexpr std::uint64_t TargetCountersSnapshot::*kTargetCounts[] = {
+    &TargetCountersSnapshot::requests,  &TargetCountersSnapshot::failures,
+    &TargetCountersSnapshot::retries,   &TargetCountersSnapshot::refused,
+    &TargetCountersSnapshot::connects,  &TargetCountersSnapshot::reuses,
+    &TargetCountersSnapshot::forbidden, &TargetCountersSnapshot::dropped_lines,
+    &TargetCountersSnapshot::yielded};
+static_assert(sizeof kTargetCounts / sizeof *kTargetCounts ==
+              sizeof(TargetCountersSnapshot) / sizeof(std::uint64_t));
 
-inline TargetCounts& operator+=(TargetCounts& to, const TargetCounts& other) {
+inline TargetCountersSnapshot& operator+=(TargetCountersSnapshot& to, const TargetCountersSnapshot& other) {
   for (const auto count : kTargetCounts) to.*count += other.*count;
   return to;
 }
@@ -29,8 +32,8 @@ struct TargetCounters {
   std::atomic<std::uint64_t> requests{0}, failures{0}, retries{0}, refused{0}, connects{0}, reuses{0},
       forbidden{0}, dropped_lines{0}, yielded{0};
 
-  TargetCounts read() const {
-    TargetCounts to;
+  TargetCountersSnapshot read() const {
+    TargetCountersSnapshot to;
     to.requests = requests.load(std::memory_order_relaxed);
     to.failures = failures.load(std::memory_order_relaxed);
     to.retries = retries.load(std::memory_order_relaxed);

@@ -18,15 +18,16 @@ bool is_packet_loss(const Error& error) {
 
 }  // namespace
 
-TargetProber::TargetProber(EventLoop& loop, Resolver& resolver, SharedTarget& target,
-                           const GroupOptions& options)
+TargetProber::TargetProber(EventLoop& loop, Resolver& resolver, SharedTargetState& target,
+                           const UpstreamGroupOptions& options)
     : loop_(loop), resolver_(resolver), target_(target), options_(options), pause_(loop, [this] {
-        on_pause_ended();
+        on_probe_interval_elapsed();
       }) {}
 
 void TargetProber::start() {
   TargetReachability& reachability = target_.reachability();
-  if (loop_.now_ms() - reachability.last_response_ms() < kTargetProbePauseMs || !reachability.claim_probe())
+  if (loop_.now_ms() - reachability.last_response_ms() < kTargetProbePauseMs ||
+      !reachability.try_claim_probe())
     return;
   is_running_ = true;
   connect();
@@ -37,12 +38,12 @@ void TargetProber::connect() {
   target_.counters().connects.fetch_add(1, std::memory_order_relaxed);
   connector_ = std::make_unique<Connector>(
       loop_, resolver_, target_, nullptr, options_,
-      [this](const Result<std::unique_ptr<Stream>>& stream) { on_result(stream); });
+      [this](const Result<std::unique_ptr<Stream>>& stream) { on_connect_result(stream); });
 }
 
 // A refused connection proves that packets arrive. Resolver and local failures are inconclusive, as is a lost
 // SYN while the target responds on other connections.
-void TargetProber::on_result(const Result<std::unique_ptr<Stream>>& stream) {
+void TargetProber::on_connect_result(const Result<std::unique_ptr<Stream>>& stream) {
   const bool has_tried = connector_->has_tried_address();
   connector_.reset();
   if (stream || (has_tried && stream.error().code == ErrorCode::kRefused)) {
@@ -54,7 +55,7 @@ void TargetProber::on_result(const Result<std::unique_ptr<Stream>>& stream) {
   pause_.arm(kTargetProbePauseMs);
 }
 
-void TargetProber::on_pause_ended() {
+void TargetProber::on_probe_interval_elapsed() {
   if (target_.reachability().is_unreachable()) return connect();
   stop();
 }

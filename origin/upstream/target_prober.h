@@ -13,7 +13,8 @@ namespace meridian::upstream {
 class TargetProber {
  public:
   // All arguments must outlive the prober.
-  TargetProber(EventLoop& loop, Resolver& resolver, SharedTarget& target, const GroupOptions& options);
+  TargetProber(EventLoop& loop, Resolver& resolver, SharedTargetState& target,
+               const UpstreamGroupOptions& options);
   ~TargetProber() { stop(); }
   TargetProber(const TargetProber&) = delete;
   TargetProber& operator=(const TargetProber&) = delete;
@@ -23,14 +24,14 @@ class TargetProber {
 
  private:
   void connect();
-  void on_result(const Result<std::unique_ptr<Stream>>& stream);
-  void on_pause_ended();
+  void on_connect_result(const Result<std::unique_ptr<Stream>>& stream);
+  void on_probe_interval_elapsed();
   void stop();
 
   EventLoop& loop_;
   Resolver& resolver_;
-  SharedTarget& target_;
-  const GroupOptions& options_;
+  SharedTargetState& target_;
+  const UpstreamGroupOptions& options_;
   Timer pause_;
   std::unique_ptr<Connector> connector_;
   std::int64_t began_ms_ = 0;  // start time of `connector_`

@@ -20,7 +20,7 @@ class TargetReachability {
   std::int64_t last_response_ms() const { return last_response_ms_.load(std::memory_order_relaxed); }
 
   // Returns true if the caller may probe. Only one worker probes at a time.
-  bool claim_probe() {
+  bool try_claim_probe() {
     return !is_probed_.load(std::memory_order_relaxed) &&
            !is_probed_.exchange(true, std::memory_order_relaxed);
   }

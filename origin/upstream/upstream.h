@@ -24,7 +24,7 @@
 // limits. This code knows HTTP but not caching.
 namespace meridian::upstream {
 
-struct TargetOptions {
+struct UpstreamTargetOptions {
   std::string url;  // http://host[:port] or https://..., with an optional base path
   unsigned weight = 1;
   bool backup = false;  // used only when the other targets are unavailable or return 502, 503 or 504
@@ -50,9 +50,9 @@ struct HealthCheckOptions {
   bool operator==(const HealthCheckOptions&) const = default;
 };
 
-struct GroupOptions {
+struct UpstreamGroupOptions {
   std::string name;  // group name for metrics and errors
-  std::vector<TargetOptions> targets = {};
+  std::vector<UpstreamTargetOptions> targets = {};
   enum class Balance : std::uint8_t { kLeastOfTwo, kConsistentHash } balance = Balance::kLeastOfTwo;
   std::int64_t connect_timeout_ms = 3000;
   std::int64_t first_byte_timeout_ms = 30'000;
@@ -112,7 +112,7 @@ class SharedGroup;
 // checks.
 class ServerHealthRegistry;
 [[nodiscard]] Result<std::shared_ptr<SharedGroup>> make_shared_group(
-    const GroupOptions& options, ServerHealthRegistry* health_registry = nullptr);
+    const UpstreamGroupOptions& options, ServerHealthRegistry* health_registry = nullptr);
 
 class AttemptTracer;         // defined in origin/upstream/attempt_tracer.h
 class PinnedConnectionPool;  // defined in origin/upstream/pinned_connection_pool.h
@@ -139,9 +139,9 @@ struct Request {
   bool upgrade = false;                      // send Connection: upgrade and accept a 101
   std::uint64_t hash = 0;                    // key for consistent hashing
   // Traces the attempts and supplies the traceparent of each. nullptr disables tracing.
-  std::shared_ptr<AttemptTracer> watcher = {};
+  std::shared_ptr<AttemptTracer> tracer = {};
   std::string_view tier = "origin";  // the tier name reported to `watcher`; must have static lifetime
-  bool takes_trailers = false;       // send "te: trailers" over HTTP/2
+  bool accepts_trailers = false;     // send "te: trailers" over HTTP/2
   std::optional<GrpcCall> call = {};
   // Identifies the client connection. 0 if that connection carries only one request at a time.
   std::uint64_t client_connection = 0;
@@ -176,9 +176,9 @@ struct FetchInfo {
   bool is_sent = false;  // the request was handed to a connection
   // Valid from on_error() on. Differs from kNone only if no target responded and the request may be retried.
   NetworkPathFault fault = NetworkPathFault::kNone;
-  bool has_untried = false;   // with `fault`: the retries ran out before all targets were tried
-  std::int64_t began_us = 0;  // start of the last attempt, on the event loop's clock
-  PhaseDurations phases;      // phase durations of the last attempt
+  bool has_untried_target = false;  // with `fault`: the retries ran out before all targets were tried
+  std::int64_t began_us = 0;        // start of the last attempt, on the event loop's clock
+  PhaseDurations phases;            // phase durations of the last attempt
 };
 
 // Receives the events of a fetch on the event loop that started it, never from inside start(). on_done(),
@@ -209,7 +209,7 @@ class FetchHandler {
                            SharedBytes early) = 0;
   // Called before a target is retried after a NetworkPathFault. Returns true if the fetch should fail
   // instead, because the handler has another network path. Must not destroy the fetch.
-  virtual bool has_alternative_path(const Error&) { return false; }
+  virtual bool has_other_network_path(const Error&) { return false; }
 
  protected:
   ~FetchHandler() = default;
@@ -241,23 +241,23 @@ class UpstreamGroup {
                                                              std::shared_ptr<SharedGroup> shared);
   virtual ~UpstreamGroup() = default;
   // Starts a fetch. The handler must outlive the fetch or destroy it.
-  [[nodiscard]] virtual std::unique_ptr<Fetch> start(const Request& request, FetchHandler& handler) = 0;
-  virtual const GroupOptions& options() const = 0;
+  [[nodiscard]] virtual std::unique_ptr<Fetch> start_fetch(const Request& request, FetchHandler& handler) = 0;
+  virtual const UpstreamGroupOptions& options() const = 0;
   // Checks in the background whether any target accepts connections; see ConnectProber.
-  virtual void probe() = 0;
+  virtual void probe_connectivity() = 0;
   // Records the phase durations of all further attempts in `cells`, including attempts that end early.
   virtual void set_phase_histograms(std::shared_ptr<PhaseHistograms> cells) = 0;
 };
 
 // Sets the fraction of the targets' rate and connection budgets that this process may use. The default is 1.
-void set_budget_share(SharedGroup& shared, double share);
+void set_origin_budget_share(SharedGroup& shared, double share);
 
 // Consumes one retry from the group's budget, to resume a truncated response. Returns false if the budget is
 // exhausted.
 bool try_consume_retry(SharedGroup& shared, std::int64_t now_ms);
 
 // A snapshot of one upstream target's state, for /metrics and the admin API.
-struct TargetState : TargetCounts {
+struct TargetStateSnapshot : TargetCountersSnapshot {
   std::string url;
   unsigned running = 0;
   unsigned waiting = 0;
@@ -273,9 +273,10 @@ struct TargetState : TargetCounts {
   std::int64_t down_ms = 0;  // how long the server has been down
   std::uint64_t probes = 0, failed_probes = 0;
 };
-std::string_view name_of(TargetState::Health health);  // returns "unchecked", "unknown", "up" or "down"
+std::string_view name_of(
+    TargetStateSnapshot::Health health);  // returns "unchecked", "unknown", "up" or "down"
 // Returns the state of each target. `now_ms` is monotonic time on the workers' clock.
-std::vector<TargetState> snapshot_targets(const SharedGroup& shared,
-                                          std::int64_t now_ms = system_clock().mono_ms());
+std::vector<TargetStateSnapshot> snapshot_targets(const SharedGroup& shared,
+                                                  std::int64_t now_ms = system_clock().mono_ms());
 
 }  // namespace meridian::upstream

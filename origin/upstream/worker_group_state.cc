@@ -32,18 +32,18 @@ std::unique_ptr<H2Pool> WorkerGroupState::make_h2_pool(std::size_t target) {
 void WorkerGroupState::add_candidates(Rank rank, Health health, const std::vector<std::size_t>& tried,
                                       std::uint64_t path) {
   const std::int64_t now_ms = loop_.now_ms();
-  const auto may_be_asked = [&](SharedTarget& target) {
+  const auto is_eligible = [&](SharedTargetState& target) {
     if (skips_down_targets_ && target.is_down()) return false;
-    if (path != 0 && target.failing_path().is_avoided(path, now_ms)) return false;
+    if (path != 0 && target.failing_path_tracker().should_avoid_path(path, now_ms)) return false;
     if (health == Health::kAny) return true;
-    if (health == Health::kBreakerOnly) return target.breaker_allows(now_ms);
-    return target.is_usable(now_ms) && (health == Health::kHealthy || passes_slow_start(target));
+    if (health == Health::kBreakerOnly) return target.is_allowed_by_breaker(now_ms);
+    return target.is_usable(now_ms) && (health == Health::kHealthy || is_admitted_by_slow_start(target));
   };
   for (std::size_t i = 0; i < shared_->size(); ++i) {
-    SharedTarget& target = shared_->target(i);
+    SharedTargetState& target = shared_->target(i);
     if (target.options().backup != (rank == Rank::kBackup)) continue;
     if (std::find(tried.begin(), tried.end(), i) != tried.end()) continue;
-    if (!may_be_asked(target)) continue;
+    if (!is_eligible(target)) continue;
     candidates_.push_back(
         {i, std::max(target.options().weight, 1U), target.slots().running(), target.seed()});
   }
@@ -52,11 +52,11 @@ void WorkerGroupState::add_candidates(Rank rank, Health health, const std::vecto
 // Returns true if a target in slow start is eligible for this selection. All targets use the same draw, so
 // that several recovering together do not exceed their share. With consistent hashing, the draw depends only
 // on the key.
-bool WorkerGroupState::passes_slow_start(const SharedTarget& target) {
-  const double share = target.slow_start_share(loop_.now_ms());
+bool WorkerGroupState::is_admitted_by_slow_start(const SharedTargetState& target) {
+  const double share = target.slow_start_traffic_share(loop_.now_ms());
   if (share >= 1) return true;
   if (draw_ < 0) {
-    const bool is_by_key = options().balance == GroupOptions::Balance::kConsistentHash;
+    const bool is_by_key = options().balance == UpstreamGroupOptions::Balance::kConsistentHash;
     const std::uint64_t bits = is_by_key ? Random(hash_).next() : random_.next();
     draw_ = static_cast<double>(bits >> 11U) * 0x1.0p-53;
   }
@@ -74,7 +74,7 @@ void WorkerGroupState::collect_best_candidates(const std::vector<std::size_t>& t
   if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kBreakerOnly, tried);
 }
 
-void WorkerGroupState::collect_any_candidates(const std::vector<std::size_t>& tried) {
+void WorkerGroupState::collect_last_resort_targets(const std::vector<std::size_t>& tried) {
   candidates_.clear();
   add_candidates(Rank::kPrimary, Health::kAny, tried);
   if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kAny, tried);
@@ -95,19 +95,19 @@ std::optional<TargetChoice> WorkerGroupState::choose_single_target() {
 std::optional<TargetChoice> WorkerGroupState::choose_target(const SelectionInput& input,
                                                             const std::vector<std::size_t>& tried) {
   if (shared_->size() == 1) return choose_single_target();
-  handle_unreachable();
+  handle_unreachable_targets();
   skips_down_targets_ = true;
   hash_ = input.hash;
   draw_ = -1;
   collect_best_candidates(tried, input.path);
-  if (candidates_.empty() && shared_->is_all_down()) {
+  if (candidates_.empty() && shared_->are_all_targets_down()) {
     skips_down_targets_ = false;
     collect_best_candidates(tried, input.path);
   }
   if (candidates_.empty() && input.last_unreachable && options().last_resort) {
     // A target with an open breaker may have recovered, whereas the previous target is known to be
     // unreachable.
-    collect_any_candidates(tried);
+    collect_last_resort_targets(tried);
     if (!candidates_.empty())
       return TargetChoice{candidates_[pick_candidate(input.hash)].index,
                           CircuitBreaker::Admission::kLastResort};
@@ -124,18 +124,18 @@ std::optional<TargetChoice> WorkerGroupState::choose_target(const SelectionInput
   if (!options().last_resort) return std::nullopt;
   // A single failing URL can open a breaker for all URLs, so breakers may divert requests but never exclude
   // the last target.
-  collect_any_candidates(tried);
-  if (candidates_.empty()) collect_any_candidates({});
+  collect_last_resort_targets(tried);
+  if (candidates_.empty()) collect_last_resort_targets({});
   if (candidates_.empty()) {
     // The last healthy server went down during this selection.
     skips_down_targets_ = false;
-    collect_any_candidates({});
+    collect_last_resort_targets({});
   }
   return TargetChoice{candidates_[pick_candidate(input.hash)].index, CircuitBreaker::Admission::kLastResort};
 }
 
 bool WorkerGroupState::has_untried_target(const std::vector<std::size_t>& tried, std::size_t current) const {
-  const bool is_all_down = shared_->is_all_down();
+  const bool is_all_down = shared_->are_all_targets_down();
   for (std::size_t i = 0; i < shared_->size(); ++i) {
     const bool is_tried = i == current || std::find(tried.begin(), tried.end(), i) != tried.end();
     if (!is_tried && (is_all_down || !shared_->target(i).is_down())) return true;
@@ -152,7 +152,7 @@ bool WorkerGroupState::has_healthy_untried_target(const std::vector<std::size_t>
   return false;
 }
 
-void WorkerGroupState::probe(std::size_t target) {
+void WorkerGroupState::probe_target(std::size_t target) {
   if (closed_) return;
   probers_.resize(shared_->size());
   std::unique_ptr<TargetProber>& prober = probers_[target];
@@ -162,19 +162,19 @@ void WorkerGroupState::probe(std::size_t target) {
 
 // Closes idle connections to unreachable targets, which may not survive the outage. Takes over probing if the
 // probing worker has dropped the group.
-void WorkerGroupState::handle_unreachable() {
+void WorkerGroupState::handle_unreachable_targets() {
   for (std::size_t i = 0; i < shared_->size(); ++i) {
     if (!shared_->target(i).reachability().is_unreachable()) continue;
     pools_[i]->clear();
-    probe(i);
+    probe_target(i);
   }
 }
 
-void WorkerGroupState::return_to_pool(std::size_t target, std::unique_ptr<Connection> connection) {
+void WorkerGroupState::return_to_pool(std::size_t target, std::unique_ptr<Http1OriginConnection> connection) {
   if (may_pool_connection(*connection)) pools_[target]->put(std::move(connection));
 }
 
-bool WorkerGroupState::may_pool_connection(Connection& connection) const {
+bool WorkerGroupState::may_pool_connection(Http1OriginConnection& connection) const {
   return !closed_ && connection.stream().fd() <= max_idle_fd_;
 }
 

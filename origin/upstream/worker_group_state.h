@@ -21,7 +21,7 @@ namespace meridian::upstream {
 // The target selected for an attempt, and how its circuit breaker admitted the request.
 struct TargetChoice {
   std::size_t target = 0;
-  CircuitBreaker::Admission pass = CircuitBreaker::Admission::kNormal;
+  CircuitBreaker::Admission admission = CircuitBreaker::Admission::kNormal;
 };
 
 // One worker's state for an upstream group: idle connections and reusable buffers. Shared by the Group and
@@ -33,7 +33,7 @@ class WorkerGroupState {
   EventLoop& loop() { return loop_; }
   Resolver& resolver() { return resolver_; }
   SharedGroup& shared() { return *shared_; }
-  const GroupOptions& options() const { return shared_->options(); }
+  const UpstreamGroupOptions& options() const { return shared_->options(); }
   ReadBufferPool& read_buffers() { return blocks_; }
   Random& random() { return random_; }
   ClientFetchQuota::Counts& client_fetch_counts() { return client_fetch_counts_; }
@@ -56,14 +56,16 @@ class WorkerGroupState {
   // Like has_untried_target(), but the target must not be down, ejected, or behind an open circuit breaker.
   bool has_healthy_untried_target(const std::vector<std::size_t>& tried, std::size_t current) const;
   // Checks in the background whether packets reach the target; see TargetProber.
-  void probe(std::size_t target);
+  void probe_target(std::size_t target);
 
-  std::unique_ptr<Connection> take_idle_connection(std::size_t target) { return pools_[target]->take(); }
+  std::unique_ptr<Http1OriginConnection> take_idle_connection(std::size_t target) {
+    return pools_[target]->pop_idle_connection();
+  }
   // Pools a connection whose response is complete. Closes it instead if the pool is full or file descriptors
   // run short.
-  void return_to_pool(std::size_t target, std::unique_ptr<Connection> connection);
+  void return_to_pool(std::size_t target, std::unique_ptr<Http1OriginConnection> connection);
   // Returns false if the group is closed or file descriptors run short.
-  bool may_pool_connection(Connection& connection) const;
+  bool may_pool_connection(Http1OriginConnection& connection) const;
   // Creates an HTTP/2 pool for the target. Requires a group with `http2`.
   std::unique_ptr<H2Pool> make_h2_pool(std::size_t target);
   H2Pool& h2_pool(std::size_t target) { return *h2_pools_[target]; }
@@ -84,11 +86,11 @@ class WorkerGroupState {
   void add_candidates(Rank rank, Health health, const std::vector<std::size_t>& tried,
                       std::uint64_t path = 0);
   void collect_best_candidates(const std::vector<std::size_t>& tried, std::uint64_t path);
-  void collect_any_candidates(const std::vector<std::size_t>& tried);
-  bool passes_slow_start(const SharedTarget& target);
+  void collect_last_resort_targets(const std::vector<std::size_t>& tried);
+  bool is_admitted_by_slow_start(const SharedTargetState& target);
   std::size_t pick_candidate(std::uint64_t hash);
   std::optional<TargetChoice> choose_single_target();
-  void handle_unreachable();
+  void handle_unreachable_targets();
 
   EventLoop& loop_;
   Resolver& resolver_;

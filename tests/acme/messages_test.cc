@@ -61,9 +61,9 @@ TEST(AcmeMessages, AWindowMustNotEndBeforeItStarts) {
 TEST(AcmeMessages, ACertificateFitsItsKeyAlone) {
   const std::string key = make_private_key().value();
   const std::string certificate = make_challenge_certificate(key, "a.test", "token.thumbprint").value();
-  EXPECT_TRUE(certificate_matches_key(certificate, key));
-  EXPECT_FALSE(certificate_matches_key(certificate, make_private_key().value()));
-  EXPECT_EQ(renewal_id(certificate), "");
+  EXPECT_TRUE(is_certificate_for_key(certificate, key));
+  EXPECT_FALSE(is_certificate_for_key(certificate, make_private_key().value()));
+  EXPECT_EQ(certificate_renewal_id(certificate), "");
   EXPECT_FALSE(AccountKey::from_pem(certificate));
 }
 

@@ -11,32 +11,32 @@ constexpr std::int64_t kBeginMs = 1000 * kDayMs;
 class AcmeSchedule : public testing::Test {
  protected:
   AcmeSchedule() {
-    settings_.authorities.emplace_back().directory = "first";
-    settings_.authorities.emplace_back().directory = "second";
+    settings_.cas.emplace_back().directory = "first";
+    settings_.cas.emplace_back().directory = "second";
     settings_.retry_ms = 60'000;
     settings_.names = {"a.test"};
   }
-  OrderAttempt next() const { return next_attempt(record_, settings_, kBeginMs); }
+  OrderAttempt next() const { return plan_next_order_attempt(record_, settings_, kBeginMs); }
   void fail_with(const OrderFailure& trouble) {
-    record_ = record_after_failure(record_, settings_, next().authority->directory, trouble, kBeginMs, 0);
+    record_ = record_after_failure(record_, settings_, next().ca->directory, trouble, kBeginMs, 0);
   }
-  void place() { record_.order = {"url", next().authority->directory, "key", "", 0}; }
+  void place() { record_.order = {"url", next().ca->directory, "key", "", 0}; }
   void issue() {
     place();
     record_ = record_after_issuance(record_, "chain", kBeginMs, kBeginMs + 90 * kDayMs, kBeginMs);
   }
 
   Settings settings_;
-  Record record_ = new_record("a.test", false, false, kBeginMs);
+  Record record_ = new_certificate_record("a.test", false, false, kBeginMs);
 };
 
 TEST_F(AcmeSchedule, FailuresGoRoundTheAuthoritiesAndChallengesWithGrowingPauses) {
   bool is_http = true;
   for (const std::int64_t minutes : {1, 2, 4, 8, 16, 32, 64, 64}) {
-    EXPECT_EQ(next().authority->directory, "first");
+    EXPECT_EQ(next().ca->directory, "first");
     EXPECT_EQ(next().challenges.front(), is_http ? kHttpChallenge : kTlsChallenge);
     fail_with({"no"});
-    EXPECT_EQ(next().authority->directory, "second");
+    EXPECT_EQ(next().ca->directory, "second");
     EXPECT_LE(next().at_ms, kBeginMs);
     fail_with({"no"});
     EXPECT_EQ(next().at_ms, kBeginMs + minutes * 60'000);
@@ -47,9 +47,9 @@ TEST_F(AcmeSchedule, FailuresGoRoundTheAuthoritiesAndChallengesWithGrowingPauses
 TEST_F(AcmeSchedule, AnAuthorityThatAsksForAPauseGetsIt) {
   fail_with({"limit", true, 5 * kHourMs});
   fail_with({"no"});
-  EXPECT_EQ(next().authority->directory, "second");
+  EXPECT_EQ(next().ca->directory, "second");
   fail_with({"limit", true, 9 * kHourMs});
-  EXPECT_EQ(next().authority->directory, "first");
+  EXPECT_EQ(next().ca->directory, "first");
   EXPECT_EQ(next().at_ms, kBeginMs + 5 * kHourMs);
 }
 
@@ -58,11 +58,11 @@ TEST_F(AcmeSchedule, AnInterruptedOrderIsContinuedThreeTimes) {
   for (int i = 0; i < 3; ++i) {
     fail_with({"away", true});
     EXPECT_EQ(record_.order.key, "key");
-    EXPECT_EQ(next().authority->directory, "first");
+    EXPECT_EQ(next().ca->directory, "first");
   }
   fail_with({"away", true});
   EXPECT_EQ(record_.order, Record::Order());
-  EXPECT_EQ(next().authority->directory, "second");
+  EXPECT_EQ(next().ca->directory, "second");
 }
 
 TEST_F(AcmeSchedule, RenewsAfterTwoThirdsAndWarnsAtASixth) {
@@ -78,7 +78,7 @@ TEST_F(AcmeSchedule, RenewsAfterTwoThirdsAndWarnsAtASixth) {
 
 TEST_F(AcmeSchedule, ACertificateOfAFormerAuthorityIsReplacedAtOnce) {
   issue();
-  settings_.authorities.erase(settings_.authorities.begin());
+  settings_.cas.erase(settings_.cas.begin());
   EXPECT_LE(next().at_ms, kBeginMs);
 }
 
@@ -98,11 +98,11 @@ TEST_F(AcmeSchedule, SuggestionsAreFollowedWithinReason) {
 
 TEST_F(AcmeSchedule, AHostThatIsGoneKeepsItsCertificateUntilItExpires) {
   issue();
-  EXPECT_FALSE(is_obsolete(record_, settings_, kBeginMs + 200 * kDayMs));
+  EXPECT_FALSE(is_record_obsolete(record_, settings_, kBeginMs + 200 * kDayMs));
   settings_.names.clear();
   EXPECT_FALSE(needs_certificate(record_, settings_));
-  EXPECT_FALSE(is_obsolete(record_, settings_, kBeginMs + 89 * kDayMs));
-  EXPECT_TRUE(is_obsolete(record_, settings_, kBeginMs + 91 * kDayMs));
+  EXPECT_FALSE(is_record_obsolete(record_, settings_, kBeginMs + 89 * kDayMs));
+  EXPECT_TRUE(is_record_obsolete(record_, settings_, kBeginMs + 91 * kDayMs));
 }
 
 TEST_F(AcmeSchedule, TheAppDecidesAboutAHostThatIsNoLongerNamed) {
@@ -120,7 +120,7 @@ TEST_F(AcmeSchedule, AClockThatJumpsAheadDropsNoCertificate) {
   settings_.names.clear();
   ExpiryGracePeriod grace;
   const auto may_drop = [&](std::int64_t days, std::int64_t steady_ms) {
-    return grace.may_drop(record_, settings_, kBeginMs + days * kDayMs, steady_ms);
+    return grace.can_remove_record(record_, settings_, kBeginMs + days * kDayMs, steady_ms);
   };
   EXPECT_FALSE(may_drop(365, 0));
   EXPECT_FALSE(may_drop(365, ExpiryGracePeriod::kGraceMs - 1));
@@ -139,12 +139,12 @@ TEST_F(AcmeSchedule, PausesOfAClockThatWasAheadDoNotCount) {
 TEST_F(AcmeSchedule, TheBudgetIsForAnHour) {
   OnDemandQuota count(kBeginMs);
   count.add(record_);
-  count.add(new_record("old.test", true, false, kBeginMs - kHourMs));
+  count.add(new_certificate_record("old.test", true, false, kBeginMs - kHourMs));
   EXPECT_TRUE(count.is_within_limits({"", 1, 2, 0}));
   EXPECT_FALSE(count.is_within_limits({"", 1, 1, 0}));
-  count.add(new_record("ahead.test", true, false, kBeginMs + 365 * kDayMs));
+  count.add(new_certificate_record("ahead.test", true, false, kBeginMs + 365 * kDayMs));
   EXPECT_TRUE(count.is_within_limits({"", 1, 9, 0}));
-  count.add(new_record("new.test", true, false, kBeginMs - 1));
+  count.add(new_certificate_record("new.test", true, false, kBeginMs - 1));
   EXPECT_FALSE(count.is_within_limits({"", 1, 9, 0}));
 }
 

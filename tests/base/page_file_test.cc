@@ -74,7 +74,7 @@ TEST_F(PageFileTest, TakesOnlyWhatThereIsRoomFor) {
 }
 
 TEST_F(PageFileTest, MemoryIsTakenByWritingAndGivenBackByTheLastSlice) {
-  Ref<PageExtent> run = file_->reserve(PageFile::kRunMaxBytes);
+  Ref<PageExtent> run = file_->reserve(PageFile::kExtentMaxBytes);
   SharedBytes slice = run->append(some_bytes(random_, 100'000));
   const int fd = slice.owner->file_location(slice.data).fd;
   EXPECT_GE(memory_of(fd), 100'000U);
@@ -108,7 +108,7 @@ TEST_F(PageFileTest, MappingsFollowWhatIsKeptAndNotWhatCame) {
   for (int i = 0; i < 200; ++i) {
     // Room for 16 MiB of which little comes, and a small body that stays.
     for (int j = 0; j < 16; ++j) {
-      PageWriter broken(file_, PageFile::kRunMaxBytes);
+      PageWriter broken(file_, PageFile::kExtentMaxBytes);
       SharedBytes bytes = SharedBytes::copy_of("x");
       EXPECT_GE(broken.consume_prefix(bytes).owner->footprint_bytes(), file_->page_bytes());
     }
@@ -121,8 +121,8 @@ TEST_F(PageFileTest, MappingsFollowWhatIsKeptAndNotWhatCame) {
 
 TEST_F(PageFileTest, WindowsAreUnmappedWhenNothingIsLeftInThem) {
   std::vector<Ref<PageExtent>> runs;
-  for (int i = 0; i < 80; ++i) runs.push_back(file_->reserve(PageFile::kRunMaxBytes));
-  EXPECT_GE(mapped_bytes(), 80 * PageFile::kRunMaxBytes);
+  for (int i = 0; i < 80; ++i) runs.push_back(file_->reserve(PageFile::kExtentMaxBytes));
+  EXPECT_GE(mapped_bytes(), 80 * PageFile::kExtentMaxBytes);
   runs.clear();
   EXPECT_LE(mapped_bytes(), std::size_t{256} << 20U);
 }

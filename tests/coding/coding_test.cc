@@ -31,11 +31,11 @@ std::string random_text(std::mt19937& dice, std::size_t bytes, std::string_view 
 TEST(Accepted, GoesByWeightsAndThenBySizeOrSpeed) {
   const AcceptedCodings browser(
       fields_in("Accept-Encoding: gzip, deflate\r\nAccept-Encoding: br, zstd, dcz\r\n"));
-  EXPECT_EQ(browser.best_for_storage(), Coding::kBrotli);
-  EXPECT_EQ(browser.best_for_streaming(), Coding::kZstd);
+  EXPECT_EQ(browser.preferred_by_size(), Coding::kBrotli);
+  EXPECT_EQ(browser.preferred_by_speed(), Coding::kZstd);
   EXPECT_TRUE(browser.accepts(Coding::kDelta));
   const auto chosen = [](std::string_view block) {
-    return AcceptedCodings(fields_in(block)).best_for_storage();
+    return AcceptedCodings(fields_in(block)).preferred_by_size();
   };
   EXPECT_EQ(chosen(""), Coding::kPlain);
   EXPECT_EQ(chosen("Accept-Encoding: br;q=0.001, x-gzip ; Q=0.002\r\n"), Coding::kGzip);
@@ -118,7 +118,7 @@ TEST(StreamEncoder, KeepsNothingOfAnAbandonedBody) {
       const std::string last = random_text(dice, body == 1 ? 0 : 100'000);
       plain += last;
       ASSERT_TRUE(encoder->write(last, true, coded));
-      EXPECT_TRUE(BodyCodec().decode(coding, coded, plain.size()) == plain) << name_of(coding);
+      EXPECT_TRUE(BodyCodec().decode(coding, coded, plain.size()) == plain) << coding_name(coding);
     }
   }
 }
@@ -126,10 +126,11 @@ TEST(StreamEncoder, KeepsNothingOfAnAbandonedBody) {
 TEST(CrossSite, ADeltaIsForPagesThatMayReadTheResponse) {
   const auto cors =
       fields_in("Sec-Fetch-Site: same-site\r\nSec-Fetch-Mode: cors\r\nOrigin: https://a.test\r\n");
-  EXPECT_TRUE(may_serve_delta(cors, "*"));
-  EXPECT_TRUE(may_serve_delta(cors, "https://a.test"));
-  EXPECT_FALSE(may_serve_delta(cors, ""));
-  EXPECT_FALSE(may_serve_delta(fields_in("Sec-Fetch-Site: cross-site\r\nSec-Fetch-Mode: no-cors\r\n"), "*"));
+  EXPECT_TRUE(is_delta_response_safe(cors, "*"));
+  EXPECT_TRUE(is_delta_response_safe(cors, "https://a.test"));
+  EXPECT_FALSE(is_delta_response_safe(cors, ""));
+  EXPECT_FALSE(
+      is_delta_response_safe(fields_in("Sec-Fetch-Site: cross-site\r\nSec-Fetch-Mode: no-cors\r\n"), "*"));
   EXPECT_TRUE(is_cross_site_subrequest(fields_in("Origin: null\r\n"), "a.test"));
   EXPECT_TRUE(is_cross_site_subrequest(fields_in("Referer: https://a.test.b.test/\r\n"), "a.test"));
 }

@@ -35,11 +35,11 @@ TEST(Announced, AnAddressIsAnnouncedAsItsNarrowestNetwork) {
   const auto config = edge_with("", "");
   ASSERT_TRUE(config) << config.error().context;
   const AnnounceConfig& announce = *config->announce;
-  EXPECT_EQ(announced_network(announce, ip("192.0.2.10")).to_string(), "192.0.2.0/24");
-  EXPECT_EQ(announced_network(announce, ip("192.0.3.1")).to_string(), "192.0.0.0/16");
-  EXPECT_EQ(announced_network(announce, ip("198.51.100.1")).to_string(), "198.51.100.1/32");
-  EXPECT_EQ(announced_network(announce, ip("2001:db8::1")).to_string(), "2001:db8::1/128");
-  EXPECT_EQ(announced_networks(announce).size(), 4U);
+  EXPECT_EQ(bgp_prefix_for_address(announce, ip("192.0.2.10")).to_string(), "192.0.2.0/24");
+  EXPECT_EQ(bgp_prefix_for_address(announce, ip("192.0.3.1")).to_string(), "192.0.0.0/16");
+  EXPECT_EQ(bgp_prefix_for_address(announce, ip("198.51.100.1")).to_string(), "198.51.100.1/32");
+  EXPECT_EQ(bgp_prefix_for_address(announce, ip("2001:db8::1")).to_string(), "2001:db8::1/128");
+  EXPECT_EQ(all_bgp_prefixes(announce).size(), 4U);
   EXPECT_LE(device_for_preference(announce, RoutePreference::kLow).size(), 15U);
 }
 

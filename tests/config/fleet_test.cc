@@ -89,7 +89,7 @@ const std::vector<FleetMember> kMembers = {{"eu-1", "eu", SocketAddress::parse("
                                            {"nowhere", "us", SocketAddress(), 1}};
 
 TEST(EffectiveConfig, IsTheOwnFileTheDocumentAndTheMembers) {
-  const auto config = effective_config(local(), kDocument, "version 3", "eu-2", kMembers);
+  const auto config = build_effective_edge_config(local(), kDocument, "version 3", "eu-2", kMembers);
   ASSERT_TRUE(config) << config.error().context;
   EXPECT_EQ(config->listen.at(0).address.to_string(), "127.0.0.1:8080");
   EXPECT_EQ(config->sites.at(0).name, "www");
@@ -105,7 +105,7 @@ TEST(EffectiveConfig, IsTheOwnFileTheDocumentAndTheMembers) {
   // A region's own way of using peers.
   EdgeConfig there = local();
   there.region = "us";
-  EXPECT_EQ(effective_config(there, kDocument, "v", "us-1", kMembers)->peers->choices, 3U);
+  EXPECT_EQ(build_effective_edge_config(there, kDocument, "v", "us-1", kMembers)->peers->choices, 3U);
 }
 
 TEST(EffectiveConfig, PlacesOfTheEdgeComeBehindThoseOfTheFleet) {
@@ -115,7 +115,7 @@ TEST(EffectiveConfig, PlacesOfTheEdgeComeBehindThoseOfTheFleet) {
       "  - { networks: [10.1.0.0/16], country: NO, location: [59.9, 10.7], region: eu }\n";
   EdgeConfig own = local();
   own.places.emplace_back().networks = {*Cidr::parse("10.1.0.0/16")};
-  const auto config = effective_config(own, document, "v", "eu-2", kMembers);
+  const auto config = build_effective_edge_config(own, document, "v", "eu-2", kMembers);
   ASSERT_TRUE(config) << config.error().context;
   ASSERT_EQ(config->places.size(), 2U);
   EXPECT_EQ(config->places[0].country.text(), "NO") << "which is no `no`";
@@ -127,18 +127,18 @@ TEST(EffectiveConfig, PlacesOfTheEdgeComeBehindThoseOfTheFleet) {
   const auto changes = diff_fleet_configs(load(document), load(with(document, "country: NO", "country: SE")));
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].part, "places");
-  EXPECT_EQ(changes[0].keys, (std::vector<KeyChange>{{"[10.1.0.0/16].country", "NO", "SE"}}));
+  EXPECT_EQ(changes[0].keys, (std::vector<ConfigKeyChange>{{"[10.1.0.0/16].country", "NO", "SE"}}));
 }
 
 TEST(EffectiveConfig, WithoutMembersThereAreNoPeers) {
-  const auto config = effective_config(local(), kDocument, "v", "eu-2", {});
+  const auto config = build_effective_edge_config(local(), kDocument, "v", "eu-2", {});
   ASSERT_TRUE(config) << config.error().context;
   EXPECT_FALSE(config->peers);
   EXPECT_TRUE(config->regions.empty());
   EXPECT_EQ(config->sites[0].shield, "eu");  // this region is it
   EdgeConfig there = local();
   there.region = "us";
-  EXPECT_EQ(effective_config(there, kDocument, "v", "us-1", {})->sites[0].shield, "");
+  EXPECT_EQ(build_effective_edge_config(there, kDocument, "v", "us-1", {})->sites[0].shield, "");
 }
 
 // Whoever may declare an edge does not reach through the others what only these reach.
@@ -149,7 +149,7 @@ TEST(EffectiveConfig, PeersAreWhereOriginsMayBe) {
   members.push_back({"far", "us", address("10.0.0.7:80"), 1});
   const auto names = [&](const EdgeConfig& own) {
     std::vector<std::string> found;
-    const auto config = effective_config(own, kDocument, "v", "eu-2", members);
+    const auto config = build_effective_edge_config(own, kDocument, "v", "eu-2", members);
     EXPECT_TRUE(config && config->peers);
     if (!config || !config->peers) return found;
     for (const PeerConfig& peer : config->peers->members) found.push_back(peer.name);
@@ -176,7 +176,7 @@ TEST(EffectiveConfig, AWrongAddressIsOneEdgesTrouble) {
   members.insert(members.begin(), {"double", "eu", members[1].address, 1});
   members.push_back({"twin", "eu", members[0].address, 1});
   members.push_back({"nowhere", "eu", address("10.0.0.1:0"), 1});
-  const auto config = effective_config(local(), kDocument, "v", "eu-2", members);
+  const auto config = build_effective_edge_config(local(), kDocument, "v", "eu-2", members);
   ASSERT_TRUE(config) << config.error().context;
   std::vector<std::string> names;
   for (const PeerConfig& peer : config->peers->members) names.push_back(peer.name);
@@ -188,13 +188,13 @@ TEST(EffectiveConfig, AnEdgeThatDrainsIsNoMember) {
   members.push_back({"eu-3", "eu", address("127.0.1.3:80"), 1, false, 5, 9});
   members.push_back({"replaced", "eu", members[0].address, 1, false, 5, 9});
   members.push_back({"us-2", "us", address("127.0.2.2:80"), 1, false, 5, 9});
-  const auto config = effective_config(local(), kDocument, "v", "eu-2", members);
+  const auto config = build_effective_edge_config(local(), kDocument, "v", "eu-2", members);
   ASSERT_TRUE(config) << config.error().context;
   EXPECT_EQ(config->peers->members.size(), 2U);
   EXPECT_EQ(config->edges, kMembers.size());
-  ASSERT_EQ(config->peers->former.size(), 1U);
-  EXPECT_EQ(config->peers->former[0].name, "eu-3");
-  EXPECT_EQ(config->peers->former[0].until_ms, 9);
+  ASSERT_EQ(config->peers->draining_peers.size(), 1U);
+  EXPECT_EQ(config->peers->draining_peers[0].name, "eu-3");
+  EXPECT_EQ(config->peers->draining_peers[0].until_ms, 9);
 }
 
 TEST(EffectiveConfig, WhoHasJoinedAsksNobodyWithoutACertificate) {
@@ -204,14 +204,14 @@ TEST(EffectiveConfig, WhoHasJoinedAsksNobodyWithoutACertificate) {
   joined.control->data_folder = "/tmp", joined.control->join_token_file = "/etc/join.token";
   std::vector<FleetMember> members = kMembers;
   members[2].has_joined = true;
-  const auto config = effective_config(joined, kDocument, "v", "eu-2", members);
+  const auto config = build_effective_edge_config(joined, kDocument, "v", "eu-2", members);
   ASSERT_TRUE(config) << config.error().context;
   ASSERT_EQ(config->peers->members.size(), 1U) << "eu-1 has not joined yet, or was revoked";
   EXPECT_EQ(config->peers->members[0].name, "eu-2");
   EXPECT_EQ(config->regions.size(), 2U);
   // What comes in by TLS needs an address of its own.
   joined.listen[0].address = members[1].address;
-  const auto taken = effective_config(joined, kDocument, "v", "eu-2", members);
+  const auto taken = build_effective_edge_config(joined, kDocument, "v", "eu-2", members);
   ASSERT_FALSE(taken);
   EXPECT_NE(taken.error().context.find("other edges connect by TLS to \"127.0.1.2:80\", which is listen[0]"),
             std::string::npos)
@@ -220,15 +220,15 @@ TEST(EffectiveConfig, WhoHasJoinedAsksNobodyWithoutACertificate) {
 
 TEST(EffectiveConfig, IsRefusedWithThePlaceInTheDocument) {
   const std::string document(kDocument);
-  const auto missing =
-      effective_config(local(), with(document, "shield: eu", "error_pages: { directory: /not/here }"),
-                       "version 3", "eu-2", {});
+  const auto missing = build_effective_edge_config(
+      local(), with(document, "shield: eu", "error_pages: { directory: /not/here }"), "version 3", "eu-2",
+      {});
   ASSERT_FALSE(missing);
   EXPECT_NE(missing.error().context.find("version 3:10:31: sites[0].error_pages.directory: cannot read"),
             std::string::npos)
       << missing.error().context;
-  const auto loop =
-      effective_config(local(), with(document, "http://10.0.0.1", "http://127.0.0.1:8080"), "v", "eu-2", {});
+  const auto loop = build_effective_edge_config(
+      local(), with(document, "http://10.0.0.1", "http://127.0.0.1:8080"), "v", "eu-2", {});
   ASSERT_FALSE(loop);
   EXPECT_NE(loop.error().context.find("the address of this edge itself"), std::string::npos);
 }
@@ -247,9 +247,9 @@ TEST(Difference, IsBySiteAndKey) {
   EXPECT_EQ(changes[0].part, "site");
   EXPECT_EQ(changes[0].name, "www");
   EXPECT_EQ(changes[0].kind, ChangeKind::kChanged);
-  EXPECT_EQ(changes[0].keys, (std::vector<KeyChange>{{"cache.enabled", "true", "false"},
-                                                     {"origins[http://10.0.0.2].weight", "2", "5"},
-                                                     {"shield", "eu", ""}}));
+  EXPECT_EQ(changes[0].keys, (std::vector<ConfigKeyChange>{{"cache.enabled", "true", "false"},
+                                                           {"origins[http://10.0.0.2].weight", "2", "5"},
+                                                           {"shield", "eu", ""}}));
 }
 
 TEST(Difference, NamesWhatComesAndGoes) {
@@ -277,7 +277,7 @@ TEST(Difference, SeesThatRegionsAreToBeObserved) {
             ChangeKind::kRemoved);
   const auto slower =
       diff_fleet_configs(load(document + "health: {}\n"), load(document + "health: { interval: 5s }\n"));
-  EXPECT_EQ(slower.at(0).keys, (std::vector<KeyChange>{{"interval", "1s", "5s"}}));
+  EXPECT_EQ(slower.at(0).keys, (std::vector<ConfigKeyChange>{{"interval", "1s", "5s"}}));
 }
 
 TEST(Difference, KnowsWhomItTouches) {
@@ -291,7 +291,7 @@ TEST(Difference, KnowsWhomItTouches) {
   EXPECT_TRUE(changes_affect_region(one_region, "us"));
   EXPECT_FALSE(changes_affect_region(one_region, "eu"));
   const auto peers = diff_fleet_configs(load(document), load(with(document, "hot_copy: 7s", "hot_copy: 8s")));
-  EXPECT_EQ(peers.at(0).keys.at(0), (KeyChange{"hot_copy", "7s", "8s"}));
+  EXPECT_EQ(peers.at(0).keys.at(0), (ConfigKeyChange{"hot_copy", "7s", "8s"}));
   EXPECT_TRUE(changes_affect_region(peers, "eu"));
 }
 

@@ -119,10 +119,10 @@ sites:
 
 TEST(LoadEdge, LimitsBecomeThoseOfTheServer) {
   const http::ServerLimits to =
-      server_limits(loaded(with("limits: { header_count: 7, write_timeout: 3s }\n")).limits);
+      to_http_server_limits(loaded(with("limits: { header_count: 7, write_timeout: 3s }\n")).limits);
   EXPECT_EQ(to.header_count, 7U);
   EXPECT_EQ(to.write_timeout_ms, 3000);
-  const http::ServerLimits plain, from_defaults = server_limits(LimitsConfig{});
+  const http::ServerLimits plain, from_defaults = to_http_server_limits(LimitsConfig{});
   EXPECT_EQ(plain.request_line_bytes, from_defaults.request_line_bytes);
   EXPECT_EQ(plain.header_bytes, from_defaults.header_bytes);
   EXPECT_EQ(plain.idle_timeout_ms, from_defaults.idle_timeout_ms);

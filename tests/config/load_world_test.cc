@@ -10,13 +10,13 @@ constexpr std::string_view kTwoRegions =
     "regions: [ { name: eu, country: IE }, { name: us, country: US } ]\n";
 
 std::string problem_in(std::string_view more) {
-  const auto world = load_world_text(std::string(kTwoRegions) + std::string(more), "world.yaml");
+  const auto world = parse_lab_topology(std::string(kTwoRegions) + std::string(more), "world.yaml");
   return world ? "" : world.error().context;
 }
 
 TEST(LoadWorld, WhatIsLeftOutHasDefaults) {
   const auto world =
-      load_world_text(std::string(kTwoRegions) + "places: [ { name: berlin, country: DE } ]\n", "w");
+      parse_lab_topology(std::string(kTwoRegions) + "places: [ { name: berlin, country: DE } ]\n", "w");
   ASSERT_TRUE(world) << world.error().context;
   EXPECT_EQ(world->control, std::vector<std::string>{"eu"});
   EXPECT_EQ(world->name_servers, (std::vector<std::string>{"eu", "us"}));
@@ -45,7 +45,7 @@ TEST(LoadWorld, MistakesAreNamedWithLineAndKey) {
 }
 
 TEST(LoadWorld, TheExampleIsValid) {
-  const auto world = load_world(meridian::test::source_dir() + "/config/examples/world.yaml");
+  const auto world = load_lab_topology(meridian::test::source_dir() + "/config/examples/world.yaml");
   ASSERT_TRUE(world) << world.error().context;
   EXPECT_EQ(world->places.size(), 6U);
 }
@@ -61,11 +61,11 @@ TEST(BitRate, HasAUnit) {
 // Somebody has to learn the addresses.
 TEST(LoadWorld, BgpNeedsPlaces) {
   const std::string region = "regions: [ { name: eu, country: IE, bgp: true } ]\n";
-  const auto alone = load_world_text(region, "w");
+  const auto alone = parse_lab_topology(region, "w");
   ASSERT_FALSE(alone);
   EXPECT_NE(alone.error().context.find("regions[0].bgp: needs 1 to 64 `places`"), std::string::npos)
       << alone.error().context;
-  EXPECT_TRUE(load_world_text(region + "places: [ { name: berlin, country: DE } ]\n", "w"));
+  EXPECT_TRUE(parse_lab_topology(region + "places: [ { name: berlin, country: DE } ]\n", "w"));
 }
 
 }  // namespace

@@ -23,8 +23,8 @@ TEST(MemoryLimit, ALargerOneIsMadeSmallerAndSaysSo) {
 }
 
 TEST(MemoryLimit, TheMemoryOfThisMachineIsKnown) {
-  EXPECT_GT(available_memory(), 16 * kMiB);
-  EXPECT_LT(available_memory(), std::uint64_t{1} << 50U);
+  EXPECT_GT(available_memory_bytes(), 16 * kMiB);
+  EXPECT_LT(available_memory_bytes(), std::uint64_t{1} << 50U);
 }
 
 }  // namespace

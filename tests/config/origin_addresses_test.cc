@@ -19,7 +19,7 @@ EdgeConfig local(std::string_view listen, std::string_view more = "") {
 // What an edge with this file says of a document with this origin; "" when it takes it.
 std::string said(const EdgeConfig& own, const std::string& url) {
   const std::string document = "sites: [{hosts: [\"*\"], origins: [{url: \"" + url + "\"}]}]\n";
-  const auto config = effective_config(own, document, "version 1", "edge-1", {});
+  const auto config = build_effective_edge_config(own, document, "version 1", "edge-1", {});
   if (config) {
     EXPECT_TRUE(config->has_fleet_sites);
     return {};

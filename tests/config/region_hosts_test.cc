@@ -20,7 +20,7 @@ SiteConfig site_with_names(std::string pattern, std::vector<HostPattern> hosts) 
 HostPattern exact_host(std::string name) { return {HostPattern::Kind::kExact, std::move(name)}; }
 
 TEST(RegionHosts, LeadToTheSitesOwnHost) {
-  const RegionHosts hosts(
+  const RegionalHostNames hosts(
       {site_with_names("{region}.{host}",
                        {exact_host("shop.test"), exact_host("www.shop.test"), {HostPattern::Kind::kAny, ""}}),
        site_with_names("{region}-dl.test", {exact_host("files.test")}),
@@ -43,11 +43,11 @@ TEST(RegionHosts, LeadToTheSitesOwnHost) {
   EXPECT_EQ(hosts.to_site_authority("EU.shop.test.:8443"), "shop.test:8443");
   EXPECT_EQ(hosts.to_site_authority("shop.test"), "");
   EXPECT_EQ(hosts.to_site_authority("eu.shop.test:x"), "");
-  EXPECT_TRUE(RegionHosts({site_with_names("", {exact_host("plain.test")})}, {"eu"}).empty());
+  EXPECT_TRUE(RegionalHostNames({site_with_names("", {exact_host("plain.test")})}, {"eu"}).empty());
 }
 
 TEST(RegionHosts, NeverLeadToAnotherHost) {
-  const RegionHosts hosts(
+  const RegionalHostNames hosts(
       {site_with_names("{region}-{host}", {exact_host("shop.test"), exact_host("west-shop.test")})},
       {"eu", "eu-west"});
   EXPECT_EQ(hosts.find("eu-west-shop.test")->host, "shop.test");

@@ -30,12 +30,12 @@ TEST(SiteSettings, OnlyWhatARuleSetsChanges) {
   ASSERT_EQ(site.rules.size(), 2U);
   EXPECT_EQ(site.rules[0].settings->keys, (std::vector<std::string>{"cache.enabled", "response_headers"}));
   const std::vector<RuleConfig> rules = std::exchange(site.rules, {});
-  const SiteConfig first = site_with_rules(site, {&rules[0]});
+  const SiteConfig first = apply_rules_to_site(site, {&rules[0]});
   EXPECT_FALSE(first.cache.enabled);
   EXPECT_EQ(first.cache.ttl_max_s, 300U);
   EXPECT_EQ(first.origins.size(), 1U);
   EXPECT_EQ(first.response_headers, (HeaderValues::Value{{"A", "1"}, {"b", "2"}, {"C", "2"}}));
-  const SiteConfig both = site_with_rules(site, {&rules[0], &rules[1]});
+  const SiteConfig both = apply_rules_to_site(site, {&rules[0], &rules[1]});
   EXPECT_TRUE(both.cache.enabled);
   EXPECT_EQ(both.cache.vary_max_variants, 3U);
   EXPECT_EQ(both.cache.ttl_max_s, 300U);

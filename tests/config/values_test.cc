@@ -71,9 +71,9 @@ TEST(Values, HostPatterns) {
 }
 
 TEST(Values, Statuses) {
-  EXPECT_EQ(parse_status("404"), 404);
+  EXPECT_EQ(parse_status_code("404"), 404);
   for (std::string_view bad : {"", "99", "100", "206", "304", "600", "0404", "4x4"}) {
-    EXPECT_EQ(parse_status(bad), std::nullopt) << bad;
+    EXPECT_EQ(parse_status_code(bad), std::nullopt) << bad;
   }
 }
 

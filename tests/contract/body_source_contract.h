@@ -27,7 +27,7 @@ class QueueExchange final : public origin::FakeExchange {
   void send_body(SharedBytes bytes) override { queue_.append(bytes.view()); }
   std::size_t queued_bytes() const override { return queue_.size(); }
   void notify_when_drained_to(std::size_t queued) override { low_water_ = queued; }
-  std::size_t withdraw_body_bytes(std::size_t bytes) override {
+  std::size_t withdraw_unsent_body(std::size_t bytes) override {
     bytes = std::min(bytes, queue_.size());
     queue_.resize(queue_.size() - bytes);
     low_water_ = queue_.size() / 2;
@@ -71,7 +71,7 @@ class RandomDelivery final : public BodyListener, public FillReader {
       for (auto steps = random_() % 8 == 0 ? random_() % 40 : 1; steps > 0; --steps) advance();
       if (exchange.queued_bytes() > 0 && random_() % 6 == 0) {
         const std::size_t queued = exchange.queued_bytes();
-        if (!writer.on_stalled(random_() % 2 == 0 ? 1000 : 16000)) return Progress::kAborted;
+        if (!writer.on_client_stalled(random_() % 2 == 0 ? 1000 : 16000)) return Progress::kAborted;
         if (exchange.queued_bytes() < queued) progress = Progress::kWaiting;
         // A spurious wake-up must do no harm.
         if (progress == Progress::kWaiting && random_() % 2 == 0) is_woken_ = true;

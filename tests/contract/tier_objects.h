@@ -56,13 +56,13 @@ inline std::vector<SharedBytes> slices_of(std::string_view bytes, std::size_t bl
 
 inline Ref<Object> object_of(std::string_view key, std::uint64_t version, std::size_t body_bytes,
                              std::size_t head_bytes = 120) {
-  return Object::from_fill(key, meta_of(key, version), bytes_of(key, version, "head", head_bytes),
-                           slices_of(bytes_of(key, version, "body", body_bytes)));
+  return Object::from_fetched_body(key, meta_of(key, version), bytes_of(key, version, "head", head_bytes),
+                                   slices_of(bytes_of(key, version, "body", body_bytes)));
 }
 
 inline std::string body_of(const Object& object) {
   std::string body;
-  for (std::size_t i = 0; i < object.piece_count(); ++i) body += object.piece(i).view();
+  for (std::size_t i = 0; i < object.body_piece_count(); ++i) body += object.body_piece(i).view();
   return body;
 }
 

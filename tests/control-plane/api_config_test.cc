@@ -24,7 +24,7 @@ class ApiConfigTest : public ApiTest {
   // A version that is everywhere.
   void finish(const std::string& host, int version) {
     EXPECT_EQ(apply(body(host), version - 1)->status(), 201);
-    wire::RolloutEntry step;
+    wire::RolloutLogEntry step;
     step.version = static_cast<std::uint64_t>(version), step.step = wire::RolloutStep::kFinish;
     append("rollout", serialize(step));
   }
@@ -72,7 +72,7 @@ TEST_F(ApiConfigTest, ARequestIsKnownAgainThatWasNotAnswered) {
   EXPECT_EQ(apply(body("a"), 0, "k")->status(), 503);
   turn_until([&] {
     first_.edges[0].report->requests += 1000;
-    return first_.rollout.baseline_ppm(100).has_value();
+    return first_.rollout.baseline_error_rate_ppm(100).has_value();
   });
   auto again = first_.ask("POST", "/v1/config", admin_.text, body("a"), "k", follows(0));
   turn_until([&] { return first_.log.queue_length() == 1; });
@@ -88,7 +88,7 @@ TEST_F(ApiConfigTest, ARequestIsKnownAgainThatIsOnItsWay) {
   first_.edges[0].report.emplace();
   turn_until([&] {
     first_.edges[0].report->requests += 1000;
-    return first_.rollout.baseline_ppm(100).has_value();
+    return first_.rollout.baseline_error_rate_ppm(100).has_value();
   });
   cluster_.holds_appends = true;
   const auto before = first_.ask("POST", "/v1/purges", admin_.text, R"({"tag":"a"})");
@@ -145,7 +145,7 @@ TEST_F(ApiConfigTest, DocumentsAreCheckedBesideTheLoop) {
   for (int i = 0; i < 8; ++i)
     others.push_back(first_.ask("POST", "/v1/config/plan", viewer_.text, body("a")));
   EXPECT_EQ(answered(first_.ask("POST", "/v1/config/plan", viewer_.text, body("a")))->status(), 503);
-  EXPECT_EQ(first_.handlers.config_routes().refused_checks(), 1U);
+  EXPECT_EQ(first_.handlers.config_routes().rejected_validation_count(), 1U);
   EXPECT_EQ(plan->status(), 0);
   // Whoever may apply one does not stand behind those who only look.
   auto applied = first_.ask("POST", "/v1/config", admin_.text, body("a"), "", follows(0));

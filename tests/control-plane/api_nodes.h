@@ -60,7 +60,7 @@ struct Node {
         store(loop, cluster),
         log(loop, store, name, ClusterLog::Limits{1000, 1 << 20, 500}),
         leadership(loop, store, log, 1000),
-        streams(loop, log, EdgeStreams::Limits()),
+        streams(loop, log, EdgeEventStreams::Limits()),
         rates(ApiRateLimiter::Limits()),
         rollout(loop, log, leadership, 5000, [this] { return edges; }),
         sessions(Aes256Gcm::Key{1}, false),
@@ -88,7 +88,7 @@ struct Node {
   // Whatever the fields say of the body.
   std::unique_ptr<Client> send(const std::string& method, const std::string& path, const std::string& fields,
                                const std::string& body) {
-    auto [near, far] = memory_stream_pair(loop, 1024 * 1024);
+    auto [near, far] = make_memory_stream_pair(loop, 1024 * 1024);
     server.accept(std::move(far));
     return std::make_unique<Client>(
         std::move(near), method + " " + path + " HTTP/1.1\r\nHost: c\r\n" + fields + "\r\n" + body);
@@ -102,7 +102,7 @@ struct Node {
   MemoryStore store;
   ClusterLog log;
   LeaderElection leadership;
-  EdgeStreams streams;
+  EdgeEventStreams streams;
   ApiRateLimiter rates;
   RolloutController rollout;
   ConsoleSessions sessions;
@@ -118,8 +118,8 @@ class ApiTest : public LoopTest {
       : registry_(stats::Registry::create(stats::Program::kControl, "test")),
         first_(*loop_, cluster_, "n1", *registry_),
         second_(*loop_, cluster_, "n2", *registry_),
-        admin_(make_token("admin", Role::kAdmin, {})),
-        viewer_(make_token("viewer", Role::kViewer, {})) {
+        admin_(make_api_token("admin", TokenRole::kAdmin, {})),
+        viewer_(make_api_token("viewer", TokenRole::kViewer, {})) {
     cluster_.lease_ms = 3'600'000;  // a pause of the machine must not end a leader's term
     append("token", serialize(admin_.token));
     append("token", serialize(viewer_.token));

@@ -10,12 +10,12 @@ namespace {
 // An edge comes from a node that has told it of an entry which this one hears of a moment later.
 TEST_F(ApiTest, AnEdgeThatIsAMomentAheadIsNotTakenBack) {
   purge();
-  turn_until([&] { return second_.log.state()->edge_seq() == 3; });
+  turn_until([&] { return second_.log.state()->last_seq_sent_to_edges() == 3; });
   // The second node is not told, and believes that it is current.
   second_.store.is_deaf = true;
   const std::uint64_t seq = purge();
   ASSERT_TRUE(second_.log.is_current());
-  ASSERT_LT(second_.log.state()->edge_seq(), seq);
+  ASSERT_LT(second_.log.state()->last_seq_sent_to_edges(), seq);
   const auto edge = second_.ask("GET",
                                 "/v1/stream?after=" + std::to_string(seq) + "&chain=" +
                                     wire::format_chain_checksum(first_.log.state()->chain_checksum()),
@@ -42,11 +42,11 @@ TEST_F(ApiTest, AnEdgeThatIsAMomentAheadIsNotTakenBack) {
 // for one of another history.
 TEST_F(ApiTest, ASnapshotIsNoOlderThanWhoAsksForIt) {
   purge();
-  turn_until([&] { return second_.log.state()->edge_seq() == 3; });
+  turn_until([&] { return second_.log.state()->last_seq_sent_to_edges() == 3; });
   const auto fresh = second_.ask("GET", "/v1/stream", viewer_.text);
   turn_until([&] { return fresh->count(R"("event":"snapshot")") == 1; });
   const std::uint64_t seq = purge();
-  turn_until([&] { return second_.log.state()->edge_seq() == seq; });
+  turn_until([&] { return second_.log.state()->last_seq_sent_to_edges() == seq; });
   const std::string at = "/v1/stream?after=" + std::to_string(seq) +
                          "&chain=" + wire::format_chain_checksum(first_.log.state()->chain_checksum());
   const std::string snapshot =
@@ -62,7 +62,7 @@ TEST_F(ApiTest, ASnapshotIsNoOlderThanWhoAsksForIt) {
 // After a backup was restored: whoever has followed the log knows better how far it has been.
 TEST_F(ApiTest, WhoKnowsLostEntriesBeginsANewEra) {
   const std::uint64_t seq = purge();
-  turn_until([&] { return second_.log.state()->edge_seq() == seq; });
+  turn_until([&] { return second_.log.state()->last_seq_sent_to_edges() == seq; });
   const std::uint64_t era = first_.log.state()->era();
   const std::string chain = wire::format_chain_checksum(first_.log.state()->chain_checksum());
   const auto place = [](std::uint64_t at, const std::string& sum, std::uint64_t in) {
@@ -84,7 +84,7 @@ TEST_F(ApiTest, WhoKnowsLostEntriesBeginsANewEra) {
   const auto aside = second_.ask("GET", place(seq, "00000000000000aa", era), admin_.text);
   turn_until([&] { return has_snapshot(*ahead) && has_snapshot(*aside) && has_snapshot(*other); });
   EXPECT_GT(first_.log.state()->era(), era);
-  EXPECT_EQ(first_.log.state()->edge_seq(), seq + 1) << "one of them was enough";
+  EXPECT_EQ(first_.log.state()->last_seq_sent_to_edges(), seq + 1) << "one of them was enough";
   // The same backup once more: it knows nothing of the era that has begun since.
   const std::uint64_t lost = first_.log.state()->era() + 1'000'000;
   const auto later = first_.ask("GET", place(seq + 1, chain, lost), admin_.text);
@@ -149,7 +149,7 @@ TEST_F(ApiTest, WhatARevokedTokenFollowsEnds) {
 
 // Whoever is told 401 takes its token for revoked; a node that cannot look does not say so.
 TEST_F(ApiTest, ATokenThatCannotBeLookedForIsNotRefused) {
-  const NewToken unknown = make_token("unknown", Role::kViewer, {});
+  const NewToken unknown = make_api_token("unknown", TokenRole::kViewer, {});
   const auto refused = second_.ask("GET", "/v1/state", unknown.text);
   turn_until([&] { return refused->status() != 0; });
   EXPECT_EQ(refused->status(), 401);
@@ -161,7 +161,7 @@ TEST_F(ApiTest, ATokenThatCannotBeLookedForIsNotRefused) {
 
 // Two nodes let one administrator each revoke the other: one of them stays.
 TEST_F(ApiTest, OneAdministratorStays) {
-  const NewToken other = make_token("other", Role::kAdmin, {});
+  const NewToken other = make_api_token("other", TokenRole::kAdmin, {});
   append("token", serialize(other.token));
   turn_until([&] { return second_.log.state()->token(other.token.id) != nullptr; });
   const auto one = first_.ask("DELETE", "/v1/tokens/" + other.token.id, admin_.text);
@@ -169,7 +169,7 @@ TEST_F(ApiTest, OneAdministratorStays) {
   turn_until([&] { return one->status() != 0 && two->status() != 0; });
   EXPECT_EQ(std::min(one->status(), two->status()), 200);
   EXPECT_GE(std::max(one->status(), two->status()), 401);
-  EXPECT_TRUE(first_.log.state()->has_admin());
+  EXPECT_TRUE(first_.log.state()->has_admin_token());
   // And two that would leave none, by the same one's token.
   const auto last = first_.log.state()->token(admin_.token.id) != nullptr ? admin_ : other;
   const auto refused = first_.ask("DELETE", "/v1/tokens/" + last.token.id, last.text);
@@ -209,7 +209,7 @@ TEST_F(ApiTest, TheLogIsReadForOneAfterTheOther) {
   EXPECT_EQ(order, "");
   read('e', read, 1);
   EXPECT_EQ(order, "-") << "three wait already";
-  EXPECT_EQ(reads.refused(), 1U);
+  EXPECT_EQ(reads.rejected_read_count(), 1U);
   is_there = false;
   turn_until([&] { return order.size() == 6; });
   EXPECT_EQ(order, "-acdaa");
@@ -230,7 +230,7 @@ TEST_F(ApiTest, PastStatesAreReadOneAfterTheOther) {
   }
   ASSERT_EQ(ends.size(), 3U);
   for (const auto& end : ends) EXPECT_EQ(end.error().code, ErrorCode::kRefused);
-  EXPECT_EQ(past.refused(), 3U);
+  EXPECT_EQ(past.rejected_read_count(), 3U);
   EXPECT_EQ(cluster_.held_reads.size(), 1U);
   // There is room again, as some have gone.
   others_are_there = false;

@@ -34,10 +34,10 @@ class AuthorityKeeperTest : public testing::Test {
     EdgeRecord edge;
     edge.name = "fra-1", edge.region = "eu";
     edge.token = JoinToken{std::string(64, 'a'), until_ms, ""};
-    add("edge-added", edge_added_payload(edge));
+    add("edge-added", make_edge_added_payload(edge));
     EdgeRecord joined = *members().edge("fra-1");
     joined.serials = {"a1"}, joined.key = std::string(64, 'b'), joined.until_ms = until_ms;
-    add("edge", edge_payload(joined, EdgeChangeKind::kJoin));
+    add("edge", make_edge_change_payload(joined, EdgeChangeKind::kJoin));
   }
 
   ManualClock clock_;
@@ -54,24 +54,24 @@ TEST_F(AuthorityKeeperTest, AnOldOneStaysWhileAnEdgeHasALongCertificateOfIt) {
   pass(0);
   ASSERT_EQ(members().signing_ca_number(), 1U);
   join_until(clock_.wall_ms() + 30 * kDayMs);
-  add("authority-key", ca_key_payload(authority_.create_next_ca(members(), clock_.wall_ms()).value()));
+  add("authority-key", make_ca_key_payload(authority_.create_next_ca(members(), clock_.wall_ms()).value()));
   ASSERT_EQ(members().signing_ca_number(), 2U);
   pass(29 * kDayMs);
-  EXPECT_EQ(members().cas().size(), 2U);
+  EXPECT_EQ(members().ca_records().size(), 2U);
   // What the state is made of again says so too.
-  EXPECT_EQ(ClusterState::parse(log_.state()->to_text())->members().cas(), members().cas());
+  EXPECT_EQ(ClusterState::parse(log_.state()->to_text())->members().ca_records(), members().ca_records());
   pass(2 * kDayMs);
-  EXPECT_EQ(members().cas().size(), 1U);
+  EXPECT_EQ(members().ca_records().size(), 1U);
 }
 
 // As when the store is full from the entry on by which a leader begins.
 class FullFromNowOn final : public LogObserver {
  public:
   explicit FullFromNowOn(MemoryCluster& cluster) : cluster_(cluster) {}
-  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
+  void on_entries_applied(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
     cluster_.is_full = true;
   }
-  void on_reset(const std::shared_ptr<const ClusterState>&) override {}
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override {}
 
  private:
   MemoryCluster& cluster_;

@@ -17,7 +17,7 @@ Aes256Gcm::Key cluster_key(unsigned char first) {
   key[0] = first;
   return key;
 }
-std::string request() { return make_certificate_request(make_private_key().value(), "fra-1").value(); }
+std::string request() { return make_csr(make_private_key().value(), "fra-1").value(); }
 
 class ClusterAuthorityTest : public testing::Test {
  protected:
@@ -28,19 +28,20 @@ class ClusterAuthorityTest : public testing::Test {
   const Membership& members() const { return state_.members(); }
   // Made, and announced beside those that are trusted.
   void rotate() {
-    std::vector<CaRecord> trusted = members().cas();
+    std::vector<CaRecord> trusted = members().ca_records();
     trusted.push_back(authority_.create_next_ca(members(), kNowMs).value());
-    add("authority-key", ca_key_payload(trusted.back()));
-    add("authority", ca_announcement_payload(members().ca_list_version(), trusted.back().number, trusted));
+    add("authority-key", make_ca_key_payload(trusted.back()));
+    add("authority",
+        make_ca_announcement_payload(members().ca_list_version(), trusted.back().number, trusted));
   }
   ClusterState state_;
   ClusterCa authority_{cluster_key(1)};
 };
 
 TEST_F(ClusterAuthorityTest, SignsForEdgesAndNodes) {
-  EXPECT_FALSE(authority_.issue_for_edge(members(), "fra-1", request(), kNowMs, kMsOfDay));
+  EXPECT_FALSE(authority_.issue_edge_certificate(members(), "fra-1", request(), kNowMs, kMsOfDay));
   rotate();
-  const auto edge = authority_.issue_for_edge(members(), "fra-1", request(), kNowMs, kMsOfDay);
+  const auto edge = authority_.issue_edge_certificate(members(), "fra-1", request(), kNowMs, kMsOfDay);
   ASSERT_TRUE(edge) << edge.error().context;
   const auto info = read_certificate(edge->chain);
   EXPECT_EQ(info->common_name, "fra-1");
@@ -50,8 +51,8 @@ TEST_F(ClusterAuthorityTest, SignsForEdgesAndNodes) {
   EXPECT_EQ(info->not_after_ms, edge->until_ms);
   EXPECT_EQ(edge->until_ms, kNowMs + kMsOfDay);
   EXPECT_TRUE(verify_certificate(edge->chain, "", members().trusted_ca_pem(), kNowMs));
-  const auto node =
-      authority_.issue_for_node(members(), "n-1", {"control.test", "127.0.0.1"}, request(), kNowMs, kMsOfDay);
+  const auto node = authority_.issue_node_certificate(members(), "n-1", {"control.test", "127.0.0.1"},
+                                                      request(), kNowMs, kMsOfDay);
   ASSERT_TRUE(node);
   // Whoever knows the authority by its fingerprint finds it in the chain.
   EXPECT_EQ(split_certificates(node->chain)->back(), members().signing_ca()->certificate);
@@ -61,9 +62,9 @@ TEST_F(ClusterAuthorityTest, SignsForEdgesAndNodes) {
 TEST_F(ClusterAuthorityTest, AnotherNodeWithTheSameKeySignsToo) {
   rotate();
   ClusterCa other(cluster_key(1));
-  EXPECT_TRUE(other.issue_for_edge(members(), "a", request(), kNowMs, kMsOfDay));
+  EXPECT_TRUE(other.issue_edge_certificate(members(), "a", request(), kNowMs, kMsOfDay));
   ClusterCa stranger(cluster_key(2));
-  const auto refused = stranger.issue_for_edge(members(), "a", request(), kNowMs, kMsOfDay);
+  const auto refused = stranger.issue_edge_certificate(members(), "a", request(), kNowMs, kMsOfDay);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
   EXPECT_NE(refused.error().context.find("another cluster key"), std::string::npos);
@@ -75,17 +76,20 @@ TEST_F(ClusterAuthorityTest, AKeyIsBoundToItsCertificate) {
   rotate();
   CaRecord forged = authority_.create_next_ca(members(), kNowMs).value();
   forged.encrypted_key = members().signing_ca()->encrypted_key;
-  add("authority-key", ca_key_payload(forged));
-  add("authority", ca_announcement_payload(members().ca_list_version(), 2, {members().cas()[0], forged}));
-  EXPECT_FALSE(authority_.issue_for_edge(members(), "a", request(), kNowMs, kMsOfDay));
+  add("authority-key", make_ca_key_payload(forged));
+  add("authority",
+      make_ca_announcement_payload(members().ca_list_version(), 2, {members().ca_records()[0], forged}));
+  EXPECT_FALSE(authority_.issue_edge_certificate(members(), "a", request(), kNowMs, kMsOfDay));
 }
 
 TEST_F(ClusterAuthorityTest, AfterARotationBothSidesVerifyWhoeverHasHeardOfIt) {
   rotate();
   const std::string old_trust = members().trusted_ca_pem();
-  const std::string old_edge = authority_.issue_for_edge(members(), "a", request(), kNowMs, kMsOfDay)->chain;
+  const std::string old_edge =
+      authority_.issue_edge_certificate(members(), "a", request(), kNowMs, kMsOfDay)->chain;
   rotate();
-  const std::string new_edge = authority_.issue_for_edge(members(), "b", request(), kNowMs, kMsOfDay)->chain;
+  const std::string new_edge =
+      authority_.issue_edge_certificate(members(), "b", request(), kNowMs, kMsOfDay)->chain;
   const auto chain = split_certificates(new_edge);
   ASSERT_EQ(chain->size(), 2U) << "the cross signature goes with it";
   EXPECT_TRUE(verify_certificate(old_edge, "", members().trusted_ca_pem(), kNowMs));
@@ -99,16 +103,18 @@ TEST_F(ClusterAuthorityTest, WhoWasAwayForSeveralRotationsStillVerifies) {
   rotate();
   const std::string old_trust = members().trusted_ca_pem();
   for (int i = 0; i < 3; ++i) rotate();
-  const std::string chain = authority_.issue_for_edge(members(), "b", request(), kNowMs, kMsOfDay)->chain;
+  const std::string chain =
+      authority_.issue_edge_certificate(members(), "b", request(), kNowMs, kMsOfDay)->chain;
   std::string behind;
   const auto certificates = split_certificates(chain);
   for (std::size_t i = 1; i < certificates->size(); ++i) behind += (*certificates)[i];
   const auto verified = verify_certificate(chain, behind, old_trust, kNowMs);
   EXPECT_TRUE(verified) << verified.error().context;
   // An authority that is not trusted any more leads nowhere.
-  const std::vector<CaRecord> newest = {members().cas().back()};
-  add("authority", ca_announcement_payload(members().ca_list_version(), newest[0].number, newest));
-  EXPECT_EQ(split_certificates(authority_.issue_for_edge(members(), "c", request(), kNowMs, kMsOfDay)->chain)
+  const std::vector<CaRecord> newest = {members().ca_records().back()};
+  add("authority", make_ca_announcement_payload(members().ca_list_version(), newest[0].number, newest));
+  EXPECT_EQ(split_certificates(
+                authority_.issue_edge_certificate(members(), "c", request(), kNowMs, kMsOfDay)->chain)
                 ->size(),
             1U);
 }
@@ -120,8 +126,8 @@ class EdgesCertificate : public test::TlsTest {
   void SetUp() override {
     CaRecord first = authority_.create_next_ca(state_.members(), now_ms()).value();
     for (const auto& [kind, payload] :
-         {std::pair("authority-key", ca_key_payload(first)),
-          std::pair("authority", ca_announcement_payload(0, first.number, {first}))}) {
+         {std::pair("authority-key", make_ca_key_payload(first)),
+          std::pair("authority", make_ca_announcement_payload(0, first.number, {first}))}) {
       const LogEntry entry{state_.seq() + 1, state_.seq(), 1, 5, "n", "a", "", "", kind, payload};
       ASSERT_EQ(state_.apply(entry), std::nullopt);
     }
@@ -133,9 +139,9 @@ class EdgesCertificate : public test::TlsTest {
     ASSERT_TRUE(wire::is_edge_name(edge)) << edge;
     TlsServerOptions options;
     options.key_pem = make_private_key().value();
-    const std::string request = make_certificate_request(options.key_pem, edge).value();
+    const std::string request = make_csr(options.key_pem, edge).value();
     options.certificate_pem =
-        authority_.issue_for_edge(state_.members(), edge, request, now_ms(), kMsOfDay).value().chain;
+        authority_.issue_edge_certificate(state_.members(), edge, request, now_ms(), kMsOfDay).value().chain;
     listen(options);
   }
   ClusterState state_;

@@ -9,13 +9,13 @@ namespace {
 
 class Watcher final : public LogObserver {
  public:
-  void on_entries(const std::shared_ptr<const ClusterState>& state,
-                  std::span<const LogEntry> entries) override {
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry> entries) override {
     EXPECT_EQ(entries.front().prev, seq);
     EXPECT_EQ(entries.back().seq, state->seq());
     seq = state->seq();
   }
-  void on_reset(const std::shared_ptr<const ClusterState>& state) override {
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override {
     EXPECT_GT(state->seq(), seq);
     seq = state->seq();
     ++resets;
@@ -279,15 +279,15 @@ TEST_F(ClusterLogTest, AStateThatIsStillBeingReadIsNone) {
   struct Reader final : LogObserver {
     explicit Reader(ClusterLog& of) : log(of) { log.add_observer(*this); }
     ~Reader() { log.remove_observer(*this); }
-    void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
+    void on_entries_applied(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
       ++batches;
-      EXPECT_FALSE(log.has_state());
+      EXPECT_FALSE(log.has_loaded_state());
     }
-    void on_reset(const std::shared_ptr<const ClusterState>&) override { FAIL(); }
+    void on_state_reloaded(const std::shared_ptr<const ClusterState>&) override { FAIL(); }
     ClusterLog& log;
     int batches = 0;
   } reader(*log);
-  pass_until([&] { return log->has_state(); });
+  pass_until([&] { return log->has_loaded_state(); });
   EXPECT_EQ(log->state()->seq(), 300U);
   EXPECT_EQ(reader.batches, 2);
 }
@@ -296,7 +296,7 @@ TEST_F(ClusterLogTest, ACommandDoesNotStandBehindTheRevocationOfItsToken) {
   MemoryStore store1(*loop_, cluster_), store2(*loop_, cluster_);
   const auto log1 = open(store1, "n1");
   const auto log2 = open(store2, "n2");
-  const ApiToken token = make_token("ci", Role::kPurger, {}).token;
+  const ApiToken token = make_api_token("ci", TokenRole::kPurger, {}).token;
   LogCommand making = tag_purge("");
   making.kind = "token", making.payload = serialize(token);
   ASSERT_TRUE(append(*log1, making));

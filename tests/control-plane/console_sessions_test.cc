@@ -173,7 +173,7 @@ TEST_F(ConsoleTest, GuessingCostsWhatItCostsAtTheApi) {
   EXPECT_TRUE(is_counted("POST", "/v1/session", "Authorization: Bearer mer_wrong\r\n", ""));
   EXPECT_TRUE(is_counted("GET", "/v1/session", forged, ""));
   EXPECT_TRUE(is_counted("POST", "/v1/session/from-link", kOwn, link));
-  EXPECT_EQ(first_.rates.addresses().caller_count(), 1U);
+  EXPECT_EQ(first_.rates.address_buckets().caller_count(), 1U);
 }
 
 TEST_F(ConsoleTest, ThePageAllowsNothingButItself) {

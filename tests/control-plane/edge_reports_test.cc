@@ -25,7 +25,7 @@ EdgeRecord joined(const std::string& name) {
   return edge;
 }
 
-class EdgeReportsTest : public testing::Test, protected ReportObserver {
+class EdgeReportsTest : public testing::Test, protected EdgeReportObserver {
  protected:
   void say(const wire::EdgeStatusReport& report) { reports_.add(report, "192.0.2.1", now_, kWall + now_); }
   void on_report(const std::string& edge) override { told_.push_back(edge); }
@@ -38,11 +38,11 @@ TEST_F(EdgeReportsTest, WhereAnEdgeIs) {
   const EdgeRecord edge = joined("a");
   EXPECT_EQ(reports_.edge_liveness(EdgeRecord(), now_), Presence::kNotJoined);
   EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUnreachable);
-  reports_.on_log_advanced(10, now_);
+  reports_.record_log_position(10, now_);
   say(report("a", 10));
   EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUp);
   // A moment behind is nobody's fault.
-  reports_.on_log_advanced(11, now_ + 100);
+  reports_.record_log_position(11, now_ + 100);
   now_ += 2000;
   say(report("a", 10));
   EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUp);
@@ -60,26 +60,26 @@ TEST_F(EdgeReportsTest, WhereAnEdgeIs) {
 TEST_F(EdgeReportsTest, WhenAnEntryWasApplied) {
   say(report("a", 10));
   const EdgeReports::EdgeStatus& known = *reports_.find("a");
-  EXPECT_TRUE(known.has_applied(10));
-  EXPECT_EQ(known.applied_at_ms(10), std::nullopt) << "it may have had that for long";
+  EXPECT_TRUE(known.has_applied_entry(10));
+  EXPECT_EQ(known.entry_applied_at_ms(10), std::nullopt) << "it may have had that for long";
   now_ += 50;
   say(report("a", 12));
-  EXPECT_EQ(known.applied_at_ms(11), kWall + 1'000'050);
-  EXPECT_EQ(known.applied_at_ms(12), kWall + 1'000'050);
-  EXPECT_EQ(known.applied_at_ms(13), std::nullopt);
+  EXPECT_EQ(known.entry_applied_at_ms(11), kWall + 1'000'050);
+  EXPECT_EQ(known.entry_applied_at_ms(12), kWall + 1'000'050);
+  EXPECT_EQ(known.entry_applied_at_ms(13), std::nullopt);
   now_ += 50;
   say(report("a", 12));
-  EXPECT_EQ(known.applied_at_ms(12), kWall + 1'000'050);
+  EXPECT_EQ(known.entry_applied_at_ms(12), kWall + 1'000'050);
   // What is too old to be remembered is not made up.
   for (std::uint64_t seq = 13; seq < 13 + EdgeReports::kMaxSteps; ++seq) say(report("a", seq));
-  EXPECT_EQ(known.applied_at_ms(12), std::nullopt);
-  EXPECT_EQ(known.steps.size(), EdgeReports::kMaxSteps);
+  EXPECT_EQ(known.entry_applied_at_ms(12), std::nullopt);
+  EXPECT_EQ(known.progress.size(), EdgeReports::kMaxSteps);
   // An edge whose disk was an older one has gone back.
   wire::EdgeStatusReport back = report("a", 5);
   back.started_ms = 2;
   say(back);
-  EXPECT_FALSE(known.has_applied(12));
-  EXPECT_EQ(known.applied_at_ms(5), std::nullopt);
+  EXPECT_FALSE(known.has_applied_entry(12));
+  EXPECT_EQ(known.entry_applied_at_ms(5), std::nullopt);
 }
 
 TEST_F(EdgeReportsTest, AReportThatWasOvertakenSaysNothing) {
@@ -95,14 +95,14 @@ TEST_F(EdgeReportsTest, HitsAddUpAndAreBounded) {
   wire::EdgeStatusReport second = report("a", 10);
   second.purge_hits = {{10, 4}};
   say(second);
-  EXPECT_EQ(reports_.find("a")->hits.at(9), 3U);
-  EXPECT_EQ(reports_.find("a")->hits.at(10), 4U);
+  EXPECT_EQ(reports_.find("a")->purged_objects.at(9), 3U);
+  EXPECT_EQ(reports_.find("a")->purged_objects.at(10), 4U);
   for (std::uint64_t seq = 100; seq < 100 + EdgeReports::kMaxHits; ++seq) {
     second.purge_hits = {{seq, 1}};
     say(second);
   }
-  EXPECT_EQ(reports_.find("a")->hits.size(), EdgeReports::kMaxHits);
-  EXPECT_FALSE(reports_.find("a")->hits.contains(10));
+  EXPECT_EQ(reports_.find("a")->purged_objects.size(), EdgeReports::kMaxHits);
+  EXPECT_FALSE(reports_.find("a")->purged_objects.contains(10));
 }
 
 TEST_F(EdgeReportsTest, RatesAreOfTheLastSeconds) {
@@ -145,14 +145,14 @@ TEST_F(EdgeReportsTest, RegionsAreTheSumOfTheirEdges) {
   };
   add("a", "eu"), add("b", "eu"), add("c", "eu"), add("d", "us");
   edges["d"].serials.clear();
-  reports_.on_log_advanced(10, now_);
+  reports_.record_log_position(10, now_);
   wire::EdgeStatusReport busy = report("a", 10);
   busy.load_permille = 700;
   say(busy), say(report("b", 9));
   now_ += 2000;
   busy.requests = 200, busy.hits = 150, busy.errors = 2;
   say(busy), say(report("b", 9, 100));
-  const auto sums = sum_by_region(edges, reports_, now_);
+  const auto sums = edge_totals_by_region(edges, reports_, now_);
   ASSERT_EQ(sums.size(), 2U);
   const RegionTotals& eu = sums.at("eu");
   const auto count = [](const RegionTotals& sum, Presence presence) {
@@ -177,7 +177,7 @@ TEST_F(EdgeReportsTest, ThereAreSoManyRegionsAndNoMore) {
     edges[name] = joined(name);
     edges[name].region = "region-" + std::to_string(i);
   }
-  const auto sums = sum_by_region(edges, reports_, now_);
+  const auto sums = edge_totals_by_region(edges, reports_, now_);
   EXPECT_EQ(sums.size(), kMaxRegionSums + 1);
   EXPECT_EQ(sums.at("other").edges[static_cast<std::size_t>(Presence::kUnreachable)], kMaxRegionSums);
 }

@@ -34,7 +34,7 @@ class EdgeStreamsTest : public SteppedTest {
   EdgeStreamsTest()
       : registry_(stats::Registry::create(stats::Program::kControl, "test")),
         node_(*loop_, cluster_, "n1", *registry_),
-        viewer_(make_token("viewer", Role::kViewer, {})) {
+        viewer_(make_api_token("viewer", TokenRole::kViewer, {})) {
     append("token", serialize(viewer_.token));
     // Together more than a connection holds.
     for (int i = 0; i < 30; ++i) purge(5);
@@ -55,12 +55,13 @@ class EdgeStreamsTest : public SteppedTest {
   }
   // Of who has all there is.
   std::unique_ptr<SlowClient> follow(bool wants_snapshot) {
-    auto [near, far] = memory_stream_pair(*loop_);
+    auto [near, far] = make_memory_stream_pair(*loop_);
     node_.server.accept(std::move(far));
     return std::make_unique<SlowClient>(
-        std::move(near), "GET /v1/stream?after=" + std::to_string(node_.log.state()->edge_seq()) +
-                             (wants_snapshot ? "&snapshot=true" : "") +
-                             " HTTP/1.1\r\nHost: c\r\nAuthorization: Bearer " + viewer_.text + "\r\n\r\n");
+        std::move(near),
+        "GET /v1/stream?after=" + std::to_string(node_.log.state()->last_seq_sent_to_edges()) +
+            (wants_snapshot ? "&snapshot=true" : "") + " HTTP/1.1\r\nHost: c\r\nAuthorization: Bearer " +
+            viewer_.text + "\r\n\r\n");
   }
 
   MemoryCluster cluster_;
@@ -112,7 +113,7 @@ TEST_F(EdgeStreamsTest, WhoTakesNothingHoldsNoMoreThanAFewSnapshots) {
     pass(500);
   }
   EXPECT_EQ(node_.streams.follower_count(), 10U);
-  const EdgeStreams::Counts& counts = node_.streams.counts();
+  const EdgeEventStreams::Counts& counts = node_.streams.counts();
   EXPECT_EQ(counts.encoded_snapshots, 5U);
   // A few bytes a minute keep a connection, and not the snapshot that others wait for.
   for (int i = 0; i < 4; ++i) {

@@ -157,7 +157,7 @@ TEST_F(EtcdFailures, AWatchOutlivesItsServer) {
   const auto writer = open();
   std::uint64_t seen = 0;
   reader->watch([&] {
-    reader->head(ReadConsistency::kLatest, [&](Result<LogHead> at) {
+    reader->read_log_head(ReadConsistency::kLatest, [&](Result<LogHead> at) {
       if (at) seen = std::max(seen, at->seq);
       loop_->stop();
     });

@@ -17,21 +17,22 @@ class FindingsTest : public SteppedTest {
   }
   std::vector<FleetProblem> found(const std::map<std::string, RegionTotals>& regions, bool is_current = true,
                                   bool has_health = true) const {
-    return detect_problems({state_, is_current, has_health, regions, reports_, sites_, loop_->now_ms()});
+    return detect_fleet_problems(
+        {state_, is_current, has_health, regions, reports_, sites_, loop_->now_ms()});
   }
   // As JSON, without the times.
   static std::string text(const std::vector<FleetProblem>& found) {
     std::string text;
     wire::JsonWriter writer(text);
     writer.begin_array();
-    for (const FleetProblem& finding : found) write(finding, writer);
+    for (const FleetProblem& finding : found) write_problem_json(finding, writer);
     writer.end_array();
     return text;
   }
 
   ClusterState state_;
   EdgeReports reports_{{5000, 2000}};
-  SiteHistory sites_{*loop_, reports_};
+  SiteTrafficHistory sites_{*loop_, reports_};
 };
 
 TEST_F(FindingsTest, AWellFleetHasNone) {
@@ -61,7 +62,7 @@ TEST_F(FindingsTest, TheWorstComesFirst) {
 TEST_F(FindingsTest, AVerdictCountsWhileTheRegionIsObserved) {
   LogEntry entry;
   entry.seq = 1, entry.kind = "verdict";
-  entry.payload = serialize(wire::Verdict{"eu", wire::RegionState::kDead, {}, 0, {}});
+  entry.payload = serialize(wire::Verdict{"eu", wire::RegionHealthState::kDead, {}, 0, {}});
   ASSERT_EQ(state_.apply(entry), std::nullopt);
   const std::vector<FleetProblem> findings = found({{"eu", region(0, 3)}, {"us", region(0, 3)}});
   ASSERT_EQ(findings.size(), 1U);
@@ -80,11 +81,11 @@ TEST_F(FindingsTest, ASiteWithErrorsSaysWhoseTheyAre) {
   sites_.add({"shop", 60'000, counts});
   counts.origin_errors = 0;
   sites_.add({"blog", 60'000, counts});
-  pass(SiteHistory::kLateMs);
+  pass(SiteTrafficHistory::kLateMs);
   const std::vector<FleetProblem> findings = found({});
   ASSERT_EQ(findings.size(), 1U);
   EXPECT_EQ(findings[0].subject, "shop");
-  EXPECT_TRUE(findings[0].is_of_origin);
+  EXPECT_TRUE(findings[0].is_caused_by_origin);
   EXPECT_NEAR(findings[0].share, 0.1, 0.01);
   EXPECT_TRUE(findings[0].began_ms);
 }
@@ -97,12 +98,12 @@ TEST(FindingTimes, HoldWhileAFindingLastsAndSoonAfter) {
   };
   const FleetProblem old = {.kind = FindingKind::kEdgeBusy, .subject = "eu"},
                      young = {.kind = FindingKind::kEdgeBusy, .subject = "us"};
-  EXPECT_TRUE(dated(1000, {old})[0].was_before) << "nobody saw it begin";
+  EXPECT_TRUE(dated(1000, {old})[0].predates_observation) << "nobody saw it begin";
   EXPECT_EQ(dated(3000, {old, young})[1].since_ms, 3000);
   const auto later = dated(9000, {old, young});
-  EXPECT_TRUE(later[0].was_before);
+  EXPECT_TRUE(later[0].predates_observation);
   EXPECT_EQ(later[0].since_ms, 1000);
-  EXPECT_FALSE(later[1].was_before);
+  EXPECT_FALSE(later[1].predates_observation);
   EXPECT_EQ(later[1].since_ms, 3000);
   // A number near its limit is no news each time.
   dated(20'000, {old});
@@ -116,7 +117,7 @@ TEST(FindingTimes, WhatTheLogSaysHolds) {
   std::vector<FleetProblem> findings = {{.kind = FindingKind::kRegionDead, .subject = "eu", .began_ms = 500}};
   times.assign_start_times(findings, 1000);
   EXPECT_EQ(findings[0].since_ms, 500);
-  EXPECT_FALSE(findings[0].was_before);
+  EXPECT_FALSE(findings[0].predates_observation);
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ class FleetHistoryTest : public LoopTest {
   MemoryStore store_;
   ClusterLog log_;
   EdgeReports reports_;
-  FleetHistory history_;
+  FleetTrafficHistory history_;
 };
 
 TEST_F(FleetHistoryTest, HasEachRegionAndAllTogether) {
@@ -45,11 +45,11 @@ TEST_F(FleetHistoryTest, HasEachRegionAndAllTogether) {
 }
 
 TEST_F(FleetHistoryTest, ForgetsWhatIsOlderThanAnHour) {
-  for (std::size_t i = 0; i < FleetHistory::kMaxSteps + 10; ++i)
+  for (std::size_t i = 0; i < FleetTrafficHistory::kMaxSteps + 10; ++i)
     history_.add_sample({{"eu", sum(static_cast<double>(i), 0)}}, static_cast<std::int64_t>(i));
   const wire::Json history = written("eu");
   const wire::Json* const requests = history.find("requests_per_s");
-  ASSERT_EQ(requests->items().size(), FleetHistory::kMaxSteps);
+  ASSERT_EQ(requests->items().size(), FleetTrafficHistory::kMaxSteps);
   EXPECT_EQ(requests->items()[0].to_text(), "10.00");
 }
 

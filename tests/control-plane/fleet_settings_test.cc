@@ -24,11 +24,11 @@ class FleetSettingsTest : public SteppedTest {
     pass_until([&] { return is_done; });
   }
   void roll_out(std::uint64_t version, std::string text) {
-    wire::ConfigEntry entry;
+    wire::ConfigLogEntry entry;
     entry.version = version, entry.digest = sha256_hex(text), entry.text = std::move(text);
     entry.plan.stages = {wire::RolloutStage()};
     add("config", serialize(entry));
-    wire::RolloutEntry end;
+    wire::RolloutLogEntry end;
     end.version = version, end.step = wire::RolloutStep::kFinish;
     add("rollout", serialize(end));
   }

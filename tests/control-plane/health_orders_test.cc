@@ -12,7 +12,7 @@ TEST(HealthOrders, ARegionWithAStandInIsNotAskedWhereClientsAreSent) {
   sites: [ { name: www, hosts: ["*"], origins: [ { url: "http://10.0.0.5" } ] } ] })",
                                                 "fleet.yaml");
   ASSERT_TRUE(fleet) << fleet.error().context;
-  const auto orders = health_probe_settings(*fleet);
+  const auto orders = extract_health_probe_settings(*fleet);
   ASSERT_TRUE(orders);
   EXPECT_TRUE(orders->region_addresses.contains("eu"));
   EXPECT_FALSE(orders->region_addresses.contains("us"));

@@ -61,7 +61,7 @@ class HeldNetwork final : public Network {
     const TlsInfo* tls() const override { return below_->tls(); }
     const SocketAddress& peer() const override { return below_->peer(); }
     const SocketAddress& local() const override { return below_->local(); }
-    bool stale() const override { return below_->stale(); }
+    bool is_unfit_for_reuse() const override { return below_->is_unfit_for_reuse(); }
     int fd() const override { return below_->fd(); }
 
    private:

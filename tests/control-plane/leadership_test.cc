@@ -35,7 +35,7 @@ TEST_F(LeadershipTest, WhoLeadsNoMoreForSlownessMayLeadAgain) {
   store.is_slow = true;
   pass_until([&] { return !leadership.is_leader(); });
   store.is_slow = false;
-  pass_until([&] { return leadership.is_leader() && leadership.term_count() >= 2; });
+  pass_until([&] { return leadership.is_leader() && leadership.times_elected() >= 2; });
 }
 
 TEST_F(LeadershipTest, TheLeaderSaysSoAndItsWritesAreFenced) {
@@ -132,9 +132,9 @@ TEST_F(LeadershipTest, TheFirstAdministratorIsMadeWhenItCanBe) {
   AdminTokenBootstrap bootstrap(*loop_, *log, leader, folder / "later/admin.token");
   leader.start();
   pass_until([&] { return log->state()->leader() == "n1"; });
-  EXPECT_FALSE(log->state()->has_admin());
+  EXPECT_FALSE(log->state()->has_admin_token());
   std::filesystem::create_directory(folder / "later");
-  pass_until([&] { return log->state()->has_admin(); });
+  pass_until([&] { return log->state()->has_admin_token(); });
   std::string text;
   std::ifstream(folder / "later/admin.token") >> text;
   ASSERT_EQ(log->state()->tokens().size(), 1U);

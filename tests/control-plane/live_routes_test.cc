@@ -15,8 +15,8 @@ class LiveRoutesTest : public SteppedTest {
         handlers_(parts()),
         api_(*loop_, node_.log, node_.rates, handlers_.table_by_group()),
         server_(*loop_, api_, {}),
-        operator_(make_token("operator", Role::kOperator, {})),
-        purger_(make_token("purger", Role::kPurger, {})) {
+        operator_(make_api_token("operator", TokenRole::kOperator, {})),
+        purger_(make_api_token("purger", TokenRole::kPurger, {})) {
     append("token", serialize(operator_.token));
     append("token", serialize(purger_.token));
     join("a", "eu");
@@ -40,15 +40,15 @@ class LiveRoutesTest : public SteppedTest {
     edge.name = name;
     edge.region = region;
     edge.token = JoinToken{std::string(64, 'a'), 1000, ""};
-    append("edge-added", edge_added_payload(edge));
+    append("edge-added", make_edge_added_payload(edge));
     edge = *node_.log.state()->members().edge(name);
     edge.serials = {"ab"};
     edge.key = std::string(64, 'b');
     edge.until_ms = 99;
-    append("edge", edge_payload(edge, EdgeChangeKind::kJoin));
+    append("edge", make_edge_change_payload(edge, EdgeChangeKind::kJoin));
   }
   std::unique_ptr<Client> ask(const std::string& target, const NewToken& token) {
-    auto [near, far] = memory_stream_pair(*loop_, 1024 * 1024);
+    auto [near, far] = make_memory_stream_pair(*loop_, 1024 * 1024);
     server_.accept(std::move(far));
     auto client = std::make_unique<Client>(
         std::move(near),
@@ -73,7 +73,7 @@ class LiveRoutesTest : public SteppedTest {
   std::unique_ptr<stats::Registry> registry_;
   Node node_;
   EdgeReports reports_{{5000, 2000}};
-  LiveRoutes live_;
+  LiveQueryRoutes live_;
   RouteHandlers handlers_;
   ApiDispatcher api_;
   ApiServer server_;
@@ -88,35 +88,35 @@ TEST_F(LiveRoutesTest, AsksEdgesWhileSomebodyLooks) {
   ASSERT_EQ(questions("a").size(), 1U);
   const live::ReceivedQuery asked = questions("a")[0];
   EXPECT_EQ(asked.problem, "");
-  EXPECT_EQ(asked.question.filter, (std::vector<live::FilterText>{{"path", "/cart/*"}, {"status", "5xx"}}));
-  EXPECT_EQ(asked.question.limit, 100U);
+  EXPECT_EQ(asked.query.filter, (std::vector<live::RawFilter>{{"path", "/cart/*"}, {"status", "5xx"}}));
+  EXPECT_EQ(asked.query.limit, 100U);
   EXPECT_TRUE(questions("b").empty());
   EXPECT_TRUE(questions("c").empty());
 
   live::QueryResult answer;
   answer.requests = 3;
   answer.lines = {{R"({"status":502})", 2}, {"{}", 1}};
-  EXPECT_TRUE(live_.deliver_result("a", asked.question.id, answer));
-  EXPECT_FALSE(live_.deliver_result("b", asked.question.id, answer)) << "nobody has asked this edge";
-  EXPECT_FALSE(live_.deliver_result("a", "0000000000000000", answer));
+  EXPECT_TRUE(live_.deliver_query_result("a", asked.query.id, answer));
+  EXPECT_FALSE(live_.deliver_query_result("b", asked.query.id, answer)) << "nobody has asked this edge";
+  EXPECT_FALSE(live_.deliver_query_result("a", "0000000000000000", answer));
   pass_until([&] { return client->count(R"({ "weight":1})") == 1; });
   EXPECT_EQ(client->count(R"({"status":502,"weight":2})"), 1U) << client->text();
   client.reset();
   pass_until([&] { return live_.queries_for_edge("a").empty(); });
-  EXPECT_FALSE(live_.deliver_result("a", asked.question.id, answer));
+  EXPECT_FALSE(live_.deliver_query_result("a", asked.query.id, answer));
 }
 
 TEST_F(LiveRoutesTest, NamesEdgesThatDoNotAnswer) {
   const auto client = ask("/v1/requests?for_ms=5000");
-  const std::string id = questions("a")[0].question.id;
+  const std::string id = questions("a")[0].query.id;
   report("a");
-  EXPECT_TRUE(live_.deliver_result("a", id, {}));
+  EXPECT_TRUE(live_.deliver_query_result("a", id, {}));
   pass_until([&] { return client->has_ended(); });
   EXPECT_EQ(client->count(R"({"edges":{"asked":2,"answering":1,"silent":["b"],"problems":{}}})"), 1U)
       << client->text();
   EXPECT_EQ(live_.queries_for_edge("a"), "");
   const auto other = ask("/v1/requests?for_ms=1000&edge=b");
-  EXPECT_TRUE(live_.deliver_result("b", questions("b")[0].question.id, {.problem = "too old"}));
+  EXPECT_TRUE(live_.deliver_query_result("b", questions("b")[0].query.id, {.problem = "too old"}));
   pass_until([&] { return other->has_ended(); });
   EXPECT_EQ(other->count(R"("asked":1,"answering":0,"silent":[],"problems":{"b":"too old"})"), 1U)
       << other->text();
@@ -124,21 +124,21 @@ TEST_F(LiveRoutesTest, NamesEdgesThatDoNotAnswer) {
 
 TEST_F(LiveRoutesTest, AnEdgeThatCouldNotAnswerMayDoSoAfterItsUpgrade) {
   const auto client = ask("/v1/requests?for_ms=3000&edge=b");
-  const std::string id = questions("b")[0].question.id;
+  const std::string id = questions("b")[0].query.id;
   report("b");
-  EXPECT_TRUE(live_.deliver_result("b", id, {.problem = "too old"}));
-  EXPECT_TRUE(live_.deliver_result("b", id, {}));
+  EXPECT_TRUE(live_.deliver_query_result("b", id, {.problem = "too old"}));
+  EXPECT_TRUE(live_.deliver_query_result("b", id, {}));
   pass_until([&] { return client->has_ended(); });
   EXPECT_EQ(client->count(R"("asked":1,"answering":1,"silent":[],"problems":{}})"), 1U) << client->text();
 }
 
 TEST_F(LiveRoutesTest, AddsUpTheTopOfAllEdges) {
   const auto client = ask("/v1/top?by=client&limit=2&for_ms=2000");
-  const std::string id = questions("a")[0].question.id;
-  live_.deliver_result("a", id, {.requests = 5, .top = {{"192.0.2.1", 5}}});
+  const std::string id = questions("a")[0].query.id;
+  live_.deliver_query_result("a", id, {.requests = 5, .top = {{"192.0.2.1", 5}}});
   // All since the question came, once more.
-  live_.deliver_result("a", id, {.requests = 9, .top = {{"192.0.2.1", 6}, {"192.0.2.2", 3}}});
-  live_.deliver_result("b", id, {.requests = 6, .top = {{"192.0.2.2", 4}, {"192.0.2.3", 2}}});
+  live_.deliver_query_result("a", id, {.requests = 9, .top = {{"192.0.2.1", 6}, {"192.0.2.2", 3}}});
+  live_.deliver_query_result("b", id, {.requests = 6, .top = {{"192.0.2.2", 4}, {"192.0.2.3", 2}}});
   pass_until([&] { return client->has_ended(); });
   EXPECT_EQ(client->count(R"({"by":"client","requests":15,)"), 2U) << client->text();
   EXPECT_EQ(client->count(R"("top":[{"key":"192.0.2.2","count":7},{"key":"192.0.2.1","count":6}]})"), 2U)
@@ -178,34 +178,34 @@ TEST_F(LiveRoutesTest, IsForOperators) {
 
 TEST_F(LiveRoutesTest, OnlySomeLookAtTheSameTime) {
   std::vector<std::unique_ptr<Client>> clients;
-  while (clients.size() < LiveRoutes::kMaxViewers) clients.push_back(ask("/v1/top?follow=true"));
-  EXPECT_EQ(live_.refused_viewers(), 0U);
+  while (clients.size() < LiveQueryRoutes::kMaxViewers) clients.push_back(ask("/v1/top?follow=true"));
+  EXPECT_EQ(live_.rejected_viewer_count(), 0U);
   EXPECT_EQ(ask("/v1/requests")->status(), 503);
-  EXPECT_EQ(live_.refused_viewers(), 1U);
-  EXPECT_EQ(questions("a").size(), LiveRoutes::kMaxViewers);
+  EXPECT_EQ(live_.rejected_viewer_count(), 1U);
+  EXPECT_EQ(questions("a").size(), LiveQueryRoutes::kMaxViewers);
   clients.pop_back();
-  pass_until([&] { return questions("a").size() < LiveRoutes::kMaxViewers; });
+  pass_until([&] { return questions("a").size() < LiveQueryRoutes::kMaxViewers; });
   EXPECT_EQ(ask("/v1/requests")->status(), 200);
 }
 
 // What a client misses counts in the next line that it gets.
 TEST_F(LiveRoutesTest, ASlowClientMissesLinesAndNoRequests) {
-  auto [near, far] = memory_stream_pair(*loop_, 4096);
+  auto [near, far] = make_memory_stream_pair(*loop_, 4096);
   server_.accept(std::move(far));
   const std::string request = "GET /v1/requests?follow=true HTTP/1.1\r\nHost: c\r\nAuthorization: Bearer " +
                               operator_.text + "\r\n\r\n";
   const iovec part{const_cast<char*>(request.data()), request.size()};
   ASSERT_EQ(near->write(&part, 1).bytes, request.size());
   pass_until([&] { return !questions("a").empty(); });
-  const std::string id = questions("a")[0].question.id;
+  const std::string id = questions("a")[0].query.id;
   constexpr std::size_t kLines = 1000;
   const std::string line = R"({"path":")" + std::string(1000, 'x') + R"("})";
   for (std::size_t i = 0; i < kLines; ++i)
-    live_.deliver_result("a", id, {.requests = 1, .lines = {{line, 1}}});
+    live_.deliver_query_result("a", id, {.requests = 1, .lines = {{line, 1}}});
   Client client(std::move(near), "");
   pass_until([&] { return client.count("weight") > 200; });
   pass(100);
-  live_.deliver_result("a", id, {.requests = 1, .lines = {{R"({"last":1})", 1}}});
+  live_.deliver_query_result("a", id, {.requests = 1, .lines = {{R"({"last":1})", 1}}});
   pass_until([&] { return client.count("last") == 1; });
   const std::size_t shown = client.count("\"weight\":1}");
   EXPECT_LT(shown, kLines);

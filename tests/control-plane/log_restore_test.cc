@@ -61,7 +61,7 @@ class LogRestoreTest : public testing::Test {
   }
   // As `cp` does it: into the file that is there.
   void put(const std::string& backup) { fs::copy_file(backup, path_, fs::copy_options::overwrite_existing); }
-  static void save(const LogCopy& copy, const std::string& path) {
+  static void save(const LogBackupFile& copy, const std::string& path) {
     std::ofstream file(path, std::ios::binary);
     std::uint64_t at = 0;
     while (at < copy.bytes()) {
@@ -83,9 +83,9 @@ class LogRestoreTest : public testing::Test {
 
 TEST_F(LogRestoreTest, ACopyHasWhatIsAppendedMeanwhile) {
   const auto file = live(200);
-  auto copying = file->begin_copy(folder_ / "copy");
+  auto copying = file->begin_online_backup(folder_ / "copy");
   ASSERT_TRUE(copying) << copying.error().context;
-  std::shared_ptr<const LogCopy> copy;
+  std::shared_ptr<const LogBackupFile> copy;
   int steps = 0;
   for (; copy == nullptr; ++steps) {
     append(*file, 1);
@@ -96,7 +96,7 @@ TEST_F(LogRestoreTest, ACopyHasWhatIsAppendedMeanwhile) {
   EXPECT_GT(steps, 5);
   EXPECT_FALSE(fs::exists(folder_ / "copy"));
   save(*copy, backup_);
-  const auto seq = check_backup(backup_);
+  const auto seq = verify_log_backup(backup_);
   ASSERT_TRUE(seq) << seq.error().context;
   EXPECT_EQ(*seq, file->head()->seq);
 }
@@ -108,7 +108,7 @@ TEST_F(LogRestoreTest, NoWriteAheadLogIsPlayedOverABackup) {
     for (const char* const name : {"log.db", "log.db-wal", "log.db-epoch"}) fs::remove(folder_ / name);
     auto file = live(5);
     if (is_online) {
-      const auto copying = file->begin_copy(folder_ / "copy");
+      const auto copying = file->begin_online_backup(folder_ / "copy");
       save(**(*copying)->copy_pages(1000), backup_);
     } else {
       file.reset();
@@ -120,17 +120,17 @@ TEST_F(LogRestoreTest, NoWriteAheadLogIsPlayedOverABackup) {
     put(backup_);
     file = open(path_);
     EXPECT_EQ(file->head()->seq, 5U) << is_online;
-    EXPECT_TRUE(file->is_replaced());
+    EXPECT_TRUE(file->has_replaced_another_log());
     // Until there is a new era, whatever happens: what is appended before it is this log's own.
     append(*file, 1);
     crash(std::move(file));
     file = open(path_);
     EXPECT_EQ(file->head()->seq, 6U);
-    ASSERT_TRUE(file->is_replaced());
+    ASSERT_TRUE(file->has_replaced_another_log());
     EXPECT_EQ(*start_era_after_restore(*file, "n", 5000), 7U);
     crash(std::move(file));
     file = live(2);
-    EXPECT_FALSE(file->is_replaced());
+    EXPECT_FALSE(file->has_replaced_another_log());
     EXPECT_EQ(file->head()->seq, 9U);
     EXPECT_EQ(file->read(6, 1)->front().kind, "era");
   }
@@ -141,7 +141,7 @@ TEST_F(LogRestoreTest, ACrashedLogIsTakenForNoOther) {
   std::uint64_t seq = 0;
   for (std::uint64_t round = 0; round < 40; ++round) {
     auto file = open(path_);
-    ASSERT_FALSE(file->is_replaced()) << round;
+    ASSERT_FALSE(file->has_replaced_another_log()) << round;
     ASSERT_EQ(file->head()->seq, seq) << round;
     // Some end before they lead.
     const bool leads = round % 3 != 0;
@@ -160,7 +160,7 @@ TEST_F(LogRestoreTest, ALogThatIsBegunAnewNeedsNoOldOne) {
   append(*file, 20);
   crash(std::move(file));
   file = open(path_);
-  EXPECT_FALSE(file->is_replaced());
+  EXPECT_FALSE(file->has_replaced_another_log());
   EXPECT_EQ(file->head()->seq, 20U);
 }
 
@@ -180,7 +180,7 @@ TEST_F(LogRestoreTest, TheOldLogIsKeptWhole) {
   // With what its write-ahead log has.
   EXPECT_EQ(open(path_ + ".old-1")->head()->seq, 25U);
   file = open(path_);
-  EXPECT_TRUE(file->is_replaced());
+  EXPECT_TRUE(file->has_replaced_another_log());
   EXPECT_EQ(file->head()->seq, 5U);
 }
 

@@ -26,7 +26,7 @@ struct LeadingNode {
     leadership.start();
   }
   const std::shared_ptr<const std::string>& text() const { return log.state()->steering().map().text(); }
-  SteeringMap map() const { return *meridian::steering::parse_map(*text()); }
+  SteeringMap map() const { return *meridian::steering::parse_steering_map(*text()); }
 
   MemoryStore store;
   ClusterLog log;
@@ -56,7 +56,7 @@ class MapControllerTest : public SteppedTest {
                     [&](const Result<AppendReceipt>& receipt) { is_done = receipt.has_value(); });
     pass_until([&] { return is_done; });
   }
-  void say(LeadingNode& node, wire::RegionState state) {
+  void say(LeadingNode& node, wire::RegionHealthState state) {
     add(node, "verdict", serialize(wire::Verdict{"r1", state, {}, 0, {}}));
   }
   void drain(LeadingNode& node, std::optional<std::int64_t> until_ms) {
@@ -86,12 +86,12 @@ TEST_F(MapControllerTest, WritesAMapWhenItAnswersDifferently) {
   EXPECT_EQ(maps_in_log(), 1U);
   ASSERT_GT(load(node), 0);
 
-  say(node, wire::RegionState::kDead);
+  say(node, wire::RegionHealthState::kDead);
   pass_until([&] { return load(node) == 0; });
   pass(5 * kTtlMs);
   EXPECT_EQ(maps_in_log(), 2U);
-  EXPECT_EQ(steering::no_dead_region_serves(node.map(), node.maps.snapshot()), "");
-  say(node, wire::RegionState::kUp);
+  EXPECT_EQ(steering::no_dead_region_serves(node.map(), node.maps.current_steering_inputs()), "");
+  say(node, wire::RegionHealthState::kUp);
   pass(20 * kTtlMs);
   EXPECT_GT(load(node), 0) << "its clients have returned";
   const std::size_t written = maps_in_log();
@@ -105,7 +105,8 @@ TEST_F(MapControllerTest, WritesOneMapEachSecondAtMost) {
   pass_until([&] { return node.text() != nullptr; });
   const std::int64_t began_ms = clock_.now_ms;
   const std::size_t before = maps_in_log();
-  for (int i = 0; i < 20; ++i) say(node, i % 2 == 0 ? wire::RegionState::kDead : wire::RegionState::kUp);
+  for (int i = 0; i < 20; ++i)
+    say(node, i % 2 == 0 ? wire::RegionHealthState::kDead : wire::RegionHealthState::kUp);
   pass(SteeringMapController::kStepMs);
   const auto seconds = static_cast<std::size_t>((clock_.now_ms - began_ms) / SteeringMapController::kStepMs);
   EXPECT_LE(maps_in_log(), before + seconds + 1);
@@ -124,7 +125,7 @@ TEST_F(MapControllerTest, TheNextLeaderGoesOnFromTheMapInTheLog) {
   EXPECT_EQ(second.maps.maps_written(), 0U) << "another node leads";
   bool has_resigned = false;
   first->leadership.resign([&] { has_resigned = true; });
-  pass_until([&] { return has_resigned && second.leadership.may_write(); });
+  pass_until([&] { return has_resigned && second.leadership.can_write_as_leader(); });
   first.reset();
   pass(5 * kTtlMs);
   EXPECT_EQ(maps_in_log(), written) << "nobody had to move";
@@ -137,7 +138,7 @@ TEST_F(MapControllerTest, TheNextLeaderGoesOnFromTheMapInTheLog) {
 
 TEST_F(MapControllerTest, AMapIsWrittenAgainWhenTheStoreWasAway) {
   LeadingNode node(*loop_, cluster_, "n1");
-  pass_until([&] { return node.leadership.may_write(); });
+  pass_until([&] { return node.leadership.can_write_as_leader(); });
   cluster_.is_full = true;
   node.maps.set_fleet_inputs(fleet());
   pass(3000);
@@ -198,8 +199,8 @@ class ClientLoadTest : public MapControllerTest {
     EdgeRecord edge;
     edge.name = "r1-1", edge.region = "r1";
     edge.token = JoinToken{std::string(64, 'a'), 1, ""};
-    pass_until([&] { return node_.leadership.may_write(); });
-    add(node_, "edge-added", edge_added_payload(edge));
+    pass_until([&] { return node_.leadership.can_write_as_leader(); });
+    add(node_, "edge-added", make_edge_added_payload(edge));
     node_.maps.set_fleet_inputs(fleet());
     // The edge itself does not say where it is.
     report_.edge = edge.name, report_.started_ms = 1;
@@ -218,7 +219,7 @@ class ClientLoadTest : public MapControllerTest {
       tell();
     }
   }
-  double demand() const { return node_.maps.snapshot().classes.front().demand[belgium_]; }
+  double demand() const { return node_.maps.current_steering_inputs().classes.front().demand[belgium_]; }
 
   const geo::AreaId belgium_ = geo::find_area("BE").value();
   LeadingNode node_{*loop_, cluster_, "n1"};
@@ -261,7 +262,7 @@ TEST_F(ClientLoadTest, AWayLeadsToTheRegionThatTheLogSays) {
   pass_minute();
   count(6000, 1000, 20'000'000);
   pass_minute();
-  const std::vector<steering::MeasuredLatency> ways = node_.maps.snapshot().latencies;
+  const std::vector<steering::MeasuredLatency> ways = node_.maps.current_steering_inputs().latencies;
   EXPECT_TRUE(std::any_of(ways.begin(), ways.end(), [this](const steering::MeasuredLatency& way) {
     return way.region == "r1" && way.area == belgium_ && way.ms == 20;
   }));
@@ -274,8 +275,9 @@ TEST_F(MapControllerTest, AMapOfManyClassesFitsIntoTheLog) {
   SteeringSnapshot fleet = *fleet_;
   for (std::size_t i = 0; i < meridian::steering::kMaxClasses; ++i) {
     steering::SiteClass& each = fleet.classes.emplace_back(fleet.classes.front());
-    for (const steering::Region& region : fleet.regions) each.fence.regions.push_back(region.name);
-    each.fence.regions.push_back("elsewhere-" + std::to_string(i));
+    for (const steering::Region& region : fleet.regions)
+      each.region_constraint.regions.push_back(region.name);
+    each.region_constraint.regions.push_back("elsewhere-" + std::to_string(i));
     for (double& demand : each.demand) demand /= 100;
   }
   fleet_ = std::make_shared<const SteeringSnapshot>(fleet);
@@ -283,7 +285,7 @@ TEST_F(MapControllerTest, AMapOfManyClassesFitsIntoTheLog) {
   node.maps.set_fleet_inputs(this->fleet());
   pass_until([&] { return node.text() != nullptr; });
   EXPECT_GT(maps_in_log(), 1U);
-  EXPECT_EQ(node.map().classes().size(), meridian::steering::kMaxClasses + 1);
+  EXPECT_EQ(node.map().site_classes().size(), meridian::steering::kMaxClasses + 1);
   EXPECT_EQ(steering::everybody_is_served(node.map()), "");
 }
 

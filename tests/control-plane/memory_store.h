@@ -114,7 +114,7 @@ class MemoryStore final : public LogStore {
       done(std::move(found));
     });
   }
-  void head(ReadConsistency, Done<LogHead> done) override {
+  void read_log_head(ReadConsistency, Done<LogHead> done) override {
     later([this, done = std::move(done)] {
       ++cluster_.heads;
       if (is_away()) return done(away());

@@ -34,9 +34,9 @@ class NodeIdentityTest : public testing::Test {
     identity_.emplace(*loop_, log_, shown_, TlsServerOptions(), folder_ / "ca.pem",
                       NodeTlsIdentity::ClusterCertOptions(authority_, {"control.test"}, 30 * 24 * kHourMs));
     const CaRecord first = authority_.create_next_ca(log_.state()->members(), clock_.wall_ms()).value();
-    add("authority-key", ca_key_payload(first));
+    add("authority-key", make_ca_key_payload(first));
     add("authority",
-        ca_announcement_payload(log_.state()->members().ca_list_version(), first.number, {first}));
+        make_ca_announcement_payload(log_.state()->members().ca_list_version(), first.number, {first}));
   }
   void add(const std::string& kind, const std::string& payload) {
     cluster_.add({cluster_.seq + 1, cluster_.seq, 0, clock_.wall_ms(), "n1", "a", "", "", kind, payload});

@@ -71,28 +71,28 @@ TEST(PurgeRequest, ATargetThatGrowsBeyondTheBoundIsRefused) {
 }
 
 TEST(PurgeRequest, APurgerMayBeLimitedToSites) {
-  const auto refusal = [](Role role, std::vector<std::string> sites, std::string_view body) {
-    return purge_denial_reason(make_token("a", role, std::move(sites)).token, *parse_purge_request(body));
+  const auto refusal = [](TokenRole role, std::vector<std::string> sites, std::string_view body) {
+    return purge_denial_reason(make_api_token("a", role, std::move(sites)).token, *parse_purge_request(body));
   };
-  EXPECT_EQ(refusal(Role::kPurger, {"shop"}, R"({"site":"shop"})"), "");
-  EXPECT_EQ(refusal(Role::kPurger, {"shop"}, R"({"tag":"a","site":"shop"})"), "");
-  EXPECT_EQ(refusal(Role::kPurger, {}, R"({"all":true})"), "");
-  EXPECT_EQ(refusal(Role::kAdmin, {}, R"({"all":true})"), "");
-  EXPECT_NE(refusal(Role::kPurger, {"shop"}, R"({"all":true})"), "");
-  EXPECT_NE(refusal(Role::kPurger, {"shop"}, R"({"tag":"a"})"), "");
-  EXPECT_NE(refusal(Role::kPurger, {"shop"}, R"({"site":"blog"})"), "");
-  EXPECT_NE(
-      refusal(Role::kPurger, {"shop"}, R"({"targets":[{"site":"shop"},{"url":"http://h/","site":"blog"}]})"),
-      "");
+  EXPECT_EQ(refusal(TokenRole::kPurger, {"shop"}, R"({"site":"shop"})"), "");
+  EXPECT_EQ(refusal(TokenRole::kPurger, {"shop"}, R"({"tag":"a","site":"shop"})"), "");
+  EXPECT_EQ(refusal(TokenRole::kPurger, {}, R"({"all":true})"), "");
+  EXPECT_EQ(refusal(TokenRole::kAdmin, {}, R"({"all":true})"), "");
+  EXPECT_NE(refusal(TokenRole::kPurger, {"shop"}, R"({"all":true})"), "");
+  EXPECT_NE(refusal(TokenRole::kPurger, {"shop"}, R"({"tag":"a"})"), "");
+  EXPECT_NE(refusal(TokenRole::kPurger, {"shop"}, R"({"site":"blog"})"), "");
+  EXPECT_NE(refusal(TokenRole::kPurger, {"shop"},
+                    R"({"targets":[{"site":"shop"},{"url":"http://h/","site":"blog"}]})"),
+            "");
 }
 
 TEST(PurgeRequest, IdempotencyKeysAreOfOneCallerAndOnePart) {
-  const ApiToken one = make_token("a", Role::kAdmin, {}).token;
-  const ApiToken two = make_token("a", Role::kAdmin, {}).token;
-  EXPECT_NE(part_idempotency_key(one, "k", 0, true), part_idempotency_key(two, "k", 0, true));
-  EXPECT_NE(part_idempotency_key(one, "k", 0, true), part_idempotency_key(one, "k", 1, true));
-  EXPECT_NE(part_idempotency_key(one, "k", 0, true), part_idempotency_key(one, "k", 0, false));
-  EXPECT_EQ(part_idempotency_key(one, "", 0, true), "");
+  const ApiToken one = make_api_token("a", TokenRole::kAdmin, {}).token;
+  const ApiToken two = make_api_token("a", TokenRole::kAdmin, {}).token;
+  EXPECT_NE(idempotency_key_for_part(one, "k", 0, true), idempotency_key_for_part(two, "k", 0, true));
+  EXPECT_NE(idempotency_key_for_part(one, "k", 0, true), idempotency_key_for_part(one, "k", 1, true));
+  EXPECT_NE(idempotency_key_for_part(one, "k", 0, true), idempotency_key_for_part(one, "k", 0, false));
+  EXPECT_EQ(idempotency_key_for_part(one, "", 0, true), "");
 }
 
 }  // namespace

@@ -17,12 +17,12 @@ class PurgeTimesTest : public SteppedTest {
       edge.name = name;
       edge.region = "eu";
       edge.token = JoinToken{std::string(64, 'a'), 1000, ""};
-      append(log_, "edge-added", edge_added_payload(edge));
+      append(log_, "edge-added", make_edge_added_payload(edge));
       edge = *log_.state()->members().edge(name);
       edge.serials = {"ab"};
       edge.key = std::string(64, 'b');
       edge.until_ms = 99;
-      append(log_, "edge", edge_payload(edge, EdgeChangeKind::kJoin));
+      append(log_, "edge", make_edge_change_payload(edge, EdgeChangeKind::kJoin));
     }
   }
   void append(ClusterLog& log, const std::string& kind, const std::string& payload) {
@@ -47,11 +47,12 @@ class PurgeTimesTest : public SteppedTest {
   std::uint64_t measured() const {
     std::uint64_t count = 0;
     for (std::size_t i = 0; i <= stats::buckets::kDuration::kBounds.size(); ++i)
-      count += sheet_.cell(stats::kControlPurgeTime.first + i);
+      count += sheet_.read_cell(stats::kControlPurgeTime.first + i);
     return count;
   }
   std::uint64_t sum_ms() const {
-    return sheet_.cell(stats::kControlPurgeTime.first + stats::buckets::kDuration::kBounds.size() + 1) / 1000;
+    return sheet_.read_cell(stats::kControlPurgeTime.first + stats::buckets::kDuration::kBounds.size() + 1) /
+           1000;
   }
 
   MemoryCluster cluster_;

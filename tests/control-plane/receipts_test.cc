@@ -14,18 +14,18 @@ class ReceiptsTest : public SteppedTest {
         handlers_(parts()),
         api_(*loop_, node_.log, node_.rates, handlers_.table_by_group()),
         server_(*loop_, api_, {}),
-        viewer_(make_token("viewer", Role::kViewer, {})) {
+        viewer_(make_api_token("viewer", TokenRole::kViewer, {})) {
     append("token", serialize(viewer_.token));
     EdgeRecord edge;
     edge.name = "a";
     edge.region = "eu";
     edge.token = JoinToken{std::string(64, 'a'), 1000, ""};
-    append("edge-added", edge_added_payload(edge));
+    append("edge-added", make_edge_added_payload(edge));
     edge = *node_.log.state()->members().edge("a");
     edge.serials = {"ab"};
     edge.key = std::string(64, 'b');
     edge.until_ms = 99;
-    append("edge", edge_payload(edge, EdgeChangeKind::kJoin));
+    append("edge", make_edge_change_payload(edge, EdgeChangeKind::kJoin));
   }
   RouteHandlers::Dependencies parts() {
     RouteHandlers::Dependencies parts = node_.parts(*registry_);
@@ -41,7 +41,7 @@ class ReceiptsTest : public SteppedTest {
     pass_until([&] { return is_in; });
   }
   std::unique_ptr<Client> follow(std::uint64_t seq) {
-    auto [near, far] = memory_stream_pair(*loop_);
+    auto [near, far] = make_memory_stream_pair(*loop_);
     server_.accept(std::move(far));
     auto client = std::make_unique<Client>(std::move(near), "GET /v1/purges/" + std::to_string(seq) +
                                                                 "?follow=true HTTP/1.1\r\nHost: c\r\n"

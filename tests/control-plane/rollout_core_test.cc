@@ -40,19 +40,19 @@ class Fleet {
     plan.stages = std::move(stages);
     if (has_old) {
       EXPECT_TRUE(config.apply(version(1, {{}})));
-      wire::RolloutEntry finish;
+      wire::RolloutLogEntry finish;
       finish.version = 1, finish.step = RolloutStep::kFinish;
       EXPECT_TRUE(config.apply(finish));
       pass(10'000);
     }
   }
 
-  wire::ConfigEntry version(std::uint64_t number, std::vector<wire::RolloutStage> stages) const {
-    wire::ConfigEntry entry;
+  wire::ConfigLogEntry version(std::uint64_t number, std::vector<wire::RolloutStage> stages) const {
+    wire::ConfigLogEntry entry;
     entry.version = number, entry.text = "v" + std::to_string(number), entry.digest = sha256_hex(entry.text);
     entry.plan = plan;
     entry.plan.stages = std::move(stages);
-    entry.baseline_ppm = core->baseline_error_ppm(seen(), plan.min_requests);
+    entry.baseline_ppm = core->baseline_error_rate_ppm(seen(), plan.min_requests);
     return entry;
   }
   void begin() { EXPECT_TRUE(config.apply(version(config.version() + 1, plan.stages))); }
@@ -70,7 +70,7 @@ class Fleet {
     return {};
   }
   void take(const RolloutDecision& decision) {
-    wire::RolloutEntry entry;
+    wire::RolloutLogEntry entry;
     entry.version = config.version();
     entry.step = decision.kind == Kind::kStage  ? RolloutStep::kStage
                  : decision.kind == Kind::kHalt ? RolloutStep::kHalt
@@ -138,7 +138,7 @@ TEST(RolloutCore, GoesOnStageByStageAndWaits) {
   EXPECT_EQ(decision.kind, Kind::kFinish);
   fleet.take(decision);
   EXPECT_EQ(fleet.runs(3), 2U);
-  EXPECT_EQ(fleet.config.stable()->version, 2U);
+  EXPECT_EQ(fleet.config.stable_version()->version, 2U);
   EXPECT_EQ(fleet.pass(60'000).kind, Kind::kNone);
 }
 
@@ -211,7 +211,7 @@ TEST(RolloutCore, HaltsForWhoDoesNotTakeIt) {
   fleet.take(decision);
   fleet.edges[1].takes = true;
   EXPECT_EQ(fleet.pass(600'000).kind, Kind::kNone);
-  wire::RolloutEntry resume;
+  wire::RolloutLogEntry resume;
   resume.version = 2, resume.step = RolloutStep::kResume;
   ASSERT_TRUE(fleet.config.apply(resume));
   EXPECT_EQ(fleet.pass(600'000).kind, Kind::kStage);
@@ -345,7 +345,7 @@ TEST(ErrorRates, AreNeverMoreThanAll) {
 }
 
 TEST(ErrorRates, OutliveARestartOfAnEdge) {
-  ErrorRates rates;
+  EdgeErrorRateTracker rates;
   std::vector<ObservedEdge> edges(1);
   edges[0].name = "a";
   ObservedReport& report = edges[0].report.emplace();

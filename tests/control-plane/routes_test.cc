@@ -61,12 +61,12 @@ TEST(Routes, AnEdgeMayDoWhatItsWorkNeedsAndNothingElse) {
 }
 
 TEST(Query, Values) {
-  EXPECT_EQ(query_value("after=12&kind=a%2Fb&x", "kind").value, "a/b");
-  EXPECT_EQ(query_value("after=12&x", "x").value, "");
-  EXPECT_EQ(query_value("after=12", "afte").value, std::nullopt);
-  EXPECT_EQ(query_value("", "a").value, std::nullopt);
+  EXPECT_EQ(parse_query_param("after=12&kind=a%2Fb&x", "kind").value, "a/b");
+  EXPECT_EQ(parse_query_param("after=12&x", "x").value, "");
+  EXPECT_EQ(parse_query_param("after=12", "afte").value, std::nullopt);
+  EXPECT_EQ(parse_query_param("", "a").value, std::nullopt);
   for (const std::string_view broken : {"a=1&a=2", "a=%", "a=%4", "a=%4g"})
-    EXPECT_TRUE(query_value(broken, "a").is_malformed) << broken;
+    EXPECT_TRUE(parse_query_param(broken, "a").is_malformed) << broken;
 }
 
 TEST(Problem, IsJson) {
@@ -91,9 +91,9 @@ TEST(OpenApi, IsTheRoutingTable) {
   const Json* const paths = document->find("paths");
   ASSERT_NE(paths, nullptr);
   std::set<std::string> described;
-  for (std::size_t i = 0; i < paths->names().size(); ++i) {
-    for (const std::string& method : paths->items()[i].names())
-      described.insert(method + " " + paths->names()[i]);
+  for (std::size_t i = 0; i < paths->member_names().size(); ++i) {
+    for (const std::string& method : paths->items()[i].member_names())
+      described.insert(method + " " + paths->member_names()[i]);
   }
   std::set<std::string> served;
   for (const Route& route : all_routes()) {
@@ -124,7 +124,7 @@ TEST(OpenApi, IsTheRoutingTable) {
 // Every reference within the document leads somewhere.
 void each_reference(const Json& json, const std::function<void(const std::string&)>& see) {
   for (std::size_t i = 0; i < json.items().size(); ++i) {
-    if (json.is(Json::Kind::kObject) && json.names()[i] == "$ref") see(json.items()[i].text());
+    if (json.is(Json::Kind::kObject) && json.member_names()[i] == "$ref") see(json.items()[i].text());
     each_reference(json.items()[i], see);
   }
 }

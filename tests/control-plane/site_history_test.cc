@@ -27,7 +27,7 @@ class SiteHistoryTest : public SteppedTest {
   static bool has_errors(const wire::SiteCounts& counts) { return counts.origin_errors > 0; }
 
   EdgeReports reports_{{5000, 2000}};
-  SiteHistory history_{*loop_, reports_};
+  SiteTrafficHistory history_{*loop_, reports_};
 };
 
 TEST_F(SiteHistoryTest, SpreadsWhatAnEdgeTellsOverTheTimeInWhichItCame) {
@@ -47,35 +47,35 @@ TEST_F(SiteHistoryTest, KnowsWhenErrorsBegan) {
   for (int i = 0; i < 12; ++i) serve(100, 10'000);
   const std::int64_t began_ms = loop_->wall_ms();
   for (int i = 0; i < 12; ++i) serve(100, 10'000, 50);
-  const auto since_ms = history_.condition_start_ms("shop", has_errors);
+  const auto since_ms = history_.condition_true_since_ms("shop", has_errors);
   ASSERT_TRUE(since_ms);
-  EXPECT_NEAR(static_cast<double>(*since_ms), static_cast<double>(began_ms), SiteHistory::kStepMs);
+  EXPECT_NEAR(static_cast<double>(*since_ms), static_cast<double>(began_ms), SiteTrafficHistory::kStepMs);
   double recent = 0;
-  history_.for_each_recent([&](const std::string& site, const wire::SiteCounts& counts) {
+  history_.for_each_recently_active_site([&](const std::string& site, const wire::SiteCounts& counts) {
     EXPECT_EQ(site, "shop");
     recent = static_cast<double>(counts.requests);
   });
   EXPECT_EQ(history_.recent_window_ms(), 60'000);
   EXPECT_NEAR(recent, 600, 6);
-  EXPECT_FALSE(history_.condition_start_ms("shop", [](const wire::SiteCounts&) { return true; }))
+  EXPECT_FALSE(history_.condition_true_since_ms("shop", [](const wire::SiteCounts&) { return true; }))
       << "before it listened";
 }
 
 TEST_F(SiteHistoryTest, IsBounded) {
-  pass(SiteHistory::kStepMs);
-  for (std::size_t i = 0; i < SiteHistory::kMaxSites + 10; ++i) {
+  pass(SiteTrafficHistory::kStepMs);
+  for (std::size_t i = 0; i < SiteTrafficHistory::kMaxSites + 10; ++i) {
     wire::SiteCounts counts;
     counts.requests = 1000;
     history_.add({"site-" + std::to_string(i), 1, counts});
   }
-  pass(2 * SiteHistory::kStepMs + SiteHistory::kLateMs);
+  pass(2 * SiteTrafficHistory::kStepMs + SiteTrafficHistory::kLateMs);
   std::size_t sites = 0;
   std::uint64_t others = 0;
-  history_.for_each_recent([&](const std::string& site, const wire::SiteCounts& counts) {
+  history_.for_each_recently_active_site([&](const std::string& site, const wire::SiteCounts& counts) {
     ++sites;
-    if (site == SiteHistory::kOther) others = counts.requests;
+    if (site == SiteTrafficHistory::kOther) others = counts.requests;
   });
-  EXPECT_LE(sites, SiteHistory::kMaxSites + 1);
+  EXPECT_LE(sites, SiteTrafficHistory::kMaxSites + 1);
   EXPECT_EQ(others, 10'000U);
 }
 

@@ -25,17 +25,17 @@ LogEntry purge(std::uint64_t seq, const std::string& tag, std::uint64_t epoch = 
   return entry(seq, "purge",
                serialize(wire::Purge{wire::PurgeMode::kHard, {{wire::PurgeScope::kTag, tag, ""}}}), epoch);
 }
-ApiToken token(std::string id, Role role) {
-  ApiToken made = make_token("ops-" + id, role, {"shop"}).token;
+ApiToken token(std::string id, TokenRole role) {
+  ApiToken made = make_api_token("ops-" + id, role, {"shop"}).token;
   made.id = std::move(id);
   return made;
 }
 
 std::vector<LogEntry> a_history() {
   return {entry(1, "leader", R"({"node":"n-1"})"),
-          entry(2, "token", serialize(token("00000000000000aa", Role::kAdmin))),
+          entry(2, "token", serialize(token("00000000000000aa", TokenRole::kAdmin))),
           purge(3, "a"),
-          entry(4, "token", serialize(token("00000000000000bb", Role::kPurger))),
+          entry(4, "token", serialize(token("00000000000000bb", TokenRole::kPurger))),
           purge(5, "b"),
           entry(6, "token-revoked", R"({"id":"00000000000000bb"})"),
           entry(7, "leader", R"({"node":"n-2"})", 2),
@@ -49,31 +49,31 @@ ClusterState state_of(const std::vector<LogEntry>& entries) {
 }
 
 TEST(Entry, IsReadAsItWasWritten) {
-  for (const LogEntry& each : a_history()) EXPECT_EQ(*parse_entry(serialize(each)), each);
+  for (const LogEntry& each : a_history()) EXPECT_EQ(*parse_log_entry(serialize(each)), each);
   LogEntry odd = purge(9, "x");
   odd.author = "\"A\"\n\xC3\xA9", odd.key = "", odd.from = "::1";
-  EXPECT_EQ(*parse_entry(serialize(odd)), odd);
+  EXPECT_EQ(*parse_log_entry(serialize(odd)), odd);
   for (const std::string_view bad :
        {"", "{}",
         R"({"seq":1,"prev":0,"epoch":0,"time_ms":0,"node":"","author":"a","kind":"x","payload":{}})",
         R"({"seq":1,"prev":1,"epoch":0,"time_ms":0,"node":"n","author":"a","kind":"x","payload":{}})",
         R"({"seq":1,"prev":0,"epoch":0,"time_ms":0,"node":"n","author":"a","kind":"x","payload":1})",
         R"({"seq":1,"prev":0,"epoch":0,"time_ms":0,"node":"n","author":"a","kind":"x","payload":{},"y":1})"})
-    EXPECT_FALSE(parse_entry(bad)) << bad;
+    EXPECT_FALSE(parse_log_entry(bad)) << bad;
 }
 
 TEST(State, KnowsTheVerdictsOnRegions) {
   std::vector<LogEntry> history = a_history();
   EXPECT_EQ(state_of(history).to_text().find("verdicts"), std::string::npos) << "older nodes read it";
   const wire::Verdict dead{
-      "eu", wire::RegionState::kDead, {}, 1, {{"us", wire::RegionState::kDead, "us-1: x"}}};
+      "eu", wire::RegionHealthState::kDead, {}, 1, {{"us", wire::RegionHealthState::kDead, "us-1: x"}}};
   history.push_back(entry(9, "verdict", serialize(dead), 2));
   const ClusterState state = state_of(history);
   ASSERT_NE(state.verdicts().find("eu"), nullptr);
   EXPECT_EQ(state.verdicts().find("eu")->verdict, dead);
   EXPECT_EQ(state.verdicts().find("eu")->seq, 9U);
   EXPECT_EQ(state.verdicts().find("eu")->since_ms, 5);
-  EXPECT_EQ(state.edge_seq(), 9U) << "edges hear of it";
+  EXPECT_EQ(state.last_seq_sent_to_edges(), 9U) << "edges hear of it";
   const auto again = ClusterState::parse(state.to_text());
   ASSERT_TRUE(again) << again.error().context;
   EXPECT_EQ(again->to_text(), state.to_text());
@@ -99,7 +99,7 @@ TEST(State, KnowsTheLastMapAndWhatDrains) {
   const DrainRecord& drain = state.steering().drains().at("eu");
   EXPECT_EQ(drain.drain.until_ms, 77);
   EXPECT_EQ(drain.author, "a");
-  EXPECT_EQ(state.edge_seq(), 13U) << "edges hear of it";
+  EXPECT_EQ(state.last_seq_sent_to_edges(), 13U) << "edges hear of it";
   const auto again = ClusterState::parse(state.to_text());
   ASSERT_TRUE(again) << again.error().context;
   EXPECT_EQ(again->to_text(), state.to_text());
@@ -140,9 +140,9 @@ TEST(State, IsWhatTheLogSays) {
   EXPECT_EQ(state.epoch(), 2U);
   EXPECT_EQ(state.leader(), "n-2");
   EXPECT_EQ(state.tokens().size(), 1U);
-  EXPECT_TRUE(state.has_admin());
+  EXPECT_TRUE(state.has_admin_token());
   EXPECT_EQ(state.token("00000000000000bb"), nullptr);
-  EXPECT_EQ(state.edge_seq(), 8U);
+  EXPECT_EQ(state.last_seq_sent_to_edges(), 8U);
   ASSERT_EQ(state.purges().size(), 3U);
   EXPECT_EQ(state.purges()[1]->seq, 5U);
   EXPECT_EQ(state.idempotency_keys().find("k3"),
@@ -156,15 +156,15 @@ TEST(State, KeepsItsBoundsByItself) {
   // The last administrator's token stays.
   const LogEntry last_admin = entry(9, "token-revoked", R"({"id":"00000000000000aa"})", 2);
   EXPECT_EQ(state.apply(last_admin), ApplyError::kInvalidPayload);
-  EXPECT_TRUE(state.is_last_admin("00000000000000aa"));
-  EXPECT_EQ(state.apply(entry(9, "token", serialize(token("00000000000000cc", Role::kAdmin)), 2)),
+  EXPECT_TRUE(state.is_last_admin_token("00000000000000aa"));
+  EXPECT_EQ(state.apply(entry(9, "token", serialize(token("00000000000000cc", TokenRole::kAdmin)), 2)),
             std::nullopt);
-  EXPECT_FALSE(state.is_last_admin("00000000000000aa"));
+  EXPECT_FALSE(state.is_last_admin_token("00000000000000aa"));
   LogEntry then = last_admin;
   then.seq = 10, then.prev = 9, then.key = "k10";
   EXPECT_EQ(state.apply(then), std::nullopt);
   // An id is one token's.
-  EXPECT_EQ(state.apply(entry(11, "token", serialize(token("00000000000000cc", Role::kViewer)), 2)),
+  EXPECT_EQ(state.apply(entry(11, "token", serialize(token("00000000000000cc", TokenRole::kViewer)), 2)),
             ApplyError::kInvalidPayload);
 }
 
@@ -172,7 +172,7 @@ TEST(State, KeepsItsBoundsByItself) {
 std::string base_with(std::size_t count, const std::vector<std::string>& sites) {
   std::string rows;
   for (std::size_t i = 0; i < count; ++i) {
-    ApiToken made = token(wire::format_chain_checksum(i), i == 0 ? Role::kAdmin : Role::kPurger);
+    ApiToken made = token(wire::format_chain_checksum(i), i == 0 ? TokenRole::kAdmin : TokenRole::kPurger);
     made.sites = sites;
     rows += (i == 0 ? "[1," : ",[1,") + serialize(made) + "]";
   }
@@ -183,19 +183,19 @@ std::string base_with(std::size_t count, const std::vector<std::string>& sites) 
 TEST(State, HasRoomForSoManyTokensAndNoMore) {
   Result<ClusterState> state = ClusterState::parse(base_with(kMaxTokens - 1, {}));
   ASSERT_TRUE(state) << state.error().context;
-  EXPECT_EQ(state->apply(entry(1, "token", serialize(token("ffffffffffffff01", Role::kPurger)))),
+  EXPECT_EQ(state->apply(entry(1, "token", serialize(token("ffffffffffffff01", TokenRole::kPurger)))),
             std::nullopt);
-  EXPECT_EQ(state->apply(entry(2, "token", serialize(token("ffffffffffffff02", Role::kPurger)))),
+  EXPECT_EQ(state->apply(entry(2, "token", serialize(token("ffffffffffffff02", TokenRole::kPurger)))),
             ApplyError::kInvalidPayload);
   EXPECT_EQ(ClusterState::parse(state->to_text())->to_text(), state->to_text());
   // And in bytes: of the largest there are fewer.
   const std::vector<std::string> sites(kMaxTokenSites, std::string(wire::kMaxSiteBytes, '\x01'));
   state = ClusterState::parse(base_with(85, sites));
   ASSERT_TRUE(state) << state.error().context;
-  ApiToken large = token("ffffffffffffff01", Role::kPurger);
+  ApiToken large = token("ffffffffffffff01", TokenRole::kPurger);
   large.sites = sites;
   EXPECT_EQ(state->apply(entry(1, "token", serialize(large))), ApplyError::kInvalidPayload);
-  EXPECT_EQ(state->apply(entry(1, "token", serialize(token("ffffffffffffff02", Role::kPurger)))),
+  EXPECT_EQ(state->apply(entry(1, "token", serialize(token("ffffffffffffff02", TokenRole::kPurger)))),
             std::nullopt);
   // There is room again when one has gone.
   EXPECT_EQ(state->apply(entry(2, "token-revoked", R"({"id":"0000000000000001"})")), std::nullopt);
@@ -259,15 +259,15 @@ TEST(State, OldPurgesGoAndTheFloorSaysWhich) {
   const std::uint64_t count = ClusterState::kMaxPurges + 100;
   for (std::uint64_t seq = 1; seq <= count; ++seq) ASSERT_EQ(state.apply(purge(seq, "x")), std::nullopt);
   EXPECT_EQ(state.purges().size(), ClusterState::kMaxPurges);
-  EXPECT_EQ(state.purge_floor(), 100U);
+  EXPECT_EQ(state.last_discarded_purge_seq(), 100U);
   EXPECT_EQ(state.purges().front()->seq, 101U);
   // By bytes as well.
   ClusterState heavy;
   const std::string tag(1000, 't');
   std::uint64_t seq = 0;
-  while (heavy.purge_floor() == 0) ASSERT_EQ(heavy.apply(purge(++seq, tag)), std::nullopt);
+  while (heavy.last_discarded_purge_seq() == 0) ASSERT_EQ(heavy.apply(purge(++seq, tag)), std::nullopt);
   EXPECT_LT(seq, 17'000U);
-  EXPECT_EQ(heavy.purges().front()->seq, heavy.purge_floor() + 1);
+  EXPECT_EQ(heavy.purges().front()->seq, heavy.last_discarded_purge_seq() + 1);
 }
 
 TEST(State, WhatOthersSeeHasNoSecret) {
@@ -283,30 +283,30 @@ TEST(State, WhatOthersSeeHasNoSecret) {
 
 LogEntry config(std::uint64_t seq, std::uint64_t version, const std::string& text,
                 std::uint64_t restores = 0) {
-  wire::ConfigEntry made;
+  wire::ConfigLogEntry made;
   made.version = version, made.text = text, made.digest = sha256_hex(text), made.message = "m";
   made.restores = restores, made.plan.stages = {wire::RolloutStage()};
   return entry(seq, "config", serialize(made));
 }
 LogEntry finish(std::uint64_t seq, std::uint64_t version) {
-  wire::RolloutEntry made;
+  wire::RolloutLogEntry made;
   made.version = version, made.step = wire::RolloutStep::kFinish;
   return entry(seq, "rollout", serialize(made));
 }
 
 TEST(State, KnowsTheVersionsOfTheConfiguration) {
   ClusterState state = state_of({config(1, 1, "one"), finish(2, 1), config(3, 2, "two")});
-  EXPECT_EQ(state.edge_seq(), 3U);
+  EXPECT_EQ(state.last_seq_sent_to_edges(), 3U);
   EXPECT_EQ(state.apply(config(4, 4, "four")), ApplyError::kInvalidPayload);
   EXPECT_EQ(state.apply(config(4, 3, "three")), ApplyError::kInvalidPayload);  // 2 is on its way
   ASSERT_EQ(state.apply(config(4, 3, "one", 1)), std::nullopt);
   const auto& versions = state.config().versions();
   ASSERT_EQ(versions.size(), 3U);
-  EXPECT_EQ(versions[0]->outcome, ConfigOutcome::kFinished);
-  EXPECT_EQ(versions[1]->outcome, ConfigOutcome::kRolledBack);
+  EXPECT_EQ(versions[0]->outcome, ConfigRolloutStatus::kFinished);
+  EXPECT_EQ(versions[1]->outcome, ConfigRolloutStatus::kRolledBack);
   EXPECT_EQ(versions[2]->restores, 1U);
   EXPECT_EQ(*versions[2]->text, "one");
-  EXPECT_EQ(state.config().fleet().stable()->version, 3U);
+  EXPECT_EQ(state.config().fleet().stable_version()->version, 3U);
   const auto again = ClusterState::parse(state.to_text());
   ASSERT_TRUE(again) << again.error().context;
   EXPECT_EQ(again->to_text(), state.to_text());
@@ -321,8 +321,8 @@ TEST(State, OneVersionIsLeftAndNotItsTwins) {
                                  config(5, 3, "two"), finish(6, 3), config(7, 4, "one", 1)});
   const auto& versions = state.config().versions();
   ASSERT_EQ(versions.size(), 4U);
-  EXPECT_EQ(versions[1]->outcome, ConfigOutcome::kFinished);
-  EXPECT_EQ(versions[2]->outcome, ConfigOutcome::kRolledBack);
+  EXPECT_EQ(versions[1]->outcome, ConfigRolloutStatus::kFinished);
+  EXPECT_EQ(versions[2]->outcome, ConfigRolloutStatus::kRolledBack);
   EXPECT_EQ(default_rollback_version(state.config()), nullptr);
   const auto again = ClusterState::parse(state.to_text());
   ASSERT_TRUE(again) << again.error().context;
@@ -351,7 +351,7 @@ TEST(State, ForgetsOldVersionsAndTheirTexts) {
       ASSERT_EQ(state.apply(entry(++seq, "config-part",
                                   serialize(wire::ConfigPart{sha256_hex(large), i, pieces[i]}))),
                 std::nullopt);
-    wire::ConfigEntry made;
+    wire::ConfigLogEntry made;
     made.version = version, made.text = pieces.back(), made.digest = sha256_hex(large),
     made.parts = pieces.size() - 1;
     made.plan.stages = {wire::RolloutStage()};
@@ -389,18 +389,18 @@ TEST(KeyMemory, RemembersTheNewest) {
 }
 
 TEST(Token, OnlyItsTextOpensIt) {
-  const NewToken made = make_token("ops", Role::kOperator, {});
-  EXPECT_EQ(token_id(made.text), made.token.id);
+  const NewToken made = make_api_token("ops", TokenRole::kOperator, {});
+  EXPECT_EQ(extract_token_id(made.text), made.token.id);
   EXPECT_TRUE(verify_token_text(made.token, made.text));
   EXPECT_EQ(serialize(made.token).find(made.text.substr(20)), std::string::npos);
   std::string other = made.text;
   other.back() = other.back() == '0' ? '1' : '0';
   EXPECT_FALSE(verify_token_text(made.token, other));
-  EXPECT_EQ(token_id(other), made.token.id);
+  EXPECT_EQ(extract_token_id(other), made.token.id);
   for (const std::string_view none : {"", "mer_", "Bearer", "mer_0123456789abcdef"})
-    EXPECT_EQ(token_id(none), "");
-  EXPECT_EQ(token_id("mer_" + std::string(64, 'G')), "");
-  EXPECT_NE(make_token("a", Role::kAdmin, {}).text, make_token("a", Role::kAdmin, {}).text);
+    EXPECT_EQ(extract_token_id(none), "");
+  EXPECT_EQ(extract_token_id("mer_" + std::string(64, 'G')), "");
+  EXPECT_NE(make_api_token("a", TokenRole::kAdmin, {}).text, make_api_token("a", TokenRole::kAdmin, {}).text);
 }
 
 // Whatever was stored in one era is older than all that is purged in the next; of two who say that entries
@@ -414,7 +414,7 @@ TEST(State, AnEraEndsOnce) {
   later.time_ms = 4'000'000'000;
   ASSERT_EQ(state.apply(later), std::nullopt);
   EXPECT_EQ(state.era(), 4'000'000'000'000U);
-  EXPECT_EQ(state.edge_seq(), 9U);
+  EXPECT_EQ(state.last_seq_sent_to_edges(), 9U);
   EXPECT_EQ(state.apply(entry(10, "era", payload, 2)), ApplyError::kInvalidPayload);
   // The clock has gone back.
   ASSERT_EQ(state.apply(entry(10, "era", ClusterState::new_era_payload(state.era(), state.era(), 1000), 2)),

@@ -231,7 +231,7 @@ TEST_P(StoreContract, TellsThatTheLogHasGrown) {
   std::uint64_t seen = 0;
   // Whoever is told reads; what it has read may be more than what it was told of.
   const std::function<void()> look = [&] {
-    store_->head(ReadConsistency::kLatest, [&](Result<LogHead> at) {
+    store_->read_log_head(ReadConsistency::kLatest, [&](Result<LogHead> at) {
       seen = at->seq;
       loop_->stop();
     });
@@ -292,8 +292,8 @@ TEST_F(EtcdWords, AreNobodysMistake) {
     return wait<Result<wire::Json>>([&](auto done) { client.send_request("/v3/kv/txn", body, done); });
   };
   EXPECT_EQ(ask("{").error().code, ErrorCode::kIo);
-  ASSERT_TRUE(ask(etcd::transaction_body(
-      {}, {etcd::put_op(options.prefix + "head", "x"), etcd::put_op(options.prefix + "base", "x")})));
+  ASSERT_TRUE(ask(etcd::transaction_body({}, {etcd::make_put_operation(options.prefix + "head", "x"),
+                                              etcd::make_put_operation(options.prefix + "base", "x")})));
   EtcdStore store(*loop_, *resolver, options);
   EXPECT_EQ(head(store).error().code, ErrorCode::kIo);
   EXPECT_EQ(load_base(store).error().code, ErrorCode::kIo);
@@ -321,12 +321,12 @@ TEST_F(EtcdBases, LeaveNothingWhenTheyComeToNothing) {
   EXPECT_EQ((*load_base(slow))->seq, 5U);
   EtcdClient client(*loop_, *resolver, options);
   const auto left = wait<Result<wire::Json>>([&](auto told) {
-    client.send_request(
-        "/v3/kv/txn",
-        etcd::transaction_body({}, {etcd::range_op(options.prefix + "base/", options.prefix + "base0", 0)}),
-        told);
+    client.send_request("/v3/kv/txn",
+                        etcd::transaction_body({}, {etcd::make_range_operation(options.prefix + "base/",
+                                                                               options.prefix + "base0", 0)}),
+                        told);
   });
-  EXPECT_EQ(etcd::parse_transaction(*left)->found[0].size(), 1U);
+  EXPECT_EQ(etcd::parse_transaction_response(*left)->results[0].size(), 1U);
 }
 
 // A log that was moved to "/a" is looked for in "/a/" as well, and the other way round.

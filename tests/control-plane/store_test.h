@@ -81,7 +81,7 @@ class StoreTest : public LoopTest {
     }
   }
   Result<LogHead> head(LogStore& store, ReadConsistency freshness = ReadConsistency::kLatest) {
-    return wait<Result<LogHead>>([&](auto done) { store.head(freshness, done); });
+    return wait<Result<LogHead>>([&](auto done) { store.read_log_head(freshness, done); });
   }
   Result<void> compact(LogStore& store, LogSnapshot base) {
     return wait<Result<void>>([&](auto done) { store.compact(base, done); });

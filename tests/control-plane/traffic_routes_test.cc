@@ -11,13 +11,13 @@ using TrafficRoutesTest = SteppedTest;
 TEST_F(TrafficRoutesTest, ASiteScopedTokenListsOnlyItsSites) {
   const auto registry = stats::Registry::create(stats::Program::kControl, "test");
   EdgeReports reports{{5000, 2000}};
-  SiteHistory history(*loop_, reports);
+  SiteTrafficHistory history(*loop_, reports);
   pass(120'000);
   wire::SiteCounts counts;
   counts.requests = 1000;
   history.add({"blog", 60'000, counts});
   history.add({"bank", 60'000, counts});
-  pass(SiteHistory::kLateMs);
+  pass(SiteTrafficHistory::kLateMs);
 
   MemoryCluster cluster;
   Node node(*loop_, cluster, "n1", *registry);
@@ -28,7 +28,7 @@ TEST_F(TrafficRoutesTest, ASiteScopedTokenListsOnlyItsSites) {
   ApiDispatcher api(*loop_, node.log, node.rates, handlers.table_by_group());
   ApiServer server(*loop_, api, {});
 
-  const NewToken tenant = make_token("ci", Role::kPurger, {"blog"});
+  const NewToken tenant = make_api_token("ci", TokenRole::kPurger, {"blog"});
   LogCommand command;
   command.kind = "token", command.payload = serialize(tenant.token), command.author = "test";
   bool is_logged = false;
@@ -36,7 +36,7 @@ TEST_F(TrafficRoutesTest, ASiteScopedTokenListsOnlyItsSites) {
                   [&](const Result<AppendReceipt>& receipt) { is_logged = receipt.has_value(); });
   pass_until([&] { return is_logged; });
 
-  auto [near, far] = memory_stream_pair(*loop_, 65536);
+  auto [near, far] = make_memory_stream_pair(*loop_, 65536);
   server.accept(std::move(far));
   const Client client(std::move(near), "GET /v1/traffic HTTP/1.1\r\nHost: c\r\nAuthorization: Bearer " +
                                            tenant.text + "\r\n\r\n");

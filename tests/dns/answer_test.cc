@@ -74,7 +74,7 @@ TEST(Answer, ALongerQuestionMovesItsNames) {
     ASSERT_EQ(records.size(), 1U);
     EXPECT_EQ(records[0].owner, "example.test");
     EXPECT_EQ(testing::followed_name(reply, records[0].data_at), "ns1.example.test");
-    const std::size_t second = end_of_name(reply, records[0].data_at);
+    const std::size_t second = find_name_end(reply, records[0].data_at);
     EXPECT_EQ(testing::followed_name(reply, second), "admin.ns1.example.test");
   }
 }

@@ -81,10 +81,10 @@ inline std::vector<Found> records_of(std::string_view message) {
   std::size_t count = 0;
   for (const std::size_t at : {6U, 8U, 10U}) count += read_u16(message.data() + at);
   std::size_t at = kHeaderBytes;
-  if (read_u16(message.data() + 4) == 1) at = end_of_name(message, at) + 4;
+  if (read_u16(message.data() + 4) == 1) at = find_name_end(message, at) + 4;
   std::vector<Found> found;
   for (std::size_t i = 0; i < count; ++i) {
-    const std::size_t end = end_of_name(message, at);
+    const std::size_t end = find_name_end(message, at);
     if (end == std::string_view::npos || end + 10 > message.size()) return {};
     const char* head = message.data() + end;
     const std::size_t size = read_u16(head + 8);

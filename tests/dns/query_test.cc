@@ -33,7 +33,7 @@ TEST(Query, IsReadWithItsOptions) {
                   .options = option(10, "12345678") + subnet(1, 20, 0, "\xC0\x02\x10")});
   Query query;
   ASSERT_EQ(parse_query(message, query), Rcode::kNoError);
-  EXPECT_EQ(query.name(), Name::parse("www.example.test")->wire());
+  EXPECT_EQ(query.name(), Name::parse("www.example.test")->wire_format());
   EXPECT_EQ(query.question, message.substr(12, 22)) << "byte for byte";
   EXPECT_EQ(query.udp_bytes, 1232);
   EXPECT_EQ(query.cookie_option, "12345678");
@@ -95,7 +95,7 @@ TEST(Query, BytesThatChangeDoNoHarm) {
     Query query;
     if (parse_query(message, query) != Rcode::kNoError) continue;
     ++answered;
-    ASSERT_EQ(end_of_name(query.name(), 0), query.name().size());
+    ASSERT_EQ(find_name_end(query.name(), 0), query.name().size());
     ASSERT_EQ(query.question.size(), query.name().size() + 4);
     ASSERT_LE(query.question.data() + query.question.size(), message.data() + message.size());
   }
@@ -124,7 +124,7 @@ TEST(Name, LiesWithinAZoneOnlyFromALabelOn) {
                                           "a\x07"
                                           "example\x04test\0",
                                           16),
-                         zone.wire()));
+                         zone.wire_format()));
 }
 
 }  // namespace

@@ -24,10 +24,10 @@ TEST(Record, RandomRelativeTargetsEqualTheirAbsoluteForms) {
     const Result<std::string> relative = parse_record_data(type, text, zone);
     const Result<Name> absolute = Name::parse(name + ".cdn.test.");
     ASSERT_EQ(relative.has_value(), absolute.has_value()) << "seed " << seed;
-    EXPECT_EQ(target_text(type, text), name) << "seed " << seed;
+    EXPECT_EQ(record_target_text(type, text), name) << "seed " << seed;
     if (!relative) continue;
     const Record record{zone, type, 30, *relative};
-    EXPECT_EQ(record_target(record), absolute->wire()) << "seed " << seed;
+    EXPECT_EQ(record_target(record), absolute->wire_format()) << "seed " << seed;
   }
 }
 

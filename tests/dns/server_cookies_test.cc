@@ -11,7 +11,9 @@
 namespace meridian::dns {
 namespace {
 
-IpBytes ip(std::string_view text) { return IpBytes::from_sockaddr(SocketAddress::from_ip(text, 0)->raw()); }
+IpBytes ip(std::string_view text) {
+  return IpBytes::from_sockaddr(SocketAddress::from_ip(text, 0)->as_sockaddr());
+}
 
 std::string bytes(std::string_view digits) {
   std::string out;

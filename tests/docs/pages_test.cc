@@ -40,7 +40,7 @@ TEST(Pages, EveryParameterAndMetricIsThere) {
             std::string::npos);
   EXPECT_NE(metrics_page().find("| `meridian_edge_requests_total` | counter | `result`, `status` |"),
             std::string::npos);
-  EXPECT_NE(reasons_page().find("| `private` |"), std::string::npos);
+  EXPECT_NE(cache_and_error_reasons_page().find("| `private` |"), std::string::npos);
 }
 
 TEST(Pages, FleetPageLinksToKeysThatItSharesWithEdges) {

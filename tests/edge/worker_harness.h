@@ -91,7 +91,7 @@ class WorkerTest : public ::testing::Test {
     ssd.disk = &disk;
     ssd.clock = &clock;
     cold.set_purge_index(purges);
-    cold.expect_ssd();
+    cold.mark_ssd_as_configured();
     ASSERT_TRUE(cold.set_ssd(SsdTier::open(std::move(ssd)).value()));
     const std::string text =
         "listen: [ { address: 127.0.0.1:1 } ]\nsites:\n  - hosts: [\"*\"]\n    origins: [ { url: \"" +
@@ -113,7 +113,7 @@ class WorkerTest : public ::testing::Test {
     return {ram, purges, miss_ratio, cold, fills, recalls, fill_bytes, nullptr, local_purges, nullptr};
   }
   std::unique_ptr<MemoryClient> client(std::size_t of_worker = 0) {
-    auto [far, near] = memory_stream_pair(*loop);
+    auto [far, near] = make_memory_stream_pair(*loop);
     workers.at(of_worker)->accept(std::move(near), false);
     return std::make_unique<MemoryClient>(std::move(far));
   }

@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CHECK(acme::decode_base64url(acme::to_base64url(*bytes)) == bytes);
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return 0;
-  CHECK(acme::problem_text(*json).size() <= wire::kMaxAcmeTextBytes);
+  CHECK(acme::format_problem_document(*json).size() <= wire::kMaxAcmeTextBytes);
   if (const auto window = acme::parse_renewal_window(*json)) CHECK(window->start_ms < window->end_ms);
   if (const auto record = wire::parse_managed_certificate(*json, true)) {
     const auto again =

@@ -6,7 +6,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace meridian;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto request = read_certificate_request(text)) {
+  if (const auto request = parse_and_verify_csr(text)) {
     CHECK(size <= kMaxCsrBytes && request->public_key.size() == 64);
     CHECK(request->common_name.find('\0') == std::string::npos);
   }

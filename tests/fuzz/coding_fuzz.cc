@@ -11,14 +11,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   http::FieldList fields;
   http::parse_header_block(std::string_view(reinterpret_cast<const char*>(data), size), fields);
   const coding::AcceptedCodings accepted(fields);
-  CHECK(accepted.accepts(accepted.best_for_storage()) && accepted.accepts(accepted.best_for_streaming()));
+  CHECK(accepted.accepts(accepted.preferred_by_size()) && accepted.accepts(accepted.preferred_by_speed()));
   (void)coding::is_compressible_type(fields.value(http::FieldId::kContentType));
   (void)coding::is_cross_site_subrequest(fields, "a.test");
-  if (const auto offered = coding::offered_dictionary(fields)) CHECK(offered->target.starts_with('/'));
+  if (const auto offered = coding::parse_offered_dictionary(fields)) CHECK(offered->target.starts_with('/'));
 
   const std::string_view etag = fields.value(http::FieldId::kEtag);
   const std::string_view list = fields.value(http::FieldId::kIfNoneMatch);
-  (void)coding::find_matching_variant_etag(list, etag, accepted, accepted.best_for_storage());
+  (void)coding::find_matching_variant_etag(list, etag, accepted, accepted.preferred_by_size());
   std::string form, back;
   coding::append_variant_etag(etag, coding::Coding::kBrotli, size, form);
   coding::append_origin_etags(form, back);

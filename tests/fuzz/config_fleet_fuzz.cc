@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   local.listen.emplace_back().address = *SocketAddress::parse("192.0.2.1:80");
   const std::vector<config::FleetMember> members = {{"eu-1", "eu", *SocketAddress::parse("192.0.2.1:7443")},
                                                     {"us-1", "us", *SocketAddress::parse("192.0.2.2:7443")}};
-  if (const auto edge = config::effective_config(local, text, "version 1", "eu-1", members)) {
+  if (const auto edge = config::build_effective_edge_config(local, text, "version 1", "eu-1", members)) {
     CHECK(edge->sites.size() == fleet->sites.size() && edge->peers && edge->peers->members.size() == 1);
   } else {
     CHECK(edge.error().context.starts_with("version 1:"));

@@ -13,8 +13,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace meridian;
   using namespace meridian::control;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto entry = parse_entry(text)) {
-    const auto again = parse_entry(serialize(*entry));
+  if (const auto entry = parse_log_entry(text)) {
+    const auto again = parse_log_entry(serialize(*entry));
     // Only a text with long escapes can have grown beyond what an entry may have.
     CHECK(again ? *again == *entry : serialize(*entry).size() > kMaxEntryBytes);
     ClusterState state;
@@ -35,9 +35,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto again = normalize_purge_url(*url);
     CHECK(again && *again == *url);
   }
-  (void)query_value(text, "after");
+  (void)parse_query_param(text, "after");
   if (const auto key = http::parse_idempotency_key(text)) CHECK(key->size() <= http::kMaxIdempotencyKeyBytes);
   if (const auto bytes = from_base64(text)) CHECK(base64(*bytes) == text);
-  if (const auto json = wire::Json::parse(text)) (void)etcd::parse_transaction(*json);
+  if (const auto json = wire::Json::parse(text)) (void)etcd::parse_transaction_response(*json);
   return 0;
 }

@@ -37,12 +37,13 @@ void check_token(std::string_view text, const signing::Keys& keys) {
 void check_signatures(std::string_view text, const signing::Keys& keys) {
   const signing::Url url{"https", "shop.test", "/a/b?c"};
   const std::string hmac = hex(keys[0].key.sign(signing::DigestAlgorithm::kSha256, text).value());
-  if (const auto grant = signing::verify_akamai(std::string(text) + "~hmac=" + hmac, url.target, keys)) {
+  if (const auto grant =
+          signing::verify_akamai_token(std::string(text) + "~hmac=" + hmac, url.target, keys)) {
     CHECK(!grant->urls.empty());
     grant->urls.back().matches(url);
   }
-  static_cast<void>(signing::verify_akamai(text, text, keys));
-  CHECK(!signing::verify_cloudfront({text, text, text, "K", ""}, url, keys));
+  static_cast<void>(signing::verify_akamai_token(text, text, keys));
+  CHECK(!signing::verify_cloudfront_signature({text, text, text, "K", ""}, url, keys));
   if (const std::optional<signing::AccessGrant> grant = signing::read_cloudfront_policy(text)) {
     CHECK(!grant->urls.empty());
     grant->urls.back().matches(url);
@@ -53,18 +54,19 @@ void check_signatures(std::string_view text, const signing::Keys& keys) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  static const signing::Keys kKeys = signing::read_keys(std::string(64, 'a')).value();
+  static const signing::Keys kKeys = signing::parse_key_file(std::string(64, 'a')).value();
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto keys = signing::read_keys(text)) CHECK(!keys->empty() && keys->size() <= signing::kMaxKeys);
+  if (const auto keys = signing::parse_key_file(text))
+    CHECK(!keys->empty() && keys->size() <= signing::kMaxKeys);
   if (const auto users = edge::HtpasswdUsers::read(text)) users->find(text);
   check_token(text, kKeys);
   check_signatures(text, kKeys);
-  if (edge::PathInterpretations readings; readings.interpret(text)) {
+  if (edge::UrlPathInterpretations readings; readings.compute_for_path(text)) {
     for (const std::string_view reading : readings.all())
       CHECK(reading.find("/../") == std::string_view::npos);
   }
   std::string same;
-  edge::write_without_parameters(text, {}, same);
+  edge::copy_without_query_parameters(text, {}, same);
   CHECK(same == text);
   return 0;
 }

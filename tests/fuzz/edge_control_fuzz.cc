@@ -22,7 +22,7 @@ void put_right(test::FaultDisk& disk) {
     state.open();
     const wire::Event snapshot = history.snapshot();
     state.apply_events({&snapshot, 1}, true);
-    CHECK(!sink.distrusts || state.follower().position().seq > history.seq());
+    CHECK(!sink.distrusts || state.log_cursor().position().seq > history.seq());
   }
   test::Sink sink;
   edge::ControlState state(disk, {"d", 1 << 16, 1 << 16, true}, sink);
@@ -52,7 +52,7 @@ void send(std::string_view lines) {
     const std::uint64_t before = state.durable_position().seq;
     state.apply_events({&*event, 1}, static_cast<int>(line.kind) == 0);
     CHECK(state.durable_position().seq >= before || state.counts().other_histories > 0);
-    CHECK(state.durable_position() == state.follower().position());
+    CHECK(state.durable_position() == state.log_cursor().position());
   }
 }
 

@@ -22,7 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     request.fields.add(id, list);
   }
   const http::Validators validators{etag, list, etag, 200};
-  (void)http::evaluate_preconditions(request, validators, http::EvaluationRole::kOrigin, 0, 0);
-  (void)http::if_range_matches(request.fields, validators, 0);
+  (void)http::evaluate_preconditions(request, validators, http::PreconditionRole::kOrigin, 0, 0);
+  (void)http::is_if_range_satisfied(request.fields, validators, 0);
   return 0;
 }

@@ -6,14 +6,15 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace meridian::geo;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto entries = tar_entries(text, "archive")) {
+  if (const auto entries = list_tar_entries(text, "archive")) {
     for (const TarEntry& entry : *entries) CHECK(entry.content.size() < size);
   }
   const auto feed = read_geofeed(text, "feed");
   if (!feed) return 0;
-  for (const Place& place : feed->layer->places) {
+  for (const Place& place : feed->table->places) {
     CHECK(place.continent == place.country.continent());
-    CHECK(!place.at || areas()[nearest_area(place.country, place.at)].centre == *place.at);
+    CHECK(!place.coordinates ||
+          all_areas()[nearest_area(place.country, place.coordinates)].centre == *place.coordinates);
   }
   return 0;
 }

@@ -8,13 +8,13 @@ namespace {
 // Any input is safe to decode, and the decoder releases only the bytes that it has verified.
 void check_body_records(std::string_view text, std::optional<std::uint64_t> length) {
   using namespace meridian;
-  wire::RecordDecoder decoder(length);
+  wire::BodyRecordDecoder decoder(length);
   std::deque<SharedBytes> verified;
   const std::size_t half = text.size() / 2;
   const bool is_valid =
-      decoder.add(SharedBytes::from_static(text.substr(0, half)), verified) == wire::RecordError::kNone &&
-      decoder.add(SharedBytes::from_static(text.substr(half)), verified) == wire::RecordError::kNone &&
-      decoder.finish(verified) == wire::RecordError::kNone;
+      decoder.add(SharedBytes::from_static(text.substr(0, half)), verified) == wire::BodyRecordError::kNone &&
+      decoder.add(SharedBytes::from_static(text.substr(half)), verified) == wire::BodyRecordError::kNone &&
+      decoder.finish(verified) == wire::BodyRecordError::kNone;
   std::uint64_t released = 0;
   for (const SharedBytes& piece : verified) released += piece.size;
   CHECK(is_valid ? released == decoder.verified_bytes() : released <= decoder.verified_bytes());

@@ -9,10 +9,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   namespace http = meridian::http;
   const std::string_view value(reinterpret_cast<const char*>(data), size);
   std::vector<std::string_view> links;
-  http::find_hint_links(value, links);
+  http::find_early_hint_links(value, links);
   for (const std::string_view link : links) {
     std::vector<std::string_view> again;
-    http::find_hint_links(link, again);
+    http::find_early_hint_links(link, again);
     CHECK(again.size() == 1 && again[0] == link);
   }
   if (const auto ms = http::parse_grpc_timeout(value))

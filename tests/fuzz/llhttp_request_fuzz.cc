@@ -131,9 +131,9 @@ bool frames_in_trailers(const std::string& last_chunk_and_trailers) {
 }
 
 // Our own reading of the body; false when it is broken or passed over.
-bool read_body(std::string_view input, const Framing& framing, std::string& body, bool& done) {
-  if (framing.kind == Framing::Kind::kNone) return done = true;
-  if (framing.kind == Framing::Kind::kLength) {
+bool read_body(std::string_view input, const MessageFraming& framing, std::string& body, bool& done) {
+  if (framing.kind == MessageFraming::Kind::kNone) return done = true;
+  if (framing.kind == MessageFraming::Kind::kLength) {
     done = input.size() >= framing.length;
     body = input.substr(0, framing.length);
     return true;
@@ -158,8 +158,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   RequestHead head;
   const ParseResult result = parse_request_head(bytes, {}, head);
   if (result.state != ParseState::kDone) return 0;
-  Framing framing;
-  if (request_framing(head, framing).state != ParseState::kDone) return 0;
+  MessageFraming framing;
+  if (parse_request_framing(head, framing).state != ParseState::kDone) return 0;
   const char minor = bytes[bytes.find(" HTTP/1.") + 8];
   if (!is_known_to_both(head.method_name) || minor > '1') return 0;
   if (head.fields.has(FieldId::kUpgrade) || head.fields.has(FieldId::kConnection) ||

@@ -18,7 +18,7 @@ std::string said(std::string_view bytes, std::size_t step) {
     const std::span<char> room = reader.receive_buffer();
     CHECK(!room.empty());
     const std::size_t now = bytes.copy(room.data(), std::min(step, room.size()));
-    reader.commit(now);
+    reader.commit_received_bytes(now);
     bytes.remove_prefix(now);
     for (;;) {
       const Reply reply = reader.next();

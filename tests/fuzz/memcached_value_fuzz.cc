@@ -11,7 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace meridian;
   using namespace meridian::memcached;
   const std::string raw(reinterpret_cast<const char*>(data), size);
-  CHECK(!decode(SharedBytes::copy_of(raw), "key").object || raw.size() >= kFixedBytes);
+  CHECK(!decode_object(SharedBytes::copy_of(raw), "key").object || raw.size() >= kFixedBytes);
   if (raw.size() < kFixedBytes) return 0;
 
   // Where the sizes say that the body begins.
@@ -31,11 +31,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (std::size_t i = 0; i < 8; ++i, checksum >>= 8U) mended[end + i] = static_cast<char>(checksum & 0xFFU);
 
   const std::string key = raw.substr(58, key_size);
-  const DecodeResult decoded = decode(SharedBytes::copy_of(mended), key);
-  CHECK(decode(SharedBytes::copy_of(mended), key + "x").object.get() == nullptr);
+  const DecodeResult decoded = decode_object(SharedBytes::copy_of(mended), key);
+  CHECK(decode_object(SharedBytes::copy_of(mended), key + "x").object.get() == nullptr);
   if (!decoded.object) return 0;
   CHECK(decoded.object->key() == key);
-  const EncodedValue again = encode(*decoded.object);
+  const EncodedValue again = encode_object(*decoded.object);
   CHECK(again.front + std::string(again.body.view()) + std::string(again.checksum.data(), 8) == mended);
   return 0;
 }

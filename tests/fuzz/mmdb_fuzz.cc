@@ -12,12 +12,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CHECK(!read.error().context.empty());
     return 0;
   }
-  const Locator locator({read->layer});
+  const Locator locator({read->table});
   for (const int family : {AF_INET, AF_INET6}) {
     std::size_t networks = 0;
     locator.for_each_network(family, [&networks](const meridian::Cidr&, const Place& place) {
       ++networks;
-      CHECK(!place.at || (std::abs(place.at->latitude) <= 90 && std::abs(place.at->longitude) <= 180));
+      CHECK(!place.coordinates ||
+            (std::abs(place.coordinates->latitude) <= 90 && std::abs(place.coordinates->longitude) <= 180));
       CHECK(place.country.is_unknown() || place.continent == place.country.continent());
     });
     CHECK(networks > 0);

@@ -26,7 +26,7 @@ void check_encoding(const TargetPath& path) {
   CHECK(encoded.front() == '/' && encoded.substr(0, 2) != "//");
   CHECK(encoded.find_first_of("\r\n \\?#") == std::string::npos);
   TargetPath again;
-  CHECK(decode_target(encoded, again) == PathError::kNone);
+  CHECK(decode_request_target(encoded, again) == PathError::kNone);
   CHECK(again.relative == path.relative && again.hidden == path.hidden);
 }
 
@@ -35,7 +35,7 @@ void check_encoding(const TargetPath& path) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   TargetPath path;
-  if (decode_target(text, path) == PathError::kNone) {
+  if (decode_request_target(text, path) == PathError::kNone) {
     check_relative(path.relative);
     check_encoding(path);
     CHECK(meridian::origin::glob_matches("/**", "/" + path.relative));

@@ -6,10 +6,10 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace meridian::wire;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto report = parse_report(text)) {
+  if (const auto report = parse_edge_status_report(text)) {
     const std::string line = serialize(*report);
     CHECK(line.size() <= kMaxReportBytes);
-    const auto again = parse_report(line);
+    const auto again = parse_edge_status_report(line);
     CHECK(again && *again == *report);
   }
   const EdgeCondition condition = parse_edge_condition(text);

@@ -27,11 +27,11 @@ void check_taken(const RequestHead& head, std::string_view bytes) {
     CHECK(inside(field.name, bytes) && inside(field.value, bytes));
     CHECK(field.id == field_id(field.name));
   }
-  Framing framing;
-  const ParseResult framed = request_framing(head, framing);
+  MessageFraming framing;
+  const ParseResult framed = parse_request_framing(head, framing);
   CHECK(framed.state != ParseState::kNeedMore);
   CHECK(framed.state == ParseState::kDone || !framed.reason.empty());
-  CHECK(framing.kind != Framing::Kind::kUntilClose);
+  CHECK(framing.kind != MessageFraming::Kind::kUntilClose);
 }
 
 }  // namespace

@@ -42,10 +42,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CHECK(whole.consumed <= size);
     check(head);
     for (const bool to_head : {false, true}) {
-      Framing framing;
-      const ParseResult framed = response_framing(head, to_head, framing);
+      MessageFraming framing;
+      const ParseResult framed = parse_response_framing(head, to_head, framing);
       CHECK(framed.state == ParseState::kDone || !framed.reason.empty());
-      if (framed.state == ParseState::kDone && to_head) CHECK(framing.kind == Framing::Kind::kNone);
+      if (framed.state == ParseState::kDone && to_head) CHECK(framing.kind == MessageFraming::Kind::kNone);
     }
   }
   if (whole.state == ParseState::kBad) mend(bytes, whole, limits);

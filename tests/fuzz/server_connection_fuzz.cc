@@ -42,7 +42,7 @@ class Handler final : public ExchangeHandler {
 class Host final : public ConnectionHost {
  public:
   explicit Host(std::size_t window) : loop_(EventLoop::create(clock_).value()) {
-    auto [server, client] = memory_stream_pair(*loop_, window);
+    auto [server, client] = make_memory_stream_pair(*loop_, window);
     client_ = std::move(client);
     ServerLimits limits;
     limits.request_line_bytes = 128;
@@ -121,10 +121,10 @@ void Handler::on_request_body(std::string_view bytes, bool last, const FieldList
 }
 
 void Handler::answer() {
-  ResponseStart start;
+  OutgoingResponseHead start;
   start.has_length = is("/length");
   start.length = 3;
-  exchange_->send_informational(103, "Link: <x>\r\n");
+  exchange_->send_1xx_response(103, "Link: <x>\r\n");
   exchange_->send_head(start);
   exchange_->send_body(SharedBytes::from_static("abc"));
   if (is("/large")) exchange_->send_body(SharedBytes::copy_of(std::string(20000, 'x')));

@@ -20,13 +20,14 @@ struct Numbers {
 void read_garbage(std::string bytes, const ssd::Keyring& keyring) {
   const ssd::RecordAddress spot{1, 2, 3, 4096};
   if (const auto view = ssd::decode_record(bytes.data(), bytes.size(), spot, keyring)) {
-    CHECK(view->header.total_bytes() <= ssd::round_up(bytes.size(), ssd::kUnit));
+    CHECK(view->header.total_bytes() <= ssd::round_up(bytes.size(), ssd::kRecordAlignment));
     CHECK(view->key.size() + view->head.size() + view->body.size() <= bytes.size());
   }
   const ssd::FileLayout geometry{
       .identity = 1, .segment_bytes = 64 << 10, .chunk_bytes = 4096, .segment_count = 2};
   std::string segment(geometry.segment_bytes, '\0');
-  std::memcpy(segment.data() + ssd::kPage, bytes.data(), std::min(bytes.size(), segment.size() - ssd::kPage));
+  std::memcpy(segment.data() + ssd::kPageBytes, bytes.data(),
+              std::min(bytes.size(), segment.size() - ssd::kPageBytes));
   for (const ssd::TocEntry& entry : ssd::scan_segment(segment.data(), {2, 0}, geometry).entries) {
     CHECK(entry.offset() + entry.bytes() <= geometry.segment_bytes);
   }

@@ -6,13 +6,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace meridian;
   using namespace meridian::steering;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  const auto map = parse_map(text);
+  const auto map = parse_steering_map(text);
   if (!map) return 0;
-  for (SteeringMap::ClassId of = 0; of < map->classes().size(); ++of) {
-    for (geo::AreaId area = 0; area < geo::areas().size(); ++area)
-      CHECK(map->region_for(of, area, UINT64_MAX) < map->regions().size());
+  for (SteeringMap::ClassId of = 0; of < map->site_classes().size(); ++of) {
+    for (geo::AreaId area = 0; area < geo::all_areas().size(); ++area)
+      CHECK(map->region_for_client(of, area, UINT64_MAX) < map->regions().size());
   }
-  const auto again = parse_map(to_text(*map));
+  const auto again = parse_steering_map(to_text(*map));
   CHECK(again && *again == *map);
   return 0;
 }

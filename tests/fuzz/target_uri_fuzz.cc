@@ -19,20 +19,21 @@ bool has_dot_segment(std::string_view path) {
   return false;
 }
 
-void check_key(const http::TargetKey& key, const http::UriPolicy& policy) {
+void check_key(const http::UrlCacheKey& key, const http::UriPolicy& policy) {
   for (char c : key.text) {
     const auto byte = static_cast<unsigned char>(c);
     CHECK(byte > 0x20 && byte != 0x7f && c != '#');
   }
   CHECK(key.path().front() == '/' && !has_dot_segment(key.path()));
-  http::TargetKey again;
+  http::UrlCacheKey again;
   CHECK(http::make_cache_key(key.scheme(), key.authority(), key.path(), policy, again) ==
         http::UriError::kNone);
-  CHECK(again.text == key.text && again.path_begin == key.path_begin && again.spelled.empty());
-  CHECK(http::make_cache_key(key.scheme(), key.authority(), key.origin_target(), policy, again) ==
+  CHECK(again.text == key.text && again.path_begin == key.path_begin && again.key_with_raw_target.empty());
+  CHECK(http::make_cache_key(key.scheme(), key.authority(), key.target_for_origin(), policy, again) ==
         http::UriError::kNone);
-  CHECK(again.text == key.text && again.spelled == key.spelled);
-  CHECK(key.storage_key().starts_with(key.text) && key.origin_target().find('\n') == std::string_view::npos);
+  CHECK(again.text == key.text && again.key_with_raw_target == key.key_with_raw_target);
+  CHECK(key.storage_key().starts_with(key.text) &&
+        key.target_for_origin().find('\n') == std::string_view::npos);
 }
 
 }  // namespace
@@ -46,18 +47,18 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   http::UriPolicy strict;
   strict.sort_query = true;
   strict.drop_parameters = {"utm_*", "*b*c"};
-  http::TargetKey key;
+  http::UrlCacheKey key;
   for (const http::UriPolicy& policy : {http::UriPolicy(), strict}) {
     if (http::make_cache_key("http", authority, target, policy, key) != http::UriError::kNone) continue;
     check_key(key, policy);
-    if (!policy.changes_queries()) CHECK(key.origin_target() == target);
+    if (!policy.has_query_rewriting()) CHECK(key.target_for_origin() == target);
   }
   http::RequestHead base;
   base.scheme = "http";
   base.authority = "h";
   base.path = "/b/c/d?q";
   http::ResolvedUri uri;
-  if (!http::resolve_reference(base, target, uri)) return 0;
+  if (!http::resolve_uri_reference(base, target, uri)) return 0;
   if (http::make_cache_key(uri.scheme, uri.authority, uri.path, {}, key) == http::UriError::kNone)
     check_key(key, {});
   return 0;

@@ -74,9 +74,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::size_t piece = std::size_t{data[0]} / 4 + 1;
   ManualClock clock;
   const std::unique_ptr<EventLoop> loop = EventLoop::create(clock).value();
-  auto [ours, theirs] = memory_stream_pair(*loop);
-  const GroupOptions options{.name = "fuzz", .targets = {{.url = "http://origin.test"}}};
-  SharedTarget target(options, options.targets[0], OriginUrl::parse(options.targets[0].url).value());
+  auto [ours, theirs] = make_memory_stream_pair(*loop);
+  const UpstreamGroupOptions options{.name = "fuzz", .targets = {{.url = "http://origin.test"}}};
+  SharedTargetState target(options, options.targets[0], OriginUrl::parse(options.targets[0].url).value());
   http::RequestHead head;
   head.method_name = to_head ? "HEAD" : "GET";
   head.path = "/";

@@ -71,7 +71,7 @@ void write_all(EventLoop& loop, Stream& stream, std::string_view bytes) {
 User exchange(std::string_view response, std::uint8_t choice, std::size_t piece) {
   ManualClock clock;
   const std::unique_ptr<EventLoop> loop = EventLoop::create(clock).value();
-  auto [ours, theirs] = memory_stream_pair(*loop);
+  auto [ours, theirs] = make_memory_stream_pair(*loop);
   http::RequestHead head;
   head.method = (choice & 1U) != 0 ? http::Method::kHead : http::Method::kGet;
   head.method_name = (choice & 1U) != 0 ? "HEAD" : "GET";
@@ -82,7 +82,7 @@ User exchange(std::string_view response, std::uint8_t choice, std::size_t piece)
   ReadBufferPool blocks;
   User user;
   const http::HeadLimits limits{.line_bytes = 512, .header_bytes = 2048, .header_count = 16};
-  Connection connection(*loop, blocks, std::move(ours), limits);
+  Http1OriginConnection connection(*loop, blocks, std::move(ours), limits);
   connection.begin({.callbacks = &user,
                     .request = &outgoing,
                     .is_head_request = (choice & 1U) != 0,

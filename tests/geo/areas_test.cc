@@ -10,7 +10,7 @@ namespace meridian::geo {
 namespace {
 
 std::string area_at(std::string_view country, std::optional<Coordinates> at = std::nullopt) {
-  return std::string(areas()[nearest_area(Country::parse(country), at)].name);
+  return std::string(all_areas()[nearest_area(Country::parse(country), at)].name);
 }
 
 TEST(Country, IsTwoCapitalLettersThatACountryHas) {
@@ -26,12 +26,12 @@ TEST(Country, IsTwoCapitalLettersThatACountryHas) {
 
 TEST(Areas, AreNamedInOrder) {
   std::map<Country, std::string_view> continents;
-  for (std::size_t i = 0; i < areas().size(); ++i) {
-    const Area& area = areas()[i];
+  for (std::size_t i = 0; i < all_areas().size(); ++i) {
+    const Area& area = all_areas()[i];
     SCOPED_TRACE(area.name);
-    EXPECT_TRUE(i == 0 || areas()[i - 1].name < area.name);
+    EXPECT_TRUE(i == 0 || all_areas()[i - 1].name < area.name);
     EXPECT_EQ(find_area(area.name), i);
-    EXPECT_EQ(area.country.is_unknown(), i + 1 == areas().size());
+    EXPECT_EQ(area.country.is_unknown(), i + 1 == all_areas().size());
     EXPECT_EQ(area.country.continent(), area.continent);
     EXPECT_EQ(continents.emplace(area.country, area.continent).first->second, area.continent);
     EXPECT_LE(std::abs(area.centre.latitude), 90);

@@ -100,12 +100,13 @@ TEST(Database, SurvivesAnyDamage) {
     }
     const auto read = parse_database(bytes);
     if (!read) continue;
-    const Locator locator({read->layer});
+    const Locator locator({read->table});
     for (const int family : {AF_INET, AF_INET6}) {
       std::size_t networks = 0;
       locator.for_each_network(family, [&](const Cidr&, const Place& place) {
         ++networks;
-        EXPECT_TRUE(!place.at || std::abs(place.at->latitude) <= 90) << test::place_text(place);
+        EXPECT_TRUE(!place.coordinates || std::abs(place.coordinates->latitude) <= 90)
+            << test::place_text(place);
       });
       EXPECT_GT(networks, 0U);
     }
@@ -121,7 +122,7 @@ TEST(Database, AFileIsReadFromDisk) {
   ASSERT_TRUE(read) << read.error().context;
   // What becomes of the file afterwards does not matter.
   ASSERT_EQ(::truncate(path.c_str(), 10), 0);
-  EXPECT_EQ(find(Locator({read->layer}), "81.2.69.142"), "GB EU 55.9,-3.2 in 81.2.69.0/24");
+  EXPECT_EQ(find(Locator({read->table}), "81.2.69.142"), "GB EU 55.9,-3.2 in 81.2.69.0/24");
 
   std::ofstream(path, std::ios::binary) << city;
   EXPECT_NE(read_database(path, 100).error().context.find("more than the limit of 100"), std::string::npos);

@@ -12,8 +12,8 @@ namespace meridian::geo {
 namespace {
 
 std::string_view area_in_feed(const Database& feed, const std::string& ip) {
-  const Place place = Locator({feed.layer}).find(SocketAddress::from_ip(ip, 0).value()).place;
-  return areas()[nearest_area(place.country, place.at)].name;
+  const Place place = Locator({feed.table}).find(SocketAddress::from_ip(ip, 0).value()).place;
+  return all_areas()[nearest_area(place.country, place.coordinates)].name;
 }
 
 TEST(Geofeed, ReadsCommentsQuotesAndAnyLetterCase) {
@@ -30,9 +30,9 @@ TEST(Geofeed, ReadsCommentsQuotesAndAnyLetterCase) {
   EXPECT_EQ(area_in_feed(feed, "192.0.2.1"), "US-washington");
   EXPECT_EQ(area_in_feed(feed, "192.0.2.5"), "US-florida");
   EXPECT_EQ(area_in_feed(feed, "192.0.2.200"), "ZZ");
-  EXPECT_EQ(test::find(Locator({feed.layer}), "2001:db8::1"), "PL EU in 2001:db8::/32");
-  EXPECT_EQ(test::find(Locator({feed.layer}), "198.51.100.1"), "DE EU in 198.51.100.0/24");
-  EXPECT_FALSE(age_warning(feed, "feed", INT64_MAX));
+  EXPECT_EQ(test::find(Locator({feed.table}), "2001:db8::1"), "PL EU in 2001:db8::/32");
+  EXPECT_EQ(test::find(Locator({feed.table}), "198.51.100.1"), "DE EU in 198.51.100.0/24");
+  EXPECT_FALSE(outdated_database_warning(feed, "feed", INT64_MAX));
 }
 
 TEST(Geofeed, SkipsInvalidAndRepeatedLinesAndNamesThem) {
@@ -41,7 +41,7 @@ TEST(Geofeed, SkipsInvalidAndRepeatedLinesAndNamesThem) {
   EXPECT_EQ(feed.warning,
             "feed.csv: skipped 3 lines: line 2: '10.0.0.0/33' is not an IP prefix; line 3: 'UK' is not a "
             "country code; line 4: repeats the prefix of line 1");
-  EXPECT_EQ(test::find(Locator({feed.layer}), "10.0.0.1"), "DE EU in 10.0.0.0/8");
+  EXPECT_EQ(test::find(Locator({feed.table}), "10.0.0.1"), "DE EU in 10.0.0.0/8");
 }
 
 TEST(Geofeed, RejectsOtherTexts) {
@@ -52,9 +52,9 @@ TEST(Geofeed, RejectsOtherTexts) {
 
 TEST(Geofeed, RegionOfAnotherCountryGivesNoPosition) {
   const Country us = Country::parse("US");
-  EXPECT_EQ(area_of_subdivision(us, "CA"), find_area("US-california-south"));
-  EXPECT_EQ(area_of_subdivision(us, "CA-ON"), std::nullopt);
-  EXPECT_EQ(area_of_subdivision(Country(), "US-CA"), std::nullopt);
+  EXPECT_EQ(find_subdivision_area(us, "CA"), find_area("US-california-south"));
+  EXPECT_EQ(find_subdivision_area(us, "CA-ON"), std::nullopt);
+  EXPECT_EQ(find_subdivision_area(Country(), "US-CA"), std::nullopt);
 }
 
 TEST(Geofeed, LongestPrefixWinsInRandomFeeds) {
@@ -70,7 +70,7 @@ TEST(Geofeed, LongestPrefixWinsInRandomFeeds) {
                          std::array{"DE", "FR", "JP"}[random() % 3]);
       text += lines.back().first.to_string() + "," + lines.back().second + "\n";
     }
-    const Locator locator({parse_database(text).value().layer});
+    const Locator locator({parse_database(text).value().table});
     for (int i = 0; i < 40; ++i) {
       const SocketAddress client = SocketAddress::from_ip(address(), 0).value();
       unsigned longest = 0;
@@ -90,11 +90,11 @@ TEST(Coverage, NamesTheFamilyThatLargeDataLack) {
   for (int i = 0; i < 1200; ++i)
     feed += "11." + std::to_string(i / 100) + "." + std::to_string(i % 100 * 2) + ".0/24,US\n";
   DataCoverage coverage = parse_database(feed).value().coverage;
-  EXPECT_EQ(coverage.missing_family(), "IPv6");
+  EXPECT_EQ(coverage.missing_address_family(), "IPv6");
   const DataCoverage small = parse_database("2a02:d000::/32,DE\n").value().coverage;
-  EXPECT_EQ(small.missing_family(), "");
+  EXPECT_EQ(small.missing_address_family(), "");
   coverage.add(small);
-  EXPECT_EQ(coverage.missing_family(), "");
+  EXPECT_EQ(coverage.missing_address_family(), "");
 }
 
 TEST(Coverage, AFewPositionsNextToACountryDatabaseDoNotLocateWithinTheCountry) {

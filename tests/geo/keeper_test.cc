@@ -43,7 +43,7 @@ constexpr const char* kOfCity = "GB EU 55.9,-3.2 in 81.2.69.0/24";
 constexpr const char* kOfFlat = "GB EU 55.5,-3.5 in 81.2.69.0/24";
 
 TEST_F(KeeperTest, AMissingFileIsNoReasonToStop) {
-  keeper_.load_initial(sources_);
+  keeper_.load_at_startup(sources_);
   EXPECT_EQ(place(), "  in 0.0.0.0/0");
   ASSERT_EQ(said_.size(), 1U);
   EXPECT_NE(file().load_error.find("No such file"), std::string::npos);
@@ -57,7 +57,7 @@ TEST_F(KeeperTest, DataThatBecomeOldAreLoggedOnce) {
   constexpr std::int64_t kDayMs = 86'400'000;
   clock_.set_wall_ms(1'760'000'000'000 + 90 * kDayMs);
   write(test::sample("city"));
-  keeper_.load_initial(sources_);
+  keeper_.load_at_startup(sources_);
   pass(2);
   EXPECT_TRUE(said_.empty());
   clock_.advance_ms(kDayMs);
@@ -68,7 +68,7 @@ TEST_F(KeeperTest, DataThatBecomeOldAreLoggedOnce) {
 
 TEST_F(KeeperTest, ANewFileIsTakenOnceItIsComplete) {
   write(test::sample("city"));
-  keeper_.load_initial(sources_);
+  keeper_.load_at_startup(sources_);
   EXPECT_EQ(place(), kOfCity);
   const std::string flat = test::sample("flat");
   write(flat.substr(0, 200));
@@ -84,7 +84,7 @@ TEST_F(KeeperTest, ANewFileIsTakenOnceItIsComplete) {
 TEST_F(KeeperTest, ADamagedFileChangesNothing) {
   const std::string city = test::sample("city");
   write(city);
-  keeper_.load_initial(sources_);
+  keeper_.load_at_startup(sources_);
   std::uint64_t refused = 0;
   const auto see_refusal = [&] {
     pass(2);
@@ -109,7 +109,7 @@ TEST_F(KeeperTest, ADamagedFileChangesNothing) {
 
 TEST_F(KeeperTest, AReloadTakesOtherSources) {
   write(test::sample("city"));
-  keeper_.load_initial(sources_);
+  keeper_.load_at_startup(sources_);
   Place by_hand;
   by_hand.country = Country::parse("AT");
   sources_.configured_networks = {{Cidr::parse("81.2.69.0/24").value(), by_hand}};

@@ -36,8 +36,8 @@ TEST(Locator, FilesCompleteEachOther) {
 
 TEST(Locator, WhatIsSaidByHandCountsFirst) {
   const auto by_hand =
-      table_from_networks({placed("81.2.69.128/26", "DE", "eu-west"), placed("81.0.0.0/8", "FR"),
-                           placed("81.2.69.142", "AT"), placed("2a02:d000::/30", "PL")});
+      build_location_table({placed("81.2.69.128/26", "DE", "eu-west"), placed("81.0.0.0/8", "FR"),
+                            placed("81.2.69.142", "AT"), placed("2a02:d000::/30", "PL")});
   const Locator locator({by_hand, layer("city"), layer("asn")});
   EXPECT_EQ(find(locator, "81.2.69.142"), "AT EU AS64500 in 81.2.69.142/32");
   EXPECT_EQ(find(locator, "81.2.69.143"), "DE EU AS64500 eu-west in 81.2.69.143/32");
@@ -49,7 +49,7 @@ TEST(Locator, WhatIsSaidByHandCountsFirst) {
 }
 
 TEST(Locator, OfEqualNetworksTheLastCounts) {
-  const Locator locator({table_from_networks({placed("10.0.0.7/8", "DE"), placed("10.0.0.0/8", "AT")})});
+  const Locator locator({build_location_table({placed("10.0.0.7/8", "DE"), placed("10.0.0.0/8", "AT")})});
   EXPECT_EQ(find(locator, "10.9.9.9"), "AT EU in 10.0.0.0/8");
 }
 
@@ -66,37 +66,39 @@ TEST(Locator, ItsNetworksAreWhatItFinds) {
       std::vector<NetworkLocation> networks;
       for (unsigned i = below(12); i > 0; --i) {
         // Few bits that differ, so that many lie within each other.
-        const V6 number =
-            (V6{below(4)} << (most_bits - 2)) | (V6{below(8)} << below(most_bits - 3)) | below(2);
+        const Ipv6Number number = (Ipv6Number{below(4)} << (most_bits - 2)) |
+                                  (Ipv6Number{below(8)} << below(most_bits - 3)) | below(2);
         const SocketAddress address =
-            is_v4 ? number_to_address(static_cast<V4>(number)) : number_to_address(number);
+            is_v4 ? number_to_address(static_cast<Ipv4Number>(number)) : number_to_address(number);
         NetworkLocation each = placed("::/0", std::array{"DE", "FR", ""}[below(3)]);
         each.network = Cidr::containing(address, below(most_bits + 1));
         each.place.asn = below(3);
         networks.push_back(each);
       }
-      layers.push_back(table_from_networks(networks));
+      layers.push_back(build_location_table(networks));
     }
     const Locator locator(std::move(layers));
-    V6 next = 0;
+    Ipv6Number next = 0;
     bool is_over = false;
     locator.for_each_network(is_v4 ? AF_INET : AF_INET6, [&](const Cidr& network, const Place& place) {
       ASSERT_FALSE(is_over);
-      const SocketAddress first = is_v4 ? number_to_address(static_cast<V4>(next)) : number_to_address(next);
+      const SocketAddress first =
+          is_v4 ? number_to_address(static_cast<Ipv4Number>(next)) : number_to_address(next);
       ASSERT_TRUE(network.contains(first) || !is_v4) << network.to_string() << " " << first.ip();
       ASSERT_EQ(network.base_address(), Cidr::containing(first, most_bits).base_address());
       // IPv6 networks as wide as these are never taken for IPv4 ones.
       const unsigned bits =
           network.prefix_length() + (!is_v4 && network.base_address().family() == AF_INET ? 96 : 0);
-      const V6 last = is_v4 ? V6{last_address_in_network(static_cast<V4>(next), bits)}
-                            : last_address_in_network(next, bits);
-      for (const V6 number : {next, last}) {
+      const Ipv6Number last = is_v4 ? Ipv6Number{last_address_in_network(static_cast<Ipv4Number>(next), bits)}
+                                    : last_address_in_network(next, bits);
+      for (const Ipv6Number number : {next, last}) {
         const SocketAddress address =
-            is_v4 ? number_to_address(static_cast<V4>(number)) : number_to_address(number);
-        if (embedded_v4(address).family() != address.family()) continue;
+            is_v4 ? number_to_address(static_cast<Ipv4Number>(number)) : number_to_address(number);
+        if (extract_embedded_ipv4(address).family() != address.family()) continue;
         EXPECT_EQ(locator.find(address).place, place) << address.ip();
       }
-      is_over = last == (is_v4 ? V6{AddressRangeMap<V4>::kLast} : AddressRangeMap<V6>::kLast);
+      is_over = last ==
+                (is_v4 ? Ipv6Number{AddressRangeMap<Ipv4Number>::kLast} : AddressRangeMap<Ipv6Number>::kLast);
       next = last + 1;
     });
     EXPECT_TRUE(is_over);

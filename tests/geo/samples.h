@@ -19,7 +19,7 @@ inline std::string sample(const std::string& name) {
 }
 
 inline std::shared_ptr<const geo::LocationTable> layer(const std::string& name) {
-  return geo::parse_database(sample(name)).value().layer;
+  return geo::parse_database(sample(name)).value().table;
 }
 
 // "GB EU 55.9,-3.2 AS20712 region in 81.2.69.0/25", without what is unknown.
@@ -29,7 +29,8 @@ inline std::string place_text(const geo::Place& place) {
     const std::string digits = std::to_string(value);
     return digits.substr(0, digits.find('.') + 2);
   };
-  if (place.at) text += " " + number(place.at->latitude) + "," + number(place.at->longitude);
+  if (place.coordinates)
+    text += " " + number(place.coordinates->latitude) + "," + number(place.coordinates->longitude);
   if (place.asn != 0) text += " AS" + std::to_string(place.asn);
   if (!place.region.empty()) text += " " + std::string(place.region);
   return text;

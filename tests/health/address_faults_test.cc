@@ -13,7 +13,7 @@ namespace {
 using wire::AddressFault;
 using AddressFaults = std::vector<AddressFault>;
 
-const AddressFault kDeadAddress{"192.0.2.2", "", wire::AddressState::kDead, "refused"};
+const AddressFault kDeadAddress{"192.0.2.2", "", wire::AddressFaultState::kDead, "refused"};
 
 // An observer that finds region "a" up.
 ObserverReport sees(const std::string& region, std::optional<AddressFaults> faults,
@@ -22,11 +22,14 @@ ObserverReport sees(const std::string& region, std::optional<AddressFaults> faul
           region,
           true,
           false,
-          {{"a", wire::RegionState::kUp, "", std::move(faults), std::move(abstains)}}};
+          {{"a", wire::RegionHealthState::kUp, "", std::move(faults), std::move(abstains)}}};
 }
 
 std::size_t counted_faults(const std::vector<ObserverReport>& witnesses) {
-  return HealthVoteCounter(witnesses).tally_region("a").addresses.value_or(AddressVoteResult()).faults.size();
+  return HealthVoteCounter(witnesses)
+      .tally_votes_on_region("a")
+      .addresses.value_or(AddressVoteResult())
+      .faults.size();
 }
 
 TEST(AddressVotes, AFaultNeedsTheMajorityOfRegionsWithAnOpinion) {
@@ -57,31 +60,31 @@ TEST(FaultHold, AFaultStaysWhileNobodyCanVoteOnIt) {
 }
 
 TEST(OwnVerdicts, TheLeadersFaultsOutliveItUntilTheVotesEndThem) {
-  const std::vector<wire::Verdict> leaders = {{"a", wire::RegionState::kUp, {}, 0, {}, {kDeadAddress}}};
+  const std::vector<wire::Verdict> leaders = {{"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress}}};
   const std::vector<std::string> regions = {"a"};
   LocalHealthVerdicts own;
   own.import_verdicts(leaders, 0);
-  EXPECT_EQ(own.merged_with_leader(leaders, false), leaders);
+  EXPECT_EQ(own.merge_with_leader_verdicts(leaders, false), leaders);
   const std::vector<ObserverReport> witnesses = {sees("b", AddressFaults())};
   for (std::int64_t now_ms = 0; now_ms < 5000; now_ms += 500) own.count_votes(witnesses, regions, now_ms);
-  EXPECT_EQ(own.merged_with_leader(leaders, true), leaders);
-  EXPECT_THAT(own.merged_with_leader(leaders, false).at(0).faults, testing::IsEmpty());
+  EXPECT_EQ(own.merge_with_leader_verdicts(leaders, true), leaders);
+  EXPECT_THAT(own.merge_with_leader_verdicts(leaders, false).at(0).faults, testing::IsEmpty());
 }
 
 TEST(OwnVerdicts, AFaultWithoutVotesEndsWithTheLeaders) {
   LocalHealthVerdicts own;
-  own.import_verdicts(std::vector<wire::Verdict>{{"a", wire::RegionState::kUp, {}, 0, {}, {kDeadAddress}}},
-                      0);
+  own.import_verdicts(
+      std::vector<wire::Verdict>{{"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress}}}, 0);
   own.apply_leader_verdicts({});
-  EXPECT_THAT(own.merged_with_leader({}, true), testing::IsEmpty());
+  EXPECT_THAT(own.merge_with_leader_verdicts({}, true), testing::IsEmpty());
 }
 
 TEST(FaultArbiter, NameServersDecideWhenEdgesCannot) {
   using VerdictList = std::vector<wire::Verdict>;
   const RegionAddresses regions = {{"a", {"192.0.2.2", "2001:db8::2"}}, {"b", {"192.0.2.3", "2001:db8::3"}}};
-  const wire::Verdict a{"a", wire::RegionState::kUp, {}, 0, {}, {kDeadAddress}};
+  const wire::Verdict a{"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress}};
   const wire::Verdict b{
-      "b", wire::RegionState::kUp, {}, 0, {}, {{"192.0.2.3", "", wire::AddressState::kDead, ""}}};
+      "b", wire::RegionHealthState::kUp, {}, 0, {}, {{"192.0.2.3", "", wire::AddressFaultState::kDead, ""}}};
   const auto faults_of_a = [&](VerdictList in_force, const VerdictList& own) {
     prefer_local_address_faults(in_force, own, regions);
     return in_force.front().faults.size();
@@ -89,7 +92,8 @@ TEST(FaultArbiter, NameServersDecideWhenEdgesCannot) {
   EXPECT_EQ(faults_of_a({a}, {}), 1U);
   EXPECT_EQ(faults_of_a({a, b}, {b}), 0U) << "the regions accuse each other";
   EXPECT_EQ(faults_of_a({a, b}, {a}), 1U);
-  EXPECT_EQ(faults_of_a({a, {"b", wire::RegionState::kDead, {}, 0, {}}}, {}), 0U) << "no edge observes a";
+  EXPECT_EQ(faults_of_a({a, {"b", wire::RegionHealthState::kDead, {}, 0, {}}}, {}), 0U)
+      << "no edge observes a";
 }
 
 TEST(AddressSummary, AnObserverOfUnknownLocationAbstainsOnAFamilyThatNeverAnswered) {
@@ -100,7 +104,7 @@ TEST(AddressSummary, AnObserverOfUnknownLocationAbstainsOnAFamilyThatNeverAnswer
   }
   health::RegionProbeResults readings{"a", {{"192.0.2.2", &good}, {"2001:db8::2", &silent}}};
   const auto abstains = [&] {
-    return health::summarize_region(readings, {}, {}).value_or(wire::Observation()).abstains;
+    return health::summarize_region_probes(readings, {}, {}).value_or(wire::HealthObservation()).abstains;
   };
   EXPECT_THAT(abstains(), testing::IsEmpty());
   readings.needs_history = true;
@@ -109,16 +113,16 @@ TEST(AddressSummary, AnObserverOfUnknownLocationAbstainsOnAFamilyThatNeverAnswer
 
 TEST(Verdicts, AChangeOfFaultsKeepsTheTimeOfTheState) {
   RegionVerdicts verdicts;
-  const auto apply = [&](wire::RegionState state, AddressFaults faults, std::int64_t time_ms) {
+  const auto apply = [&](wire::RegionHealthState state, AddressFaults faults, std::int64_t time_ms) {
     LogEntry entry;
     entry.time_ms = time_ms;
     entry.payload = serialize(wire::Verdict{"a", state, {}, 0, {}, std::move(faults)});
     EXPECT_TRUE(verdicts.apply(entry));
     return verdicts.find("a")->since_ms;
   };
-  EXPECT_EQ(apply(wire::RegionState::kUp, {kDeadAddress}, 1000), 0) << "a later death is no relapse";
-  EXPECT_EQ(apply(wire::RegionState::kIll, {kDeadAddress}, 2000), 2000);
-  EXPECT_EQ(apply(wire::RegionState::kIll, {}, 3000), 2000);
+  EXPECT_EQ(apply(wire::RegionHealthState::kUp, {kDeadAddress}, 1000), 0) << "a later death is no relapse";
+  EXPECT_EQ(apply(wire::RegionHealthState::kIll, {kDeadAddress}, 2000), 2000);
+  EXPECT_EQ(apply(wire::RegionHealthState::kIll, {}, 3000), 2000);
 }
 
 TEST(RegionCapacity, ShrinksWithTheAddressesThatAreOutForAllSites) {
@@ -129,10 +133,11 @@ TEST(RegionCapacity, ShrinksWithTheAddressesThatAreOutForAllSites) {
   for (const char* ip : {"192.0.2.1", "192.0.2.2", "192.0.2.3"})
     region.addresses.push_back(*SocketAddress::from_ip(ip, 0));
   const steering::SteeringSnapshot healthy = snapshot;
-  const AddressFault of_site{"192.0.2.1", "shop", wire::AddressState::kFailing, ""};
-  steering::apply_health_verdict({"a", wire::RegionState::kUp, {}, 0, {}, {kDeadAddress, of_site}}, snapshot);
+  const AddressFault of_site{"192.0.2.1", "shop", wire::AddressFaultState::kFailing, ""};
+  steering::apply_health_verdict({"a", wire::RegionHealthState::kUp, {}, 0, {}, {kDeadAddress, of_site}},
+                                 snapshot);
   EXPECT_DOUBLE_EQ(snapshot.regions[0].capacity, 600);
-  EXPECT_DOUBLE_EQ(steering::with_runtime_state_of(snapshot, healthy).regions[0].capacity, 600);
+  EXPECT_DOUBLE_EQ(steering::copy_health_and_drains(snapshot, healthy).regions[0].capacity, 600);
 }
 
 }  // namespace

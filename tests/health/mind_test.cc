@@ -6,7 +6,7 @@ namespace meridian::health {
 namespace {
 
 using testing::HasSubstr;
-using wire::RegionState;
+using wire::RegionHealthState;
 
 const ProbeResult kGood = {200, 30};
 const ProbeResult kSilent = {0, 2000, "timeout"};
@@ -20,18 +20,18 @@ TEST(Mind, ChangesAfterSomeFailuresAndMoreSuccesses) {
   ProbeState mind{HealthCheckRules()};
   take(mind, kGood, 3);
   take(mind, kSilent, 2);
-  EXPECT_EQ(mind.state(), RegionState::kUp);
+  EXPECT_EQ(mind.state(), RegionHealthState::kUp);
   EXPECT_EQ(mind.failure_reason(), "");
   mind.record_probe(kSilent);
-  EXPECT_EQ(mind.state(), RegionState::kDead);
+  EXPECT_EQ(mind.state(), RegionHealthState::kDead);
   EXPECT_EQ(mind.failure_reason(), "no answer: timeout");
   take(mind, kGood, 4);
-  EXPECT_EQ(mind.state(), RegionState::kDead);
+  EXPECT_EQ(mind.state(), RegionHealthState::kDead);
   mind.record_probe(kGood);
-  EXPECT_EQ(mind.state(), RegionState::kUp);
+  EXPECT_EQ(mind.state(), RegionHealthState::kUp);
   // What was before does not count again.
   take(mind, kSilent, 2);
-  EXPECT_EQ(mind.state(), RegionState::kUp);
+  EXPECT_EQ(mind.state(), RegionHealthState::kUp);
 }
 
 TEST(Mind, HasNoOpinionAtFirst) {
@@ -64,31 +64,31 @@ TEST(Mind, TellsIllFromDead) {
   ProbeState mind{HealthCheckRules()};
   mind.record_probe(kGood);
   take(mind, kBroken, 3);
-  EXPECT_EQ(mind.state(), RegionState::kIll);
+  EXPECT_EQ(mind.state(), RegionHealthState::kIll);
   EXPECT_EQ(mind.failure_reason(), "status 503");
   take(mind, kSilent, 3);
-  EXPECT_EQ(mind.state(), RegionState::kDead);
+  EXPECT_EQ(mind.state(), RegionHealthState::kDead);
   take(mind, kBroken, 5);
-  EXPECT_EQ(mind.state(), RegionState::kIll);
+  EXPECT_EQ(mind.state(), RegionHealthState::kIll);
 }
 
 TEST(Mind, NoticesThatEveryOtherRequestFails) {
   ProbeState mind{HealthCheckRules()};
   for (int i = 0; i < 3; ++i) mind.record_probe(kGood), mind.record_probe(kBroken);
-  EXPECT_EQ(mind.state(), RegionState::kIll);
+  EXPECT_EQ(mind.state(), RegionHealthState::kIll);
   for (int i = 0; i < 50; ++i) mind.record_probe(kGood), mind.record_probe(kBroken);
-  EXPECT_EQ(mind.state(), RegionState::kIll);
+  EXPECT_EQ(mind.state(), RegionHealthState::kIll);
 }
 
 TEST(Mind, ComparesWithWhatIsUsual) {
   ProbeState far{HealthCheckRules()};
   take(far, {200, 900}, 5);
-  EXPECT_EQ(far.state(), RegionState::kUp) << "it is far away";
+  EXPECT_EQ(far.state(), RegionHealthState::kUp) << "it is far away";
   take(far, {200, 1400}, 3);
-  EXPECT_EQ(far.state(), RegionState::kIll);
+  EXPECT_EQ(far.state(), RegionHealthState::kIll);
   EXPECT_THAT(far.failure_reason(), HasSubstr("took 1400 ms, usually 900 ms"));
   take(far, {200, 1400}, 400);
-  EXPECT_EQ(far.state(), RegionState::kIll) << "nobody gets used to it soon";
+  EXPECT_EQ(far.state(), RegionHealthState::kIll) << "nobody gets used to it soon";
 }
 
 TEST(Mind, GetsUsedToALongerWay) {
@@ -97,9 +97,9 @@ TEST(Mind, GetsUsedToALongerWay) {
   take(mind, {200, 900}, 400);
   mind.record_probe(kBroken);
   take(mind, {200, 900}, 400);
-  EXPECT_EQ(mind.state(), RegionState::kIll) << "errors are no way";
+  EXPECT_EQ(mind.state(), RegionHealthState::kIll) << "errors are no way";
   take(mind, {200, 950}, 250);
-  EXPECT_EQ(mind.state(), RegionState::kUp);
+  EXPECT_EQ(mind.state(), RegionHealthState::kUp);
   take(mind, {200, 1400}, 3);
   EXPECT_THAT(mind.failure_reason(), HasSubstr("took 1400 ms, usually 9"));
 }
@@ -110,9 +110,9 @@ TEST(Mind, KeepsItsOpinionUnderOtherRules) {
   HealthCheckRules rules;
   rules.rise = 1;
   mind.set_rules(rules);
-  EXPECT_EQ(mind.state(), RegionState::kDead);
+  EXPECT_EQ(mind.state(), RegionHealthState::kDead);
   mind.record_probe(kGood);
-  EXPECT_EQ(mind.state(), RegionState::kUp);
+  EXPECT_EQ(mind.state(), RegionHealthState::kUp);
 }
 
 }  // namespace

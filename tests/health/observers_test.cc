@@ -27,7 +27,7 @@ TEST(Observers, AreAtMostFiveOfAsManyOtherRegionsAsPossible) {
       const ObserverAssignment observers(fleet(regions, edges));
       for (std::size_t r = 0; r < regions; ++r) {
         const std::string region = "r" + std::to_string(r);
-        const std::vector<std::string> chosen = observers.observers_of(region);
+        const std::vector<std::string> chosen = observers.observers_for_region(region);
         std::set<std::string> from;
         for (const std::string& edge : chosen) from.insert(home_of(edge));
         EXPECT_EQ(chosen.size(), std::min<std::size_t>(5, (regions - 1) * edges));
@@ -45,7 +45,7 @@ TEST(Observers, KnowWhatTheySee) {
     const std::vector<std::string> seen = observers.regions_observed_by(edge.name);
     for (std::size_t r = 0; r < 8; ++r) {
       const std::string region = "r" + std::to_string(r);
-      const std::vector<std::string> chosen = observers.observers_of(region);
+      const std::vector<std::string> chosen = observers.observers_for_region(region);
       EXPECT_EQ(std::count(seen.begin(), seen.end(), region),
                 std::count(chosen.begin(), chosen.end(), edge.name));
     }
@@ -76,8 +76,8 @@ TEST(Observers, StayWhenTheFleetChangesALittle) {
     std::reverse(edges.begin(), edges.end());
     const ObserverAssignment after(edges);
     for (int r = 0; r < 20; ++r) {
-      const std::vector<std::string> was = before.observers_of("r" + std::to_string(r));
-      for (const std::string& edge : after.observers_of("r" + std::to_string(r))) {
+      const std::vector<std::string> was = before.observers_for_region("r" + std::to_string(r));
+      for (const std::string& edge : after.observers_for_region("r" + std::to_string(r))) {
         ++all;
         moved += std::find(was.begin(), was.end(), edge) == was.end() ? 1 : 0;
       }

@@ -53,7 +53,7 @@ class MeteredStream final : public Stream {
   const TlsInfo* tls() const override { return nullptr; }
   const SocketAddress& peer() const override { return address_; }
   const SocketAddress& local() const override { return address_; }
-  bool stale() const override { return false; }
+  bool is_unfit_for_reuse() const override { return false; }
   int fd() const override { return -1; }
 
   std::string got;
@@ -160,7 +160,7 @@ TEST(OutputQueue, ShortQueuesCanBeSentByOthers) {
       queue.append(text);
       queue.append(SharedBytes::copy_of(body));
       if (queue.fits_batched_send(SIZE_MAX)) {
-        const BatchedSend::Message message = queue.front();
+        const BatchedSend::Message message = queue.batched_message();
         const std::string whole = std::string(message.first) + std::string(message.second);
         ASSERT_EQ(whole.size(), queue.size());
         const std::size_t taken = random() % 2 == 0 ? whole.size() : random() % whole.size();
@@ -190,8 +190,8 @@ TEST(OutputQueue, LargeBodiesAndFilesAreNotShort) {
     return queue.fits_batched_send(20000);
   };
   EXPECT_FALSE(OutputQueue().fits_batched_send(20000));
-  EXPECT_TRUE(is_short(OutputQueue::kShortSliceBytes, false));
-  EXPECT_FALSE(is_short(OutputQueue::kShortSliceBytes + 1, false));
+  EXPECT_TRUE(is_short(OutputQueue::kMaxBatchedBufferBytes, false));
+  EXPECT_FALSE(is_short(OutputQueue::kMaxBatchedBufferBytes + 1, false));
   if (!pages) GTEST_SKIP() << "memfd_create() is refused here";
   EXPECT_TRUE(is_short(19999, true));
   EXPECT_FALSE(is_short(20000, true)) << "sendfile() is cheaper";

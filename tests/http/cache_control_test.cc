@@ -136,20 +136,21 @@ TEST(TargetedField, Precedence) {
       {{{"Cache-Control", "max-age=5"}, {"Cache-Control", "max-age=6"}}, kCacheControl, 5},
   };
   for (const SourceCase& c : cases) {
-    const ResponseDirectives d = response_directives(fields(c.lines));
+    const ResponseDirectives d = parse_response_directives(fields(c.lines));
     EXPECT_EQ(d.source, c.source);
     EXPECT_EQ(d.cache_control.max_age_s.value_or(-1), c.max_age_s);
-    EXPECT_EQ(d.from_targeted_field(), c.source == kCdnCacheControl || c.source == kMeridianCacheControl);
+    EXPECT_EQ(d.is_from_targeted_field(), c.source == kCdnCacheControl || c.source == kMeridianCacheControl);
   }
 }
 
 // RFC 9111 section 5.4: Pragma speaks only where Cache-Control is silent.
 TEST(RequestDirectives, Pragma) {
-  EXPECT_TRUE(request_directives(fields({{"Pragma", "no-cache"}})).no_cache);
-  EXPECT_TRUE(request_directives(fields({{"Pragma", "x, No-Cache"}})).no_cache);
-  EXPECT_FALSE(request_directives(fields({{"Pragma", "unrecognised-extension"}})).no_cache);
-  EXPECT_FALSE(request_directives(fields({{"Pragma", "no-cache"}, {"Cache-Control", "max-age=5"}})).no_cache);
-  EXPECT_EQ(request_directives(fields({{"Cache-Control", "max-age=x"}})).max_age_s, 0);
+  EXPECT_TRUE(parse_request_directives(fields({{"Pragma", "no-cache"}})).no_cache);
+  EXPECT_TRUE(parse_request_directives(fields({{"Pragma", "x, No-Cache"}})).no_cache);
+  EXPECT_FALSE(parse_request_directives(fields({{"Pragma", "unrecognised-extension"}})).no_cache);
+  EXPECT_FALSE(
+      parse_request_directives(fields({{"Pragma", "no-cache"}, {"Cache-Control", "max-age=5"}})).no_cache);
+  EXPECT_EQ(parse_request_directives(fields({{"Cache-Control", "max-age=x"}})).max_age_s, 0);
 }
 
 }  // namespace

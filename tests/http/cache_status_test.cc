@@ -21,7 +21,8 @@ TEST(CacheStatus, Hits) {
   hit.ttl_s = 30;
   EXPECT_EQ(written(hit), "meridian; hit; ttl=30");
   hit.ttl_s = -412;
-  hit.fwd = MissReason::kStale;  // served stale while it is validated: still a hit (RFC 9211 section 2.1)
+  hit.forward_reason =
+      MissReason::kStale;  // served stale while it is validated: still a hit (RFC 9211 section 2.1)
   EXPECT_EQ(written(hit), "meridian; hit; ttl=-412");
   hit.key = "http://h/\"a\\";
   EXPECT_EQ(written(hit), "meridian; hit; ttl=-412; key=\"http://h/\\\"a\\\\\"");
@@ -29,14 +30,14 @@ TEST(CacheStatus, Hits) {
 
 TEST(CacheStatus, Forwards) {
   CacheStatus miss;
-  miss.fwd = MissReason::kUriMiss;
+  miss.forward_reason = MissReason::kUriMiss;
   miss.fwd_status = 200;
   miss.stored = true;
   miss.collapsed = true;
   miss.ttl_s = 60;
   EXPECT_EQ(written(miss), "meridian; fwd=uri-miss; fwd-status=200; stored; collapsed; ttl=60");
   CacheStatus fine;
-  fine.fwd = MissReason::kNoCache;
+  fine.forward_reason = MissReason::kNoCache;
   EXPECT_EQ(written(fine), "meridian; fwd=stale; detail=no-cache");
   fine.detail = "set-cookie";
   EXPECT_EQ(written(fine), "meridian; fwd=stale; detail=set-cookie");

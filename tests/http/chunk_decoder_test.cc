@@ -20,7 +20,7 @@ struct Decoded {
 
 // Feeds the decoder `cut` bytes more each time, as a connection does whose buffer fills up.
 Decoded decode(std::string_view input, std::size_t cut, const HeadLimits& limits = {},
-               SizePadding padding = SizePadding::kRefuse) {
+               ChunkSizePadding padding = ChunkSizePadding::kRefuse) {
   ChunkDecoder decoder(limits, padding);
   Decoded decoded;
   std::size_t begin = 0;
@@ -117,12 +117,12 @@ TEST(ChunkDecoder, RefusesWhatBreaksTheGrammar) {
 TEST(ChunkDecoder, SkipsPaddingBehindASize) {
   const std::string padded = "3  \r\nabc\r\n1;x=y\r\nd\r\n0 \t\r\n\r\n";
   for (std::size_t cut = 1; cut <= padded.size(); ++cut) {
-    const Decoded decoded = decode(padded, cut, {}, SizePadding::kSkip);
+    const Decoded decoded = decode(padded, cut, {}, ChunkSizePadding::kSkip);
     EXPECT_TRUE(decoded.done) << decoded.reason;
     EXPECT_EQ(decoded.data, "abcd");
   }
-  EXPECT_EQ(decode("3 3\r\nabc\r\n", 99, {}, SizePadding::kSkip).reason, "bad-chunk-size");
-  EXPECT_EQ(decode(" 3\r\nabc\r\n", 99, {}, SizePadding::kSkip).reason, "bad-chunk-size");
+  EXPECT_EQ(decode("3 3\r\nabc\r\n", 99, {}, ChunkSizePadding::kSkip).reason, "bad-chunk-size");
+  EXPECT_EQ(decode(" 3\r\nabc\r\n", 99, {}, ChunkSizePadding::kSkip).reason, "bad-chunk-size");
 }
 
 TEST(ChunkDecoder, Limits) {

@@ -118,7 +118,7 @@ TEST_F(ClientTest, WhoIsKnownByAnotherCertificateBeginsAnew) {
   ScriptedServer server(*loop_, {ok, ok, ok, ok});
   Client client(*loop_, *resolver_, server.address());
   EXPECT_EQ(send(client)->body, "ok");
-  client.discard_connections();
+  client.discard_pooled_connections();
   EXPECT_EQ(send(client)->body, "ok");
   EXPECT_EQ(server.connections, 2U);
   // What is under way finishes, and its connection ends with it.
@@ -126,7 +126,7 @@ TEST_F(ClientTest, WhoIsKnownByAnotherCertificateBeginsAnew) {
   const auto under_way =
       client.send({}, [&](Result<ClientResponse> response) { answer = std::move(response); });
   while (server.requests.size() < 3) loop_->run_once();
-  client.discard_connections();
+  client.discard_pooled_connections();
   while (!answer) loop_->run_once();
   EXPECT_EQ((*answer)->body, "ok");
   EXPECT_EQ(send(client)->body, "ok");

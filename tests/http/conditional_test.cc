@@ -52,7 +52,7 @@ TEST(Preconditions, AtACache) {
   };
   int number = 0;
   for (const PreconditionCase& c : cases) {
-    EXPECT_EQ(evaluate_preconditions(get(c.request), c.stored, EvaluationRole::kCache, kNow, kNow),
+    EXPECT_EQ(evaluate_preconditions(get(c.request), c.stored, PreconditionRole::kCache, kNow, kNow),
               c.expected)
         << "case " << number;
     ++number;
@@ -77,20 +77,20 @@ TEST(Preconditions, AtAnOrigin) {
   };
   int number = 0;
   for (const PreconditionCase& c : cases) {
-    EXPECT_EQ(evaluate_preconditions(get(c.request), c.stored, EvaluationRole::kOrigin, kNow, kNow),
+    EXPECT_EQ(evaluate_preconditions(get(c.request), c.stored, PreconditionRole::kOrigin, kNow, kNow),
               c.expected)
         << "case " << number;
     ++number;
   }
   const Validators stored{"\"a\"", kMid, kMid, 200};
-  EXPECT_EQ(evaluate_preconditions(request("PUT", {{"If-None-Match", "*"}}), stored, EvaluationRole::kOrigin,
-                                   kNow, kNow),
+  EXPECT_EQ(evaluate_preconditions(request("PUT", {{"If-None-Match", "*"}}), stored,
+                                   PreconditionRole::kOrigin, kNow, kNow),
             kPreconditionFailed);
   EXPECT_EQ(evaluate_preconditions(request("PUT", {{"If-Modified-Since", kLate}}), stored,
-                                   EvaluationRole::kOrigin, kNow, kNow),
+                                   PreconditionRole::kOrigin, kNow, kNow),
             kProceed);
   EXPECT_EQ(evaluate_preconditions(request("HEAD", {{"If-None-Match", "\"a\""}}), stored,
-                                   EvaluationRole::kOrigin, kNow, kNow),
+                                   PreconditionRole::kOrigin, kNow, kNow),
             kNotModified);
 }
 
@@ -119,7 +119,7 @@ TEST(Preconditions, IfRange) {
   };
   int number = 0;
   for (const IfRangeCase& c : cases) {
-    EXPECT_EQ(if_range_matches(fields(c.request), c.stored, kNow), c.holds) << "case " << number;
+    EXPECT_EQ(is_if_range_satisfied(fields(c.request), c.stored, kNow), c.holds) << "case " << number;
     ++number;
   }
 }
@@ -127,10 +127,10 @@ TEST(Preconditions, IfRange) {
 // RFC 9111 section 4.3.1.
 TEST(Validation, RequestFields) {
   std::string block;
-  EXPECT_TRUE(append_validation_fields({"W/\"a\"", kMid, kMid}, block));
+  EXPECT_TRUE(append_revalidation_headers({"W/\"a\"", kMid, kMid}, block));
   EXPECT_EQ(block, "If-None-Match: W/\"a\"\r\nIf-Modified-Since: Thu, 20 Nov 2025 05:00:00 GMT\r\n");
   block.clear();
-  EXPECT_FALSE(append_validation_fields({"", "", kMid}, block));
+  EXPECT_FALSE(append_revalidation_headers({"", "", kMid}, block));
   EXPECT_EQ(block, "");
 }
 
@@ -138,8 +138,8 @@ TEST(Validation, WhichFieldsAreConditional) {
   EXPECT_TRUE(is_conditional_field(FieldId::kIfRange));
   EXPECT_TRUE(is_conditional_field(FieldId::kIfNoneMatch));
   EXPECT_FALSE(is_conditional_field(FieldId::kRange));
-  EXPECT_TRUE(needs_origin_evaluation(fields({{"If-Match", "*"}}).present_ids()));
-  EXPECT_FALSE(needs_origin_evaluation(fields({{"If-None-Match", "*"}}).present_ids()));
+  EXPECT_TRUE(has_origin_only_precondition(fields({{"If-Match", "*"}}).present_ids()));
+  EXPECT_FALSE(has_origin_only_precondition(fields({{"If-None-Match", "*"}}).present_ids()));
 }
 
 // RFC 9110 section 15.4.5.

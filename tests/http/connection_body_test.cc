@@ -37,7 +37,7 @@ TEST(RequestBody, NothingIsDeliveredUnasked) {
   h.on_request_ = [](Seen& seen) { seen.on_body = [](Seen&) {}; };
   h.send(post("Content-Length: 100000\r\n", std::string(50000, 'x')));
   EXPECT_EQ(h.last().pieces, 0);
-  EXPECT_EQ(*h.last().exchange->request_length(), 100000U);
+  EXPECT_EQ(*h.last().exchange->request_content_length(), 100000U);
   h.last().exchange->read_body();
   EXPECT_EQ(h.last().pieces, 0) << "not inside the call";
   h.turn();
@@ -253,7 +253,7 @@ TEST(Pace, AClientThatTakesTooLittleIsCutExceptFromAnEventStream) {
   for (const bool is_event_stream : {false, true}) {
     ConnectionHarness h(limits, 1000);
     h.on_request_ = [&](Seen& seen) {
-      ResponseStart start;
+      OutgoingResponseHead start;
       start.is_event_stream = is_event_stream;
       seen.exchange->send_head(start);
       seen.exchange->send_body(SharedBytes::copy_of(std::string(100'000, 'x')));
@@ -266,8 +266,8 @@ TEST(Pace, AClientThatTakesTooLittleIsCutExceptFromAnEventStream) {
       h.turn();
     }
     EXPECT_EQ(h.open(), is_event_stream);
-    using Timeouts = std::vector<ConnectionHost::SilentTimeout>;
-    EXPECT_EQ(h.silent_, is_event_stream ? Timeouts() : Timeouts{ConnectionHost::SilentTimeout::kWriteRate});
+    using Timeouts = std::vector<ConnectionHost::TimeoutKind>;
+    EXPECT_EQ(h.silent_, is_event_stream ? Timeouts() : Timeouts{ConnectionHost::TimeoutKind::kWriteRate});
   }
 }
 

@@ -49,14 +49,14 @@ struct Seen final : ExchangeHandler {
     closed = true;
     completed = whole;
     sent = exchange->bytes_sent();
-    received = exchange->take_bytes_received();
+    received = exchange->collect_received_byte_count();
     exchange = nullptr;
     if (when_closed) when_closed(*this);
   }
 
   // Answers 200 with a body of known length.
   void answer(std::string_view text, std::string_view block = {}) {
-    ResponseStart start;
+    OutgoingResponseHead start;
     const std::string_view blocks[] = {block};
     start.blocks = blocks;
     start.has_length = true;
@@ -84,7 +84,7 @@ class ConnectionHarness final : public ConnectionHost {
  public:
   explicit ConnectionHarness(const ServerLimits& limits = {}, std::size_t window_bytes = 1 << 20)
       : loop_(EventLoop::create(clock_).value()) {
-    auto [server, client] = memory_stream_pair(*loop_, window_bytes);
+    auto [server, client] = make_memory_stream_pair(*loop_, window_bytes);
     client_ = std::move(client);
     connection_ = ServerConnection::create(*loop_, std::move(server), limits, *this);
     turn();
@@ -147,9 +147,9 @@ class ConnectionHarness final : public ConnectionHost {
     page_ = "refused: " + std::string(bad.reason);
     return page_;
   }
-  void on_silent_timeout(SilentTimeout timeout) override { silent_.push_back(timeout); }
+  void on_timeout_without_response(TimeoutKind timeout) override { silent_.push_back(timeout); }
   void on_connection_closed(ServerConnection& connection) override {
-    received_ += connection.take_bytes_received();
+    received_ += connection.collect_received_byte_count();
     if (&connection == connection_.get()) connection_.reset();
     ++closed_;
   }
@@ -160,7 +160,7 @@ class ConnectionHarness final : public ConnectionHost {
   std::unique_ptr<ServerConnection> connection_;
   std::vector<std::unique_ptr<Seen>> seen_;
   std::vector<std::string> refused_;
-  std::vector<SilentTimeout> silent_;
+  std::vector<TimeoutKind> silent_;
   std::uint64_t received_ = 0;  // by connections that are closed
   std::string page_;
   std::function<void(Seen&)> on_request_ = [](Seen& seen) { seen.answer("hello"); };

@@ -22,7 +22,7 @@ TEST(Deadline, AnIdleConnectionIsClosedSilently) {
   EXPECT_FALSE(h.open());
   EXPECT_EQ(h.receive(), "");
   EXPECT_TRUE(h.ended());
-  EXPECT_EQ(h.silent_, std::vector{ConnectionHost::SilentTimeout::kIdle});
+  EXPECT_EQ(h.silent_, std::vector{ConnectionHost::TimeoutKind::kIdle});
 }
 
 // Each byte is told once: to whoever asks during its request, or at the end of the connection.
@@ -93,7 +93,7 @@ TEST(Deadline, AClientThatDoesNotReadIsCutOff) {
   EXPECT_FALSE(h.open());
   EXPECT_FALSE(h.last().completed);
   EXPECT_TRUE(h.reset());
-  EXPECT_EQ(h.silent_, std::vector{ConnectionHost::SilentTimeout::kWrite});
+  EXPECT_EQ(h.silent_, std::vector{ConnectionHost::TimeoutKind::kWrite});
 }
 
 // The sender hears of it, may have back what it has sent, and sends that again when the client goes on.
@@ -105,7 +105,7 @@ TEST(Stalled, ASenderTakesBackWhatItHasFinished) {
   h.on_request_ = [&](Seen& seen) {
     seen.when_stalled = [&](Seen& stalled, std::int64_t ms) {
       still_ms.push_back(ms);
-      if (taken == 0) taken = stalled.exchange->withdraw_body_bytes(15'000);
+      if (taken == 0) taken = stalled.exchange->withdraw_unsent_body(15'000);
     };
     seen.when_drained = [&](Seen& drained) {
       drained.exchange->send_body(SharedBytes::copy_of(std::string(taken, 'b')));

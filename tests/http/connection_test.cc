@@ -221,7 +221,7 @@ TEST(Connection, CloseAfterEndsTheConnectionBehindTheAnswer) {
 TEST(Connection, InformationalAnswersGoToHttp11Only) {
   ConnectionHarness h;
   h.on_request_ = [](Seen& seen) {
-    seen.exchange->send_informational(103, "Link: </x>\r\n");
+    seen.exchange->send_1xx_response(103, "Link: </x>\r\n");
     seen.answer("hello");
   };
   EXPECT_EQ(h.ask(kGet), "HTTP/1.1 103 Early Hints\r\nLink: </x>\r\n\r\n" + std::string(kHello));
@@ -261,12 +261,12 @@ TEST(Connection, UpgradeGivesTheStreamAndWhatCameEarly) {
   ConnectionHarness h;
   Exchange::Tunnel tunnel;
   h.on_request_ = [&](Seen& seen) {
-    ResponseStart start;
+    OutgoingResponseHead start;
     start.status = 101;
     const std::string_view blocks[] = {"Connection: upgrade\r\nUpgrade: x\r\n"};
     start.blocks = blocks;
     tunnel = seen.exchange->upgrade(start);
-    EXPECT_TRUE(seen.exchange->peer().valid());
+    EXPECT_TRUE(seen.exchange->peer_address().valid());
   };
   EXPECT_EQ(h.ask("GET / HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\nearly"),
             "HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n");

@@ -41,18 +41,18 @@ TEST(Cookies, WithoutThoseThatDoNotMatter) {
 
 TEST(Cookies, WhatTellsWhoAsks) {
   const Names ignored = {"_ga*"};
-  EXPECT_FALSE(may_be_personal(fields({}), ignored));
-  EXPECT_FALSE(may_be_personal(fields({{"Cookie", "_ga=1"}}), ignored));
-  EXPECT_FALSE(may_be_personal(fields({{"Cookie", ""}}), ignored));
-  EXPECT_TRUE(may_be_personal(fields({{"Cookie", "_ga=1"}}), {}));
-  EXPECT_TRUE(may_be_personal(fields({{"Cookie", "_ga=1; sid=2"}}), ignored));
-  EXPECT_TRUE(may_be_personal(fields({{"Authorization", "Basic x"}}), ignored));
+  EXPECT_FALSE(may_be_personalized(fields({}), ignored));
+  EXPECT_FALSE(may_be_personalized(fields({{"Cookie", "_ga=1"}}), ignored));
+  EXPECT_FALSE(may_be_personalized(fields({{"Cookie", ""}}), ignored));
+  EXPECT_TRUE(may_be_personalized(fields({{"Cookie", "_ga=1"}}), {}));
+  EXPECT_TRUE(may_be_personalized(fields({{"Cookie", "_ga=1; sid=2"}}), ignored));
+  EXPECT_TRUE(may_be_personalized(fields({{"Authorization", "Basic x"}}), ignored));
 }
 
 TEST(Cookies, OtherCredentialsByTheirNames) {
   for (const char* name : {"X-Api-Key", "PRIVATE-TOKEN", "X-Auth-User", "x-apikey", "X-Session-Id"})
-    EXPECT_TRUE(has_token_header(fields({{"Accept", "*/*"}, {name, "1"}}))) << name;
-  EXPECT_FALSE(has_token_header(
+    EXPECT_TRUE(has_credential_like_header(fields({{"Accept", "*/*"}, {name, "1"}}))) << name;
+  EXPECT_FALSE(has_credential_like_header(
       fields({{"Accept", "*/*"}, {"X-Requested-With", "token"}, {"Sec-Fetch-Mode", "cors"}})));
 }
 

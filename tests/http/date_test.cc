@@ -112,12 +112,12 @@ TEST(HttpDate, RoundTrip) {
 }
 
 TEST(DateCache, ChangesWithTheSecond) {
-  DateCache cache;
-  EXPECT_EQ(cache.formatted(784111777), "Sun, 06 Nov 1994 08:49:37 GMT");
-  EXPECT_EQ(cache.formatted(784111777), "Sun, 06 Nov 1994 08:49:37 GMT");
-  EXPECT_EQ(cache.formatted(784111778), "Sun, 06 Nov 1994 08:49:38 GMT");
-  DateCache fresh;
-  EXPECT_EQ(fresh.formatted(-1), "Wed, 31 Dec 1969 23:59:59 GMT");
+  HttpDateCache cache;
+  EXPECT_EQ(cache.formatted_date(784111777), "Sun, 06 Nov 1994 08:49:37 GMT");
+  EXPECT_EQ(cache.formatted_date(784111777), "Sun, 06 Nov 1994 08:49:37 GMT");
+  EXPECT_EQ(cache.formatted_date(784111778), "Sun, 06 Nov 1994 08:49:38 GMT");
+  HttpDateCache fresh;
+  EXPECT_EQ(fresh.formatted_date(-1), "Wed, 31 Dec 1969 23:59:59 GMT");
 }
 
 }  // namespace

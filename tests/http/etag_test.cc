@@ -33,8 +33,8 @@ TEST(EntityTag, Comparison) {
       {"\"1\"", "\"1\"", true, true},
   };
   for (const MatchCase& c : kCases) {
-    EXPECT_EQ(strong_match(*parse_etag(c.a), *parse_etag(c.b)), c.strong) << c.a << " " << c.b;
-    EXPECT_EQ(weak_match(*parse_etag(c.a), *parse_etag(c.b)), c.weak) << c.a << " " << c.b;
+    EXPECT_EQ(is_strong_match(*parse_etag(c.a), *parse_etag(c.b)), c.strong) << c.a << " " << c.b;
+    EXPECT_EQ(is_weak_match(*parse_etag(c.a), *parse_etag(c.b)), c.weak) << c.a << " " << c.b;
   }
 }
 

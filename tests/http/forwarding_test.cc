@@ -9,8 +9,8 @@ namespace {
 
 const ForwardedClientInfo kFacts = {"192.0.2.7", "https", "example.test:8443", "id-1"};
 
-std::string to_origin(Lines lines, const ForwardPolicy& policy = {},
-                      const ForwardedClientInfo& facts = kFacts, const FieldSet& without = {}) {
+std::string to_origin(Lines lines, const ForwardingHeaderPolicy& policy = {},
+                      const ForwardedClientInfo& facts = kFacts, const FieldIdSet& without = {}) {
   std::string block;
   append_origin_request_fields(get(lines), policy, facts, without, block);
   return block;
@@ -24,7 +24,7 @@ TEST(ToOrigin, OwnFields) {
       "Forwarded: for=192.0.2.7;host=\"example.test:8443\";proto=https\r\n"
       "X-Forwarded-For: 192.0.2.7\r\nX-Forwarded-Proto: https\r\nX-Forwarded-Host: example.test:8443\r\n"
       "X-Forwarded-Port: 8443\r\nCDN-Loop: meridian\r\nX-Request-ID: id-1\r\n");
-  ForwardPolicy bare;
+  ForwardingHeaderPolicy bare;
   bare.forwarded = bare.x_forwarded = false;
   EXPECT_EQ(
       to_origin({{"Via", "1.0 x"}, {"Via", "2 y"}, {"CDN-Loop", "z; q=1"}, {"X-Request-ID", "theirs"}}, bare),
@@ -36,7 +36,7 @@ TEST(ToOrigin, OwnFields) {
 
 // What a client may set and the key does not hold must not reach the origin.
 TEST(ToOrigin, UntrustedFamilyIsDropped) {
-  ForwardPolicy bare;
+  ForwardingHeaderPolicy bare;
   bare.forwarded = bare.x_forwarded = false;
   const std::string block = to_origin({{"X-Forwarded-For", "evil"},
                                        {"X-Forwarded-Host", "evil"},
@@ -59,7 +59,7 @@ TEST(ToOrigin, UntrustedFamilyIsDropped) {
 
 // Where nobody else gets the answer, a client may ask for another method than its own.
 TEST(ToOrigin, AnotherMethodReachesTheOriginWithoutTheCache) {
-  ForwardPolicy alone;
+  ForwardingHeaderPolicy alone;
   alone.for_cache = alone.forwarded = alone.x_forwarded = false;
   const std::string block = to_origin({{"X-HTTP-Method-Override", "DELETE"},
                                        {"x-http-method", "MERGE"},
@@ -73,7 +73,7 @@ TEST(ToOrigin, AnotherMethodReachesTheOriginWithoutTheCache) {
 }
 
 TEST(ToOrigin, TrustedProxyIsAddedTo) {
-  ForwardPolicy policy;
+  ForwardingHeaderPolicy policy;
   policy.trusted_client = true;
   EXPECT_EQ(to_origin({{"X-Forwarded-For", "203.0.113.9"},
                        {"X-Forwarded-Proto", "http"},
@@ -97,7 +97,7 @@ TEST(ToOrigin, TrustedProxyIsAddedTo) {
 }
 
 TEST(ToOrigin, Port) {
-  ForwardPolicy policy;
+  ForwardingHeaderPolicy policy;
   policy.forwarded = false;
   const auto port = [&](std::string_view scheme, std::string_view host) {
     const std::string block = to_origin({}, policy, {"192.0.2.7", scheme, host, ""});
@@ -131,7 +131,7 @@ TEST(ToClient, ResponseFields) {
                                                {"B", "2"},
                                                {"C", "3"}}),
                                 "meridian", "Sun, 06 Nov 1994 08:49:37 GMT",
-                                FieldNames(std::vector<std::string>{"b"}), block);
+                                FieldNameSet(std::vector<std::string>{"b"}), block);
   EXPECT_EQ(block,
             "CDN-Cache-Control: max-age=2\r\nCache-Status: up; hit\r\nC: 3\r\n"
             "Date: Sun, 06 Nov 1994 08:49:37 GMT\r\nVia: 1.1 meridian\r\n");
@@ -143,15 +143,15 @@ TEST(ToClient, ResponseFields) {
 
 TEST(ToClient, Age) {
   char out[32];
-  EXPECT_EQ(write_age(0, out), "Age: 0\r\n");
-  EXPECT_EQ(write_age(2147483648, out), "Age: 2147483648\r\n");
-  EXPECT_EQ(write_age(-5, out), "Age: 0\r\n");
-  EXPECT_EQ(write_age(INT64_MAX, out), "Age: 9223372036854775807\r\n");
+  EXPECT_EQ(write_age_header(0, out), "Age: 0\r\n");
+  EXPECT_EQ(write_age_header(2147483648, out), "Age: 2147483648\r\n");
+  EXPECT_EQ(write_age_header(-5, out), "Age: 0\r\n");
+  EXPECT_EQ(write_age_header(INT64_MAX, out), "Age: 9223372036854775807\r\n");
 }
 
 // RFC 9110 section 7.6.2.
 TEST(MaxForwards, CountsDown) {
-  using Action = MaxForwards::Action;
+  using Action = MaxForwardsDecision::Action;
   EXPECT_EQ(evaluate_max_forwards(request("TRACE", {{"Max-Forwards", "0"}})).action, Action::kAnswer);
   EXPECT_EQ(evaluate_max_forwards(request("OPTIONS", {{"Max-Forwards", "5"}})).next, 4U);
   EXPECT_EQ(evaluate_max_forwards(request("OPTIONS", {{"Max-Forwards", "5"}})).action, Action::kForwardLess);

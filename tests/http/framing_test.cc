@@ -8,12 +8,12 @@
 namespace meridian::http {
 namespace {
 
-using Kind = Framing::Kind;
+using Kind = MessageFraming::Kind;
 
 struct Outcome {
   std::string_view reason;  // when bad
   int status = 0;
-  Framing framing;
+  MessageFraming framing;
 };
 
 Outcome of_request(const std::string& fields, const std::string& version = "1.1") {
@@ -21,7 +21,7 @@ Outcome of_request(const std::string& fields, const std::string& version = "1.1"
   RequestHead head;
   EXPECT_EQ(parse_request_head(bytes, {}, head).state, ParseState::kDone) << bytes;
   Outcome outcome;
-  const ParseResult result = request_framing(head, outcome.framing);
+  const ParseResult result = parse_request_framing(head, outcome.framing);
   if (result.state == ParseState::kBad) outcome.reason = result.reason, outcome.status = result.status;
   return outcome;
 }
@@ -31,7 +31,7 @@ Outcome of_response(const std::string& start, const std::string& fields, bool to
   ResponseHead head;
   EXPECT_EQ(parse_response_head(bytes, {}, head).state, ParseState::kDone) << bytes;
   Outcome outcome;
-  const ParseResult result = response_framing(head, to_head, outcome.framing);
+  const ParseResult result = parse_response_framing(head, to_head, outcome.framing);
   if (result.state == ParseState::kBad) outcome.reason = result.reason, outcome.status = result.status;
   return outcome;
 }

@@ -25,7 +25,7 @@ FreshnessPolicy guesses() {
 Freshness fresh(int status, const FieldList& list, const FreshnessPolicy& policy = guesses()) {
   ResponseHead head = response(status);
   head.fields = list;
-  return compute_freshness(head, response_directives(head.fields), kNow, policy);
+  return compute_freshness(head, parse_response_directives(head.fields), kNow, policy);
 }
 
 // RFC 9111 section 4.2.1: the order of sources.
@@ -161,16 +161,16 @@ TEST(Age, CorrectedInitialAge) {
   const std::string now = at(0);
   const std::string past = at(-30);
   const std::string future = at(30);
-  EXPECT_EQ(initial_age(fields({{"Date", now}}), kNow, 0), 0);
-  EXPECT_EQ(initial_age(fields({{"Date", past}}), kNow, 0), 30);
-  EXPECT_EQ(initial_age(fields({{"Date", future}}), kNow, 0), 0);
-  EXPECT_EQ(initial_age(fields({{"Date", future}, {"Age", "15"}}), kNow, 0), 15);
-  EXPECT_EQ(initial_age(fields({{"Date", past}, {"Age", "15"}}), kNow, 0), 30);
-  EXPECT_EQ(initial_age(fields({{"Date", now}, {"Age", "15"}}), kNow, 4999), 19);
-  EXPECT_EQ(initial_age(fields({{"Date", now}}), kNow, 5000), 5);
-  EXPECT_EQ(initial_age({}, kNow, -1), 0);
-  EXPECT_EQ(initial_age(fields({{"Date", "bad"}}), kNow, 0), 0);
-  EXPECT_EQ(initial_age(fields({{"Age", "2147483648"}}), kNow, 60'000), kMaxDeltaSeconds);
+  EXPECT_EQ(corrected_initial_age(fields({{"Date", now}}), kNow, 0), 0);
+  EXPECT_EQ(corrected_initial_age(fields({{"Date", past}}), kNow, 0), 30);
+  EXPECT_EQ(corrected_initial_age(fields({{"Date", future}}), kNow, 0), 0);
+  EXPECT_EQ(corrected_initial_age(fields({{"Date", future}, {"Age", "15"}}), kNow, 0), 15);
+  EXPECT_EQ(corrected_initial_age(fields({{"Date", past}, {"Age", "15"}}), kNow, 0), 30);
+  EXPECT_EQ(corrected_initial_age(fields({{"Date", now}, {"Age", "15"}}), kNow, 4999), 19);
+  EXPECT_EQ(corrected_initial_age(fields({{"Date", now}}), kNow, 5000), 5);
+  EXPECT_EQ(corrected_initial_age({}, kNow, -1), 0);
+  EXPECT_EQ(corrected_initial_age(fields({{"Date", "bad"}}), kNow, 0), 0);
+  EXPECT_EQ(corrected_initial_age(fields({{"Age", "2147483648"}}), kNow, 60'000), kMaxDeltaSeconds);
 }
 
 }  // namespace

@@ -7,9 +7,9 @@
 namespace meridian::http {
 namespace {
 
-std::string passed(Lines lines, const FieldSet& without = {}, const std::vector<std::string>& names = {}) {
+std::string passed(Lines lines, const FieldIdSet& without = {}, const std::vector<std::string>& names = {}) {
   std::string block;
-  append_end_to_end(fields(lines), without, names, block);
+  append_end_to_end_fields(fields(lines), without, names, block);
   return block;
 }
 

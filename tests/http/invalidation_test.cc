@@ -12,33 +12,33 @@ using Keys = std::vector<std::string>;
 // RFC 9111 section 4.4.
 TEST(Invalidation, MethodsAndStatuses) {
   for (std::string_view method : {"POST", "PUT", "DELETE", "PATCH", "M-SEARCH"}) {
-    EXPECT_TRUE(invalidates_cache(parse_method(method), 200)) << method;
-    EXPECT_TRUE(invalidates_cache(parse_method(method), 303)) << method;
-    EXPECT_FALSE(invalidates_cache(parse_method(method), 500)) << method;
-    EXPECT_FALSE(invalidates_cache(parse_method(method), 404)) << method;
-    EXPECT_FALSE(invalidates_cache(parse_method(method), 100)) << method;
+    EXPECT_TRUE(should_invalidate_cache(parse_method(method), 200)) << method;
+    EXPECT_TRUE(should_invalidate_cache(parse_method(method), 303)) << method;
+    EXPECT_FALSE(should_invalidate_cache(parse_method(method), 500)) << method;
+    EXPECT_FALSE(should_invalidate_cache(parse_method(method), 404)) << method;
+    EXPECT_FALSE(should_invalidate_cache(parse_method(method), 100)) << method;
   }
   for (std::string_view method : {"GET", "HEAD", "OPTIONS", "TRACE"}) {
-    EXPECT_FALSE(invalidates_cache(parse_method(method), 200)) << method;
+    EXPECT_FALSE(should_invalidate_cache(parse_method(method), 200)) << method;
   }
 }
 
 TEST(Invalidation, Keys) {
-  EXPECT_EQ(invalidated_keys(request("POST"), response(200), {}), Keys{"http://example.test/a"});
-  EXPECT_EQ(invalidated_keys(request("POST"), response(500, {{"Location", "/b"}}), {}), Keys{});
+  EXPECT_EQ(cache_keys_to_invalidate(request("POST"), response(200), {}), Keys{"http://example.test/a"});
+  EXPECT_EQ(cache_keys_to_invalidate(request("POST"), response(500, {{"Location", "/b"}}), {}), Keys{});
   EXPECT_EQ(
-      invalidated_keys(request("PUT"),
-                       response(201, {{"Location", "location_target"}, {"Content-Location", "/c?d"}}), {}),
+      cache_keys_to_invalidate(
+          request("PUT"), response(201, {{"Location", "location_target"}, {"Content-Location", "/c?d"}}), {}),
       (Keys{"http://example.test/a", "http://example.test/location_target", "http://example.test/c?d"}));
   EXPECT_EQ(
-      invalidated_keys(
+      cache_keys_to_invalidate(
           request("PUT"),
           response(200, {{"Location", "HTTP://Example.TEST:80/x/../b"}, {"Content-Location", "/a"}}), {}),
       (Keys{"http://example.test/a", "http://example.test/b"}));
   for (std::string_view elsewhere :
        {"http://other.test/b", "https://example.test/b", "http://example.test:81/b", "//other.test/b",
         "mailto:a", "/a%00", "http://user@example.test/b"}) {
-    EXPECT_EQ(invalidated_keys(request("POST"), response(200, {{"Location", elsewhere}}), {}),
+    EXPECT_EQ(cache_keys_to_invalidate(request("POST"), response(200, {{"Location", elsewhere}}), {}),
               Keys{"http://example.test/a"})
         << elsewhere;
   }
@@ -47,22 +47,24 @@ TEST(Invalidation, Keys) {
 // RFC 4918 sections 9.8 and 9.9.
 TEST(Invalidation, WhereWebDavBringsItTo) {
   for (std::string_view method : {"MOVE", "COPY"}) {
-    EXPECT_EQ(
-        invalidated_keys(request(method, {{"Destination", "http://example.test/b%2fc"}}), response(201), {}),
-        (Keys{"http://example.test/a", "http://example.test/b%2Fc"}));
-    EXPECT_EQ(invalidated_keys(request(method, {{"Destination", "http://other.test/b"}}), response(201), {}),
+    EXPECT_EQ(cache_keys_to_invalidate(request(method, {{"Destination", "http://example.test/b%2fc"}}),
+                                       response(201), {}),
+              (Keys{"http://example.test/a", "http://example.test/b%2Fc"}));
+    EXPECT_EQ(cache_keys_to_invalidate(request(method, {{"Destination", "http://other.test/b"}}),
+                                       response(201), {}),
               Keys{"http://example.test/a"});
-    EXPECT_EQ(invalidated_keys(request(method), response(204), {}), Keys{"http://example.test/a"});
+    EXPECT_EQ(cache_keys_to_invalidate(request(method), response(204), {}), Keys{"http://example.test/a"});
   }
-  EXPECT_EQ(invalidated_keys(request("PUT", {{"Destination", "/b"}}), response(201), {}),
+  EXPECT_EQ(cache_keys_to_invalidate(request("PUT", {{"Destination", "/b"}}), response(201), {}),
             Keys{"http://example.test/a"});
 }
 
 TEST(Invalidation, ByTheSitesKeys) {
   UriPolicy policy;
   policy.drop_query = true;
-  EXPECT_EQ(invalidated_keys(request("POST", {}, "/a?b"), response(200, {{"Location", "/c?d"}}), policy),
-            (Keys{"http://example.test/a", "http://example.test/c"}));
+  EXPECT_EQ(
+      cache_keys_to_invalidate(request("POST", {}, "/a?b"), response(200, {{"Location", "/c?d"}}), policy),
+      (Keys{"http://example.test/a", "http://example.test/c"}));
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ using testing::IsEmpty;
 
 std::vector<std::string> hint_links_of(std::string_view value) {
   std::vector<std::string_view> found;
-  find_hint_links(value, found);
+  find_early_hint_links(value, found);
   return {found.begin(), found.end()};
 }
 

@@ -9,7 +9,7 @@ namespace {
 
 std::string merged(Lines stored, Lines update, const std::vector<std::string>& strip = {}) {
   std::string block;
-  merge_fields(fields(stored), fields(update), strip, block);
+  merge_updated_headers(fields(stored), fields(update), strip, block);
   return block;
 }
 
@@ -69,7 +69,7 @@ TEST(Select, ByValidators) {
   };
   int number = 0;
   for (const SelectCase& c : cases) {
-    EXPECT_EQ(matches_not_modified(fields(c.update), c.stored, c.only, kNow), c.selected)
+    EXPECT_EQ(is_304_for_stored_response(fields(c.update), c.stored, c.only, kNow), c.selected)
         << "case " << number;
     ++number;
   }

@@ -66,8 +66,8 @@ TEST(Method, NamesAndProperties) {
   EXPECT_EQ(parse_method("GET"), Method::kGet);
   EXPECT_EQ(parse_method("get"), Method::kOther);
   EXPECT_EQ(parse_method("PURGE"), Method::kPurge);
-  EXPECT_TRUE(is_safe(Method::kTrace));
-  EXPECT_FALSE(is_safe(Method::kOther));
+  EXPECT_TRUE(is_safe_method(Method::kTrace));
+  EXPECT_FALSE(is_safe_method(Method::kOther));
   EXPECT_TRUE(is_idempotent(Method::kDelete));
   EXPECT_FALSE(is_idempotent(Method::kPost));
   EXPECT_FALSE(is_idempotent(Method::kPatch));
@@ -77,7 +77,7 @@ TEST(OwnedHead, HoldsItsOwnBytes) {
   auto bytes = std::make_unique<std::string>("GET /x HTTP/1.1\r\nHost: a\r\nx-y: z\r\naccept: q\r\n\r\n");
   RequestHead head;
   ASSERT_EQ(parse_request_head(*bytes, {}, head).state, ParseState::kDone);
-  const OwnedRequest owned(head);
+  const OwnedRequestHead owned(head);
   bytes->assign(bytes->size(), '#');
   bytes.reset();
   EXPECT_EQ(owned.head().method_name, "GET");
@@ -105,13 +105,13 @@ TEST(Block, AppendsAndParses) {
 // RFC 9110 section 5.6.1.
 TEST(Lists, MembersAreTrimmedAndQuotedStringsKeptWhole) {
   std::vector<std::string_view> members;
-  for_each_member(", a ,,\t\"b, \\\" c\" ,d", [&](std::string_view member) {
+  for_each_list_member(", a ,,\t\"b, \\\" c\" ,d", [&](std::string_view member) {
     members.push_back(member);
     return true;
   });
   EXPECT_EQ(members, (std::vector<std::string_view>{"a", "\"b, \\\" c\"", "d"}));
   members.clear();
-  for_each_member("a=\"b,c\"d, e, \"f, g", [&](std::string_view member) {
+  for_each_list_member("a=\"b,c\"d, e, \"f, g", [&](std::string_view member) {
     members.push_back(member);
     return true;
   });
@@ -135,11 +135,12 @@ TEST(Grammar, TokensAndValues) {
 
 TEST(BadMessage, EveryReasonHasItsOwnTokenAndAnErrorStatus) {
   for (std::size_t i = 0; i < kBadMessageCount; ++i) {
-    const auto reason = static_cast<BadMessage>(i);
-    EXPECT_TRUE(is_token(token_of(reason)));
-    EXPECT_GE(status_of(reason), 400);
-    EXPECT_FALSE(explanation_of(reason).empty());
-    for (std::size_t j = 0; j < i; ++j) EXPECT_NE(token_of(static_cast<BadMessage>(j)), token_of(reason));
+    const auto reason = static_cast<BadMessageReason>(i);
+    EXPECT_TRUE(is_token(bad_message_name(reason)));
+    EXPECT_GE(bad_message_status(reason), 400);
+    EXPECT_FALSE(bad_message_explanation(reason).empty());
+    for (std::size_t j = 0; j < i; ++j)
+      EXPECT_NE(bad_message_name(static_cast<BadMessageReason>(j)), bad_message_name(reason));
   }
 }
 

@@ -30,8 +30,8 @@ class PageServerTest : public testing::Test {
   PageServer server_{*loop_, *ListenSocket::open(*SocketAddress::parse("127.0.0.1:0")), *registry_,
                      [this](const RequestHead& head) {
                        ++asked_;
-                       if (head.path == "/metrics") return Page{.is_metrics = true};
-                       return head.path == "/good" ? Page{.text = text_}
+                       if (head.path == "/metrics") return BufferedResponse{.is_metrics = true};
+                       return head.path == "/good" ? BufferedResponse{.text = text_}
                                                    : method_not_allowed({.text = "no\n"}, "GET");
                      }};
 };
@@ -78,7 +78,7 @@ TEST_F(PageServerTest, AfterAHandOverOnlyTheOtherOneAnswers) {
   kept->send("GET /good HTTP/1.1\r\nHost: a\r\n\r\n");
   ASSERT_TRUE(meridian::test::drive(*loop_, [&] { return kept->received().ends_with("well\n"); }));
   PageServer successor(*loop_, *ListenSocket::adopt(::fcntl(server_.socket().fd(), F_DUPFD_CLOEXEC, 0)),
-                       *registry_, [](const RequestHead&) { return Page{.text = "newer\n"}; });
+                       *registry_, [](const RequestHead&) { return BufferedResponse{.text = "newer\n"}; });
   server_.stop_and_drain();
   EXPECT_TRUE(meridian::test::drive(*loop_, [&] { return kept->ended(); }));
   for (int i = 0; i < 20; ++i) {

@@ -187,8 +187,8 @@ TEST(Combine, NeedsAStrongValidator) {
   };
   int number = 0;
   for (const CombineCase& c : cases) {
-    EXPECT_EQ(may_combine_ranges(fields(c.a), fields(c.b)), c.together) << "case " << number;
-    EXPECT_EQ(may_combine_ranges(fields(c.b), fields(c.a)), c.together) << "case " << number;
+    EXPECT_EQ(can_combine_partial_responses(fields(c.a), fields(c.b)), c.together) << "case " << number;
+    EXPECT_EQ(can_combine_partial_responses(fields(c.b), fields(c.a)), c.together) << "case " << number;
     ++number;
   }
 }

@@ -204,10 +204,10 @@ TEST(RequestParser, EveryByteOfAHostCounts) {
         const char c = name[at] = static_cast<char>(byte);
         if (c == ':') continue;  // begins a port
         const bool is_good = c == '.' ? at > 0 : is_letter(c) || is_digit(c) || c == '-' || c == '_';
-        EXPECT_EQ(is_authority(name), is_good) << name;
+        EXPECT_EQ(is_valid_authority(name), is_good) << name;
       }
       name[at] = name[at > 0 ? at - 1 : 0] = '.';
-      EXPECT_FALSE(is_authority(name)) << name;
+      EXPECT_FALSE(is_valid_authority(name)) << name;
     }
   }
 }

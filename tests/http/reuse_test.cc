@@ -7,7 +7,7 @@
 namespace meridian::http {
 namespace {
 
-using Verdict = ReuseDecision::Action;
+using Verdict = CacheReuseDecision::Action;
 constexpr std::int64_t kStored = 1'763'700'000;
 
 StoredFreshness stored(std::uint32_t lifetime_s, unsigned flags = 0, std::uint32_t initial_age_s = 0) {
@@ -28,7 +28,7 @@ struct RequestCase {
 
 // RFC 9111 section 5.2.1, against a lifetime of 100 seconds.
 TEST(Reuse, RequestDirectives) {
-  using enum ReuseDecision::Action;
+  using enum CacheReuseDecision::Action;
   static constexpr RequestCase kCases[] = {
       {"", 0, kFresh, MissReason::kNone},
       {"", 99, kFresh, MissReason::kNone},
@@ -51,7 +51,7 @@ TEST(Reuse, RequestDirectives) {
   for (const RequestCase& c : kCases) {
     const FieldList request =
         c.cache_control.empty() ? FieldList() : fields({{"Cache-Control", c.cache_control}});
-    const ReuseDecision r = decide_reuse(stored(100), request, kStored + c.elapsed_s, {});
+    const CacheReuseDecision r = decide_cache_reuse(stored(100), request, kStored + c.elapsed_s, {});
     EXPECT_EQ(r.action, c.verdict) << c.cache_control << " at " << c.elapsed_s;
     EXPECT_EQ(r.reason, c.reason) << c.cache_control << " at " << c.elapsed_s;
     EXPECT_EQ(r.age_s, c.elapsed_s);
@@ -60,30 +60,30 @@ TEST(Reuse, RequestDirectives) {
 }
 
 TEST(Reuse, PragmaAndPolicy) {
-  EXPECT_EQ(decide_reuse(stored(100), fields({{"Pragma", "no-cache"}}), kStored, {}).action,
+  EXPECT_EQ(decide_cache_reuse(stored(100), fields({{"Pragma", "no-cache"}}), kStored, {}).action,
             Verdict::kValidate);
-  ReusePolicy deaf;
+  CacheReusePolicy deaf;
   deaf.honour_request = false;
-  EXPECT_EQ(decide_reuse(stored(100), fields({{"Pragma", "no-cache"}}), kStored, deaf).action,
+  EXPECT_EQ(decide_cache_reuse(stored(100), fields({{"Pragma", "no-cache"}}), kStored, deaf).action,
             Verdict::kFresh);
   const FieldList oic = fields({{"Cache-Control", "only-if-cached"}});
-  EXPECT_EQ(decide_reuse(stored(100), oic, kStored + 200, deaf).action, Verdict::kValidate);
-  EXPECT_TRUE(wants_only_if_cached(oic, {}));
-  EXPECT_FALSE(wants_only_if_cached(oic, deaf));
-  EXPECT_FALSE(wants_only_if_cached({}, {}));
+  EXPECT_EQ(decide_cache_reuse(stored(100), oic, kStored + 200, deaf).action, Verdict::kValidate);
+  EXPECT_TRUE(is_only_if_cached(oic, {}));
+  EXPECT_FALSE(is_only_if_cached(oic, deaf));
+  EXPECT_FALSE(is_only_if_cached({}, {}));
 }
 
 // RFC 9111 section 5.2.2.4: no-cache is validated however fresh, and never served stale.
 TEST(Reuse, NoCache) {
-  const ReuseDecision r = decide_reuse(stored(100, kStoredNoCache), {}, kStored, {});
+  const CacheReuseDecision r = decide_cache_reuse(stored(100, kStoredNoCache), {}, kStored, {});
   EXPECT_EQ(r.action, Verdict::kValidate);
   EXPECT_EQ(r.reason, MissReason::kNoCache);
   EXPECT_FALSE(r.stale_if_error);
-  ReusePolicy generous;
+  CacheReusePolicy generous;
   generous.stale_if_error_s = 1000;
-  EXPECT_FALSE(decide_reuse(stored(100, kStoredNoCache), {}, kStored, generous).stale_if_error);
+  EXPECT_FALSE(decide_cache_reuse(stored(100, kStoredNoCache), {}, kStored, generous).stale_if_error);
   EXPECT_FALSE(
-      decide_reuse(stored(100, kStoredNoCache), fields({{"Cache-Control", "max-stale"}}), kStored, {})
+      decide_cache_reuse(stored(100, kStoredNoCache), fields({{"Cache-Control", "max-stale"}}), kStored, {})
           .can_serve());
 }
 
@@ -113,16 +113,16 @@ TEST(Reuse, StaleWhileRevalidate) {
   for (const StaleCase& c : kCases) {
     StoredFreshness times = stored(100, c.flags);
     times.stale_revalidate_s = c.said_s;
-    ReusePolicy policy;
+    CacheReusePolicy policy;
     policy.stale_while_revalidate_s = c.policy_s;
-    const ReuseDecision r = decide_reuse(times, {}, kStored + 100 + c.staleness_s, policy);
+    const CacheReuseDecision r = decide_cache_reuse(times, {}, kStored + 100 + c.staleness_s, policy);
     EXPECT_EQ(r.action == Verdict::kStaleWhileRevalidate, c.allowed) << c.flags << " " << c.staleness_s;
     EXPECT_EQ(r.can_serve(), c.allowed);
   }
   StoredFreshness times = stored(100, kSaid);
   times.stale_revalidate_s = 1000;
   const FieldList choosy = fields({{"Cache-Control", "max-age=5000"}});
-  EXPECT_EQ(decide_reuse(times, choosy, kStored + 200, {}).action, Verdict::kValidate)
+  EXPECT_EQ(decide_cache_reuse(times, choosy, kStored + 200, {}).action, Verdict::kValidate)
       << "a client that names an age takes nothing stale (section 5.2.1.1)";
 }
 
@@ -145,9 +145,9 @@ TEST(Reuse, StaleIfError) {
   for (const StaleCase& c : kCases) {
     StoredFreshness times = stored(100, c.flags);
     times.stale_error_s = c.said_s;
-    ReusePolicy policy;
+    CacheReusePolicy policy;
     policy.stale_if_error_s = c.policy_s;
-    const ReuseDecision r = decide_reuse(times, {}, kStored + 100 + c.staleness_s, policy);
+    const CacheReuseDecision r = decide_cache_reuse(times, {}, kStored + 100 + c.staleness_s, policy);
     EXPECT_EQ(r.action, Verdict::kValidate);
     EXPECT_EQ(r.stale_if_error, c.allowed) << c.flags << " " << c.staleness_s;
   }
@@ -155,27 +155,28 @@ TEST(Reuse, StaleIfError) {
 
 TEST(Reuse, ClientAsksForStaleIfError) {
   const FieldList asks = fields({{"Cache-Control", "stale-if-error=10"}});
-  ReusePolicy policy;
+  CacheReusePolicy policy;
   policy.stale_if_error_s = 1000;
-  EXPECT_TRUE(decide_reuse(stored(100), asks, kStored + 110, policy).stale_if_error);
-  EXPECT_FALSE(decide_reuse(stored(100), asks, kStored + 111, policy).stale_if_error);
-  EXPECT_FALSE(decide_reuse(stored(100, kStoredMustRevalidate), asks, kStored + 105, policy).stale_if_error);
-  EXPECT_TRUE(
-      decide_reuse(stored(100), fields({{"Cache-Control", "no-cache"}}), kStored + 5, {}).stale_if_error)
+  EXPECT_TRUE(decide_cache_reuse(stored(100), asks, kStored + 110, policy).stale_if_error);
+  EXPECT_FALSE(decide_cache_reuse(stored(100), asks, kStored + 111, policy).stale_if_error);
+  EXPECT_FALSE(
+      decide_cache_reuse(stored(100, kStoredMustRevalidate), asks, kStored + 105, policy).stale_if_error);
+  EXPECT_TRUE(decide_cache_reuse(stored(100), fields({{"Cache-Control", "no-cache"}}), kStored + 5, {})
+                  .stale_if_error)
       << "fresh, only the client wished for a newer one";
 }
 
 // RFC 9111 section 4.2.3.
 TEST(Reuse, InitialAgeCounts) {
-  EXPECT_EQ(decide_reuse(stored(3600, 0, 7200), {}, kStored, {}).action, Verdict::kValidate);
-  EXPECT_EQ(decide_reuse(stored(3600, 0, 3599), {}, kStored, {}).ttl_s, 1);
-  EXPECT_EQ(decide_reuse(stored(1U << 31U, 0, 1U << 31U), {}, kStored, {}).action, Verdict::kValidate);
+  EXPECT_EQ(decide_cache_reuse(stored(3600, 0, 7200), {}, kStored, {}).action, Verdict::kValidate);
+  EXPECT_EQ(decide_cache_reuse(stored(3600, 0, 3599), {}, kStored, {}).ttl_s, 1);
+  EXPECT_EQ(decide_cache_reuse(stored(1U << 31U, 0, 1U << 31U), {}, kStored, {}).action, Verdict::kValidate);
 }
 
 TEST(Reuse, Words) {
   EXPECT_EQ(cache_status_fwd_token(MissReason::kNoCache), "stale");
-  EXPECT_EQ(token_of(MissReason::kHitForMiss), "hit-for-miss");
-  EXPECT_FALSE(explanation_of(MissReason::kPartial).empty());
+  EXPECT_EQ(bad_message_name(MissReason::kHitForMiss), "hit-for-miss");
+  EXPECT_FALSE(bad_message_explanation(MissReason::kPartial).empty());
 }
 
 TEST(Reuse, WhichFailuresMayBeHidden) {

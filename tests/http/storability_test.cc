@@ -17,8 +17,8 @@ StorePolicy widest() {
   return policy;
 }
 
-StoreDecision decide(const RequestHead& request, const ResponseHead& response,
-                     const StorePolicy& policy = widest(), bool has_body = false) {
+StorabilityDecision decide(const RequestHead& request, const ResponseHead& response,
+                           const StorePolicy& policy = widest(), bool has_body = false) {
   return decide_storability({request, response, has_body, kNow, 0}, policy);
 }
 
@@ -113,7 +113,8 @@ TEST(Storability, GetRules) {
   };
   int number = 0;
   for (const StorabilityCase& c : cases) {
-    EXPECT_EQ(token_of(decide(get(c.request), response(c.status, c.response)).reason), token_of(c.reason))
+    EXPECT_EQ(bad_message_name(decide(get(c.request), response(c.status, c.response)).reason),
+              bad_message_name(c.reason))
         << "case " << number << " status " << c.status;
     ++number;
   }
@@ -138,10 +139,10 @@ TEST(Storability, DefaultsKeepWhatIsMeantForAll) {
       {{}, 200, {{"Cache-Control", "public, max-age=86400"}, {"Set-Cookie", "sid=1"}}, kSetCookie},
   };
   for (const StorabilityCase& c : cases) {
-    const StoreDecision decision = decide(get(c.request), response(c.status, c.response), {});
-    EXPECT_EQ(token_of(decision.reason), token_of(c.reason)) << "case " << &c - cases;
+    const StorabilityDecision decision = decide(get(c.request), response(c.status, c.response), {});
+    EXPECT_EQ(bad_message_name(decision.reason), bad_message_name(c.reason)) << "case " << &c - cases;
   }
-  const StoreDecision validated =
+  const StorabilityDecision validated =
       decide(get(), response(200, {{"Last-Modified", kModified}, {"Cache-Control", "public"}}), {});
   EXPECT_EQ(validated.times.lifetime_s, 0U) << "kept, and never used unasked";
   StorePolicy policy;
@@ -197,7 +198,7 @@ TEST(Storability, SetCookie) {
     policy.set_cookie = c.policy;
     const ResponseHead head = response(
         200, {{"Cache-Control", c.cache_control}, {"Set-Cookie", "a=b"}, {"Last-Modified", kModified}});
-    const StoreDecision decision = decide(get(), head, policy);
+    const StorabilityDecision decision = decide(get(), head, policy);
     EXPECT_EQ(decision.is_storable(), c.stored) << c.cache_control;
     EXPECT_EQ(decision.reason, c.stored ? NotStoredReason::kNone : NotStoredReason::kSetCookie);
     EXPECT_EQ(decision.strip.size(), c.policy == kStrip ? 1U : 0U);
@@ -216,14 +217,14 @@ TEST(Storability, SuspectRequests) {
 }
 
 TEST(Storability, BadRequestIsKeptShortly) {
-  const StoreDecision decision =
+  const StorabilityDecision decision =
       decide(get(), response(400, {{"Cache-Control", "max-age=36000"}, {"Age", "10"}}));
   EXPECT_TRUE(decision.is_storable());
-  EXPECT_EQ(decision.times.ttl_at(kNow), 60);
+  EXPECT_EQ(decision.times.remaining_ttl_s(kNow), 60);
 }
 
 TEST(Storability, TimesAndFlags) {
-  const StoreDecision d =
+  const StorabilityDecision d =
       decide(get(), response(200, {{"Cache-Control",
                                     "s-maxage=60, stale-while-revalidate=5, stale-if-error=7, "
                                     "must-revalidate, no-cache=\"a\", private=\"b\", immutable"},
@@ -235,8 +236,8 @@ TEST(Storability, TimesAndFlags) {
   EXPECT_EQ(d.times.stale_revalidate_s, 5U);
   EXPECT_EQ(d.times.stale_error_s, 7U);
   EXPECT_EQ(d.times.response_time_s, kNow);
-  EXPECT_EQ(d.times.age_at(kNow + 3), 13);
-  EXPECT_EQ(d.times.age_at(kNow - 3), 10) << "a clock set back makes nothing younger";
+  EXPECT_EQ(d.times.current_age_s(kNow + 3), 13);
+  EXPECT_EQ(d.times.current_age_s(kNow - 3), 10) << "a clock set back makes nothing younger";
   EXPECT_EQ(d.times.flags, kStoredSMaxage | kStoredMustRevalidate | kStoredHasValidator | kStoredImmutable |
                                kStoredHasStaleIfError | kStoredHasStaleRevalidate);
   EXPECT_EQ(d.strip, (std::vector<std::string>{"a", "b"}));
@@ -282,7 +283,7 @@ TEST(Storability, NoGuessForWhatMayBePersonal) {
     for (const auto& c : cases) {
       ResponseHead head = response(200, c.response);
       head.fields.add("Last-Modified", kModified);
-      const StoreDecision decision = decide(get(c.request), head, policy);
+      const StorabilityDecision decision = decide(get(c.request), head, policy);
       EXPECT_EQ(decision.reason, c.reason) << &c - cases;
       if (!decision.is_storable()) continue;
       EXPECT_EQ(decision.times.has(kStoredAssumedPublic), c.response.size() == 0) << &c - cases;
@@ -292,9 +293,9 @@ TEST(Storability, NoGuessForWhatMayBePersonal) {
 }
 
 TEST(Storability, EveryReasonHasWords) {
-  EXPECT_EQ(token_of(NotStoredReason::kVaryStar), "vary-star");
-  EXPECT_EQ(token_of(NotStoredReason::kInvalidated), "invalidated");
-  EXPECT_FALSE(explanation_of(NotStoredReason::kUseless).empty());
+  EXPECT_EQ(bad_message_name(NotStoredReason::kVaryStar), "vary-star");
+  EXPECT_EQ(bad_message_name(NotStoredReason::kInvalidated), "invalidated");
+  EXPECT_FALSE(bad_message_explanation(NotStoredReason::kUseless).empty());
 }
 
 }  // namespace

@@ -14,14 +14,14 @@ namespace {
 
 std::string key_of(std::string_view scheme, std::string_view authority, std::string_view path,
                    const UriPolicy& policy = {}) {
-  TargetKey key;
+  UrlCacheKey key;
   const UriError error = make_cache_key(scheme, authority, path, policy, key);
-  return error == UriError::kNone ? key.text : std::string(token_of(error));
+  return error == UriError::kNone ? key.text : std::string(bad_message_name(error));
 }
 std::string path_key(std::string_view path, const UriPolicy& policy = {}) {
-  TargetKey key;
+  UrlCacheKey key;
   const UriError error = make_cache_key("http", "h", path, policy, key);
-  return error == UriError::kNone ? std::string(key.path()) : std::string(token_of(error));
+  return error == UriError::kNone ? std::string(key.path()) : std::string(bad_message_name(error));
 }
 
 struct AuthorityCase {
@@ -198,21 +198,21 @@ TEST(TargetKey, SpellingsAreKeptApart) {
       {"/a?u=%7e&b", "/a?b", "/a?b", {false, false, {"u"}}},
   };
   for (const auto& c : cases) {
-    TargetKey key;
+    UrlCacheKey key;
     ASSERT_EQ(make_cache_key("http", "h", c.sent, c.policy, key), UriError::kNone);
     EXPECT_EQ(key.path(), c.normal);
-    EXPECT_EQ(key.origin_target(), c.target);
-    EXPECT_EQ(key.spelled.empty(), c.normal == c.target) << c.sent;
+    EXPECT_EQ(key.target_for_origin(), c.target);
+    EXPECT_EQ(key.key_with_raw_target.empty(), c.normal == c.target) << c.sent;
     EXPECT_EQ(key.storage_key().substr(0, key.text.size()), key.text);
     // Whoever is asked with these words comes to the same key.
-    TargetKey again;
-    ASSERT_EQ(make_cache_key("http", "h", key.origin_target(), c.policy, again), UriError::kNone);
+    UrlCacheKey again;
+    ASSERT_EQ(make_cache_key("http", "h", key.target_for_origin(), c.policy, again), UriError::kNone);
     EXPECT_EQ(again.storage_key(), key.storage_key()) << c.sent;
   }
 }
 
 TEST(TargetKey, Parts) {
-  TargetKey key;
+  UrlCacheKey key;
   ASSERT_EQ(make_cache_key("https", "H:444", "/p?q", {}, key), UriError::kNone);
   EXPECT_EQ(key.scheme(), "https");
   EXPECT_EQ(key.authority(), "h:444");
@@ -255,9 +255,9 @@ TEST(TargetKey, IdempotentAndInjective) {
     ASSERT_EQ(path_key(key), key) << path;
     const auto [at, fresh] = meaning_of_key.emplace(key, meaning(path));
     ASSERT_TRUE(fresh || at->second == meaning(path)) << path << " -> " << key;
-    TargetKey target;
+    UrlCacheKey target;
     ASSERT_EQ(make_cache_key("http", "h", path, {}, target), UriError::kNone);
-    ASSERT_EQ(target.origin_target(), path);
+    ASSERT_EQ(target.target_for_origin(), path);
     ASSERT_EQ(path_of_entry.emplace(target.storage_key(), path).first->second, path);
   }
 }
@@ -298,7 +298,7 @@ TEST(UriReference, Resolve) {
   base.authority = "a";
   for (const ResolveCase& c : kCases) {
     ResolvedUri uri;
-    ASSERT_EQ(resolve_reference(base, c.reference, uri), !c.key.empty()) << c.reference;
+    ASSERT_EQ(resolve_uri_reference(base, c.reference, uri), !c.key.empty()) << c.reference;
     const std::string key = c.key.empty() ? "" : key_of(uri.scheme, uri.authority, uri.path);
     EXPECT_EQ(key, c.key) << c.reference;
   }

@@ -19,7 +19,7 @@ TEST(TraceContext, ReadsWhatTheStandardShows) {
   EXPECT_EQ(parent->trace_id_view(), kTrace);
   EXPECT_EQ(parent->span_id_view(), kSpan);
   EXPECT_TRUE(parent->is_sampled);
-  EXPECT_EQ(view(write_traceparent(*parent)), kParent);
+  EXPECT_EQ(view(format_traceparent(*parent)), kParent);
 }
 
 TEST(TraceContext, TakesFlagsAndVersionsToCome) {
@@ -33,7 +33,7 @@ TEST(TraceContext, TakesFlagsAndVersionsToCome) {
     const auto parent = parse_traceparent(text);
     ASSERT_TRUE(parent) << text;
     EXPECT_EQ(parent->is_sampled, is_sampled) << text;
-    EXPECT_EQ(view(write_traceparent(*parent)), "00" + ids + (is_sampled ? "-01" : "-00"));
+    EXPECT_EQ(view(format_traceparent(*parent)), "00" + ids + (is_sampled ? "-01" : "-00"));
   }
 }
 
@@ -66,7 +66,7 @@ TEST(TraceContext, PassesOnAStateThatIsOne) {
   const auto state = [](std::initializer_list<std::string_view> values) {
     FieldList fields;
     for (const std::string_view value : values) fields.add("tracestate", value);
-    return tracestate_of(fields);
+    return validated_tracestate(fields);
   };
   EXPECT_EQ(state({}), "");
   EXPECT_EQ(state({"congo=t61rcWkgMzE,,rojo=00f0=\"1\""}), "congo=t61rcWkgMzE,,rojo=00f0=\"1\"");
@@ -97,7 +97,7 @@ TEST(TraceContext, AnyChangeIsSeen) {
     if (random() % 8 == 0) text.resize(random() % (text.size() + 3), '-');
     const auto parent = parse_traceparent(text);
     if (!parent) continue;
-    const TraceParentText written = write_traceparent(*parent);
+    const TraceParentText written = format_traceparent(*parent);
     EXPECT_EQ(parse_traceparent(view(written)), parent) << text;
     EXPECT_EQ(view(written).substr(2, 51), std::string_view(text).substr(2, 51)) << text;
   }

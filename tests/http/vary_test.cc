@@ -124,10 +124,10 @@ TEST(Vary, ReducesAcceptEncoding) {
   const VaryPolicy policy;
   for (const EncodingCase& c : kCases) {
     std::string out;
-    append_normalized_encoding(c.in, policy, out);
+    normalize_accept_encoding(c.in, policy, out);
     EXPECT_EQ(out, c.out) << c.in;
     std::string again;
-    append_normalized_encoding(out, policy, again);
+    normalize_accept_encoding(out, policy, again);
     EXPECT_EQ(again, out) << "an origin that is sent the reduced form sees the same set";
   }
   EXPECT_EQ(variant("accept-encoding", {{"Accept-Encoding", "gzip"}, {"Accept-Encoding", "br"}}),

@@ -50,15 +50,15 @@ TEST(Brownout, AnswersSeemToComeFromTheEdgeAndLater) {
                       .data = data});
   };
   std::string acknowledgement = answer("");
-  EXPECT_TRUE(brownout.process_outbound(acknowledgement, 100));
+  EXPECT_TRUE(brownout.pass_or_delay_outbound(acknowledgement, 100));
   EXPECT_EQ(TcpSegment::from_packet(acknowledgement)->source_port(), BrownoutInjector::kHttpPort);
   std::string body = answer("HTTP/1.1 503 Service Unavailable");
-  EXPECT_FALSE(brownout.process_outbound(body, 100));
-  EXPECT_EQ(brownout.next_due_ns(), 100 + BrownoutInjector::kResponseDelayNs);
+  EXPECT_FALSE(brownout.pass_or_delay_outbound(body, 100));
+  EXPECT_EQ(brownout.next_delayed_packet_due_ns(), 100 + BrownoutInjector::kResponseDelayNs);
   std::string kept = brownout.pop_delayed_packet();
   EXPECT_EQ(TcpSegment::from_packet(kept)->source_port(), BrownoutInjector::kHttpPort);
   EXPECT_EQ(tcp_sum(kept), 0xFFFFU);
-  EXPECT_EQ(brownout.next_due_ns(), std::numeric_limits<std::int64_t>::max());
+  EXPECT_EQ(brownout.next_delayed_packet_due_ns(), std::numeric_limits<std::int64_t>::max());
 }
 
 }  // namespace

@@ -57,8 +57,8 @@ TEST(FleetLayout, KeepsSettingsAndReplacesEveryAddress) {
   const Result<LabLayout> layout = build_layout_for_fleet(user_fleet());
   ASSERT_TRUE(layout) << layout.error().context;
   for (const char* outside : {"real.example", "192.0.2.", "203.0.113.", "example.net"})
-    EXPECT_THAT(fleet_config_text(*layout), Not(HasSubstr(outside)));
-  const auto fleet = config::parse_fleet_config(fleet_config_text(*layout), "lab");
+    EXPECT_THAT(generate_fleet_config(*layout), Not(HasSubstr(outside)));
+  const auto fleet = config::parse_fleet_config(generate_fleet_config(*layout), "lab");
   ASSERT_TRUE(fleet) << fleet.error().context;
   EXPECT_FALSE(fleet->health);
   EXPECT_EQ(fleet->steering->ttl_s, 7);
@@ -73,15 +73,15 @@ TEST(FleetLayout, KeepsSettingsAndReplacesEveryAddress) {
   EXPECT_EQ(fleet->steering->name_servers.at(0).addresses.size(), 2U);
   EXPECT_TRUE(fleet->steering->name_servers.at(1).addresses.empty());
   EXPECT_EQ(layout->world.places.at(1).country.text(), "US");
-  EXPECT_THAT(root_zone_text(*layout), HasSubstr("*.example.com. 300 IN CNAME shop.cdn.lab.test."));
+  EXPECT_THAT(generate_root_zone(*layout), HasSubstr("*.example.com. 300 IN CNAME shop.cdn.lab.test."));
 }
 
 TEST(FleetLayout, OffersOnlyPossibleFaults) {
   const Result<LabLayout> layout = build_layout_for_fleet(user_fleet());
   ASSERT_TRUE(layout) << layout.error().context;
-  EXPECT_THAT(possible_faults(*layout, 0), Contains("control-kill"));
+  EXPECT_THAT(injectable_fault_names(*layout, 0), Contains("control-kill"));
   for (const char* kind : {"control-kill", "ipv4-loss", "observer-ipv6-loss", "expired-certificate"})
-    EXPECT_THAT(possible_faults(*layout, 1), Not(Contains(kind)));
+    EXPECT_THAT(injectable_fault_names(*layout, 1), Not(Contains(kind)));
 }
 
 TEST(FleetLayout, DropsWhatCannotRunWithANote) {
@@ -127,7 +127,7 @@ TEST(FleetLayout, AppsAndWorldPlaceTheOrigins) {
   for (const OriginRole& role : layout->origins) EXPECT_TRUE(role.app);
   EXPECT_THAT(layout->fleet, HasSubstr("https://198.18.1.80:8000/app"));
   EXPECT_THAT(layout->fleet, HasSubstr("server_name: localhost"));
-  EXPECT_THAT(layout->names, ElementsAre("eu", "us", "paris"));
+  EXPECT_THAT(layout->network_names, ElementsAre("eu", "us", "paris"));
 }
 
 TEST(FleetLayout, ErrorsNameTheFileOrOption) {

@@ -14,8 +14,8 @@
 namespace meridian::lab {
 namespace {
 
-config::WorldConfig world_of(std::string_view text) {
-  auto world = config::load_world_text(text, "world.yaml");
+config::LabTopologyConfig world_of(std::string_view text) {
+  auto world = config::parse_lab_topology(text, "world.yaml");
   EXPECT_TRUE(world) << world.error().context;
   return *std::move(world);
 }
@@ -23,12 +23,12 @@ config::WorldConfig world_of(std::string_view text) {
 const LabPaths kFolders{"/state", "/bin"};
 
 TEST(Layout, ProgramsHaveNamesAndAddressesOfTheirOwn) {
-  const LabLayout layout = build_layout(world_of(kExampleWorld));
+  const LabLayout layout = build_lab_layout(world_of(kExampleWorld));
   EXPECT_EQ(layout.find_services(ServiceRole::kControl).size(), 3U);
   EXPECT_EQ(layout.find_services(ServiceRole::kEdge).size(), 6U);
   EXPECT_EQ(layout.find_services(ServiceRole::kResolver).size(), 18U);
   std::set<std::string> names, addresses;
-  for (const Service& service : layout.services) {
+  for (const LabService& service : layout.services) {
     EXPECT_TRUE(names.insert(service.name).second) << service.name;
     // An etcd server stands beside its node of the control plane.
     if (service.service_role != ServiceRole::kEtcd) {
@@ -40,7 +40,7 @@ TEST(Layout, ProgramsHaveNamesAndAddressesOfTheirOwn) {
 }
 
 TEST(Layout, DelaysFollowFromTheDistanceUnlessTheFileSaysMore) {
-  const config::WorldConfig world = world_of(
+  const config::LabTopologyConfig world = world_of(
       "regions: [ { name: eu, country: IE }, { name: us, country: US, location: [39, -77.5] } ]\n"
       "places: [ { name: berlin, country: DE }, { name: tokyo, country: JP } ]\n"
       "links: [ { between: [berlin], rate: 10mbit }, { between: [us, berlin], delay: 7ms, loss: 0.5 } ]\n");
@@ -54,8 +54,8 @@ TEST(Layout, DelaysFollowFromTheDistanceUnlessTheFileSaysMore) {
 }
 
 TEST(Configurations, TheFleetsDocumentIsValid) {
-  const auto fleet =
-      config::parse_fleet_config(fleet_config_text(build_layout(world_of(kExampleWorld))), "fleet.yaml");
+  const auto fleet = config::parse_fleet_config(
+      generate_fleet_config(build_lab_layout(world_of(kExampleWorld))), "fleet.yaml");
   ASSERT_TRUE(fleet) << fleet.error().context;
   EXPECT_EQ(fleet->regions.size(), 3U);
   EXPECT_EQ(fleet->places.size(), 6U);
@@ -63,21 +63,21 @@ TEST(Configurations, TheFleetsDocumentIsValid) {
 }
 
 TEST(Configurations, OnlyOneKindOfResolverTellsTheSubnet) {
-  const LabLayout layout = build_layout(world_of(kExampleWorld));
-  for (const Service* resolver : layout.find_services(ServiceRole::kResolver)) {
-    const std::string text = service_config_text(layout, *resolver, kFolders);
+  const LabLayout layout = build_lab_layout(world_of(kExampleWorld));
+  for (const LabService* resolver : layout.find_services(ServiceRole::kResolver)) {
+    const std::string text = generate_service_config(layout, *resolver, kFolders);
     EXPECT_EQ(text.find("send-client-subnet: 198.18.1.53") != text.npos, resolver->kind == "subnet") << text;
     EXPECT_EQ(text.find("cache-min-ttl: 300") != text.npos, resolver->kind == "late") << text;
   }
 }
 
 TEST(Bgp, RegionsAnnounceTheSameAddressesToAllPlaces) {
-  const LabLayout layout = build_layout(world_of(
+  const LabLayout layout = build_lab_layout(world_of(
       "regions: [ { name: eu, country: IE, bgp: true }, { name: us, country: US, edges: 1, bgp: true },\n"
       "           { name: ap, country: SG, edges: 9 } ]\n"
       "places: [ { name: berlin, country: DE }, { name: boston, country: US, location: [42, -71] } ]\n"));
   ASSERT_EQ(all_anycast_addresses(layout).size(), 2U);
-  const Service& eu = *layout.find_services(ServiceRole::kEdge, 0).back();
+  const LabService& eu = *layout.find_services(ServiceRole::kEdge, 0).back();
   EXPECT_EQ(edge_anycast_addresses(eu).v4, "198.19.0.2");
   EXPECT_EQ(edge_anycast_addresses(*layout.find_services(ServiceRole::kEdge, 1).front()).v6,
             "2001:db8:ffff::1");
@@ -86,8 +86,8 @@ TEST(Bgp, RegionsAnnounceTheSameAddressesToAllPlaces) {
   EXPECT_EQ(edge_announce_config(layout, *layout.find_services(ServiceRole::kEdge, 2).front()), "");
 
   // Each place prefers the nearest one.
-  const auto preference = [&](const Service* router, const std::string& neighbour) {
-    const std::string text = service_config_text(layout, *router, kFolders);
+  const auto preference = [&](const LabService* router, const std::string& neighbour) {
+    const std::string text = generate_service_config(layout, *router, kFolders);
     const std::string_view key = "bgp_local_pref = ";
     const std::size_t at = text.find(key, text.find("neighbor " + neighbour + " as "));
     return std::stoll(text.substr(at + key.size()));
@@ -96,16 +96,16 @@ TEST(Bgp, RegionsAnnounceTheSameAddressesToAllPlaces) {
   ASSERT_EQ(routers.size(), 2U);
   EXPECT_GT(preference(routers[0], "198.18.1.1"), preference(routers[0], "198.18.2.1"));
   EXPECT_LT(preference(routers[1], "2001:db8:1::1"), preference(routers[1], "2001:db8:2::1"));
-  const auto fleet = config::parse_fleet_config(fleet_config_text(layout), "fleet.yaml");
+  const auto fleet = config::parse_fleet_config(generate_fleet_config(layout), "fleet.yaml");
   ASSERT_TRUE(fleet) << fleet.error().context;
   EXPECT_EQ(fleet->steering->anycast.size(), 4U);
 }
 
 TEST(WorldJson, SaysWhatRunsWhere) {
-  const LabLayout layout = build_layout(world_of(kExampleWorld));
+  const LabLayout layout = build_lab_layout(world_of(kExampleWorld));
   const std::string text = format_world_json(
       layout, kFolders, [](std::size_t place) { return "/proc/7/fd/" + std::to_string(place); },
-      [](const Service& service) { return static_cast<pid_t>(service.host); });
+      [](const LabService& service) { return static_cast<pid_t>(service.host); });
   const auto json = wire::Json::parse(text);
   ASSERT_TRUE(json) << json.error().context;
   EXPECT_EQ(json->find("format")->number(), 1U);

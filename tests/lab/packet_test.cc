@@ -45,9 +45,9 @@ TEST(Segment, TellsWhatItIsFor) {
   };
   EXPECT_TRUE(of(kSynFlag, "").is_initial_syn());
   EXPECT_FALSE(of(kSynFlag | kAckFlag, "").is_initial_syn());
-  EXPECT_FALSE(of(kAckFlag, "").has_data_or_closes());
-  EXPECT_TRUE(of(kAckFlag, "x").has_data_or_closes());
-  EXPECT_TRUE(of(kAckFlag | kFinFlag, "").has_data_or_closes());
+  EXPECT_FALSE(of(kAckFlag, "").has_data_fin_or_rst());
+  EXPECT_TRUE(of(kAckFlag, "x").has_data_fin_or_rst());
+  EXPECT_TRUE(of(kAckFlag | kFinFlag, "").has_data_fin_or_rst());
 }
 
 TEST(Segment, OtherPacketsHaveNone) {

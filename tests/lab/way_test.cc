@@ -11,7 +11,7 @@ constexpr std::int64_t kNone = std::numeric_limits<std::int64_t>::max();
 
 class Dice final : public Random {
  public:
-  std::uint64_t u64() override { return state_ = state_ * 6364136223846793005U + 1442695040888963407U; }
+  std::uint64_t next_u64() override { return state_ = state_ * 6364136223846793005U + 1442695040888963407U; }
 
  private:
   std::uint64_t state_ = 7;

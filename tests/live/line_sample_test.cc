@@ -9,7 +9,7 @@ namespace {
 
 void add(LogLineReservoir& to, std::int64_t from, std::int64_t until) {
   for (std::int64_t i = from; i < until; ++i) {
-    if (to.count_request()) to.store_line({i, std::to_string(i)});
+    if (to.count_and_sample_request()) to.store_line({i, std::to_string(i)});
   }
 }
 

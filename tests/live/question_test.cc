@@ -28,7 +28,7 @@ TEST(Question, OfALaterVersionIsRefusedByName) {
     const auto received = parse_live_queries(R"({"later":true,"questions":[)" + question + "]}");
     ASSERT_TRUE(received) << received.error().context;
     ASSERT_EQ(received->size(), 1U) << question;
-    EXPECT_EQ(received->front().question.id, kRequests.id);
+    EXPECT_EQ(received->front().query.id, kRequests.id);
     EXPECT_NE(received->front().problem.find(why), std::string::npos) << received->front().problem;
   }
 }
@@ -37,7 +37,7 @@ TEST(Question, IsNeverAskedForMoreThanIsAllowed) {
   const auto received = parse_live_queries(
       R"({"questions":[{"id":"3f0a3f0a3f0a3f0a","ask":"requests","filter":{},"most":1000000}]})");
   ASSERT_TRUE(received);
-  EXPECT_EQ(received->front().question.limit, kMaxLines);
+  EXPECT_EQ(received->front().query.limit, kMaxLines);
 }
 
 TEST(Question, WithoutAnIdCannotBeAnswered) {

@@ -13,7 +13,7 @@ TEST(SocketAddressTest, ParsesWhatItPrints) {
     const auto address = SocketAddress::parse(text);
     ASSERT_TRUE(address) << text;
     EXPECT_EQ(address->to_string(), text);
-    EXPECT_EQ(SocketAddress::from_sockaddr(address->raw(), address->raw_size()), *address);
+    EXPECT_EQ(SocketAddress::from_sockaddr(address->as_sockaddr(), address->sockaddr_size()), *address);
   }
 }
 
@@ -21,9 +21,9 @@ TEST(SocketAddressTest, NoHostMeansAnyAddress) {
   const auto address = SocketAddress::parse(":8080");
   ASSERT_TRUE(address);
   EXPECT_EQ(address->to_string(), "0.0.0.0:8080");
-  EXPECT_TRUE(address->is_any());
-  EXPECT_TRUE(SocketAddress::parse("[::]:1")->is_any());
-  EXPECT_FALSE(SocketAddress::parse("127.0.0.1:1")->is_any());
+  EXPECT_TRUE(address->is_unspecified());
+  EXPECT_TRUE(SocketAddress::parse("[::]:1")->is_unspecified());
+  EXPECT_FALSE(SocketAddress::parse("127.0.0.1:1")->is_unspecified());
 }
 
 TEST(SocketAddressTest, RefusesWhatIsNoAddress) {

@@ -12,9 +12,7 @@ ValidityPeriod days(int count) { return {kNowMs - kHourMs, kNowMs + count * 24 *
 SigningCa authority(const std::string& name, int lives_days = 3650) {
   return make_self_signed_ca(name, days(lives_days)).value();
 }
-std::string request(const std::string& name) {
-  return make_certificate_request(make_private_key().value(), name).value();
-}
+std::string request(const std::string& name) { return make_csr(make_private_key().value(), name).value(); }
 CertificateProfile purpose(const std::string& name) {
   CertificateProfile purpose;
   purpose.common_name = name;
@@ -36,7 +34,7 @@ TEST(Certificates, AnAuthoritySignsWhatIsAskedFor) {
   ASSERT_TRUE(info);
   // What the request calls itself does not matter; its key does.
   EXPECT_EQ(info->common_name, "fra-1");
-  EXPECT_EQ(info->public_key, read_certificate_request(asked)->public_key);
+  EXPECT_EQ(info->public_key, parse_and_verify_csr(asked)->public_key);
   EXPECT_EQ(info->names, (std::vector<std::string>{"fra-1", "192.0.2.1", "2001:db8::1"}));
   EXPECT_FALSE(info->is_ca);
   EXPECT_EQ(info->not_before_ms, kNowMs - kHourMs);
@@ -57,7 +55,7 @@ TEST(Certificates, NoneOutlivesItsAuthority) {
 TEST(Certificates, WhoTrustsTheOldAuthorityTrustsTheNewOneByItsCrossSignature) {
   const SigningCa old = authority("one");
   const SigningCa fresh = authority("two");
-  const auto cross = cross_sign(old, fresh.certificate);
+  const auto cross = cross_sign_ca(old, fresh.certificate);
   ASSERT_TRUE(cross) << cross.error().context;
   const std::string leaf = sign_certificate(fresh, request("a"), purpose("a")).value();
   EXPECT_FALSE(verify_certificate(leaf, "", old.certificate, kNowMs));
@@ -72,19 +70,18 @@ TEST(Certificates, WhoTrustsTheOldAuthorityTrustsTheNewOneByItsCrossSignature) {
 TEST(Certificates, ACertificateOfAnEdgeSignsNothing) {
   const SigningCa ca = authority("ca");
   const std::string key = make_private_key().value();
-  const std::string edge =
-      sign_certificate(ca, make_certificate_request(key, "edge").value(), purpose("edge")).value();
+  const std::string edge = sign_certificate(ca, make_csr(key, "edge").value(), purpose("edge")).value();
   EXPECT_FALSE(sign_certificate({key, edge}, request("a"), purpose("a")));
-  EXPECT_FALSE(cross_sign({key, edge}, ca.certificate));
-  EXPECT_FALSE(cross_sign(ca, edge));
+  EXPECT_FALSE(cross_sign_ca({key, edge}, ca.certificate));
+  EXPECT_FALSE(cross_sign_ca(ca, edge));
   // Nor does an authority with another one's key.
   EXPECT_FALSE(sign_certificate({key, ca.certificate}, request("a"), purpose("a")));
 }
 
 TEST(CertificateRequest, IsStrict) {
   const std::string good = request("fra-1");
-  ASSERT_TRUE(read_certificate_request(good));
-  EXPECT_EQ(read_certificate_request(good)->common_name, "fra-1");
+  ASSERT_TRUE(parse_and_verify_csr(good));
+  EXPECT_EQ(parse_and_verify_csr(good)->common_name, "fra-1");
   std::string forged = good;
   // Somewhere in the signature, which stands at the end.
   char& digit = forged[forged.find("\n-----END") - 8];
@@ -97,15 +94,15 @@ TEST(CertificateRequest, IsStrict) {
         std::string("-----BEGIN CERTIFICATE REQUEST-----\n") + end,
         std::string("-----BEGIN CERTIFICATE REQUEST-----\n\n") + std::string(kMaxCsrBytes, 'A') + "\n" + end,
         authority("ca").certificate, good + std::string(1, '\0')})
-    EXPECT_FALSE(read_certificate_request(bad)) << bad;
+    EXPECT_FALSE(parse_and_verify_csr(bad)) << bad;
 }
 
 TEST(CertificateRequest, NamesThatMeanMoreThanOneThingAreNone) {
-  EXPECT_FALSE(make_certificate_request(make_private_key().value(), ""));
-  EXPECT_FALSE(make_certificate_request(make_private_key().value(), std::string(65, 'a')));
-  EXPECT_FALSE(make_certificate_request("no key", "a"));
+  EXPECT_FALSE(make_csr(make_private_key().value(), ""));
+  EXPECT_FALSE(make_csr(make_private_key().value(), std::string(65, 'a')));
+  EXPECT_FALSE(make_csr("no key", "a"));
   // A zero byte would end a name for some readers.
-  EXPECT_EQ(read_certificate_request(request(std::string("a\0b", 3)))->common_name, "");
+  EXPECT_EQ(parse_and_verify_csr(request(std::string("a\0b", 3)))->common_name, "");
   // No syntax of OpenSSL's comes through in a name.
   CertificateProfile odd = purpose("a");
   odd.names = {"a,DNS:evil.test"};

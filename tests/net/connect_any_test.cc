@@ -29,7 +29,7 @@ class Servers final : public Network {
     auto answer = [&loop, server, in_time, ip = address.ip(), done = std::move(done)] {
       if (!in_time) return done(fail(ErrorCode::kTimeout, ErrorSource::kOrigin, ip + " is silent"));
       if (server.refusal) return done(fail(*server.refusal, ErrorSource::kOrigin, ip + " refuses"));
-      done(memory_stream_pair(loop).first);
+      done(make_memory_stream_pair(loop).first);
     };
     return std::make_unique<Answering>(loop, in_time ? server.after_ms : options.timeout_ms,
                                        std::move(answer));
@@ -60,9 +60,9 @@ class ConnectAnyTest : public testing::Test {
     servers_.asked.clear();
     const std::int64_t began_ms = clock_.mono_ms();
     std::optional<Result<std::unique_ptr<Stream>>> result;
-    const auto operation =
-        connect_any(*loop_, addresses, {.timeout_ms = timeout_ms, .tls = nullptr, .server_name = {}},
-                    unanswered_, [&](auto stream) { result = std::move(stream); });
+    const auto operation = connect_to_any_address(
+        *loop_, addresses, {.timeout_ms = timeout_ms, .tls = nullptr, .server_name = {}}, unanswered_,
+        [&](auto stream) { result = std::move(stream); });
     EXPECT_FALSE(result) << "not inside the call";
     while (!result && clock_.mono_ms() < began_ms + 2 * timeout_ms) {
       clock_.advance_ms(10);

@@ -88,7 +88,7 @@ class DnsServer final : private FdHandler {
     for (;;) {
       ListenSocket tcp = ListenSocket::open(SocketAddress::parse("127.0.0.1:0").value()).value();
       fd_ = ::socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-      if (::bind(fd_, tcp.address().raw(), tcp.address().raw_size()) == 0) return tcp;
+      if (::bind(fd_, tcp.address().as_sockaddr(), tcp.address().sockaddr_size()) == 0) return tcp;
       ::close(fd_);
     }
   }
@@ -121,7 +121,7 @@ class DnsServer final : private FdHandler {
       name += (name.empty() ? "" : ".") + query.substr(at + 1, label);
       at += label + 1;
     }
-    const Key key{lower_case(name), static_cast<std::uint16_t>(get16(query, at + 1))};
+    const Key key{lowercase_dns_name(name), static_cast<std::uint16_t>(get16(query, at + 1))};
     ++asked_[key];
     ++all_questions_;
     if (mood_ == Mood::kSilent || ignored_.count(key) != 0) return {};

@@ -17,7 +17,7 @@ using test::Peer;
 class MemoryStreamTest : public testing::Test {
  protected:
   void open(std::size_t window_bytes = 65536) {
-    auto [a, b] = memory_stream_pair(*loop_, window_bytes);
+    auto [a, b] = make_memory_stream_pair(*loop_, window_bytes);
     a_.take(std::move(a));
     b_.take(std::move(b));
   }
@@ -98,13 +98,13 @@ TEST_F(MemoryStreamTest, ResetIsAnErrorAndLosesWhatWasUnderWay) {
 
 TEST_F(MemoryStreamTest, StaleWhenThePeerSentOrLeft) {
   open();
-  EXPECT_FALSE(a_.stream().stale());
+  EXPECT_FALSE(a_.stream().is_unfit_for_reuse());
   b_.send("x");
-  EXPECT_TRUE(a_.stream().stale());
+  EXPECT_TRUE(a_.stream().is_unfit_for_reuse());
   loop_->run_once();
-  EXPECT_FALSE(a_.stream().stale());
+  EXPECT_FALSE(a_.stream().is_unfit_for_reuse());
   b_.drop();
-  EXPECT_TRUE(a_.stream().stale());
+  EXPECT_TRUE(a_.stream().is_unfit_for_reuse());
 }
 
 TEST_F(MemoryStreamTest, HandlerMayDestroyItsStream) {

@@ -86,7 +86,7 @@ TEST_F(SendBatchTest, EachPeerGetsItsOwnMessageInTheSameTurn) {
     const auto all = senders(count);
     for (const auto& sender : all) sender->send().schedule();
     EXPECT_EQ(all.back()->received(), "");
-    EXPECT_TRUE(loop_->has_work());
+    EXPECT_TRUE(loop_->has_queued_work());
     loop_->run_once();
     for (std::size_t i = 0; i < count; ++i) {
       const std::string sent = "message " + std::to_string(i);
@@ -95,7 +95,7 @@ TEST_F(SendBatchTest, EachPeerGetsItsOwnMessageInTheSameTurn) {
       EXPECT_EQ(all[i]->results[0].bytes, sent.size());
       ASSERT_EQ(all[i]->received(), sent);
     }
-    EXPECT_FALSE(loop_->has_work());
+    EXPECT_FALSE(loop_->has_queued_work());
   }
 }
 
@@ -143,7 +143,7 @@ TEST_F(SendBatchTest, WhatFollowsGoesOutInTheNextTurn) {
   all[0]->send().schedule();
   loop_->run_once();
   EXPECT_EQ(all[0]->results.size(), 1U);
-  EXPECT_TRUE(loop_->has_work());
+  EXPECT_TRUE(loop_->has_queued_work());
   loop_->run_once();
   EXPECT_EQ(all[0]->results.size(), 2U);
   EXPECT_EQ(all[0]->received(), "message 0m");

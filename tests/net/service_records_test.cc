@@ -12,10 +12,9 @@ namespace meridian::test {
 namespace {
 
 TEST(ServiceRecords, NamesOfServices) {
-  for (const char* name : {"_http._tcp.example.test", "_x._udp.test"})
-    EXPECT_TRUE(is_service_name(name)) << name;
+  for (const char* name : {"_http._tcp.example.test", "_x._udp.test"}) EXPECT_TRUE(is_srv_name(name)) << name;
   for (const char* name : {"", "_http", "_http._tcp", "_http.tcp.test", "http._tcp.test", "a_b._tcp.test"})
-    EXPECT_FALSE(is_service_name(name)) << name;
+    EXPECT_FALSE(is_srv_name(name)) << name;
 }
 
 TEST(ServiceRecords, PriorityDecidesAndWeightIsTheShareAmongEquals) {

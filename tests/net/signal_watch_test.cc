@@ -9,7 +9,7 @@ namespace meridian {
 namespace {
 
 TEST(SignalWatch, TellsOnTheLoopWhatCame) {
-  SignalWatch::block({SIGUSR1, SIGUSR2});
+  SignalWatch::block_signals({SIGUSR1, SIGUSR2});
   auto loop = EventLoop::create();
   ASSERT_TRUE(loop);
   std::vector<int> came;

@@ -11,7 +11,7 @@ namespace meridian {
 namespace {
 
 // A listener without files, for every host below example.test.
-class SniTest : public test::TlsTest, public RejectionListener {
+class SniTest : public test::TlsTest, public ConnectionRejectionListener {
  protected:
   SniTest() {
     serve(store_);
@@ -26,7 +26,7 @@ class SniTest : public test::TlsTest, public RejectionListener {
     offer->find_host = [](std::string_view host) {
       return host.ends_with(".example.test") ? std::optional(SniSettings::Host()) : std::nullopt;
     };
-    const auto context = SniContext::create({}, std::move(store), [](const std::string&) {}).value();
+    const auto context = SniTlsContext::create({}, std::move(store), [](const std::string&) {}).value();
     context->set_settings(offer);
     const auto on_socket = [this, context](int fd, const SocketAddress& peer) {
       server_.take(context->accept(*loop_, fd, peer, *this));
@@ -71,7 +71,7 @@ TEST_F(SniTest, ServesManagedCertificatesUntilTheyAreRemoved) {
 }
 
 TEST_F(SniTest, OnlyAnAuthorityGetsTheChallenge) {
-  store_->put_challenge("www.example.test", text("server.pem"), text("server.key"));
+  store_->put_challenge_certificate("www.example.test", text("server.pem"), text("server.key"));
   EXPECT_FALSE(dial());
   TlsClientOptions authority = client_options();
   authority.alpn = {"acme-tls/1"};
@@ -81,7 +81,7 @@ TEST_F(SniTest, OnlyAnAuthorityGetsTheChallenge) {
   client_.send("GET / HTTP/1.1\r\n\r\n");
   EXPECT_TRUE(test::drive(*loop_, [&] { return server_.ended(); }));
   EXPECT_EQ(server_.received(), "");
-  store_->remove_challenge("www.example.test");
+  store_->remove_challenge_certificate("www.example.test");
   put(*store_);
   EXPECT_FALSE(dial());
 }
@@ -130,7 +130,7 @@ TEST_F(SniTest, WaitersAreBoundedAndShareOneDemand) {
   store_->set_on_demand_hook([&](const std::string&) { return ++demands > 0; });
   const CertificateStore::WaitingHandshake waiter{loop_.get(), [&] { ++woken; }};
   for (std::size_t i = 0; i < CertificateStore::kMaxWaiting; ++i)
-    ASSERT_EQ(store_->begin_wait("a.example.test", waiter), CertificateStore::WaitResult::kBegun);
+    ASSERT_EQ(store_->begin_certificate_wait("a.example.test", waiter), CertificateStore::WaitResult::kBegun);
   EXPECT_FALSE(dial());
   EXPECT_EQ(refusals_, "tls-too-many-waiting ");
   EXPECT_EQ(demands, 1);

@@ -23,7 +23,7 @@ using test::Peer;
 
 int connect_fd(const SocketAddress& to) {
   const int fd = ::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  const int rc = ::connect(fd, to.raw(), to.raw_size());
+  const int rc = ::connect(fd, to.as_sockaddr(), to.sockaddr_size());
   EXPECT_TRUE(rc == 0 || errno == EINPROGRESS);
   return fd;
 }
@@ -172,14 +172,14 @@ TEST_F(TcpTest, WriteToAResetConnectionIsAnErrorAndNoSignal) {
 TEST_F(TcpTest, StaleWhenThePeerSentOrLeft) {
   open();
   server_.stream().set_interest(false, false);
-  EXPECT_FALSE(server_.stream().stale());
+  EXPECT_FALSE(server_.stream().is_unfit_for_reuse());
   client_.send("x");
-  EXPECT_TRUE(drive(*loop_, [&] { return server_.stream().stale(); }));
+  EXPECT_TRUE(drive(*loop_, [&] { return server_.stream().is_unfit_for_reuse(); }));
   char byte;
   EXPECT_EQ(server_.stream().read(&byte, 1).bytes, 1u);
-  EXPECT_FALSE(server_.stream().stale());
+  EXPECT_FALSE(server_.stream().is_unfit_for_reuse());
   client_.drop();
-  EXPECT_TRUE(drive(*loop_, [&] { return server_.stream().stale(); }));
+  EXPECT_TRUE(drive(*loop_, [&] { return server_.stream().is_unfit_for_reuse(); }));
 }
 
 TEST_F(TcpTest, HandlerMayDestroyItsStream) {

@@ -23,8 +23,7 @@ Owned issue(const SigningCa& ca, const std::string& name, std::vector<std::strin
   purpose.common_name = name;
   purpose.names = std::move(names);
   purpose.validity = validity;
-  owned.certificate =
-      sign_certificate(ca, make_certificate_request(owned.key, name).value(), purpose).value();
+  owned.certificate = sign_certificate(ca, make_csr(owned.key, name).value(), purpose).value();
   return owned;
 }
 

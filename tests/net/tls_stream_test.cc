@@ -118,7 +118,7 @@ TEST_F(TlsStreamTest, APauseLosesNothingThatOpenSslHolds) {
   open();
   exchange();
   client_.send("first");
-  ASSERT_TRUE(drive(*loop_, [&] { return server_.stream().stale(); }));
+  ASSERT_TRUE(drive(*loop_, [&] { return server_.stream().is_unfit_for_reuse(); }));
   server_.stream().set_interest(false, false);
   for (int i = 0; i < 5; ++i) loop_->run_once();
   EXPECT_EQ(server_.received(), "question");
@@ -246,15 +246,15 @@ TEST_F(TlsStreamTest, TicketsDoNotMakeAConnectionStale) {
   client_.stream().set_interest(false, false);
   server_.send("");
   for (int i = 0; i < 20; ++i) loop_->run_once();
-  EXPECT_FALSE(client_.stream().stale());
+  EXPECT_FALSE(client_.stream().is_unfit_for_reuse());
   server_.send("unasked");
-  EXPECT_TRUE(drive(*loop_, [&] { return client_.stream().stale(); }));
+  EXPECT_TRUE(drive(*loop_, [&] { return client_.stream().is_unfit_for_reuse(); }));
   client_.stream().set_interest(true, false);
   ASSERT_TRUE(drive(*loop_, [&] { return client_.received() == "unasked"; }));
   client_.stream().set_interest(false, false);
-  EXPECT_FALSE(client_.stream().stale());
+  EXPECT_FALSE(client_.stream().is_unfit_for_reuse());
   server_.drop();
-  EXPECT_TRUE(drive(*loop_, [&] { return client_.stream().stale(); }));
+  EXPECT_TRUE(drive(*loop_, [&] { return client_.stream().is_unfit_for_reuse(); }));
 }
 
 TEST(RecordSourceTest, GathersSmallPartsAndTakesLargeOnesWhereTheyLie) {

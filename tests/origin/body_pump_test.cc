@@ -15,8 +15,8 @@ class BodyPumpTest : public ::testing::Test {
   BodyPumpTest() : loop_(*EventLoop::create(clock_)) { loop_->run_once(); }
 
   static std::unique_ptr<BodyProducer> text(const std::string& bytes) {
-    return std::make_unique<SegmentBody>(std::make_unique<MemoryContent>(bytes),
-                                         std::vector<BodySegment>{{{}, 0, bytes.size()}});
+    return std::make_unique<SegmentedBodyProducer>(std::make_unique<MemoryContent>(bytes),
+                                                   std::vector<BodySegment>{{{}, 0, bytes.size()}});
   }
   void advance(std::int64_t ms) {
     clock_.advance_ms(ms);
@@ -41,8 +41,8 @@ TEST_F(BodyPumpTest, WaitsForASlowClient) {
   constexpr std::uint64_t kSize = 8 * 1024 * 1024;
   FakeExchange exchange(*loop_, "GET", "/");
   exchange.window = 0;
-  auto body = std::make_unique<SegmentBody>(std::make_unique<GeneratedContent>(1, kSize),
-                                            std::vector<BodySegment>{{{}, 0, kSize}});
+  auto body = std::make_unique<SegmentedBodyProducer>(std::make_unique<GeneratedContent>(1, kSize),
+                                                      std::vector<BodySegment>{{{}, 0, kSize}});
   BodyPump pump(exchange, std::move(body), "", {});
   pump.run();
   std::size_t turns = 0;
@@ -85,10 +85,10 @@ TEST_F(BodyPumpTest, CutsWhereThePlanSays) {
       {FaultAbortMode::kHang, FakeExchange::End::kOpen},
   };
   for (const auto& [cut, end] : cases) {
-    FaultPlan plan;
-    plan.cut = cut;
-    plan.cut_in_body = true;
-    plan.cut_at = 3;
+    InjectedFaultPlan plan;
+    plan.abort_mode = cut;
+    plan.aborts_in_body = true;
+    plan.abort_at_bytes = 3;
     FakeExchange exchange(*loop_, "GET", "/");
     BodyPump pump(exchange, text("hello"), "", plan);
     pump.run();
@@ -99,9 +99,9 @@ TEST_F(BodyPumpTest, CutsWhereThePlanSays) {
 
 // Even a hang is bounded: a client that is gone without a word must not be kept for ever.
 TEST_F(BodyPumpTest, AHangEndsInTheEnd) {
-  FaultPlan plan;
-  plan.cut = FaultAbortMode::kHang;
-  plan.cut_in_body = true;
+  InjectedFaultPlan plan;
+  plan.abort_mode = FaultAbortMode::kHang;
+  plan.aborts_in_body = true;
   FakeExchange exchange(*loop_, "GET", "/");
   BodyPump pump(exchange, text("hello"), "", plan);
   pump.run();
@@ -113,10 +113,10 @@ TEST_F(BodyPumpTest, AHangEndsInTheEnd) {
 }
 
 TEST_F(BodyPumpTest, ACutBehindTheEndDoesNotHit) {
-  FaultPlan plan;
-  plan.cut = FaultAbortMode::kTruncate;
-  plan.cut_in_body = true;
-  plan.cut_at = 100;
+  InjectedFaultPlan plan;
+  plan.abort_mode = FaultAbortMode::kTruncate;
+  plan.aborts_in_body = true;
+  plan.abort_at_bytes = 100;
   FakeExchange exchange(*loop_, "GET", "/");
   BodyPump pump(exchange, text("hello"), "", plan);
   pump.run();
@@ -124,7 +124,7 @@ TEST_F(BodyPumpTest, ACutBehindTheEndDoesNotHit) {
 }
 
 TEST_F(BodyPumpTest, PausesInTheMiddle) {
-  FaultPlan plan;
+  InjectedFaultPlan plan;
   plan.body_delay_ms = 500;
   plan.body_delay_at = 2;
   FakeExchange exchange(*loop_, "GET", "/");
@@ -139,7 +139,7 @@ TEST_F(BodyPumpTest, PausesInTheMiddle) {
 }
 
 TEST_F(BodyPumpTest, KeepsToItsRate) {
-  FaultPlan plan;
+  InjectedFaultPlan plan;
   plan.rate_bytes_per_s = 1000;
   FakeExchange exchange(*loop_, "GET", "/");
   BodyPump pump(exchange, text(std::string(2000, 'x')), "", plan);
@@ -156,7 +156,7 @@ TEST_F(BodyPumpTest, KeepsToItsRate) {
 
 TEST_F(BodyPumpTest, TimedBodiesPauseBetweenPieces) {
   FakeExchange exchange(*loop_, "GET", "/");
-  auto body = std::make_unique<TimedBody>(
+  auto body = std::make_unique<TimedBodyProducer>(
       *loop_, 100, [](std::uint64_t n) { return n < 3 ? std::to_string(n) : std::string(); });
   BodyPump pump(exchange, std::move(body), "", {});
   pump.run();

@@ -45,14 +45,14 @@ TEST(Coding, FollowsAcceptEncoding) {
 }
 
 TEST(MediaTypes, GoByTheEndOfTheName) {
-  EXPECT_EQ(media_type_of("index.html"), "text/html; charset=utf-8");
-  EXPECT_EQ(media_type_of("A.PNG"), "image/png");
-  EXPECT_EQ(media_type_of("x.tar.gz"), "application/gzip");
-  EXPECT_EQ(media_type_of("app.mjs"), "text/javascript; charset=utf-8");
-  EXPECT_EQ(media_type_of("README"), "application/octet-stream");
-  EXPECT_EQ(media_type_of("x."), "application/octet-stream");
-  EXPECT_EQ(media_type_of("x.unheard-of"), "application/octet-stream");
-  EXPECT_EQ(media_type_of("x." + std::string(300, 'a')), "application/octet-stream");
+  EXPECT_EQ(media_type_for_file("index.html"), "text/html; charset=utf-8");
+  EXPECT_EQ(media_type_for_file("A.PNG"), "image/png");
+  EXPECT_EQ(media_type_for_file("x.tar.gz"), "application/gzip");
+  EXPECT_EQ(media_type_for_file("app.mjs"), "text/javascript; charset=utf-8");
+  EXPECT_EQ(media_type_for_file("README"), "application/octet-stream");
+  EXPECT_EQ(media_type_for_file("x."), "application/octet-stream");
+  EXPECT_EQ(media_type_for_file("x.unheard-of"), "application/octet-stream");
+  EXPECT_EQ(media_type_for_file("x." + std::string(300, 'a')), "application/octet-stream");
 }
 
 }  // namespace

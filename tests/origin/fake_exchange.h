@@ -56,17 +56,17 @@ class FakeExchange : public http::Exchange {
   const http::RequestHead& request() const override { return request_; }
   void set_handler(http::ExchangeHandler* handler) override { handler_ = handler; }
   EventLoop& loop() override { return loop_; }
-  const SocketAddress& peer() const override { return peer_; }
-  const SocketAddress& local() const override { return peer_; }
+  const SocketAddress& peer_address() const override { return peer_; }
+  const SocketAddress& local_address() const override { return peer_; }
   const TlsInfo* tls() const override { return nullptr; }
   std::unique_ptr<http::ConnectionData>& connection_data() override { return connection_data_; }
   bool has_request_body() const override { return with_body; }
-  std::optional<std::uint64_t> request_length() const override { return std::nullopt; }
+  std::optional<std::uint64_t> request_content_length() const override { return std::nullopt; }
   void read_body() override { ++reads_asked; }
-  void send_informational(int code, std::string_view block) override {
+  void send_1xx_response(int code, std::string_view block) override {
     informational.push_back(std::to_string(code) + " " + std::string(block));
   }
-  void send_head(const http::ResponseStart& start) override {
+  void send_head(const http::OutgoingResponseHead& start) override {
     status = start.status;
     for (const std::string_view block : start.blocks) head += block;
     if (start.has_length) length = start.length;
@@ -85,7 +85,7 @@ class FakeExchange : public http::Exchange {
   void abort() override { over(End::kAborted, false); }
   void truncate_response() override { over(End::kTruncated, false); }
   void close_after_response() override {}
-  Tunnel upgrade(const http::ResponseStart&) override { return {}; }
+  Tunnel upgrade(const http::OutgoingResponseHead&) override { return {}; }
   std::uint64_t bytes_sent() const override { return head.size() + body.size(); }
   std::uint64_t body_bytes_sent() const override { return body.size(); }
   std::int64_t started_ms() const override { return 0; }

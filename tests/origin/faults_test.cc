@@ -17,10 +17,10 @@ FaultConfig rule(const std::string& name) {
   return fault;
 }
 
-FaultPlan plan(const FaultTable& table, std::string_view path = "/x", std::int64_t now_ms = 1000,
-               std::uint64_t seed = 1, std::string_view method = "GET") {
+InjectedFaultPlan plan(const FaultTable& table, std::string_view path = "/x", std::int64_t now_ms = 1000,
+                       std::uint64_t seed = 1, std::string_view method = "GET") {
   FaultRandom dice(seed);
-  return plan_faults(*table.snapshot(), method, path, now_ms, dice);
+  return combine_matching_faults(*table.snapshot(), method, path, now_ms, dice);
 }
 
 TEST(Faults, HitTheirPathsAndMethods) {
@@ -61,9 +61,9 @@ TEST(Faults, HitTheirShareOfRequests) {
   FaultRandom dice(42);
   int hits = 0;
   for (int i = 0; i < 10'000; ++i)
-    hits += plan_faults(*table.snapshot(), "GET", "/", 0, dice).status == 500 ? 1 : 0;
+    hits += combine_matching_faults(*table.snapshot(), "GET", "/", 0, dice).status == 500 ? 1 : 0;
   EXPECT_NEAR(hits, 2500, 200) << "seed 42";
-  const FaultPlan first = plan(table, "/", 0, 7);
+  const InjectedFaultPlan first = plan(table, "/", 0, 7);
   EXPECT_EQ(first.status, plan(table, "/", 0, 7).status) << "the same seed decides the same";
 }
 
@@ -100,13 +100,13 @@ TEST(Faults, AddUp) {
   pause.at = FaultPoint::kBody;
   pause.after_bytes = 3;
   ASSERT_TRUE(table.add_or_replace({slow, slower, narrow, late, pause}, 0).has_value());
-  const FaultPlan all = plan(table);
+  const InjectedFaultPlan all = plan(table);
   EXPECT_GE(all.head_delay_ms, 120);
   EXPECT_LE(all.head_delay_ms, 130);
   EXPECT_EQ(all.rate_bytes_per_s, 400U);
-  EXPECT_EQ(all.cut, FaultAbortMode::kReset);
-  EXPECT_TRUE(all.cut_in_body);
-  EXPECT_EQ(all.cut_at, 7U);
+  EXPECT_EQ(all.abort_mode, FaultAbortMode::kReset);
+  EXPECT_TRUE(all.aborts_in_body);
+  EXPECT_EQ(all.abort_at_bytes, 7U);
   EXPECT_EQ(all.status, 500);
   EXPECT_EQ(all.body_delay_ms, 5);
   EXPECT_EQ(all.body_delay_at, 3U);
@@ -120,7 +120,7 @@ TEST(Faults, TruncateIsAlwaysInTheBody) {
   FaultConfig fault = rule("f");
   fault.cut = FaultAbortMode::kTruncate;
   ASSERT_TRUE(table.add_or_replace({fault}, 0).has_value());
-  EXPECT_TRUE(plan(table).cut_in_body);
+  EXPECT_TRUE(plan(table).aborts_in_body);
 }
 
 TEST(Faults, AreRemovedByNameAndAltogether) {

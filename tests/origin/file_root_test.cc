@@ -90,7 +90,7 @@ TEST_F(FileRootTest, ListsWhatItWouldServe) {
     std::string joined;
     const auto folder = root.open("");
     const auto entries = root.list(*folder, hidden, limit);
-    for (const ListingEntry& entry : *entries) joined += entry.name + (entry.directory ? "/ " : " ");
+    for (const DirectoryListingEntry& entry : *entries) joined += entry.name + (entry.directory ? "/ " : " ");
     return joined;
   };
   EXPECT_EQ(names(false, 100), "sub/ a.txt inside ");
@@ -100,16 +100,16 @@ TEST_F(FileRootTest, ListsWhatItWouldServe) {
 
 TEST_F(FileRootTest, TagsTellStatesApart) {
   const DocumentRoot root = this->root(SymlinkPolicy::kNever);
-  const std::string before = entity_tag(root.open("a.txt")->stamp, "");
-  EXPECT_EQ(before, entity_tag(root.open("a.txt")->stamp, ""));
+  const std::string before = make_file_etag(root.open("a.txt")->stamp, "");
+  EXPECT_EQ(before, make_file_etag(root.open("a.txt")->stamp, ""));
   EXPECT_EQ(before.front(), '"');
-  EXPECT_NE(before, entity_tag(root.open("a.txt")->stamp, "br"));
+  EXPECT_NE(before, make_file_etag(root.open("a.txt")->stamp, "br"));
   // Replaced by rename with the same size and the same time: the inode differs.
   const auto time = std::filesystem::last_write_time(folder_.path("a.txt"));
   folder_.write("new", "z");  // as long as the old content
   std::filesystem::last_write_time(folder_.path("new"), time);
   std::filesystem::rename(folder_.path("new"), folder_.path("a.txt"));
-  EXPECT_NE(before, entity_tag(root.open("a.txt")->stamp, ""));
+  EXPECT_NE(before, make_file_etag(root.open("a.txt")->stamp, ""));
 }
 
 TEST_F(FileRootTest, NoticesAFileThatBecameShorter) {

@@ -52,17 +52,17 @@ class GeneratedTest : public ::testing::Test {
 TEST_F(GeneratedTest, KnowsItsNames) {
   for (const char* path :
        {"/_bytes/1", "/_echo", "/_echo?x", "/_status/200", "/_sse", "/_chunked/9", "/_bytes"}) {
-    EXPECT_TRUE(is_generated_path(path)) << path;
+    EXPECT_TRUE(is_generated_resource_path(path)) << path;
   }
   for (const char* path : {"/", "/_", "/_bytesx", "/a/_bytes/1", "/_other"})
-    EXPECT_FALSE(is_generated_path(path)) << path;
+    EXPECT_FALSE(is_generated_resource_path(path)) << path;
 }
 
 TEST_F(GeneratedTest, BytesAreTheOracles) {
   PreparedResponse answer = ask("/_bytes/100?seed=7&version=3");
   EXPECT_EQ(answer.status, 200);
   EXPECT_EQ(answer.length, 100U);
-  EXPECT_TRUE(matches_generated_body(generated_body_key({"/_bytes/100", 7, 3}), 0, body(answer)));
+  EXPECT_TRUE(matches_generated_body(generated_body_prng_seed({"/_bytes/100", 7, 3}), 0, body(answer)));
 }
 
 TEST_F(GeneratedTest, BytesFollowTheContentVersion) {
@@ -70,7 +70,7 @@ TEST_F(GeneratedTest, BytesFollowTheContentVersion) {
   version_ = 5;
   PreparedResponse now = ask("/_bytes/100");
   EXPECT_NE(old.headers.value("ETag"), now.headers.value("ETag"));
-  EXPECT_TRUE(matches_generated_body(generated_body_key({"/_bytes/100", 0, 5}), 0, body(now)));
+  EXPECT_TRUE(matches_generated_body(generated_body_prng_seed({"/_bytes/100", 0, 5}), 0, body(now)));
   EXPECT_EQ(ask("/_bytes/100", {{"If-None-Match", std::string(now.headers.value("ETag"))}}).status, 304);
 }
 
@@ -80,7 +80,7 @@ TEST_F(GeneratedTest, BytesDifferByWhatTheyVaryOn) {
   EXPECT_EQ(en.headers.value("Vary"), "accept-language");
   EXPECT_NE(en.headers.value("ETag"), de.headers.value("ETag"));
   EXPECT_TRUE(
-      matches_generated_body(generated_body_key({"/_bytes/9\naccept-language:de", 0, 0}), 0, body(de)));
+      matches_generated_body(generated_body_prng_seed({"/_bytes/9\naccept-language:de", 0, 0}), 0, body(de)));
 }
 
 TEST_F(GeneratedTest, TheQuerySetsFields) {
@@ -139,7 +139,7 @@ TEST_F(GeneratedTest, ChunkedHasNoLengthAndMayHaveTrailers) {
   EXPECT_FALSE(answer.length.has_value());
   EXPECT_EQ(answer.headers.value("Trailer"), "X-Check");
   EXPECT_EQ(answer.trailer_block, "X-Check: ok\r\n");
-  EXPECT_TRUE(matches_generated_body(generated_body_key({"/_chunked/10", 0, 0}), 0, body(answer)));
+  EXPECT_TRUE(matches_generated_body(generated_body_prng_seed({"/_chunked/10", 0, 0}), 0, body(answer)));
 }
 
 TEST_F(GeneratedTest, EventStreams) {

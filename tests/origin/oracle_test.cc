@@ -14,7 +14,7 @@ std::string bytes(std::uint64_t key, std::uint64_t offset, std::size_t size) {
 }
 
 TEST(Oracle, IsTheSameWhateverTheCuts) {
-  const std::uint64_t key = generated_body_key({"/_bytes/100", 1, 2});
+  const std::uint64_t key = generated_body_prng_seed({"/_bytes/100", 1, 2});
   const std::string whole = bytes(key, 0, 100);
   for (std::size_t first = 0; first < 20; ++first) {
     for (std::size_t size = 0; size < 30; ++size) {
@@ -24,11 +24,12 @@ TEST(Oracle, IsTheSameWhateverTheCuts) {
 }
 
 TEST(Oracle, DiffersByNameSeedAndVersion) {
-  const std::string one = bytes(generated_body_key({"/_bytes/64", 0, 0}), 0, 64);
-  EXPECT_NE(one, bytes(generated_body_key({"/_bytes/65", 0, 0}), 0, 64));
-  EXPECT_NE(one, bytes(generated_body_key({"/_bytes/64", 1, 0}), 0, 64));
-  EXPECT_NE(one, bytes(generated_body_key({"/_bytes/64", 0, 1}), 0, 64));
-  EXPECT_NE(bytes(generated_body_key({"x", 1, 0}), 0, 64), bytes(generated_body_key({"x", 0, 1}), 0, 64));
+  const std::string one = bytes(generated_body_prng_seed({"/_bytes/64", 0, 0}), 0, 64);
+  EXPECT_NE(one, bytes(generated_body_prng_seed({"/_bytes/65", 0, 0}), 0, 64));
+  EXPECT_NE(one, bytes(generated_body_prng_seed({"/_bytes/64", 1, 0}), 0, 64));
+  EXPECT_NE(one, bytes(generated_body_prng_seed({"/_bytes/64", 0, 1}), 0, 64));
+  EXPECT_NE(bytes(generated_body_prng_seed({"x", 1, 0}), 0, 64),
+            bytes(generated_body_prng_seed({"x", 0, 1}), 0, 64));
 }
 
 // The same values are in tests/scenario/oracle.py: whoever changes the function changes both.
@@ -40,7 +41,7 @@ TEST(Oracle, IsTheFunctionThatIsDocumented) {
 }
 
 TEST(Oracle, NoticesOneWrongBit) {
-  const std::uint64_t key = generated_body_key({"/_bytes/9000", 0, 0});
+  const std::uint64_t key = generated_body_prng_seed({"/_bytes/9000", 0, 0});
   std::string body = bytes(key, 3, 9000);
   EXPECT_TRUE(matches_generated_body(key, 3, body));
   body[8999] = static_cast<char>(body[8999] ^ 1);

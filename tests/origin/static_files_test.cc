@@ -12,11 +12,11 @@ namespace {
 class StaticFilesTest : public ::testing::Test {
  protected:
   StaticFiles files() { return {*DocumentRoot::create(folder_.path(), config_.symlinks), config_}; }
-  static FileQuery query(const std::string& relative, std::string_view accept = "") {
+  static FileLookupRequest query(const std::string& relative, std::string_view accept = "") {
     return {relative, false, "/" + relative, acceptable_codings(accept), true};
   }
   Result<FileLookupResult> folder(const std::string& relative) {
-    FileQuery asked = query(relative);
+    FileLookupRequest asked = query(relative);
     asked.wants_directory = true;
     asked.display_path += '/';
     return files().find(asked);
@@ -41,7 +41,7 @@ TEST_F(StaticFilesTest, FindsFilesWithTheirFirstBytes) {
   EXPECT_EQ(file.ready.head.view(), "hello");
   EXPECT_EQ(file.ready.file.stamp.size, 5U);
   EXPECT_FALSE(file.has_codings);
-  FileQuery head_only = query("a.txt");
+  FileLookupRequest head_only = query("a.txt");
   head_only.read_head = false;
   EXPECT_EQ(std::get<FoundFile>(*files().find(head_only)).ready.head.size, 0U);
 }
@@ -63,7 +63,7 @@ TEST_F(StaticFilesTest, PicksTheCodingThatTheClientPrefers) {
 TEST_F(StaticFilesTest, FoldersNeedTheirSlashAndAnIndex) {
   folder_.write("docs/index.html", "hi");
   folder_.write("empty/x", "");
-  EXPECT_TRUE(std::holds_alternative<FoundDirectory>(*files().find(query("docs"))));
+  EXPECT_TRUE(std::holds_alternative<DirectoryWithoutSlash>(*files().find(query("docs"))));
   EXPECT_EQ(std::get<FoundFile>(*folder("docs")).name, "index.html");
   EXPECT_EQ(folder("empty").error().code, ErrorCode::kNotFound);
   EXPECT_EQ(folder("docs/index.html").error().code, ErrorCode::kNotFound) << "a file is no folder";
@@ -76,13 +76,13 @@ TEST_F(StaticFilesTest, ListsWhenAskedTo) {
   folder_.write("d/<b>&.txt", "");
   folder_.write("d/a:b", "");
   folder_.write("d/.hidden", "");
-  const auto page = std::get<FoundListing>(*folder("d")).html;
+  const auto page = std::get<DirectoryListingResult>(*folder("d")).html;
   EXPECT_NE(page.find("<a href=\"./%3Cb%3E&amp;.txt\">&lt;b&gt;&amp;.txt</a>"), std::string::npos) << page;
   EXPECT_NE(page.find("href=\"./a:b\""), std::string::npos) << page;
   EXPECT_EQ(page.find("hidden"), std::string::npos);
   EXPECT_EQ(page.find("more entries"), std::string::npos);
   folder_.write("d/c", "");
-  EXPECT_NE(std::get<FoundListing>(*folder("d")).html.find("more entries"), std::string::npos);
+  EXPECT_NE(std::get<DirectoryListingResult>(*folder("d")).html.find("more entries"), std::string::npos);
 }
 
 TEST_F(StaticFilesTest, ReadsNothingThatHasChanged) {

@@ -24,7 +24,7 @@ TEST(TargetPath, Decodes) {
   };
   for (const Decoded& c : cases) {
     TargetPath path;
-    EXPECT_EQ(decode_target(c.target, path), PathError::kNone) << c.target;
+    EXPECT_EQ(decode_request_target(c.target, path), PathError::kNone) << c.target;
     EXPECT_EQ(path.relative, c.relative) << c.target;
     EXPECT_EQ(path.wants_directory, c.wants_directory) << c.target;
   }
@@ -49,11 +49,11 @@ TEST(TargetPath, Refuses) {
   };
   for (const auto& [target, fault] : cases) {
     TargetPath path;
-    EXPECT_EQ(decode_target(target, path), fault) << target;
+    EXPECT_EQ(decode_request_target(target, path), fault) << target;
   }
   TargetPath path;
-  EXPECT_EQ(decode_target("/" + std::string(256, 'a'), path), PathError::kInvalidFileName);
-  EXPECT_EQ(decode_target("/" + std::string(255, 'a'), path), PathError::kNone);
+  EXPECT_EQ(decode_request_target("/" + std::string(256, 'a'), path), PathError::kInvalidFileName);
+  EXPECT_EQ(decode_request_target("/" + std::string(255, 'a'), path), PathError::kNone);
 }
 
 TEST(TargetPath, KnowsHiddenNames) {
@@ -63,7 +63,7 @@ TEST(TargetPath, KnowsHiddenNames) {
   };
   for (const auto& [target, hidden] : cases) {
     TargetPath path;
-    ASSERT_EQ(decode_target(target, path), PathError::kNone) << target;
+    ASSERT_EQ(decode_request_target(target, path), PathError::kNone) << target;
     EXPECT_EQ(path.hidden, hidden) << target;
   }
 }
@@ -79,7 +79,7 @@ TEST(TargetPath, EncodesWithOneSlash) {
   };
   for (const auto& [target, encoded] : cases) {
     TargetPath path;
-    ASSERT_EQ(decode_target(target, path), PathError::kNone) << target;
+    ASSERT_EQ(decode_request_target(target, path), PathError::kNone) << target;
     EXPECT_EQ(encode_path(path, true), encoded) << target;
   }
 }

@@ -10,7 +10,7 @@ namespace {
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
-using wire::RegionState;
+using wire::RegionHealthState;
 
 const std::string kSecret(32, 'a'), kOther(32, 'b');
 
@@ -21,7 +21,7 @@ NeighbourMessage message(std::size_t regions) {
   message.view.next_report_within_ms = 500;
   for (std::size_t i = 0; i < regions; ++i)
     message.view.regions.push_back(
-        {"region-" + std::to_string(i), RegionState::kDead, std::string(500, 'x')});
+        {"region-" + std::to_string(i), RegionHealthState::kDead, std::string(500, 'x')});
   return message;
 }
 
@@ -100,7 +100,7 @@ class NeighboursTest : public testing::Test {
   std::unique_ptr<EventLoop> loop_ = test::make_loop(clock_);
   const std::vector<SocketAddress> both_ = free_addresses(*loop_);
   const SocketAddress a_ = both_[0], b_ = both_[1];
-  RegionState state_ = RegionState::kUp;
+  RegionHealthState state_ = RegionHealthState::kUp;
   std::string said_;
 };
 
@@ -109,9 +109,10 @@ TEST_F(NeighboursTest, TellEachOther) {
   ASSERT_TRUE(until([&] { return a->latest_reports().size() == 1 && b->latest_reports().size() == 1; }));
   EXPECT_EQ(a->latest_reports()[0].member, (health::ObserverCandidate{"b", "in-b"}));
   EXPECT_EQ(a->liveness_by_address(), (std::vector{std::pair(b_.to_string(), true)}));
-  state_ = RegionState::kDead;
-  b->broadcast_view();
-  ASSERT_TRUE(until([&] { return a->latest_reports()[0].view.regions.at(0).state == RegionState::kDead; }));
+  state_ = RegionHealthState::kDead;
+  b->broadcast_observations();
+  ASSERT_TRUE(
+      until([&] { return a->latest_reports()[0].view.regions.at(0).state == RegionHealthState::kDead; }));
   EXPECT_THAT(said_, HasSubstr("receiving messages from neighbour " + b_.to_string() + ": b in in-b"));
   EXPECT_THAT(said_, Not(HasSubstr("ignoring messages")));
 }
@@ -148,13 +149,13 @@ TEST_F(NeighboursTest, AreHeardAgainWhenTheirClocksWereSetBack) {
 class Sender {
  public:
   explicit Sender(const SocketAddress& from) : fd_(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)) {
-    EXPECT_EQ(::bind(fd_, from.raw(), from.raw_size()), 0);
+    EXPECT_EQ(::bind(fd_, from.as_sockaddr(), from.sockaddr_size()), 0);
   }
   ~Sender() { ::close(fd_); }
   Sender(const Sender&) = delete;
   Sender& operator=(const Sender&) = delete;
   void send(const std::string& datagram, const SocketAddress& to) const {
-    ::sendto(fd_, datagram.data(), datagram.size(), 0, to.raw(), to.raw_size());
+    ::sendto(fd_, datagram.data(), datagram.size(), 0, to.as_sockaddr(), to.sockaddr_size());
   }
 
  private:
@@ -164,20 +165,20 @@ class Sender {
 TEST_F(NeighboursTest, NothingIsTakenTwiceOrTooLate) {
   const auto a = open("a", a_);
   const Sender b(b_);
-  const auto sealed = [&](std::int64_t ago_ms, RegionState state) {
+  const auto sealed = [&](std::int64_t ago_ms, RegionHealthState state) {
     NeighbourMessage message{.from = {"b", "us"}, .run_id = 9, .sent_us = 0, .view = {}};
     message.sent_us = (loop_->clock().wall_ms() - ago_ms) * 1000;
     message.view.regions.push_back({"eu", state, ""});
     return seal_of(kSecret).encrypt(message).front();
   };
-  const std::string old = sealed(100, RegionState::kDead);
+  const std::string old = sealed(100, RegionHealthState::kDead);
   b.send(old, a_);
   ASSERT_TRUE(until([&] { return a->latest_reports().size() == 1; }));
-  b.send(sealed(0, RegionState::kUp), a_);
+  b.send(sealed(0, RegionHealthState::kUp), a_);
   b.send(old, a_);
-  b.send(sealed(60'000, RegionState::kDead), a_);
+  b.send(sealed(60'000, RegionHealthState::kDead), a_);
   ASSERT_TRUE(until([&] { return said_.find("clock") != std::string::npos; }));
-  EXPECT_EQ(a->latest_reports()[0].view.regions.at(0).state, RegionState::kUp);
+  EXPECT_EQ(a->latest_reports()[0].view.regions.at(0).state, RegionHealthState::kUp);
 }
 
 }  // namespace

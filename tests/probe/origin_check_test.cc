@@ -28,10 +28,10 @@ TEST(OriginCheck, AConnectionIsEnough) {
   check.set_origins(
       {"http://" + socket.address().to_string()},
       std::make_shared<const OutboundAddressRules>(OutboundAddressRules::Options{.allows_loopback = true}));
-  EXPECT_FALSE(check.is_any_reachable());
+  EXPECT_FALSE(check.is_any_origin_reachable());
   check.check_if_due();
   ASSERT_TRUE(test::drive(*loop, [&] { return is_found; }));
-  EXPECT_TRUE(check.is_any_reachable());
+  EXPECT_TRUE(check.is_any_origin_reachable());
 }
 
 class SilentNetwork final : public Network {

@@ -10,7 +10,7 @@ namespace {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
-using wire::RegionState;
+using wire::RegionHealthState;
 
 // An edge that gives the same answer to everybody; with an empty one it closes the connection.
 class ScriptedEdge {
@@ -57,10 +57,12 @@ class RegionWatchTest : public testing::Test {
         *system_, std::make_shared<const OutboundAddressRules>(
                       OutboundAddressRules::Options{.allows_loopback = loopback}));
   }
-  std::optional<wire::Observation> seen() const {
-    return health::summarize_region({"eu", watch_.address_readings()}, {}, {});
+  std::optional<wire::HealthObservation> seen() const {
+    return health::summarize_region_probes({"eu", watch_.address_probe_results()}, {}, {});
   }
-  std::optional<RegionState> state() const { return seen() ? std::optional(seen()->state) : std::nullopt; }
+  std::optional<RegionHealthState> state() const {
+    return seen() ? std::optional(seen()->state) : std::nullopt;
+  }
   void until(const std::function<bool()>& done) { ASSERT_TRUE(test::drive(*loop_, done)); }
   // For probes that take seconds: the loop blocks between its looks.
   void await_probes(std::size_t count) {
@@ -86,7 +88,7 @@ TEST_F(RegionWatchTest, AsksAsAClientDoes) {
   ScriptedEdge edge(*loop_, kGood);
   watch_.set_urls({edge.url()});
   until([&] { return probed_ >= 3; });
-  EXPECT_EQ(state(), RegionState::kUp);
+  EXPECT_EQ(state(), RegionHealthState::kUp);
   EXPECT_GE(edge.asked, 3U) << "each time on a new connection";
   EXPECT_THAT(edge.received(), HasSubstr("Host: health.meridian.invalid\r\n"));
   EXPECT_THAT(edge.received(), HasSubstr("us-1"));
@@ -95,17 +97,17 @@ TEST_F(RegionWatchTest, AsksAsAClientDoes) {
 TEST_F(RegionWatchTest, TellsDeadFromIll) {
   ScriptedEdge silent(*loop_, ""), broken(*loop_, kBad);
   watch_.set_urls({silent.url()});
-  until([&] { return state() == RegionState::kDead; });
-  EXPECT_THAT(seen().value_or(wire::Observation()).why, HasSubstr("no answer: 127.0.0.1"));
+  until([&] { return state() == RegionHealthState::kDead; });
+  EXPECT_THAT(seen().value_or(wire::HealthObservation()).why, HasSubstr("no answer: 127.0.0.1"));
   watch_.set_urls({broken.url()});
-  until([&] { return state() == RegionState::kIll; });
+  until([&] { return state() == RegionHealthState::kIll; });
 }
 
 TEST_F(RegionWatchTest, OneLivingEdgeIsEnough) {
   ScriptedEdge one(*loop_, ""), two(*loop_, kGood), three(*loop_, "");
   watch_.set_urls({one.url(), two.url(), three.url()});
   until([&] { return probed_ >= 40; });
-  EXPECT_EQ(state(), RegionState::kUp);
+  EXPECT_EQ(state(), RegionHealthState::kUp);
 }
 
 TEST_F(RegionWatchTest, FindsALivingEdgeAmongMoreThanAreProbed) {
@@ -115,8 +117,8 @@ TEST_F(RegionWatchTest, FindsALivingEdgeAmongMoreThanAreProbed) {
   std::vector<std::string> urls = {living.url()};
   for (int i = 2; i < 150; ++i) urls.push_back("http://127.0.0." + std::to_string(i) + port);
   watch_.set_urls(urls);
-  EXPECT_EQ(watch_.address_readings().size(), RegionProber::kMaxProbed);
-  until([&] { return state() == RegionState::kUp && living.asked >= 10; });
+  EXPECT_EQ(watch_.address_probe_results().size(), RegionProber::kMaxProbed);
+  until([&] { return state() == RegionHealthState::kUp && living.asked >= 10; });
 }
 
 TEST_F(RegionWatchTest, AnotherAddressMayBeFartherAway) {
@@ -126,16 +128,16 @@ TEST_F(RegionWatchTest, AnotherAddressMayBeFartherAway) {
   await_probes(3);
   watch_.set_urls({far.url()});
   await_probes(8);
-  EXPECT_EQ(state(), RegionState::kUp);
+  EXPECT_EQ(state(), RegionHealthState::kUp);
 }
 
 TEST_F(RegionWatchTest, AsksEarlyButNotAllTheTime) {
   ScriptedEdge edge(*loop_, kGood);
   context_.rules.interval_ms = 3'600'000;
   watch_.set_urls({edge.url()});
-  watch_.probe_soon();
+  watch_.expedite_all_probes();
   until([&] { return probed_ == 1; });
-  watch_.probe_soon();
+  watch_.expedite_all_probes();
   for (int i = 0; i < 3; ++i) loop_->run_once();
   EXPECT_EQ(edge.asked, 1U);
 }
@@ -144,7 +146,7 @@ TEST_F(RegionWatchTest, AsksEarlyButNotAllTheTime) {
 TEST_F(RegionWatchTest, AnEarlyQuestionIsNotBrokenOff) {
   ScriptedEdge edge(*loop_, kGood, 100);
   watch_.set_urls({edge.url()});
-  watch_.probe_soon();
+  watch_.expedite_all_probes();
   until([&] { return probed_ == 1; });
   EXPECT_EQ(edge.asked, 1U);
 }

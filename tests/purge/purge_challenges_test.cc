@@ -10,29 +10,29 @@ namespace {
 
 TEST(PurgeChallenges, OnlyTheSecretMeetsOne) {
   PurgeChallenges challenges;
-  EXPECT_FALSE(challenges.accepts_verifier(""));
+  EXPECT_FALSE(challenges.is_valid_verifier(""));
   challenges.add("");
   challenges.add(sha256_hex("secret"));
-  EXPECT_TRUE(challenges.accepts_verifier("secret"));
+  EXPECT_TRUE(challenges.is_valid_verifier("secret"));
   for (const std::string& other : {std::string(), std::string("Secret"), sha256_hex("secret")})
-    EXPECT_FALSE(challenges.accepts_verifier(other)) << other;
+    EXPECT_FALSE(challenges.is_valid_verifier(other)) << other;
 }
 
 TEST(PurgeChallenges, TheNewestAreKept) {
   PurgeChallenges challenges;
-  for (std::size_t i = 0; i <= PurgeChallenges::kMax; ++i) {
+  for (std::size_t i = 0; i <= PurgeChallenges::kMaxChallenges; ++i) {
     // However often a purge comes.
     for (int repeat = 0; repeat < 3; ++repeat) challenges.add(sha256_hex(std::to_string(i)));
   }
-  EXPECT_FALSE(challenges.accepts_verifier("0"));
-  EXPECT_TRUE(challenges.accepts_verifier("1"));
-  EXPECT_TRUE(challenges.accepts_verifier(std::to_string(PurgeChallenges::kMax)));
+  EXPECT_FALSE(challenges.is_valid_verifier("0"));
+  EXPECT_TRUE(challenges.is_valid_verifier("1"));
+  EXPECT_TRUE(challenges.is_valid_verifier(std::to_string(PurgeChallenges::kMaxChallenges)));
 }
 
 TEST(PurgeChallenges, AnIndexLearnsThemFromItsPurges) {
   PurgeIndex index;
   index.apply(7, {wire::PurgeMode::kHard, {{wire::PurgeScope::kTag, "a", ""}}, sha256_hex("secret")}, 0);
-  EXPECT_TRUE(index.challenges().accepts_verifier("secret"));
+  EXPECT_TRUE(index.challenges().is_valid_verifier("secret"));
 }
 
 }  // namespace

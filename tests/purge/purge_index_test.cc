@@ -31,7 +31,9 @@ struct Thing {
       : key(std::move(key_)), site(std::move(site_)), tags(std::move(tags_)), fill_seq(fill_seq_) {
     for (const std::string& tag : tags) words.add(TagField::kSurrogateKey, tag);
   }
-  PurgeSubject subject() const { return {key, hash_bytes(key), site_number(site), words.view()}; }
+  PurgeableObjectInfo subject() const {
+    return {key, hash_bytes(key), site_id_from_name(site), words.view()};
+  }
   bool matches(const PurgeTarget& target) const {
     const std::vector<std::string_view> views(tags.begin(), tags.end());
     return wire::matches(target, {key, site, views});
@@ -79,11 +81,11 @@ TEST(PurgeIndex, SoftOnesMakeStaleAndHardOnesWin) {
 TEST(PurgeIndex, WhatIsBelowTheFloorIsUnsure) {
   PurgeIndex index({.seed = kSeed});
   const Thing thing("https://h/a", "shop", {"red"}, 3);
-  index.mark_unknown_up_to(3);
+  index.mark_purges_unknown_up_to(3);
   EXPECT_EQ(judge(index, thing), PurgeStatus::kUnpurged);
-  index.mark_unknown_up_to(9);
-  index.mark_unknown_up_to(4);
-  EXPECT_EQ(index.floor(), 9U);
+  index.mark_purges_unknown_up_to(9);
+  index.mark_purges_unknown_up_to(4);
+  EXPECT_EQ(index.purge_floor_seq(), 9U);
   EXPECT_EQ(judge(index, thing), PurgeStatus::kUnknown);
   // Whoever handed it on had applied all of that.
   EXPECT_TRUE(index.check_object(thing.subject(), {3, 9}).is_unpurged());
@@ -103,13 +105,13 @@ TEST(PurgeIndex, CountsWhatMayChangeAJudgement) {
   EXPECT_TRUE(has_changed());
   index.set_applied_seq(4);
   EXPECT_FALSE(has_changed());
-  index.mark_unknown_up_to(3);
+  index.mark_purges_unknown_up_to(3);
   EXPECT_TRUE(has_changed());
   index.set_purges_missing(true);
   EXPECT_TRUE(has_changed());
   index.set_purges_missing(false);
   EXPECT_TRUE(has_changed());
-  const SitePurgeCutoff renamed[] = {{site_number("shop"), index.newest_purge()}};
+  const SitePurgeCutoff renamed[] = {{site_id_from_name("shop"), index.newest_purge_seq()}};
   index.invalidate_sites(renamed);
   EXPECT_TRUE(has_changed());
 }
@@ -142,7 +144,7 @@ TEST(PurgeIndex, AFloodForOneSiteMakesOnlyThatSiteUnsure) {
     for (std::uint64_t seq = 4; seq <= 1000; ++seq)
       index.apply(seq, one(PurgeMode::kHard, scope, "https://b/" + std::to_string(seq) + "/x", "blog"), 0);
     EXPECT_LE(index.record_count(), 100U);
-    EXPECT_EQ(index.floor(), 0U);
+    EXPECT_EQ(index.purge_floor_seq(), 0U);
     EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {}, 1)), PurgeStatus::kUnpurged);
     EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {"everywhere"}, 1)), PurgeStatus::kHardPurged);
     EXPECT_EQ(index.check_object(Thing("https://h/a", "bank", {"rates"}, 1).subject(), {1, 0}).stale_since_s,
@@ -151,7 +153,7 @@ TEST(PurgeIndex, AFloodForOneSiteMakesOnlyThatSiteUnsure) {
       const std::string name = "https://b/" + std::to_string(seq) + "/x";
       const Thing purged(name, "blog", {name}, seq - 1);
       ASSERT_NE(judge(index, purged), PurgeStatus::kUnpurged) << seq;
-      ASSERT_GE(index.newest_match(purged.subject(), seq - 1), seq);
+      ASSERT_GE(index.newest_matching_purge_seq(purged.subject(), seq - 1), seq);
     }
     EXPECT_EQ(judge(index, Thing("https://b/other", "blog", {}, 999)), PurgeStatus::kUnpurged);
   }
@@ -172,14 +174,14 @@ TEST(PurgeIndex, TooManyRecordsRaiseTheFloor) {
     index.apply(seq, one(PurgeMode::kHard, PurgeScope::kTag, "tag-" + std::to_string(seq)), 0);
   EXPECT_LE(index.record_count(), 100U);
   EXPECT_GT(index.overflow_count(), 0U);
-  EXPECT_GE(index.floor(), 900U);
-  EXPECT_LT(index.floor(), 1000U);
+  EXPECT_GE(index.purge_floor_seq(), 900U);
+  EXPECT_LT(index.purge_floor_seq(), 1000U);
   // None is forgotten: either it is known, or what is older is not trusted.
   for (std::uint64_t seq = 1; seq <= 1000; ++seq) {
     const Thing thing("https://h/a", "shop", {"tag-" + std::to_string(seq)}, seq - 1);
     EXPECT_NE(judge(index, thing), PurgeStatus::kUnpurged) << seq;
   }
-  const Thing young("https://h/a", "shop", {"tag-1"}, index.floor());
+  const Thing young("https://h/a", "shop", {"tag-1"}, index.purge_floor_seq());
   EXPECT_EQ(judge(index, young), PurgeStatus::kUnpurged);
 }
 
@@ -191,7 +193,7 @@ class Rules final : public CacheKeyRules {
     return url.starts_with(kOther) ? "http://a.test/" + std::string(url.substr(kOther.size()))
                                    : std::string();
   }
-  bool rewrites_query(std::string_view url, std::string& key) const override {
+  bool try_rewrite_query(std::string_view url, std::string& key) const override {
     if (url.find('?') == std::string_view::npos) return false;
     if (url.starts_with("https://drop/")) {
       key = url.substr(0, url.find('?'));
@@ -236,7 +238,7 @@ class Dice {
 // What an edge would keep under the key that it makes of this URL.
 std::string key_of(const Rules& rules, const std::string& url) {
   std::string key;
-  return rules.rewrites_query(url, key) ? key : url;
+  return rules.try_rewrite_query(url, key) ? key : url;
 }
 
 TEST(PurgeIndex, EqualsWhatPurgesMean) {
@@ -299,7 +301,7 @@ TEST(PurgeIndex, EqualsWhatPurgesMean) {
             each.mode == PurgeMode::kHard ? PurgeStatus::kHardPurged : PurgeStatus::kSoftPurged;
         PurgeTarget target = each.target;
         std::string renamed;
-        const bool is_renamed = rules.rewrites_query(target.value, renamed);
+        const bool is_renamed = rules.try_rewrite_query(target.value, renamed);
         const std::size_t query = target.value.find('?');
         if (target.scope == PurgeScope::kUrl && is_renamed) target.value = renamed;
         if (target.scope == PurgeScope::kPrefix && is_renamed && query != std::string::npos) {
@@ -341,7 +343,7 @@ TEST(PurgeIndex, ASiteWhoseNamesHaveChangedLosesWhatPurgesMayNotFind) {
   const Thing other("https://h/a", "blog", {}, 4);
   EXPECT_EQ(judge(index, thing), PurgeStatus::kUnpurged);
   index.set_key_rules(std::make_shared<Rules>());
-  const SitePurgeCutoff renamed[] = {{site_number("shop"), index.newest_purge()}};
+  const SitePurgeCutoff renamed[] = {{site_id_from_name("shop"), index.newest_purge_seq()}};
   index.invalidate_sites(renamed);
   EXPECT_EQ(judge(index, thing), PurgeStatus::kHardPurged);
   EXPECT_TRUE(index.check_object(thing.subject(), {4, 5}).is_unpurged())
@@ -366,8 +368,8 @@ TEST(PurgeIndex, ReadersNeverMissWhatWasApplied) {
         TagList tags(4);
         tags.add(TagField::kCacheTag, "tag-" + std::to_string(seq));
         const std::string key = "https://h/" + std::to_string(seq) + "/x";
-        const PurgeSubject by_tag{"https://other/", 1, 2, tags.view()};
-        const PurgeSubject by_prefix{key, hash_bytes(key), 2, {}};
+        const PurgeableObjectInfo by_tag{"https://other/", 1, 2, tags.view()};
+        const PurgeableObjectInfo by_prefix{key, hash_bytes(key), 2, {}};
         if (index.check_object(by_tag, {seq - 1, 0}).is_unpurged()) missed.fetch_add(1);
         if (index.check_object(by_prefix, {seq - 1, 0}).is_unpurged()) missed.fetch_add(1);
         looked.fetch_add(1);
@@ -379,7 +381,7 @@ TEST(PurgeIndex, ReadersNeverMissWhatWasApplied) {
     purge.targets.push_back({PurgeScope::kPrefix, "https://h/" + std::to_string(seq) + "/", ""});
     index.apply(seq, purge, 0);
     index.set_applied_seq(seq);
-    if (seq % 1500 == 0) index.mark_unknown_up_to(seq - 700);
+    if (seq % 1500 == 0) index.mark_purges_unknown_up_to(seq - 700);
   }
   while (looked.load() < 1000) std::this_thread::yield();
   stop.store(true);

@@ -6,7 +6,7 @@ namespace meridian::sim {
 
 using control::ClusterLog;
 using control::ClusterState;
-using control::EdgeStreams;
+using control::EdgeEventStreams;
 using control::LeaderElection;
 using control::LogEntry;
 
@@ -16,7 +16,7 @@ LogEntry first_entry() {
   control::ApiToken token;
   token.id = "0123456789abcdef";
   token.name = "admin";
-  token.role = control::Role::kAdmin;
+  token.role = control::TokenRole::kAdmin;
   token.digest = sha256_hex(kAdminToken);
   LogEntry entry;
   entry.seq = 1;
@@ -52,10 +52,11 @@ struct ControlNode::Running final : private control::LogObserver {
   }
   ~Running() { log.remove_observer(*this); }
 
-  void on_entries(const std::shared_ptr<const ClusterState>& state, std::span<const LogEntry>) override {
+  void on_entries_applied(const std::shared_ptr<const ClusterState>& state,
+                          std::span<const LogEntry>) override {
     watcher.on_state(name, life, *state);
   }
-  void on_reset(const std::shared_ptr<const ClusterState>& state) override {
+  void on_state_reloaded(const std::shared_ptr<const ClusterState>& state) override {
     watcher.on_state(name, life, *state);
   }
 
@@ -66,7 +67,7 @@ struct ControlNode::Running final : private control::LogObserver {
   SimStore store;
   ClusterLog log;
   LeaderElection leadership;
-  EdgeStreams streams;
+  EdgeEventStreams streams;
   control::ApiRateLimiter rates;
   control::RolloutController rollout;
   control::RouteHandlers handlers;

@@ -37,7 +37,7 @@ class ControlNode {
  public:
   struct Tuning {
     std::uint64_t window = 24;  // of entries, before compaction
-    control::EdgeStreams::Limits streams;
+    control::EdgeEventStreams::Limits streams;
     SimStore::Faults faults;
   };
   ControlNode(Internet& internet, Machine& machine, Etcd& etcd, stats::Registry& registry,

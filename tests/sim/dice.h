@@ -12,15 +12,15 @@ namespace meridian::sim {
 // has dice of its own, made from the seed and its name, so that one more throw here changes nothing there.
 class Dice final : public Random {
  public:
-  Dice(std::uint64_t seed, std::string_view name) : state_(seed ^ hash_bytes(name)) { (void)u64(); }
+  Dice(std::uint64_t seed, std::string_view name) : state_(seed ^ hash_bytes(name)) { (void)next_u64(); }
 
-  std::uint64_t u64() override {
+  std::uint64_t next_u64() override {
     std::uint64_t z = state_ += 0x9E3779B97F4A7C15ULL;
     z = (z ^ (z >> 30U)) * 0xBF58476D1CE4E5B9ULL;
     z = (z ^ (z >> 27U)) * 0x94D049BB133111EBULL;
     return z ^ (z >> 31U);
   }
-  std::uint64_t below(std::uint64_t n) { return u64() % n; }
+  std::uint64_t below(std::uint64_t n) { return next_u64() % n; }
   // Both ends included.
   std::int64_t between(std::int64_t least, std::int64_t most) {
     return least + static_cast<std::int64_t>(below(static_cast<std::uint64_t>(most - least) + 1));

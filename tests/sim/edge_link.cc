@@ -25,7 +25,7 @@ void EdgeLink::start() { connect(); }
 void EdgeLink::connect() {
   if (state_.has_unsaved_events()) (void)state_.retry_journal_write();
   http::ClientRequest request;
-  const std::string query = state_.stream_query(false);
+  const std::string query = state_.event_stream_query_string(false);
   request.target = "/v1/stream" + query;
   http::append_field(request.fields, "Authorization", "Bearer " + std::string(kAdminToken));
   request.timeout_ms = 1500;
@@ -84,7 +84,7 @@ void EdgeLink::take_lines() {
   is_first_ = false;
   if (machine_.world().tells()) {
     machine_.world().tell(machine_.name() + " takes " + std::to_string(events.size()) +
-                          " events: " + std::string(edge::name_of(taken.follows)) + ", is at " +
+                          " events: " + std::string(edge::name_of(taken.last_relation)) + ", is at " +
                           std::to_string(state_.durable_position().seq) +
                           (state_.journal_error().empty() ? "" : ", " + state_.journal_error()));
   }

@@ -111,7 +111,11 @@ void Etcd::release(const Lease& lease) {
 // --- a client
 
 SimStore::SimStore(EventLoop& loop, Machine& machine, Etcd& etcd, const Faults& faults)
-    : loop_(loop), machine_(machine), etcd_(etcd), faults_(faults), dice_(machine.dice().u64(), "store") {
+    : loop_(loop),
+      machine_(machine),
+      etcd_(etcd),
+      faults_(faults),
+      dice_(machine.dice().next_u64(), "store") {
   etcd_.add(*this);
 }
 
@@ -195,7 +199,7 @@ void SimStore::read(std::uint64_t after, std::size_t most, ReadConsistency fresh
       no_answer<std::vector<LogEntry>>(), std::move(done));
 }
 
-void SimStore::head(ReadConsistency freshness, Done<LogHead> done) {
+void SimStore::read_log_head(ReadConsistency freshness, Done<LogHead> done) {
   ask<Result<LogHead>>(
       freshness == ReadConsistency::kLatest,
       [&source = contents(freshness)]() -> Result<LogHead> { return source.head; }, no_answer<LogHead>(),

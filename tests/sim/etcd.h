@@ -111,7 +111,7 @@ class SimStore final : public control::LogStore {
               std::function<void(control::AppendResult)> done) override;
   void read(std::uint64_t after, std::size_t most, control::ReadConsistency freshness,
             Done<std::vector<control::LogEntry>> done) override;
-  void head(control::ReadConsistency freshness, Done<control::LogHead> done) override;
+  void read_log_head(control::ReadConsistency freshness, Done<control::LogHead> done) override;
   void watch(std::function<void()> changed) override { changed_ = std::move(changed); }
   void compact(control::LogSnapshot base, Done<void> done) override;
   void load_snapshot(control::ReadConsistency freshness,

@@ -380,7 +380,7 @@ void Fleet::check_end() {
     if (node->log()->state()->seq() != etcd_.leader().head.seq)
       findings_.add("it recovers", name + " is behind");
   }
-  const std::uint64_t last = nodes_[0]->log()->state()->edge_seq();
+  const std::uint64_t last = nodes_[0]->log()->state()->last_seq_sent_to_edges();
   for (const auto& edge : edges_) {
     if (edge->other_histories() != 0 && !was_restored_)
       findings_.add("there is one history", edge->machine().name() + " has taken it for another one");

@@ -110,7 +110,7 @@ class SimStream final : public Stream {
   const TlsInfo* tls() const override { return nullptr; }
   const SocketAddress& peer() const override { return peer_; }
   const SocketAddress& local() const override { return local_; }
-  bool stale() const override { return can_read(); }
+  bool is_unfit_for_reuse() const override { return can_read(); }
   int fd() const override { return -1; }
 
   void look() {

@@ -26,7 +26,7 @@ class Origin::Call final : public http::ExchangeHandler, public std::enable_shar
     if (!tags.empty()) http::append_field(block, "Surrogate-Key", tags);
     const std::string body = resource.key() + " " + std::to_string(answer.version) + "\n";
     const std::array<std::string_view, 1> blocks = {block};
-    http::ResponseStart start;
+    http::OutgoingResponseHead start;
     start.status = answer.status;
     start.blocks = blocks;
     start.has_length = true;

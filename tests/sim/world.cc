@@ -34,7 +34,7 @@ std::int64_t World::next_timer_us() const {
   for (const Stepped& stepped : loops_) {
     if (stepped.machine->is_frozen()) {
       next = std::min(next, stepped.machine->frozen_until_us());
-    } else if (const std::int64_t due_ms = stepped.loop->wheel().next_ms(); due_ms != 0) {
+    } else if (const std::int64_t due_ms = stepped.loop->timer_wheel().next_wakeup_ms(); due_ms != 0) {
       next = std::min(next, due_ms * 1000);
     }
   }
@@ -46,7 +46,7 @@ void World::step_due() {
   for (std::size_t i = 0; i < loops_.size(); ++i) {
     const Stepped stepped = loops_[i];
     if (stepped.machine->is_frozen()) continue;
-    const std::int64_t due_ms = stepped.loop->wheel().next_ms();
+    const std::int64_t due_ms = stepped.loop->timer_wheel().next_wakeup_ms();
     if (due_ms != 0 && due_ms * 1000 <= now_us_) stepped.loop->run_once_simulated();
   }
 }
@@ -57,7 +57,7 @@ void World::settle() {
     worked = false;
     for (std::size_t i = 0; i < loops_.size(); ++i) {
       const Stepped stepped = loops_[i];
-      if (stepped.machine->is_frozen() || !stepped.loop->has_work()) continue;
+      if (stepped.machine->is_frozen() || !stepped.loop->has_queued_work()) continue;
       stepped.loop->run_once_simulated();
       worked = true;
       CHECK(++turns < kMostTurns);

@@ -79,7 +79,7 @@ TEST_F(SsdDamage, AThousandFlippedBits) {
       // Some of them where few bits lie that all depends on.
       if (i == 0) {
         const std::size_t segment = segment_at(random() % 9);
-        const std::size_t toc = segment + test::kMiB - 2 * ssd::kPage + random() % (2 * ssd::kPage);
+        const std::size_t toc = segment + test::kMiB - 2 * ssd::kPageBytes + random() % (2 * ssd::kPageBytes);
         const std::size_t places[] = {random() % 100, segment + random() % 64, toc};
         at = places[random() % 3];
       }
@@ -102,12 +102,12 @@ TEST_F(SsdDamage, ZeroedSegmentsAndPages) {
     count_found(disk, 2);
     for (const std::size_t page : {0U, 1U, 9U, 100U, 200U}) {
       disk.set_bytes(test::kCacheFile,
-                     with(good, segment_at(i) + page * ssd::kPage, std::string(ssd::kPage, '\0')));
+                     with(good, segment_at(i) + page * ssd::kPageBytes, std::string(ssd::kPageBytes, '\0')));
       EXPECT_GT(count_found(disk, 2), kKept - 10) << i << " " << page;
     }
     for (const std::size_t pages : {1U, 2U}) {
-      const std::size_t at = segment_at(i) + test::kMiB - pages * ssd::kPage;
-      disk.set_bytes(test::kCacheFile, with(good, at, std::string(ssd::kPage, '\0')));
+      const std::size_t at = segment_at(i) + test::kMiB - pages * ssd::kPageBytes;
+      disk.set_bytes(test::kCacheFile, with(good, at, std::string(ssd::kPageBytes, '\0')));
       EXPECT_EQ(count_found(disk, 2), kKept) << i << ": a segment without its end is scanned";
     }
   }
@@ -161,7 +161,8 @@ TEST_F(SsdDamage, WhatChangesUnderARunningTierIsAMissAndCounted) {
   disk.set_bytes(test::kCacheFile, two_versions());
   test::SsdHarness harness(options(disk));
   std::string bad = disk.bytes(test::kCacheFile);
-  for (std::size_t at = segment_at(0) + ssd::kPage; at < bad.size(); at += 5 * ssd::kPage) bad[at] ^= 1;
+  for (std::size_t at = segment_at(0) + ssd::kPageBytes; at < bad.size(); at += 5 * ssd::kPageBytes)
+    bad[at] ^= 1;
   disk.set_bytes(test::kCacheFile, std::move(bad));
   EXPECT_LT(count_found(harness, 2), kKept);
   EXPECT_GT(harness.ssd().counters().bad_records, 0U);
@@ -174,7 +175,7 @@ TEST_F(SsdDamage, CleanerDropsADamagedRecordInsteadOfReinsertingIt) {
   for (const char* key : {"damaged", "intact"}) harness.ssd().put(test::object_of(key, 1, 20'000));
   harness.settle();
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(harness.get("damaged") && harness.get("intact"));
-  disk.flip_at = segment_at(0) + ssd::kPage + 10'000;
+  disk.flip_at = segment_at(0) + ssd::kPageBytes + 10'000;
   for (std::size_t i = 0; i < 2000 && harness.ssd().counters().reinserted == 0; ++i) {
     harness.ssd().put(test::object_of(key_of(i), 1, 20'000));
     if (i % 25 == 0) harness.settle();

@@ -35,7 +35,7 @@ TEST_F(SsdFailures, FailedWritesAreMissesThenTheTierTakesNoMoreAndThenRecovers) 
     EXPECT_FALSE(harness.get("lost")) << "its batch was not written";
   }
   EXPECT_EQ(harness.ssd().state(), State::kReadOnly);
-  EXPECT_NE(harness.ssd().reason().find("write"), std::string::npos);
+  EXPECT_NE(harness.ssd().failure_reason().find("write"), std::string::npos);
   EXPECT_FALSE(harness.ssd().put(test::object_of("refused", 1, 1000)));
   EXPECT_TRUE(harness.get("before")) << "reading goes on";
   EXPECT_GE(harness.ssd().counters().write_errors, ssd::DiskHealth::kMaxWriteFailures);
@@ -45,7 +45,7 @@ TEST_F(SsdFailures, FailedWritesAreMissesThenTheTierTakesNoMoreAndThenRecovers) 
   EXPECT_TRUE(harness.ssd().put(test::object_of("after", 1, 1000)));
   EXPECT_TRUE(harness.flush());
   EXPECT_EQ(harness.ssd().state(), State::kOk);
-  EXPECT_EQ(harness.ssd().reason(), "");
+  EXPECT_EQ(harness.ssd().failure_reason(), "");
   EXPECT_TRUE(harness.get("after"));
 }
 
@@ -225,7 +225,7 @@ TEST(SsdRestart, AFileOfAnotherVersionOfTheFormatStartsAnew) {
   }
   {
     std::fstream file(folder.file(), std::ios::in | std::ios::out | std::ios::binary);
-    for (const std::uint64_t page : {std::uint64_t{0}, ssd::kPage}) {
+    for (const std::uint64_t page : {std::uint64_t{0}, ssd::kPageBytes}) {
       std::array<char, 8> magic{};
       file.seekg(static_cast<std::streamoff>(page)).read(magic.data(), magic.size());
       ASSERT_EQ(std::string_view(magic.data(), magic.size()), "SMRFILE3");

@@ -181,7 +181,7 @@ class FaultFile final : public ssd::DiskFile {
   int write(std::uint64_t offset, const char* from, std::size_t bytes) override {
     disk_.wait_to_write();
     if (const int error = disk_.fail_write) return error;
-    if (bytes == ssd::kPage && offset != 0 && offset == disk_.fail_page_at) {
+    if (bytes == ssd::kPageBytes && offset != 0 && offset == disk_.fail_page_at) {
       disk_.fail_page_at = 0;
       return EIO;
     }

@@ -22,13 +22,13 @@ SsdOptions options_in(const std::string& path, test::FaultDisk* disk = nullptr) 
 }
 
 SsdOptions held(SsdOptions options) {
-  options.held = true;
+  options.defer_writes = true;
   return options;
 }
 
 void hand_over(SsdTier& ssd) {
-  ASSERT_TRUE(ssd.stop_writing());
-  ssd.release_file();
+  ASSERT_TRUE(ssd.stop_writing_for_handover());
+  ssd.release_file_lock();
 }
 
 bool has_whole(test::SsdHarness& harness, const std::string& key, std::uint64_t version = 1) {
@@ -144,10 +144,10 @@ TEST(SsdHandover, ABodyThatIsArrivingGoesOn) {
   SsdChunkedObject large = *fill->ssd_object();
   large.length = body.size();
   for (std::uint64_t chunk = 0; chunk < large.chunk_count(); ++chunk) {
-    ASSERT_TRUE(old.ssd().may_have_chunk(large, chunk));
+    ASSERT_TRUE(old.ssd().may_contain_chunk(large, chunk));
     ASSERT_EQ(old.chunk(large, chunk).view(), view.substr(chunk * large.chunk_bytes, large.chunk_bytes));
   }
-  EXPECT_FALSE(next.ssd().may_have(hash_of_key("key"))) << "it belongs to the first process alone";
+  EXPECT_FALSE(next.ssd().may_contain(hash_of_key("key"))) << "it belongs to the first process alone";
   EXPECT_FALSE(std::filesystem::exists(folder.path("meridian.overflow")));
 }
 
@@ -179,7 +179,7 @@ TEST(SsdHandover, ADiskThatDoesNotTakeEverythingKeepsTheTierWhereItIs) {
   ASSERT_TRUE(old.flush());
   disk.fail_sync = EIO;
   old.ssd().remove("key");
-  EXPECT_FALSE(old.ssd().stop_writing());
+  EXPECT_FALSE(old.ssd().stop_writing_for_handover());
   disk.fail_sync = 0;
   EXPECT_TRUE(old.ssd().put(test::object_of("after", 1, 3000)));
   EXPECT_TRUE(old.flush());

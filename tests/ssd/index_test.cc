@@ -11,14 +11,16 @@ namespace {
 using Kind = RecordLocation::Kind;
 
 TEST(SsdPlace, HoldsWhatItIsToldAndReadsEnough) {
-  for (const std::uint64_t offset : {kPage, 3 * kPage + kUnit, RecordLocation::kMaxBytes - kUnit}) {
-    for (std::uint64_t bytes = kUnit; bytes < (PageClass::kMaxPages - 1) * kPage; bytes += 1111 * kUnit) {
+  for (const std::uint64_t offset :
+       {kPageBytes, 3 * kPageBytes + kRecordAlignment, RecordLocation::kMaxBytes - kRecordAlignment}) {
+    for (std::uint64_t bytes = kRecordAlignment; bytes < (PageSizeClass::kMaxPages - 1) * kPageBytes;
+         bytes += 1111 * kRecordAlignment) {
       const RecordLocation place(offset, bytes, Kind::kChunk);
       ASSERT_EQ(place.offset(), offset);
       ASSERT_EQ(place.kind(), Kind::kChunk);
-      ASSERT_EQ(place.frequency(), 0U);
-      ASSERT_GE(place.read_bytes(), offset % kPage + bytes);
-      ASSERT_LT(place.read_bytes(), offset % kPage + bytes + 8 * kPage);
+      ASSERT_EQ(place.hit_count(), 0U);
+      ASSERT_GE(place.read_size_bytes(), offset % kPageBytes + bytes);
+      ASSERT_LT(place.read_size_bytes(), offset % kPageBytes + bytes + 8 * kPageBytes);
       ASSERT_LT(place.value(), 1ULL << 48U);
     }
   }
@@ -26,24 +28,25 @@ TEST(SsdPlace, HoldsWhatItIsToldAndReadsEnough) {
 
 TEST(SsdPlace, UpTo32PagesNothingTooMuchIsRead) {
   for (std::uint64_t pages = 1; pages <= 32; ++pages) {
-    EXPECT_EQ(RecordLocation(kPage, pages * kPage, Kind::kObject).read_bytes(), pages * kPage);
+    EXPECT_EQ(RecordLocation(kPageBytes, pages * kPageBytes, Kind::kObject).read_size_bytes(),
+              pages * kPageBytes);
   }
-  for (unsigned each = 0; each < PageClass::kCount; ++each) {
-    EXPECT_EQ(PageClass::for_pages(PageClass::pages(each)), each);
+  for (unsigned each = 0; each < PageSizeClass::kCount; ++each) {
+    EXPECT_EQ(PageSizeClass::class_for_page_count(PageSizeClass::page_count(each)), each);
   }
-  EXPECT_EQ(PageClass::pages(PageClass::kCount - 1), PageClass::kMaxPages);
+  EXPECT_EQ(PageSizeClass::page_count(PageSizeClass::kCount - 1), PageSizeClass::kMaxPages);
 }
 
 TEST(SsdPlace, UsesSaturateAndChangeNothingElse) {
-  RecordLocation place(64 * kPage, 5000, Kind::kHead);
-  for (int i = 0; i < 10; ++i) place = place.with_hit_counted();
-  EXPECT_EQ(place.frequency(), RecordLocation::kMaxFrequency);
-  EXPECT_EQ(place.offset(), 64 * kPage);
+  RecordLocation place(64 * kPageBytes, 5000, Kind::kHead);
+  for (int i = 0; i < 10; ++i) place = place.with_incremented_hit_count();
+  EXPECT_EQ(place.hit_count(), RecordLocation::kMaxFrequency);
+  EXPECT_EQ(place.offset(), 64 * kPageBytes);
   EXPECT_EQ(place.kind(), Kind::kHead);
 }
 
 RecordLocation place_of(std::uint64_t number, Kind kind = Kind::kObject) {
-  return RecordLocation(number * kUnit, kUnit, kind);
+  return RecordLocation(number * kRecordAlignment, kRecordAlignment, kind);
 }
 
 TEST(SsdIndex, DoesWhatAMapDoes) {
@@ -65,42 +68,42 @@ TEST(SsdIndex, DoesWhatAMapDoes) {
       const auto expected = model.find(hash);
       ASSERT_EQ(found.has_value(), expected != model.end());
       if (found) {
-        ASSERT_EQ(found->offset(), expected->second * kUnit);
+        ASSERT_EQ(found->offset(), expected->second * kRecordAlignment);
       }
     }
-    ASSERT_EQ(index.objects(), model.size());
+    ASSERT_EQ(index.object_count(), model.size());
   }
   for (const auto& [hash, number] : model) {
     const auto found = index.find(hash);
     ASSERT_TRUE(found);
-    ASSERT_EQ(found->offset(), number * kUnit);
+    ASSERT_EQ(found->offset(), number * kRecordAlignment);
   }
 }
 
 TEST(SsdIndex, ChangesOnlyWhatIsWhereItShouldBe) {
   RecordIndex index(0, 5);
   index.put(1, place_of(10));
-  EXPECT_FALSE(index.erase_at(1, 11 * kUnit));
-  EXPECT_FALSE(index.relocate(1, 11 * kUnit, place_of(12)));
-  EXPECT_TRUE(index.relocate(1, 10 * kUnit, place_of(12)));
-  EXPECT_EQ(index.find(1)->offset(), 12 * kUnit);
-  EXPECT_TRUE(index.erase_at(1, 12 * kUnit));
+  EXPECT_FALSE(index.erase_if_at_offset(1, 11 * kRecordAlignment));
+  EXPECT_FALSE(index.relocate(1, 11 * kRecordAlignment, place_of(12)));
+  EXPECT_TRUE(index.relocate(1, 10 * kRecordAlignment, place_of(12)));
+  EXPECT_EQ(index.find(1)->offset(), 12 * kRecordAlignment);
+  EXPECT_TRUE(index.erase_if_at_offset(1, 12 * kRecordAlignment));
   EXPECT_FALSE(index.find(1));
-  EXPECT_EQ(index.objects(), 0U);
+  EXPECT_EQ(index.object_count(), 0U);
 }
 
 TEST(SsdIndex, CountsUsesAndKinds) {
   RecordIndex index(1, 5);
   index.put(1, place_of(1));
   index.put(2, place_of(2, Kind::kChunk));
-  EXPECT_EQ(index.find_and_count_hit(1)->frequency(), 0U);
-  EXPECT_EQ(index.find_and_count_hit(1)->frequency(), 1U);
-  EXPECT_EQ(index.find(1)->frequency(), 2U);
-  EXPECT_EQ(index.objects(), 1U);
-  EXPECT_EQ(index.chunks(), 1U);
+  EXPECT_EQ(index.find_and_count_hit(1)->hit_count(), 0U);
+  EXPECT_EQ(index.find_and_count_hit(1)->hit_count(), 1U);
+  EXPECT_EQ(index.find(1)->hit_count(), 2U);
+  EXPECT_EQ(index.object_count(), 1U);
+  EXPECT_EQ(index.chunk_count(), 1U);
   index.put(2, place_of(3, Kind::kHead));
-  EXPECT_EQ(index.objects(), 2U);
-  EXPECT_EQ(index.chunks(), 0U);
+  EXPECT_EQ(index.object_count(), 2U);
+  EXPECT_EQ(index.chunk_count(), 0U);
 }
 
 TEST(SsdIndex, TheNewerOfTwoStaysWhateverCameFirst) {
@@ -108,10 +111,10 @@ TEST(SsdIndex, TheNewerOfTwoStaysWhateverCameFirst) {
   RecordIndex index(1, 5);
   index.put_if_newer(1, place_of(5), newer);
   index.put_if_newer(1, place_of(4), newer);
-  EXPECT_EQ(index.find(1)->offset(), 5 * kUnit);
+  EXPECT_EQ(index.find(1)->offset(), 5 * kRecordAlignment);
   index.put_if_newer(1, place_of(6), newer);
-  EXPECT_EQ(index.find(1)->offset(), 6 * kUnit);
-  EXPECT_EQ(index.objects(), 1U);
+  EXPECT_EQ(index.find(1)->offset(), 6 * kRecordAlignment);
+  EXPECT_EQ(index.object_count(), 1U);
 }
 
 TEST(SsdIndex, SweepsARangeAndNothingElse) {
@@ -119,8 +122,8 @@ TEST(SsdIndex, SweepsARangeAndNothingElse) {
   for (std::uint64_t i = 1; i <= 10'000; ++i) {
     index.put(i * 0x9E3779B97F4A7C15ULL, place_of(i, i % 2 == 0 ? Kind::kChunk : Kind::kObject));
   }
-  EXPECT_EQ(index.erase_between(1000 * kUnit, 9000 * kUnit), 4000U);
-  EXPECT_EQ(index.objects() + index.chunks(), 2000U);
+  EXPECT_EQ(index.erase_offset_range(1000 * kRecordAlignment, 9000 * kRecordAlignment), 4000U);
+  EXPECT_EQ(index.object_count() + index.chunk_count(), 2000U);
   for (std::uint64_t i = 1; i <= 10'000; ++i) {
     ASSERT_EQ(index.find(i * 0x9E3779B97F4A7C15ULL).has_value(), i < 1000 || i >= 9000) << i;
   }

@@ -80,7 +80,7 @@ TEST(SsdMounted, AReadOnlyFileSystemIsServedFrom) {
     const auto found = harness.get("key");
     return harness.ssd().state() == ssd::DiskHealth::State::kReadOnly && found &&
            test::is_whole(*found, "key") && !harness.ssd().put(test::object_of("other", 1, 100)) &&
-           !harness.ssd().reason().empty();
+           !harness.ssd().failure_reason().empty();
   });
   if (!done) GTEST_SKIP() << "mounts of its own are refused to this process";
   EXPECT_TRUE(*done);

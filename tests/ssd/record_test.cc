@@ -53,7 +53,7 @@ class SsdRecord : public ::testing::TestWithParam<bool> {
 
 TEST_P(SsdRecord, ComesBackAsItWasWritten) {
   Written written(keyring_);
-  EXPECT_EQ(written.bytes.size() % kUnit, 0U);
+  EXPECT_EQ(written.bytes.size() % kRecordAlignment, 0U);
   EXPECT_EQ(written.bytes.find("head") == std::string::npos, GetParam()) << "encrypted, or not";
   const auto view = decode_record(written.bytes.data(), written.bytes.size(), written.spot, keyring_);
   ASSERT_TRUE(view);
@@ -62,7 +62,7 @@ TEST_P(SsdRecord, ComesBackAsItWasWritten) {
   EXPECT_EQ(view->body, written.body);
   EXPECT_EQ(view->meta, written.meta);
   EXPECT_EQ(view->header.fill_id, 9U);
-  EXPECT_EQ(index_hash_of(view->header), hash_of_key("key"));
+  EXPECT_EQ(record_index_hash(view->header), hash_of_key("key"));
 }
 
 TEST_P(SsdRecord, AChunkHasNoHeadAndAHashOfItsOwn) {
@@ -71,27 +71,27 @@ TEST_P(SsdRecord, AChunkHasNoHeadAndAHashOfItsOwn) {
   ASSERT_TRUE(view);
   EXPECT_EQ(view->key, "key");
   EXPECT_EQ(view->body, written.body);
-  EXPECT_EQ(index_hash_of(view->header), hash_of_chunk(hash_of_key("key"), view->header.fill_id, 12));
+  EXPECT_EQ(record_index_hash(view->header), chunk_index_hash(hash_of_key("key"), view->header.fill_id, 12));
 }
 
 TEST_P(SsdRecord, IsValidNowhereElse) {
   const Written written(keyring_);
   for (const RecordAddress spot : {RecordAddress{78, 5, 3, 8192}, RecordAddress{77, 6, 3, 8192},
                                    RecordAddress{77, 5, 4, 8192}, RecordAddress{77, 5, 3, 8256}}) {
-    EXPECT_FALSE(check_record(written.bytes.data(), written.bytes.size(), spot));
+    EXPECT_FALSE(validate_record(written.bytes.data(), written.bytes.size(), spot));
   }
 }
 
 TEST_P(SsdRecord, AnyFlippedBitAndAnyCutIsNoticed) {
   const Written written(keyring_);
-  const std::size_t used = written.bytes.size() / kUnit * kUnit - kUnit + 1;
+  const std::size_t used = written.bytes.size() / kRecordAlignment * kRecordAlignment - kRecordAlignment + 1;
   for (std::size_t bit = 0; bit < used * 8; ++bit) {
     std::string bad = written.bytes;
     bad[bit / 8] = static_cast<char>(bad[bit / 8] ^ 1 << bit % 8);
     ASSERT_FALSE(decode_record(bad.data(), bad.size(), written.spot, keyring_)) << bit;
   }
   for (std::size_t size = 0; size < used; ++size) {
-    ASSERT_FALSE(check_record(written.bytes.data(), size, written.spot)) << size;
+    ASSERT_FALSE(validate_record(written.bytes.data(), size, written.spot)) << size;
   }
 }
 
@@ -131,16 +131,16 @@ class SsdSegmentEnd : public ::testing::TestWithParam<bool> {
   std::vector<TocEntry> entries(std::size_t count) const {
     std::vector<TocEntry> entries;
     for (std::size_t i = 0; i < count; ++i) {
-      entries.emplace_back(i * 77, kPage + i * 128, 128,
+      entries.emplace_back(i * 77, kPageBytes + i * 128, 128,
                            i % 9 == 0 ? RecordKind::kTombstone : RecordKind::kObject);
     }
     return entries;
   }
   std::optional<std::vector<TocEntry>> read(std::string end, const Keyring& keyring) const {
     const auto foot =
-        read_segment_footer(std::string_view(end).substr(end.size() - kPage), geometry_.identity);
+        read_segment_footer(std::string_view(end).substr(end.size() - kPageBytes), geometry_.identity);
     if (!foot) return std::nullopt;
-    return read_toc(*foot, {end.data(), end.size() - kPage}, geometry_, keyring);
+    return parse_table_of_contents(*foot, {end.data(), end.size() - kPageBytes}, geometry_, keyring);
   }
 };
 
@@ -148,7 +148,7 @@ TEST_P(SsdSegmentEnd, ComesBack) {
   for (const std::size_t count : {0U, 1U, 255U, 256U, 257U, 3000U}) {
     const auto written = entries(count);
     const std::string end = make_segment_trailer({6, 2}, written, 99, keyring_, keyring_.current_key_id());
-    EXPECT_EQ(end.size() % kPage, 0U);
+    EXPECT_EQ(end.size() % kPageBytes, 0U);
     const auto found = read(end, keyring_);
     ASSERT_TRUE(found);
     ASSERT_EQ(found->size(), count);
@@ -162,8 +162,8 @@ TEST_P(SsdSegmentEnd, ComesBack) {
 
 TEST_P(SsdSegmentEnd, AnyFlippedBitIsNoticed) {
   const std::string end = make_segment_trailer({6, 2}, entries(20), 99, keyring_, keyring_.current_key_id());
-  const std::size_t toc = kPage - 20 * sizeof(TocEntry);
-  for (std::size_t at = toc; at < kPage + 80; ++at) {
+  const std::size_t toc = kPageBytes - 20 * sizeof(TocEntry);
+  for (std::size_t at = toc; at < kPageBytes + 80; ++at) {
     std::string bad = end;
     bad[at] = static_cast<char>(bad[at] ^ 4);
     EXPECT_FALSE(read(bad, keyring_)) << at;
@@ -174,11 +174,11 @@ TEST_P(SsdSegmentEnd, AnyFlippedBitIsNoticed) {
 }
 
 TEST_P(SsdSegmentEnd, EntriesOutsideTheSegmentAreRefused) {
-  for (const TocEntry entry :
-       {TocEntry(1, 0, 128, RecordKind::kObject), TocEntry(1, (1 << 20) - kPage, 128, RecordKind::kObject),
-        TocEntry(1, kPage, 32 << 20, RecordKind::kObject),
-        TocEntry(1, kPage, 128, static_cast<RecordKind>(0)),
-        TocEntry(1, kPage, 128, static_cast<RecordKind>(7))}) {
+  for (const TocEntry entry : {TocEntry(1, 0, 128, RecordKind::kObject),
+                               TocEntry(1, (1 << 20) - kPageBytes, 128, RecordKind::kObject),
+                               TocEntry(1, kPageBytes, 32 << 20, RecordKind::kObject),
+                               TocEntry(1, kPageBytes, 128, static_cast<RecordKind>(0)),
+                               TocEntry(1, kPageBytes, 128, static_cast<RecordKind>(7))}) {
     const std::vector<TocEntry> one = {entry};
     EXPECT_FALSE(read(make_segment_trailer({6, 2}, one, 99, keyring_, keyring_.current_key_id()), keyring_));
   }
@@ -187,7 +187,7 @@ TEST_P(SsdSegmentEnd, EntriesOutsideTheSegmentAreRefused) {
 INSTANTIATE_TEST_SUITE_P(PlainAndEncrypted, SsdSegmentEnd, ::testing::Bool());
 
 TEST(SsdPages, ComeBackAndBelongToTheirFile) {
-  std::string page(kPage, 'x');
+  std::string page(kPageBytes, 'x');
   const FileLayout geometry{
       .identity = 7, .segment_bytes = 1 << 24, .chunk_bytes = 1 << 18, .segment_count = 640};
   write_file_layout(geometry, page.data());
@@ -195,9 +195,9 @@ TEST(SsdPages, ComeBackAndBelongToTheirFile) {
   ASSERT_TRUE(found);
   EXPECT_EQ(found->identity, 7U);
   EXPECT_EQ(found->file_bytes(), geometry.file_bytes());
-  write_segment_head({8, 3}, 7, page.data());
-  EXPECT_EQ(read_segment_head(page, 7)->generation, 8U);
-  EXPECT_FALSE(read_segment_head(page, 6));
+  write_segment_header({8, 3}, 7, page.data());
+  EXPECT_EQ(read_segment_header(page, 7)->generation, 8U);
+  EXPECT_FALSE(read_segment_header(page, 6));
   EXPECT_FALSE(read_file_layout(page));
   write_last_sealed_generation(12, 7, page.data());
   EXPECT_EQ(read_last_sealed_generation(page, 7), 12U);

@@ -20,7 +20,7 @@ class SsdRemoval : public ::testing::Test {
   }
   // As the edge does: what is surely not there needs no removal.
   static void remove(test::SsdHarness& harness, const std::string& key) {
-    if (harness.ssd().may_have(hash_of_key(key))) harness.ssd().remove(key);
+    if (harness.ssd().may_contain(hash_of_key(key))) harness.ssd().remove(key);
   }
   // What the disk would bring back had the machine stopped here: nothing that was not synced.
   bool comes_back(const std::string& key) {
@@ -35,7 +35,7 @@ class SsdRemoval : public ::testing::Test {
   }
   std::string fill_until_evicted(test::SsdHarness& harness, const std::string& key) {
     std::string last;
-    for (int i = 0; i < 3000 && harness.ssd().may_have(hash_of_key(key)); ++i) {
+    for (int i = 0; i < 3000 && harness.ssd().may_contain(hash_of_key(key)); ++i) {
       last = "other " + std::to_string(i);
       harness.ssd().put(test::object_of(last, 1, 20'000));
       if (i % 20 == 0) harness.settle();
@@ -51,7 +51,7 @@ TEST_F(SsdRemoval, WhatCouldNotBeReadOnce) {
   ASSERT_TRUE(harness.ssd().put(test::object_of("key", 1, 3000)));
   ASSERT_TRUE(harness.flush());
   // In the second page of the first segment, behind the header of the first record.
-  disk_.flip_at = ssd::FileLayout::kFirstSegment + ssd::kPage + 200;
+  disk_.flip_at = ssd::FileLayout::kFirstSegment + ssd::kPageBytes + 200;
   EXPECT_FALSE(harness.get("key"));
   EXPECT_EQ(harness.ssd().counters().bad_records, 1U);
   remove(harness, "key");
@@ -63,7 +63,7 @@ TEST_F(SsdRemoval, WhatWasJudgedDead) {
   disk_.record = true;
   bool is_dead = true;
   SsdOptions judged = options();
-  judged.is_dead = [&](std::string_view, const ObjectMeta&, std::string_view) { return is_dead; };
+  judged.is_purged = [&](std::string_view, const ObjectMeta&, std::string_view) { return is_dead; };
   test::SsdHarness harness(std::move(judged));
   ASSERT_TRUE(harness.ssd().put(test::object_of("key", 1, 3000)));
   EXPECT_FALSE(harness.get("key"));
@@ -92,8 +92,8 @@ TEST_F(SsdRemoval, WhatWasGivenUpWithItsSegmentThatIsNotUsedAgainYet) {
   ASSERT_TRUE(harness.ssd().put(test::object_of("key", 1, 3000)));
   ASSERT_TRUE(harness.flush());
   const std::string last = fill_until_evicted(harness, "key");
-  ASSERT_FALSE(harness.ssd().may_have(hash_of_key("key")));
-  EXPECT_EQ(disk_.bytes(test::kCacheFile).substr(ssd::FileLayout::kFirstSegment + ssd::kPage, 4), "MSR1")
+  ASSERT_FALSE(harness.ssd().may_contain(hash_of_key("key")));
+  EXPECT_EQ(disk_.bytes(test::kCacheFile).substr(ssd::FileLayout::kFirstSegment + ssd::kPageBytes, 4), "MSR1")
       << "the disk still has it";
   remove(harness, "key");
   ASSERT_TRUE(harness.flush());
@@ -109,9 +109,9 @@ TEST_F(SsdRemoval, WhatWasGivenUpStaysAwayWhenThePageThatSaysSoIsLost) {
     ASSERT_TRUE(harness.flush());
   }
   std::string bytes = disk_.bytes(test::kCacheFile);
-  const auto shape = ssd::read_file_layout(std::string_view(bytes).substr(0, ssd::kPage));
+  const auto shape = ssd::read_file_layout(std::string_view(bytes).substr(0, ssd::kPageBytes));
   ASSERT_TRUE(shape);
-  const auto first = std::string_view(bytes).substr(ssd::FileLayout::kFirstSegment, ssd::kPage);
+  const auto first = std::string_view(bytes).substr(ssd::FileLayout::kFirstSegment, ssd::kPageBytes);
   const auto given_up = ssd::read_erased_marker(first, shape->identity);
   ASSERT_TRUE(given_up);
   EXPECT_EQ(given_up->segment, 0U);
@@ -132,7 +132,7 @@ TEST_F(SsdRemoval, ASegmentIsGivenUpLaterWhenTheDiskDoesNotTakeIt) {
   disk_.fail_page_at = ssd::FileLayout::kFirstSegment;
   fill_until_evicted(harness, "key");
   EXPECT_EQ(disk_.fail_page_at, 0U) << "it was tried once in vain";
-  EXPECT_FALSE(harness.ssd().may_have(hash_of_key("key")));
+  EXPECT_FALSE(harness.ssd().may_contain(hash_of_key("key")));
   ASSERT_TRUE(harness.flush());
   EXPECT_FALSE(comes_back("key"));
 }
@@ -267,13 +267,13 @@ TEST_F(SsdRemoval, ProgressIsOfSegmentsThatWereEnded) {
   disk_.hold_writes(false);
   harness.settle();
   const auto shape =
-      ssd::read_file_layout(std::string_view(disk_.bytes(test::kCacheFile)).substr(0, ssd::kPage));
+      ssd::read_file_layout(std::string_view(disk_.bytes(test::kCacheFile)).substr(0, ssd::kPageBytes));
   ASSERT_TRUE(shape);
   std::uint64_t newest_ended = 0;
   unsigned noted = 0;
   for (const auto& event : disk_.events(test::kCacheFile)) {
-    if (event.sync || event.bytes.size() < ssd::kPage) continue;
-    const std::string_view last = std::string_view(event.bytes).substr(event.bytes.size() - ssd::kPage);
+    if (event.sync || event.bytes.size() < ssd::kPageBytes) continue;
+    const std::string_view last = std::string_view(event.bytes).substr(event.bytes.size() - ssd::kPageBytes);
     if (const auto foot = ssd::read_segment_footer(last, shape->identity)) {
       newest_ended = std::max(newest_ended, foot->generation);
     } else if (const auto progress = ssd::read_last_sealed_generation(last, shape->identity)) {

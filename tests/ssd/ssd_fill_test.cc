@@ -103,21 +103,21 @@ TEST_F(SsdFilling, TheWrongLengthIsNotStored) {
 TEST_F(SsdFilling, APublishedPartStaysAndIsCompletedChunkByChunk) {
   const std::string body = body_of(1, 3 * kChunk + 10);
   auto fill = begin(1, body.size());
-  EXPECT_FALSE(fill->publish()) << "there is nothing yet";
+  EXPECT_FALSE(fill->publish_partial_object()) << "there is nothing yet";
   ASSERT_TRUE(append(*fill, std::string_view(body).substr(0, kChunk + 1)));
-  EXPECT_TRUE(fill->publish());
+  EXPECT_TRUE(fill->publish_partial_object());
   fill.reset();
   harness_.settle();
   const SsdLookupResult found = harness_.find("key");
   ASSERT_TRUE(found.large);
   EXPECT_EQ(harness_.chunk(*found.large, 0).view(), body.substr(0, kChunk));
   EXPECT_EQ(harness_.chunk(*found.large, 1).data, nullptr);
-  EXPECT_FALSE(harness_.ssd().may_have_chunk(*found.large, 2));
+  EXPECT_FALSE(harness_.ssd().may_contain_chunk(*found.large, 2));
   EXPECT_FALSE(harness_.get("key")) << "not whole";
   for (const std::uint64_t chunk : {3U, 1U, 2U}) {
     const auto bytes = test::slices_of(std::string_view(body).substr(chunk * kChunk, kChunk));
     EXPECT_TRUE(harness_.ssd().put_chunk(*found.large, chunk, bytes));
-    EXPECT_TRUE(harness_.ssd().may_have_chunk(*found.large, chunk));
+    EXPECT_TRUE(harness_.ssd().may_contain_chunk(*found.large, chunk));
   }
   const auto wrong = test::slices_of("too short");
   EXPECT_FALSE(harness_.ssd().put_chunk(*found.large, 1, wrong));
@@ -158,7 +158,7 @@ TEST_F(SsdFilling, WhatIsBeingSentStaysWhileTheSameKeyIsFilledAnew) {
   ASSERT_TRUE(append(*second, std::string_view(new_body).substr(0, 2 * kChunk + 1)));
   const auto expect_all_of_the_first = [&] {
     for (std::size_t i = 0; i < sent.large->chunk_count(); ++i) {
-      EXPECT_TRUE(harness_.ssd().may_have_chunk(*sent.large, i));
+      EXPECT_TRUE(harness_.ssd().may_contain_chunk(*sent.large, i));
       EXPECT_EQ(harness_.chunk(*sent.large, i).view(), std::string_view(old_body).substr(i * kChunk, kChunk));
     }
   };
@@ -206,8 +206,8 @@ TEST_F(SsdFilling, AnObjectLargerThanAllMemoryGoesThrough) {
   ASSERT_TRUE(found);
   EXPECT_EQ(found->body_size(), bytes);
   std::size_t at = 0;
-  for (std::size_t i = 0; i < found->piece_count(); ++i) {
-    const SharedBytes piece = found->piece(i);
+  for (std::size_t i = 0; i < found->body_piece_count(); ++i) {
+    const SharedBytes piece = found->body_piece(i);
     ASSERT_EQ(piece.view(), std::string_view(body).substr(at, piece.size));
     at += piece.size;
   }

@@ -42,8 +42,8 @@ TEST(SsdTier, ASmallObjectIsOneReadOfAboutItsSize) {
   harness.settle();
   const auto found = harness.get("key");
   ASSERT_TRUE(found);
-  EXPECT_LE(harness.ssd().counters().read_bytes, (64U << 10U) + 2 * ssd::kPage);
-  EXPECT_EQ(found->piece_count(), 1U);
+  EXPECT_LE(harness.ssd().counters().read_bytes, (64U << 10U) + 2 * ssd::kPageBytes);
+  EXPECT_EQ(found->body_piece_count(), 1U);
 }
 
 TEST(SsdTier, TheCallerMayDropAReadAtAnyTime) {
@@ -176,7 +176,7 @@ TEST(SsdTier, WhatTheJudgeCallsDeadIsNeitherFoundNorKept) {
   test::Folder folder;
   std::atomic<std::uint64_t> purged_up_to{0};
   SsdOptions options = test::small_options(folder.path());
-  options.is_dead = [&](std::string_view, const ObjectMeta& meta, std::string_view) {
+  options.is_purged = [&](std::string_view, const ObjectMeta& meta, std::string_view) {
     return meta.fill_seq <= purged_up_to;
   };
   test::SsdHarness harness(std::move(options));

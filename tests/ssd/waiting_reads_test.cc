@@ -32,7 +32,7 @@ class SsdWaitingReads : public ::testing::Test {
   }
   // Asks for all chunks.
   [[nodiscard]] std::vector<SsdReadHandle> ask(SsdReader& reader, const SsdChunkedObject& large,
-                                               BusyPolicy when_busy) {
+                                               BusyReadPolicy when_busy) {
     std::vector<SsdReadHandle> reads;
     for (std::size_t i = 0; i < kChunks; ++i) {
       reads.push_back(reader.read_chunk(
@@ -61,7 +61,7 @@ TEST_F(SsdWaitingReads, MoreThanMayBeUnderWayComeInTheirOrder) {
   ASSERT_TRUE(large);
   harness.settle();
   disk_.hold_reads(true);
-  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyPolicy::kWait);
+  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyReadPolicy::kWait);
   EXPECT_EQ(harness.reader().reads_in_flight(), 4U);
   EXPECT_EQ(harness.ssd().counters().queued_reads, kChunks - 4);
   reads[6].cancel();
@@ -75,12 +75,12 @@ TEST_F(SsdWaitingReads, MoreThanMayBeUnderWayComeInTheirOrder) {
 TEST_F(SsdWaitingReads, MemoryThatComesBackFromAnotherThreadLetsThemGoOn) {
   SsdOptions with_little = options();
   with_little.reads_per_worker = 64;
-  with_little.read_buffer_bytes = 4 * (kChunk + 2 * ssd::kPage);
+  with_little.read_buffer_bytes = 4 * (kChunk + 2 * ssd::kPageBytes);
   test::SsdHarness harness(std::move(with_little));
   const auto large = put_large(harness.ssd());
   ASSERT_TRUE(large);
   harness.settle();
-  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyPolicy::kWait);
+  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyReadPolicy::kWait);
   const std::size_t at_first = harness.reader().reads_in_flight();
   EXPECT_LT(at_first, kChunks);
   while (found_ < kChunks) {
@@ -94,12 +94,12 @@ TEST_F(SsdWaitingReads, MemoryThatComesBackFromAnotherThreadLetsThemGoOn) {
 
 TEST_F(SsdWaitingReads, AReaderMayGoWhileItsReadsStandInLine) {
   SsdOptions with_little = options();
-  with_little.read_buffer_bytes = kChunk + 2 * ssd::kPage;
+  with_little.read_buffer_bytes = kChunk + 2 * ssd::kPageBytes;
   test::SsdHarness harness(std::move(with_little));
   const auto large = put_large(harness.ssd());
   ASSERT_TRUE(large);
   harness.settle();
-  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyPolicy::kWait);
+  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyReadPolicy::kWait);
   harness.run_until([&] { return !held_.empty(); });
   for (SsdReadHandle& read : reads) read.cancel();
   harness.close();
@@ -116,14 +116,14 @@ TEST_F(SsdWaitingReads, ThereIsALimitToTheLineAndOthersAreShedAtOnce) {
   ASSERT_TRUE(large);
   harness.settle();
   disk_.hold_reads(true);
-  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyPolicy::kWait);
+  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyReadPolicy::kWait);
   EXPECT_EQ(missed_, kChunks - 4 - 3);
   EXPECT_EQ(harness.ssd().counters().shed_reads, kChunks - 4 - 3);
   missed_ = 0;
-  const std::vector<SsdReadHandle> impatient = ask(harness.reader(), *large, BusyPolicy::kMiss);
+  const std::vector<SsdReadHandle> impatient = ask(harness.reader(), *large, BusyReadPolicy::kMiss);
   EXPECT_EQ(missed_, kChunks);
   for (std::size_t i = 0; i < kChunks; ++i) {
-    EXPECT_TRUE(harness.ssd().may_have_chunk(*large, i)) << "what is shed is not lost";
+    EXPECT_TRUE(harness.ssd().may_contain_chunk(*large, i)) << "what is shed is not lost";
   }
   disk_.hold_reads(false);
   harness.run_until([&] { return found_ == 4 + 3; });
@@ -145,7 +145,7 @@ TEST_F(SsdWaitingReads, ADiskThatStallsIsGivenUpAtTheLimitAndNotBefore) {
   (*tier)->flush([&](bool) { flushed = true; });
   while (!flushed) (*loop)->run_once();
   disk_.hold_reads(true);
-  const std::vector<SsdReadHandle> reads = ask(reader, *large, BusyPolicy::kWait);
+  const std::vector<SsdReadHandle> reads = ask(reader, *large, BusyReadPolicy::kWait);
   for (int i = 0; i < 4; ++i) {
     clock.advance_ms(1100);
     (*loop)->run_once();
@@ -156,7 +156,7 @@ TEST_F(SsdWaitingReads, ADiskThatStallsIsGivenUpAtTheLimitAndNotBefore) {
   (*loop)->run_once();
   EXPECT_EQ(missed_, kChunks);
   EXPECT_EQ((*tier)->counters().stalled_reads, kChunks);
-  EXPECT_TRUE((*tier)->may_have_chunk(*large, 0));
+  EXPECT_TRUE((*tier)->may_contain_chunk(*large, 0));
   disk_.hold_reads(false);
   while (reader.reads_in_flight() > 0) (*loop)->run_once();
   clock.advance_ms(1100);
@@ -172,8 +172,8 @@ TEST_F(SsdWaitingReads, APieceThatCannotBeReadMakesTheObjectIncomplete) {
   harness.settle();
   disk_.fail_read = EIO;
   EXPECT_EQ(harness.chunk(*large, 5).data, nullptr);
-  EXPECT_FALSE(harness.ssd().may_have_chunk(*large, 5));
-  EXPECT_TRUE(harness.ssd().may_have_chunk(*large, 6));
+  EXPECT_FALSE(harness.ssd().may_contain_chunk(*large, 5));
+  EXPECT_TRUE(harness.ssd().may_contain_chunk(*large, 6));
 }
 
 TEST_F(SsdWaitingReads, WhatTheCleanerMovesUnderAReaderIsFoundAgain) {

@@ -23,7 +23,7 @@ std::unique_ptr<Registry> busy_registry() {
 }
 
 TEST(OpenMetrics, NamesFamiliesWithoutTheEndOfTheirCounters) {
-  const std::string text = busy_registry()->text(TextFormat::kOpenMetrics);
+  const std::string text = busy_registry()->scrape_as_text(TextFormat::kOpenMetrics);
   EXPECT_THAT(text, HasSubstr("# TYPE meridian_edge_client_sent_bytes counter\n"
                               "# UNIT meridian_edge_client_sent_bytes bytes\n"
                               "# HELP meridian_edge_client_sent_bytes "));
@@ -34,7 +34,7 @@ TEST(OpenMetrics, NamesFamiliesWithoutTheEndOfTheirCounters) {
 }
 
 TEST(OpenMetrics, WritesBoundsAsFloats) {
-  const std::string text = busy_registry()->text(TextFormat::kOpenMetrics);
+  const std::string text = busy_registry()->scrape_as_text(TextFormat::kOpenMetrics);
   EXPECT_THAT(text, HasSubstr(R"(duration_seconds_bucket{result="hit",le="0.00025"} 0)"));
   EXPECT_THAT(text, HasSubstr(R"(duration_seconds_bucket{result="hit",le="0.0005"} 1)"));
   EXPECT_THAT(text, HasSubstr(R"(duration_seconds_bucket{result="hit",le="60.0"} 1)"));
@@ -51,14 +51,14 @@ TEST(OpenMetrics, LeadsFromABucketToTheLatestTraceInIt) {
   one.add_exemplar(kRequestDuration, 300, "aa", 1'700'000'000'250, CacheResult::kHit);
   other.add_exemplar(kRequestDuration, 400, "bb", 1'700'000'000'500, CacheResult::kHit);
   one.add_exemplar(kRequestDuration, 350, "cc", 1'700'000'000'400, CacheResult::kHit);
-  const std::string text = registry->text(TextFormat::kOpenMetrics);
+  const std::string text = registry->scrape_as_text(TextFormat::kOpenMetrics);
   EXPECT_THAT(text, HasSubstr("{result=\"hit\",le=\"0.0005\"} 2 # {trace_id=\"bb\"} 4e-04 1700000000.5\n"));
   EXPECT_THAT(text, HasSubstr("{result=\"hit\",le=\"0.001\"} 2\n"));
-  EXPECT_THAT(registry->text(), Not(HasSubstr("trace_id")));
+  EXPECT_THAT(registry->scrape_as_text(), Not(HasSubstr("trace_id")));
 }
 
 TEST(PrometheusText, KeepsTheBoundsThatItHasAlwaysHad) {
-  const std::string text = busy_registry()->text();
+  const std::string text = busy_registry()->scrape_as_text();
   EXPECT_THAT(text, HasSubstr(R"(duration_seconds_bucket{result="hit",le="60"} 1)"));
   EXPECT_THAT(text, HasSubstr(R"(object_bytes_bucket{le="4194304"} 1)"));
   EXPECT_THAT(text, Not(HasSubstr("# EOF")));
@@ -75,7 +75,7 @@ TEST(Text, HasEachFamilyAndSeriesOnce) {
   });
   for (const TextFormat format : {TextFormat::kPrometheus, TextFormat::kOpenMetrics}) {
     std::set<std::string> seen;
-    std::istringstream text(registry->text(format));
+    std::istringstream text(registry->scrape_as_text(format));
     for (std::string line; std::getline(text, line);) {
       const std::string what =
           line.starts_with("#") ? line.substr(0, line.find(' ', 7)) : line.substr(0, line.rfind(' '));
@@ -93,7 +93,7 @@ TEST(Text, NumbersAreExactOrShort) {
     scrape.set(SourcedMetric::kCacheBytes, -3, {"below"});
     scrape.set(SourcedMetric::kCacheBytes, 1.0 / 0.0, {"endless"});
   });
-  const std::string text = registry->text();
+  const std::string text = registry->scrape_as_text();
   EXPECT_THAT(text, HasSubstr(R"({tier="whole"} 1000000000000)"));
   EXPECT_THAT(text, HasSubstr(R"({tier="part"} 0.1)"));
   EXPECT_THAT(text, HasSubstr(R"({tier="below"} -3)"));
@@ -107,7 +107,7 @@ TEST(Text, IsUtf8WhateverAFileIsCalled) {
     scrape.set(SourcedMetric::kGeoCurrent, 1, {"/geo/M\xfcnchen.mmdb"});
     scrape.set(SourcedMetric::kGeoCurrent, 1, {"/geo/M\xc3\xbcnchen.mmdb"});
   });
-  const std::string text = registry->text();
+  const std::string text = registry->scrape_as_text();
   EXPECT_THAT(text, HasSubstr(R"({file="/geo/M?nchen.mmdb"})"));
   EXPECT_THAT(text, HasSubstr("{file=\"/geo/M\xc3\xbcnchen.mmdb\"}"));
 }

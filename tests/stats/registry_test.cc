@@ -26,7 +26,7 @@ TEST(Registry, CountsUnderLabels) {
   sheet.add(kRequests, CacheResult::kHit, status_class(204));
   sheet.add(kRequests, CacheResult::kPass, status_class(0));
   sheet.add_n(kBytesOut, 1500);
-  const std::string text = registry->text();
+  const std::string text = registry->scrape_as_text();
   EXPECT_EQ(value_of(text, R"(meridian_edge_requests_total{result="hit",status="2xx"})"), 2);
   EXPECT_EQ(value_of(text, R"(meridian_edge_requests_total{result="pass",status="aborted"})"), 1);
   EXPECT_EQ(value_of(text, R"(meridian_edge_requests_total{result="miss",status="5xx"})"), 0);
@@ -50,23 +50,23 @@ TEST(Registry, SumsSheetsOfSeveralThreads) {
   // Scrapes while they count; what they see only ever grows.
   double last = 0;
   for (int i = 0; i < 20; ++i) {
-    const double seen = value_of(registry->text(), "meridian_edge_collapsed_total");
+    const double seen = value_of(registry->scrape_as_text(), "meridian_edge_collapsed_total");
     EXPECT_GE(seen, last);
     last = seen;
   }
   for (std::thread& thread : threads) thread.join();
-  EXPECT_EQ(value_of(registry->text(), "meridian_edge_collapsed_total"), kThreads * kRounds);
+  EXPECT_EQ(value_of(registry->scrape_as_text(), "meridian_edge_collapsed_total"), kThreads * kRounds);
 }
 
 TEST(Registry, LevelsMoveUpAndDownAcrossSheets) {
   const auto registry = Registry::create(Program::kEdge, "v");
   ThreadCounters& a = registry->add_thread_counters();
   ThreadCounters& b = registry->add_thread_counters();
-  a.change(kConnections, +3, Transport::kTls);
-  b.change(kConnections, -2, Transport::kTls);
-  EXPECT_EQ(value_of(registry->text(), R"(meridian_edge_connections{transport="tls"})"), 1);
-  b.change(kConnections, -1, Transport::kTls);
-  EXPECT_EQ(value_of(registry->text(), R"(meridian_edge_connections{transport="tls"})"), 0);
+  a.adjust_gauge(kConnections, +3, Transport::kTls);
+  b.adjust_gauge(kConnections, -2, Transport::kTls);
+  EXPECT_EQ(value_of(registry->scrape_as_text(), R"(meridian_edge_connections{transport="tls"})"), 1);
+  b.adjust_gauge(kConnections, -1, Transport::kTls);
+  EXPECT_EQ(value_of(registry->scrape_as_text(), R"(meridian_edge_connections{transport="tls"})"), 0);
 }
 
 TEST(Registry, HistogramBucketsAreCumulativeAndScaled) {
@@ -76,7 +76,7 @@ TEST(Registry, HistogramBucketsAreCumulativeAndScaled) {
   sheet.observe(kRequestDuration, 101, CacheResult::kHit);         // just above
   sheet.observe(kRequestDuration, -5, CacheResult::kHit);          // a clock went back: zero
   sheet.observe(kRequestDuration, 90'000'000, CacheResult::kHit);  // above all bounds
-  const std::string text = registry->text();
+  const std::string text = registry->scrape_as_text();
   const std::string name = "meridian_edge_request_duration_seconds";
   EXPECT_EQ(value_of(text, name + R"(_bucket{result="hit",le="0.0001"})"), 2);
   EXPECT_EQ(value_of(text, name + R"(_bucket{result="hit",le="0.00025"})"), 3);
@@ -95,12 +95,12 @@ TEST(Registry, RegisteredLabelsAreNamedAndBounded) {
   registry->register_labels(LabelSet::kNotStoredReason, names);
   ThreadCounters& sheet = registry->add_thread_counters();
   sheet.add(kNotStored, label<NotStoredReason>(Reason::kPrivate));
-  const std::string text = registry->text();
+  const std::string text = registry->scrape_as_text();
   EXPECT_EQ(value_of(text, R"(meridian_edge_not_stored_total{reason="private"})"), 1);
   EXPECT_EQ(value_of(text, R"(meridian_edge_not_stored_total{reason="stored"})"), 0);
   EXPECT_EQ(text.find(R"(meridian_edge_not_stored_total{reason="other"})"), std::string::npos);
   sheet.add(kNotStored, static_cast<NotStoredReason>(200));
-  EXPECT_EQ(value_of(registry->text(), R"(meridian_edge_not_stored_total{reason="other"})"), 1);
+  EXPECT_EQ(value_of(registry->scrape_as_text(), R"(meridian_edge_not_stored_total{reason="other"})"), 1);
 }
 
 TEST(Registry, SourcesAreAskedAtEachScrapeUntilDropped) {
@@ -112,15 +112,15 @@ TEST(Registry, SourcesAreAskedAtEachScrapeUntilDropped) {
   });
   auto other =
       registry->add_source([](MetricSink& scrape) { scrape.set(SourcedMetric::kCacheObjects, 10, {"ram"}); });
-  EXPECT_EQ(value_of(registry->text(), R"(meridian_edge_cache_objects{tier="ram"})"), 11);
+  EXPECT_EQ(value_of(registry->scrape_as_text(), R"(meridian_edge_cache_objects{tier="ram"})"), 11);
   objects = 2;
-  const std::string text = registry->text();
+  const std::string text = registry->scrape_as_text();
   EXPECT_EQ(value_of(text, R"(meridian_edge_cache_objects{tier="ram"})"), 12);
   EXPECT_EQ(value_of(text, R"(meridian_edge_origin_requests_total{site="www",target="http://a\"b\\c\n"})"),
             5);
   EXPECT_NE(text.find("# TYPE meridian_edge_origin_requests_total counter"), std::string::npos);
   source.reset();
-  EXPECT_EQ(value_of(registry->text(), R"(meridian_edge_cache_objects{tier="ram"})"), 10);
+  EXPECT_EQ(value_of(registry->scrape_as_text(), R"(meridian_edge_cache_objects{tier="ram"})"), 10);
 }
 
 TEST(Registry, ASourceWithWrongLabelsIsCountedAsABug) {
@@ -129,7 +129,7 @@ TEST(Registry, ASourceWithWrongLabelsIsCountedAsABug) {
   auto few = registry->add_source(
       [](MetricSink& scrape) { scrape.set(SourcedMetric::kOriginRequests, 1, {"www"}); });
   auto many = registry->add_source([](MetricSink& scrape) { scrape.set(SourcedMetric::kWorkers, 1, {"x"}); });
-  const std::string text = registry->text();
+  const std::string text = registry->scrape_as_text();
   EXPECT_EQ(text.find("meridian_edge_origin_requests_total"), std::string::npos);
   EXPECT_EQ(text.find("meridian_edge_workers"), std::string::npos);
   EXPECT_EQ(bug_count(), before + 2);
@@ -137,14 +137,14 @@ TEST(Registry, ASourceWithWrongLabelsIsCountedAsABug) {
 
 TEST(Registry, EachProgramShowsItsOwnMetrics) {
   const auto registry = Registry::create(Program::kOrigin, "v");
-  const std::string text = registry->text();
+  const std::string text = registry->scrape_as_text();
   EXPECT_EQ(text.find("meridian_edge_"), std::string::npos);
   EXPECT_NE(text.find("meridian_origin_requests_total"), std::string::npos);
   EXPECT_NE(text.find("meridian_build_info"), std::string::npos);
 }
 
 TEST(Registry, TellsOfTheProcess) {
-  const std::string text = Registry::create(Program::kEdge, "v")->text();
+  const std::string text = Registry::create(Program::kEdge, "v")->scrape_as_text();
   EXPECT_GT(value_of(text, "process_resident_memory_bytes"), 1e6);
   EXPECT_GE(value_of(text, "process_virtual_memory_bytes"), value_of(text, "process_resident_memory_bytes"));
   EXPECT_GE(value_of(text, "process_open_fds"), 3);

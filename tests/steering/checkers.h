@@ -16,14 +16,14 @@ inline const Region& region_of(const SteeringSnapshot& now, const SteeringMap& m
 }
 
 inline std::string cell_name(const SteeringMap& map, SteeringMap::ClassId of, geo::AreaId area) {
-  return "class " + std::to_string(of) + " of " + std::to_string(map.classes().size()) + " in " +
-         std::string(geo::areas()[area].name);
+  return "class " + std::to_string(of) + " of " + std::to_string(map.site_classes().size()) + " in " +
+         std::string(geo::all_areas()[area].name);
 }
 
 template <class Check>
 std::string in_every_cell(const SteeringMap& map, Check check) {
-  for (SteeringMap::ClassId of = 0; of < map.classes().size(); ++of) {
-    for (geo::AreaId area = 0; area < geo::areas().size(); ++area) {
+  for (SteeringMap::ClassId of = 0; of < map.site_classes().size(); ++of) {
+    for (geo::AreaId area = 0; area < geo::all_areas().size(); ++area) {
       const std::string problem = check(of, area);
       if (!problem.empty()) return cell_name(map, of, area) + ": " + problem;
     }
@@ -34,16 +34,17 @@ std::string in_every_cell(const SteeringMap& map, Check check) {
 inline std::string everybody_is_served(const SteeringMap& map) {
   return in_every_cell(map, [&](SteeringMap::ClassId of, geo::AreaId area) -> std::string {
     unsigned sum = 0;
-    for (const SteeringShare& share : map.shares(of, area)) sum += share.parts;
+    for (const SteeringShare& share : map.region_shares(of, area)) sum += share.parts;
     return sum == SteeringMap::kParts ? "" : "the shares are " + std::to_string(sum);
   });
 }
 
 inline std::string no_fence_is_broken(const SteeringMap& map, const SteeringSnapshot& now) {
   return in_every_cell(map, [&](SteeringMap::ClassId of, geo::AreaId area) -> std::string {
-    for (const SteeringShare& share : map.shares(of, area)) {
+    for (const SteeringShare& share : map.region_shares(of, area)) {
       const Region& region = region_of(now, map, share.region);
-      if (!map.classes()[of].allows(region.name, region.country)) return region.name + " may not serve it";
+      if (!map.site_classes()[of].allows(region.name, region.country))
+        return region.name + " may not serve it";
     }
     return {};
   });
@@ -52,11 +53,12 @@ inline std::string no_fence_is_broken(const SteeringMap& map, const SteeringSnap
 inline std::string no_dead_region_serves(const SteeringMap& map, const SteeringSnapshot& now) {
   return in_every_cell(map, [&](SteeringMap::ClassId of, geo::AreaId area) -> std::string {
     const bool has_others = std::any_of(now.regions.begin(), now.regions.end(), [&](const Region& region) {
-      return map.classes()[of].allows(region.name, region.country) && region.health != RegionState::kDead;
+      return map.site_classes()[of].allows(region.name, region.country) &&
+             region.health != RegionHealthState::kDead;
     });
-    for (const SteeringShare& share : map.shares(of, area)) {
+    for (const SteeringShare& share : map.region_shares(of, area)) {
       const Region& region = region_of(now, map, share.region);
-      if (has_others && region.health == RegionState::kDead) return region.name + " is dead";
+      if (has_others && region.health == RegionHealthState::kDead) return region.name + " is dead";
     }
     return {};
   });
@@ -67,20 +69,20 @@ inline std::string few_move(const SteeringMap& before, const SteeringMap& after,
                             unsigned most) {
   const auto serves_on = [&](const std::string& name) {
     return std::any_of(now.regions.begin(), now.regions.end(), [&](const Region& each) {
-      return each.name == name && each.health != RegionState::kDead && each.unreachable_from.empty();
+      return each.name == name && each.health != RegionHealthState::kDead && each.unreachable_from.empty();
     });
   };
   return in_every_cell(after, [&](SteeringMap::ClassId of, geo::AreaId area) -> std::string {
-    const auto old_class = before.find_site_class(after.classes()[of]);
+    const auto old_class = before.find_site_class(after.site_classes()[of]);
     if (!old_class) return {};
     // The shares of a cell lie in a row. Clients stay where the old and the new share of their region
     // overlap.
     unsigned moved = 0, old_begin = 0;
-    for (const SteeringShare& old : before.shares(*old_class, area)) {
+    for (const SteeringShare& old : before.region_shares(*old_class, area)) {
       const std::string& name = before.regions()[old.region].name;
       const unsigned old_end = old_begin + old.parts;
       unsigned stayed = 0, begin = 0;
-      for (const SteeringShare& share : after.shares(of, area)) {
+      for (const SteeringShare& share : after.region_shares(of, area)) {
         const unsigned end = begin + share.parts;
         if (begin < old_end && old_begin < end && after.regions()[share.region].name == name)
           stayed += std::min(end, old_end) - std::max(begin, old_begin);
@@ -96,9 +98,9 @@ inline std::string few_move(const SteeringMap& before, const SteeringMap& after,
 inline std::vector<double> loads(const SteeringMap& map, const SteeringSnapshot& now) {
   std::vector<double> sums(map.regions().size());
   for (const SiteClass& each : now.classes) {
-    const SteeringMap::ClassId of = map.find_site_class(each.fence).value();
+    const SteeringMap::ClassId of = map.find_site_class(each.region_constraint).value();
     for (geo::AreaId area = 0; area < each.demand.size(); ++area) {
-      for (const SteeringShare& share : map.shares(of, area))
+      for (const SteeringShare& share : map.region_shares(of, area))
         sums[share.region] += each.demand[area] * share.parts / SteeringMap::kParts;
     }
   }

@@ -76,14 +76,14 @@ TEST_F(ClientLoadTest, AQuietNightMovesNobody) {
       pass(10, requests_per_s);
       SteeringSnapshot now = fleet_;
       load_.apply_to_snapshot(now);
-      SteeringMap after = next_steering_map(map, now);
+      SteeringMap after = compute_next_steering_map(map, now);
       changes += after.has_same_routing(map) ? 0 : 1;
       map = std::move(after);
     }
     return changes;
   };
   follow(60, 7000);
-  EXPECT_GT(map.shares(0, area("DE-west")).size(), 1U);
+  EXPECT_GT(map.region_shares(0, area("DE-west")).size(), 1U);
   EXPECT_EQ(follow(8 * 60, 100), 0U);
   EXPECT_EQ(follow(2 * 60, 7000), 0U);
 }
@@ -113,13 +113,15 @@ TEST_F(ClientLoadTest, ARegionDoesNotLookFartherBecauseItServes) {
   load_.add_traffic("ie", {&slow, 1});
   SteeringSnapshot now = fleet_;
   load_.apply_to_snapshot(now);
-  EXPECT_EQ(next_steering_map(SteeringMap(), now).shares(0, area("DE-west")).front().region, 0);
+  EXPECT_EQ(compute_next_steering_map(SteeringMap(), now).region_shares(0, area("DE-west")).front().region,
+            0);
   // Where both were measured, the shorter way wins.
   const wire::AreaTraffic fast{"DE-west", 0, 100, 100 * 50'000};
   load_.add_traffic("sg", {&fast, 1});
   now = fleet_;
   load_.apply_to_snapshot(now);
-  EXPECT_EQ(next_steering_map(SteeringMap(), now).shares(0, area("DE-west")).front().region, 1);
+  EXPECT_EQ(compute_next_steering_map(SteeringMap(), now).region_shares(0, area("DE-west")).front().region,
+            1);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ TEST(DrainingRegions, AreThoseWhoseEdgesAllDrain) {
   DrainingRegions regions;
   const auto after = [&](std::string_view record) {
     regions.apply_edge_update(wire::parse_edge_record_view(*wire::Json::parse(record)));
-    return regions.names();
+    return regions.region_names();
   };
   EXPECT_EQ(after(R"({"name":"us-1","region":"us","draining":false,"serials":["1"]})"), Names());
   EXPECT_EQ(after(R"({"name":"eu-1","region":"eu","draining":false,"serials":["2"]})"), Names());
@@ -31,7 +31,7 @@ TEST(DrainingRegions, AreThoseThatAnOperatorDrains) {
       *wire::Json::parse(R"({"name":"us-1","region":"us","draining":false,"serials":["1"]})")));
   const auto after = [&](const std::string& drain) {
     regions.apply_drain_record(*wire::Json::parse(drain));
-    return regions.names();
+    return regions.region_names();
   };
   EXPECT_EQ(after(serialize(wire::RegionDrain{"us", true, 7})), Names{"us"});
   EXPECT_EQ(after(serialize(wire::RegionDrain{"eu", true, {}})), (Names{"eu", "us"}));

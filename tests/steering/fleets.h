@@ -35,13 +35,13 @@ inline geo::AreaId area(std::string_view name) { return geo::find_area(name).val
 inline std::vector<double> demand_of_people(double total) {
   std::vector<double> demand;
   double people = 0;
-  for (const geo::Area& area : geo::areas()) people += area.users_thousands;
-  for (const geo::Area& area : geo::areas()) demand.push_back(total * area.users_thousands / people);
+  for (const geo::Area& area : geo::all_areas()) people += area.users_thousands;
+  for (const geo::Area& area : geo::all_areas()) demand.push_back(total * area.users_thousands / people);
   return demand;
 }
 
 inline Region region_near(const std::string& name, std::string_view where, double capacity = 0) {
-  const geo::Area& at = geo::areas()[area(where)];
+  const geo::Area& at = geo::all_areas()[area(where)];
   Region region;
   region.name = name;
   region.country = at.country;
@@ -56,7 +56,7 @@ inline SteeringSnapshot random_fleet(Dice& dice, std::size_t count, double use, 
   fleet.now_ms = 1'000'000'000;
   double sum = 0;
   while (fleet.regions.size() < count) {
-    const geo::Area& where = geo::areas()[dice.below(geo::areas().size())];
+    const geo::Area& where = geo::all_areas()[dice.below(geo::all_areas().size())];
     if (where.users_thousands < 1000) continue;
     const std::string name = "r" + std::to_string(fleet.regions.size());
     fleet.regions.push_back(region_near(name, where.name, dice.between(1, 4)));
@@ -74,15 +74,15 @@ inline void happen(Dice& dice, SteeringSnapshot& fleet) {
   switch (dice.below(12)) {
     case 0:
     case 1:
-      region.health = RegionState::kDead;
+      region.health = RegionHealthState::kDead;
       break;
     case 2:
-      region.health = RegionState::kIll;
+      region.health = RegionHealthState::kIll;
       break;
     case 3:
     case 4:
     case 5:
-      region.health = RegionState::kUp;
+      region.health = RegionHealthState::kUp;
       break;
     case 6:
       region.draining = !region.draining;
@@ -112,9 +112,10 @@ inline void happen(Dice& dice, SteeringSnapshot& fleet) {
 inline void fence_in(Dice& dice, SteeringSnapshot& fleet) {
   SiteClass& fenced = fleet.classes.emplace_back();
   for (const Region& region : fleet.regions) {
-    if (dice.one_in(3)) fenced.fence.regions.push_back(region.name);
+    if (dice.one_in(3)) fenced.region_constraint.regions.push_back(region.name);
   }
-  if (fenced.fence.regions.empty()) fenced.fence.countries.push_back(fleet.regions.front().country);
+  if (fenced.region_constraint.regions.empty())
+    fenced.region_constraint.countries.push_back(fleet.regions.front().country);
   fenced.demand = fleet.classes.front().demand;
   for (double& each : fenced.demand) each *= dice.between(0, 0.2);
 }

@@ -23,12 +23,12 @@ TEST(Map, KeepsTheClientsOfANetworkTogether) {
 }
 
 TEST(Map, DividesNetworksByTheShares) {
-  const std::vector<std::vector<SteeringShare>> cells(geo::areas().size(), {{0, 30}, {1, 70}});
+  const std::vector<std::vector<SteeringShare>> cells(geo::all_areas().size(), {{0, 30}, {1, 70}});
   const SteeringMap map({{"a"}, {"b"}}, {{}}, cells, 0);
   int first = 0;
   for (int i = 0; i < 4096; ++i) {
     const std::string ip = "10." + std::to_string(i / 16) + "." + std::to_string(i % 16 * 16) + ".1";
-    first += map.region_for(0, 0, network_hash(client(ip))) == 0 ? 1 : 0;
+    first += map.region_for_client(0, 0, network_hash(client(ip))) == 0 ? 1 : 0;
   }
   EXPECT_NEAR(first / 4096.0, 0.3, 0.03);
 }
@@ -37,7 +37,7 @@ TEST(Map, AnswersByFence) {
   Dice dice(1);
   SteeringSnapshot fleet = control::steering::random_fleet(dice, 3, 0.5);
   fleet.classes.push_back({{{"r2", "r1"}, {}}, {}});
-  const SteeringMap map = control::steering::next_steering_map(SteeringMap(), fleet);
+  const SteeringMap map = control::steering::compute_next_steering_map(SteeringMap(), fleet);
   EXPECT_EQ(map.find_site_class({}), 0);
   EXPECT_EQ(map.find_site_class({{"r1", "r2"}, {}}), 1);
   EXPECT_EQ(map.find_site_class({{"r1"}, {}}), std::nullopt);
@@ -49,11 +49,11 @@ std::string with_class(const std::string& served) {
 }
 
 TEST(MapText, GivesAreasThatItLacksToTheNearest) {
-  const auto map = parse_map(with_class(
+  const auto map = parse_steering_map(with_class(
       R"([{"areas":"BE XX-next-year","by":"a 100"},{"areas":"JP-kanto","by":"b 60, a 40","new":1}])"));
   ASSERT_TRUE(map) << map.error().context;
-  EXPECT_EQ(map->shares(0, geo::find_area("NL").value_or(0)).front(), (SteeringShare{0, 100}));
-  EXPECT_EQ(map->shares(0, geo::find_area("TW").value_or(0)).front(), (SteeringShare{1, 60}));
+  EXPECT_EQ(map->region_shares(0, geo::find_area("NL").value_or(0)).front(), (SteeringShare{0, 100}));
+  EXPECT_EQ(map->region_shares(0, geo::find_area("TW").value_or(0)).front(), (SteeringShare{1, 60}));
 }
 
 TEST(MapText, RefusesWhatNextNeverMakes) {
@@ -71,14 +71,14 @@ TEST(MapText, RefusesWhatNextNeverMakes) {
       {with_class(R"([{"areas":"BE","by":"a 100"}]},{"regions":"a  b","served":[])"), "without a name"},
   };
   for (const auto& [text, why] : texts) {
-    const auto map = parse_map(text);
+    const auto map = parse_steering_map(text);
     ASSERT_FALSE(map) << text;
     EXPECT_THAT(map.error().context, HasSubstr(why)) << text;
   }
 }
 
 TEST(MapText, ReadsAnEmptyMap) {
-  const auto map = parse_map(to_text(SteeringMap()));
+  const auto map = parse_steering_map(to_text(SteeringMap()));
   ASSERT_TRUE(map) << map.error().context;
   EXPECT_EQ(*map, SteeringMap());
 }

@@ -23,13 +23,13 @@ SteeringSnapshot fleet_of(Dice& dice) {
 // Whether the lists of the input may stand in any order, and a map can be told to others.
 std::string is_a_function(Dice& dice, const SteeringMap& before, const SteeringMap& after,
                           const SteeringSnapshot& fleet) {
-  if (!(next_steering_map(after, fleet) == after)) return "the second call changes the map";
+  if (!(compute_next_steering_map(after, fleet) == after)) return "the second call changes the map";
   SteeringSnapshot other = fleet;
   dice.shuffle(other.regions);
   dice.shuffle(other.classes);
-  for (SiteClass& each : other.classes) dice.shuffle(each.fence.regions);
-  if (!(next_steering_map(before, other) == after)) return "another order gives another map";
-  const Result<SteeringMap> read = meridian::steering::parse_map(to_text(after));
+  for (SiteClass& each : other.classes) dice.shuffle(each.region_constraint.regions);
+  if (!(compute_next_steering_map(before, other) == after)) return "another order gives another map";
+  const Result<SteeringMap> read = meridian::steering::parse_steering_map(to_text(after));
   if (!read) return read.error().context;
   return *read == after ? "" : "another map was read";
 }
@@ -38,10 +38,10 @@ TEST(RandomFleets, KeepThePromises) {
   for (std::uint64_t seed = 1; seed <= fleets(40); ++seed) {
     Dice dice(seed);
     SteeringSnapshot fleet = fleet_of(dice);
-    SteeringMap map = next_steering_map(SteeringMap(), fleet);
+    SteeringMap map = compute_next_steering_map(SteeringMap(), fleet);
     for (int event = 0; event < kEvents; ++event) {
       happen(dice, fleet);
-      SteeringMap after = next_steering_map(map, fleet);
+      SteeringMap after = compute_next_steering_map(map, fleet);
       for (const std::string& problem :
            {everybody_is_served(after), no_fence_is_broken(after, fleet), no_dead_region_serves(after, fleet),
             few_move(map, after, fleet, kMaxPartsPerStep), is_a_function(dice, map, after, fleet)})
@@ -55,16 +55,16 @@ TEST(RandomFleets, ComeToRest) {
   for (std::uint64_t seed = 1; seed <= fleets(5); ++seed) {
     Dice dice(seed);
     SteeringSnapshot fleet = fleet_of(dice);
-    SteeringMap map = next_steering_map(SteeringMap(), fleet);
+    SteeringMap map = compute_next_steering_map(SteeringMap(), fleet);
     for (int event = 0; event < kEvents; ++event) {
       happen(dice, fleet);
-      map = next_steering_map(map, fleet);
+      map = compute_next_steering_map(map, fleet);
     }
     const auto wait = [&](int ttls) {
       int changes = 0;
       for (int i = 0; i < ttls; ++i) {
         fleet.now_ms += fleet.ttl_ms;
-        SteeringMap after = next_steering_map(map, fleet);
+        SteeringMap after = compute_next_steering_map(map, fleet);
         changes += after.has_same_routing(map) ? 0 : 1;
         map = std::move(after);
       }
@@ -82,17 +82,17 @@ TEST(RandomFleets, NobodyMovesWithoutNeedWhenARegionIsLost) {
     for (std::uint64_t seed = 1; seed <= fleets(5); ++seed) {
       Dice dice(seed);
       const SteeringSnapshot fleet = random_fleet(dice, 10, use);
-      const SteeringMap before = next_steering_map(SteeringMap(), fleet);
+      const SteeringMap before = compute_next_steering_map(SteeringMap(), fleet);
       ASSERT_EQ(nobody_is_overloaded(before, fleet), "") << "seed " << seed;
       for (std::size_t lost = 0; lost < fleet.regions.size(); ++lost) {
         SteeringSnapshot now = fleet;
         now.now_ms += 5 * now.ttl_ms;
-        now.regions[lost].health = RegionState::kDead;
+        now.regions[lost].health = RegionHealthState::kDead;
         double rest = 0;
         for (const Region& region : now.regions)
-          rest += region.health == RegionState::kDead ? 0 : region.capacity;
+          rest += region.health == RegionHealthState::kDead ? 0 : region.capacity;
         if (rest < 105'000) continue;  // the others cannot
-        const SteeringMap after = next_steering_map(before, now);
+        const SteeringMap after = compute_next_steering_map(before, now);
         EXPECT_EQ(few_move(before, after, now, 0), "") << "seed " << seed << ", region " << lost;
         EXPECT_EQ(nobody_is_overloaded(after, now), "") << "seed " << seed << ", region " << lost;
         ++losses;
@@ -107,7 +107,7 @@ TEST(RandomFleets, OnlyTheDeadAreRemovedFromTheLeadersMap) {
   for (std::uint64_t seed = 1; seed <= fleets(5); ++seed) {
     Dice dice(seed);
     SteeringSnapshot fleet = fleet_of(dice);
-    const SteeringMap leaders = next_steering_map(SteeringMap(), fleet);
+    const SteeringMap leaders = compute_next_steering_map(SteeringMap(), fleet);
     EXPECT_TRUE(have_same_routing(remove_dead_regions(leaders, fleet), leaders)) << "seed " << seed;
     for (int event = 0; event < kEvents; ++event) happen(dice, fleet);
     const SteeringMap map = remove_dead_regions(leaders, fleet);
@@ -123,24 +123,24 @@ TEST(Checkers, FindPlantedMistakes) {
   SteeringSnapshot fleet = random_fleet(dice, 4, 0.5);
   const RegionConstraint fence{{"r1"}, {}};
   fleet.classes.push_back({fence, {}});
-  const SteeringMap map = next_steering_map(SteeringMap(), fleet);
-  const std::size_t cells = map.classes().size() * geo::areas().size();
+  const SteeringMap map = compute_next_steering_map(SteeringMap(), fleet);
+  const std::size_t cells = map.site_classes().size() * geo::all_areas().size();
   const auto all_at = [&](std::uint16_t region, std::uint16_t parts) {
-    return SteeringMap(map.regions(), map.classes(),
+    return SteeringMap(map.regions(), map.site_classes(),
                        std::vector<std::vector<SteeringShare>>(cells, {{region, parts}}), 0);
   };
   EXPECT_NE(everybody_is_served(all_at(0, 99)), "");
   EXPECT_NE(no_fence_is_broken(all_at(0, 100), fleet), "");
   EXPECT_NE(few_move(map, all_at(1, 100), fleet, kMaxPartsPerStep), "");
   const auto split = [&](std::vector<SteeringShare> shares) {
-    return SteeringMap(map.regions(), map.classes(), std::vector<std::vector<SteeringShare>>(cells, shares),
-                       0);
+    return SteeringMap(map.regions(), map.site_classes(),
+                       std::vector<std::vector<SteeringShare>>(cells, shares), 0);
   };
   const SteeringMap halves = split({{0, 50}, {1, 50}}), shifted = split({{0, 40}, {1, 55}, {0, 5}});
   EXPECT_EQ(few_move(halves, shifted, fleet, 15), "");
   EXPECT_NE(few_move(halves, shifted, fleet, 14), "");
   EXPECT_NE(nobody_is_overloaded(all_at(0, 100), fleet), "");
-  fleet.regions[0].health = RegionState::kDead;
+  fleet.regions[0].health = RegionHealthState::kDead;
   EXPECT_NE(no_dead_region_serves(all_at(0, 100), fleet), "");
 }
 

@@ -27,7 +27,7 @@ SteeringSnapshot four_regions() {
 std::vector<std::string> reasons(const SteeringMap& map, const SteeringSnapshot& fleet,
                                  const RegionConstraint& fence = {}) {
   const SteeringMap::ClassId of = map.find_site_class(fence).value();
-  const std::string region = map.regions()[map.region_for(of, belgium(), 0)].name;
+  const std::string region = map.regions()[map.region_for_client(of, belgium(), 0)].name;
   std::vector<std::string> texts;
   for (const SkippedRegion& each : explain_skipped_regions(map, fleet, of, belgium(), region))
     texts.push_back(each.region + " " + each.why);
@@ -36,11 +36,11 @@ std::vector<std::string> reasons(const SteeringMap& map, const SteeringSnapshot&
 
 TEST(PassedOver, SaysWhyNearerRegionsDoNotServe) {
   SteeringSnapshot fleet = four_regions();
-  EXPECT_THAT(reasons(next_steering_map(SteeringMap(), fleet), fleet), ElementsAre());
-  fleet.regions[0].health = RegionState::kDead;
+  EXPECT_THAT(reasons(compute_next_steering_map(SteeringMap(), fleet), fleet), ElementsAre());
+  fleet.regions[0].health = RegionHealthState::kDead;
   fleet.regions[1].draining = true;
-  fleet.regions[2].health = RegionState::kIll;
-  EXPECT_THAT(reasons(next_steering_map(SteeringMap(), fleet), fleet),
+  fleet.regions[2].health = RegionHealthState::kIll;
+  EXPECT_THAT(reasons(compute_next_steering_map(SteeringMap(), fleet), fleet),
               ElementsAre("a is dead", "b is draining", "c is ill"));
 }
 
@@ -49,8 +49,9 @@ TEST(PassedOver, NamesFencesWeightsAndRoom) {
   fleet.classes.push_back({{{"b", "c", "d"}, {}}, {}});
   fleet.regions[1].weight = 0;
   fleet.regions[2].capacity = 1;
-  fleet.classes.back().demand.assign(geo::areas().size(), 1);
-  const auto texts = reasons(next_steering_map(SteeringMap(), fleet), fleet, fleet.classes.back().fence);
+  fleet.classes.back().demand.assign(geo::all_areas().size(), 1);
+  const auto texts =
+      reasons(compute_next_steering_map(SteeringMap(), fleet), fleet, fleet.classes.back().region_constraint);
   ASSERT_GE(texts.size(), 2U);
   EXPECT_THAT(texts[0], HasSubstr("a may not serve the site"));
   EXPECT_THAT(texts[1], HasSubstr("b serves only 0 %"));
@@ -59,11 +60,12 @@ TEST(PassedOver, NamesFencesWeightsAndRoom) {
 TEST(Moves, AreWhatChangesBetweenTwoMaps) {
   const auto map_with = [](std::vector<SteeringShare> shares) {
     return SteeringMap({{"a"}, {"b"}, {"c"}}, {{}},
-                       std::vector<std::vector<SteeringShare>>(geo::areas().size(), std::move(shares)), 0);
+                       std::vector<std::vector<SteeringShare>>(geo::all_areas().size(), std::move(shares)),
+                       0);
   };
   const auto all =
       list_client_moves(map_with({{0, 50}, {1, 50}}), 0, map_with({{0, 30}, {2, 40}, {1, 30}}), 0);
-  ASSERT_EQ(all.size(), 2 * geo::areas().size());
+  ASSERT_EQ(all.size(), 2 * geo::all_areas().size());
   EXPECT_EQ(all[0].from + all[0].to + std::to_string(all[0].parts), "ac20");
   EXPECT_EQ(all[1].from + all[1].to + std::to_string(all[1].parts), "bc20");
   EXPECT_TRUE(list_client_moves(map_with({{0, 100}}), 0, map_with({{0, 100}}), 0).empty());
@@ -77,7 +79,7 @@ TEST(RegionByHand, ServesUnlessItIsDeadOrMayNot) {
   fleet.regions[3].draining = true;
   EXPECT_EQ(find_pinned_region(fleet, {}, "d"), nullptr);
   fleet.regions[3].draining = false;
-  fleet.regions[3].health = RegionState::kDead;
+  fleet.regions[3].health = RegionHealthState::kDead;
   EXPECT_EQ(find_pinned_region(fleet, {}, "d"), nullptr);
 }
 

@@ -81,7 +81,7 @@ TEST(AdaptiveFifo, AHitInTheSmallQueueLeadsToTheMainQueue) {
   bench.hit(1, 3);
   EXPECT_EQ(bench.evict(), 0U);
   EXPECT_EQ(bench.evict(), 2U) << "1 has moved on";
-  EXPECT_EQ(bench.policy.main_bytes(), 1U);
+  EXPECT_EQ(bench.policy.main_queue_bytes(), 1U);
   EXPECT_EQ(bench.evict(), 3U);
   EXPECT_EQ(bench.evict(), 1U) << "its hits were spent on moving";
 }
@@ -91,8 +91,8 @@ TEST(AdaptiveFifo, TheSmallQueueIsLeftAloneBelowItsShare) {
   for (EntryId id = 0; id < 20; ++id) bench.insert(id);
   for (EntryId id = 0; id < 10; ++id) bench.hit(id);
   EXPECT_EQ(bench.evict(), 10U);
-  EXPECT_EQ(bench.policy.main_bytes(), 10U);
-  EXPECT_EQ(bench.policy.small_bytes(), 9U);
+  EXPECT_EQ(bench.policy.main_queue_bytes(), 10U);
+  EXPECT_EQ(bench.policy.small_queue_bytes(), 9U);
   EXPECT_EQ(bench.evict(), 0U) << "the small queue is below 10 bytes: the main queue gives its oldest";
 }
 
@@ -112,9 +112,9 @@ TEST(AdaptiveFifo, AGhostEntersTheMainQueue) {
   for (EntryId id = 0; id < 50; ++id) bench.insert(id);
   EXPECT_EQ(bench.evict(), 0U);
   bench.insert(0);
-  EXPECT_EQ(bench.policy.main_bytes(), 1U);
+  EXPECT_EQ(bench.policy.main_queue_bytes(), 1U);
   bench.insert(60);
-  EXPECT_EQ(bench.policy.main_bytes(), 1U) << "a stranger goes to the small queue";
+  EXPECT_EQ(bench.policy.main_queue_bytes(), 1U) << "a stranger goes to the small queue";
 }
 
 TEST(AdaptiveFifo, AnObjectThatLeftTheMainQueueIsNoGhost) {
@@ -125,7 +125,7 @@ TEST(AdaptiveFifo, AnObjectThatLeftTheMainQueueIsNoGhost) {
   EXPECT_EQ(bench.evict(), 1U);
   EXPECT_EQ(bench.evict(), 0U);
   bench.insert(0);
-  EXPECT_EQ(bench.policy.main_bytes(), 0U);
+  EXPECT_EQ(bench.policy.main_queue_bytes(), 0U);
 }
 
 TEST(AdaptiveFifo, AScanPassesThroughTheSmallQueue) {
@@ -150,10 +150,10 @@ TEST(AdaptiveFifo, CountsBytesNotObjects) {
   bench.hit(0);
   bench.insert(1, 200);
   EXPECT_EQ(bench.evict(), 1U) << "0 moves on, 1 is above the small queue's share";
-  EXPECT_EQ(bench.policy.main_bytes(), 90U);
+  EXPECT_EQ(bench.policy.main_queue_bytes(), 90U);
   bench.insert(2, 99);
   EXPECT_EQ(bench.evict(), 0U);
-  EXPECT_EQ(bench.policy.small_bytes(), 99U);
+  EXPECT_EQ(bench.policy.small_queue_bytes(), 99U);
 }
 
 TEST(AdaptiveFifo, EraseAndResizeKeepTheSums) {
@@ -167,16 +167,16 @@ TEST(AdaptiveFifo, EraseAndResizeKeepTheSums) {
     bench.held.erase(id);
   };
   erase(0);
-  EXPECT_EQ(bench.policy.main_bytes(), 10U);
+  EXPECT_EQ(bench.policy.main_queue_bytes(), 10U);
   bench.policy.resize(1, 10, 70);
   bench.held[1].bytes = 70;
-  EXPECT_EQ(bench.policy.main_bytes(), 70U);
+  EXPECT_EQ(bench.policy.main_queue_bytes(), 70U);
   erase(4);
   bench.policy.resize(3, 10, 4);
   bench.held[3].bytes = 4;
-  EXPECT_EQ(bench.policy.small_bytes(), 4U);
+  EXPECT_EQ(bench.policy.small_queue_bytes(), 4U);
   EXPECT_EQ(bench.evict_all(), (Order{3, 1}));
-  EXPECT_EQ(bench.policy.main_bytes() + bench.policy.small_bytes(), 0U);
+  EXPECT_EQ(bench.policy.main_queue_bytes() + bench.policy.small_queue_bytes(), 0U);
 }
 
 TEST(AdaptiveFifo, FindsAVictimSoonEvenWhenEverythingIsPopular) {
@@ -186,7 +186,7 @@ TEST(AdaptiveFifo, FindsAVictimSoonEvenWhenEverythingIsPopular) {
   for (EntryId id = 0; id < kCount; ++id) bench.hit(id);
   EXPECT_EQ(bench.evict(), EntryId{AdaptiveFifo::kMaxRounds}) << "of the small queue";
   EXPECT_EQ(bench.frequencies_set, AdaptiveFifo::kMaxRounds);
-  while (bench.policy.small_bytes() > 0) bench.evict();
+  while (bench.policy.small_queue_bytes() > 0) bench.evict();
   for (auto& [id, held] : bench.held) bench.hit(id, 3);
   const EntryId next = std::next(bench.held.begin(), AdaptiveFifo::kMaxRounds)->first;
   bench.frequencies_set = 0;
@@ -215,12 +215,12 @@ class FullMain : public testing::Test {
     for (EntryId id = 0; id < kCount; ++id) bench.hit(id);
     for (EntryId id = 1000; id < 1010; ++id) bench.insert(id);
     for (EntryId id = 1000; id < 1005; ++id) EXPECT_EQ(bench.evict(), id);
-    ASSERT_EQ(bench.policy.main_bytes(), kCount);
+    ASSERT_EQ(bench.policy.main_queue_bytes(), kCount);
   }
   // Strangers come until this one is at the end of the small queue and moves on.
   void push_out_of_small(EntryId id) {
     for (int i = 0; i < 5; ++i) bench.insert(next_stranger++);
-    while (bench.held.count(id) != 0 && bench.policy.small_bytes() >= 6) bench.evict();
+    while (bench.held.count(id) != 0 && bench.policy.small_queue_bytes() >= 6) bench.evict();
   }
   EntryId next_stranger = 2000;
   Bench bench{100, {.small_share = 0.05, .size_weight = 0}};
@@ -229,7 +229,7 @@ class FullMain : public testing::Test {
 TEST_F(FullMain, AGhostThatIsWorthNoMoreStaysInTheSmallQueue) {
   // Seen once before, once now: as often as those of the main queue, which stay when it is even.
   bench.insert(1000);
-  EXPECT_EQ(bench.policy.main_bytes(), kCount);
+  EXPECT_EQ(bench.policy.main_queue_bytes(), kCount);
 }
 
 TEST_F(FullMain, AGhostThatIsWorthMoreEntersTheMainQueue) {
@@ -237,7 +237,7 @@ TEST_F(FullMain, AGhostThatIsWorthMoreEntersTheMainQueue) {
   push_out_of_small(1000);
   ASSERT_EQ(bench.held.count(1000), 0U);
   bench.insert(1000);
-  EXPECT_EQ(bench.policy.main_bytes(), kCount + 1U) << "seen three times by now";
+  EXPECT_EQ(bench.policy.main_queue_bytes(), kCount + 1U) << "seen three times by now";
 }
 
 TEST_F(FullMain, ALoserThatComesBackGivesNewcomersAnAdvantage) {
@@ -252,12 +252,12 @@ TEST_F(FullMain, ALoserThatIsAskedForInTheSmallQueueDoesSoToo) {
   bench.insert(1000);
   bench.hit(1000);
   push_out_of_small(1000);
-  EXPECT_EQ(bench.policy.main_bytes(), kCount + 1U);
+  EXPECT_EQ(bench.policy.main_queue_bytes(), kCount + 1U);
   EXPECT_DOUBLE_EQ(bench.policy.admission_bonus(), AdaptiveFifo::kAdmissionBonusStep);
 }
 
 TEST_F(FullMain, SomebodyDisplacedWhoComesBackTakesFromIt) {
-  while (bench.policy.small_bytes() >= 5) bench.evict();
+  while (bench.policy.small_queue_bytes() >= 5) bench.evict();
   const EntryId displaced = bench.evict();
   EXPECT_LT(displaced, kCount);
   bench.insert(displaced);
@@ -271,9 +271,9 @@ TEST(AdaptiveFifo, LargeObjectsAreWorthLess) {
     for (EntryId id = 0; id < 95; ++id) bench.hit(id);
     for (EntryId id = 100; id < 106; ++id) bench.insert(id, id == 100 ? bytes : 10);
     while (bench.held.count(100) != 0) bench.evict();
-    const std::uint64_t before = bench.policy.main_bytes();
+    const std::uint64_t before = bench.policy.main_queue_bytes();
     bench.insert(100, bytes);
-    EXPECT_EQ(bench.policy.main_bytes(), bytes == 1 ? before + 1 : before);
+    EXPECT_EQ(bench.policy.main_queue_bytes(), bytes == 1 ? before + 1 : before);
   }
 }
 

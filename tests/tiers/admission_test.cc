@@ -190,9 +190,9 @@ TEST(Admission, SpendsTheBudgetAndNoMore) {
 
 TEST(Admission, WhatTheTierMovesIsChargedToo) {
   WriteAdmission admission(make_admission_policy(AdmissionKind::kAll, 10), 24'000, 0);
-  admission.charge(2000, 0);
+  admission.charge_budget(2000, 0);
   EXPECT_FALSE(admission.admit({1, 1, false}, 0));
-  EXPECT_EQ(admission.budget_pressure(0), 1);
+  EXPECT_EQ(admission.used_budget_fraction(0), 1);
 }
 
 }  // namespace

@@ -18,12 +18,12 @@ using test::slices_of;
 
 std::set<const RefCounted*> owners_of(const Object& object) {
   std::set<const RefCounted*> owners;
-  for (std::size_t i = 0; i < object.piece_count(); ++i) owners.insert(object.piece(i).owner.get());
+  for (std::size_t i = 0; i < object.body_piece_count(); ++i) owners.insert(object.body_piece(i).owner.get());
   return owners;
 }
 
 Ref<Object> built_from(std::span<const SharedBytes> body) {
-  return Object::from_fill("k", meta_of("k", 1), bytes_of("k", 1, "head", 10), body);
+  return Object::from_fetched_body("k", meta_of("k", 1), bytes_of("k", 1, "head", 10), body);
 }
 
 TEST(Object, HoldsAllPartsInOneAllocationOfTheRightSize) {
@@ -33,7 +33,7 @@ TEST(Object, HoldsAllPartsInOneAllocationOfTheRightSize) {
   EXPECT_EQ(object->body_size(), 1000U);
   EXPECT_EQ(object->inline_body(), body_of(*object));
   EXPECT_EQ(object->key_hash(), hash_of_key("http://a.test/path"));
-  EXPECT_EQ(object->piece_count(), 1U);
+  EXPECT_EQ(object->body_piece_count(), 1U);
   const std::size_t content = sizeof(Object) + object->key().size() + 77 + 1000;
   EXPECT_GE(object->footprint_bytes(), content);
   EXPECT_LE(object->footprint_bytes(), content + 64) << "header and rounding of the allocator";
@@ -41,8 +41,8 @@ TEST(Object, HoldsAllPartsInOneAllocationOfTheRightSize) {
 
 TEST(Object, AnEmptyBodyIsOneEmptyPiece) {
   const auto object = Object::make("k", {}, "", {});
-  ASSERT_EQ(object->piece_count(), 1U);
-  EXPECT_EQ(object->piece(0).size, 0U);
+  ASSERT_EQ(object->body_piece_count(), 1U);
+  EXPECT_EQ(object->body_piece(0).size, 0U);
   EXPECT_EQ(object->body_size(), 0U);
 }
 
@@ -50,7 +50,7 @@ TEST(Object, APieceKeepsItsBytesAlive) {
   for (const std::size_t size : {std::size_t{1000}, std::size_t{100'000}}) {
     auto object = object_of("k", 1, size);
     std::vector<SharedBytes> pieces;
-    for (std::size_t i = 0; i < object->piece_count(); ++i) pieces.push_back(object->piece(i));
+    for (std::size_t i = 0; i < object->body_piece_count(); ++i) pieces.push_back(object->body_piece(i));
     object.reset();
     std::string body;
     for (const SharedBytes& piece : pieces) body += piece.view();
@@ -63,9 +63,9 @@ TEST(Object, KeepsWellFilledBlocksAndCopiesTheLastPart) {
   const auto slices = slices_of(bytes_of("k", 1, "body", 3 * kBlock + 10'000), kBlock);
   const auto object = built_from(slices);
   EXPECT_TRUE(is_whole(*object, "k"));
-  ASSERT_EQ(object->piece_count(), 4U);
-  for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(object->piece(i).data, slices[i].data) << "not copied";
-  EXPECT_NE(object->piece(3).owner.get(), slices[3].owner.get());
+  ASSERT_EQ(object->body_piece_count(), 4U);
+  for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(object->body_piece(i).data, slices[i].data) << "not copied";
+  EXPECT_NE(object->body_piece(3).owner.get(), slices[3].owner.get());
   EXPECT_LE(object->footprint_bytes(), 3 * (kBlock + 64) + 10'000 + 64 + 300);
 }
 
@@ -98,7 +98,7 @@ TEST(Object, CopiesABodyInTinyPieces) {
   }
   const auto object = built_from(slices);
   EXPECT_TRUE(is_whole(*object, "k"));
-  EXPECT_EQ(object->piece_count(), 1U);
+  EXPECT_EQ(object->body_piece_count(), 1U);
   EXPECT_LT(object->footprint_bytes(), body.size() + 1000);
 }
 
@@ -108,11 +108,11 @@ TEST(Object, MergesNeighboursAndCountsASharedBlockOnce) {
   const std::vector<SharedBytes> parts = {whole.subrange(0, 50'000), whole.subrange(50'000, 20'000),
                                           whole.subrange(70'000, 50'000)};
   const auto built = built_from(parts);
-  EXPECT_EQ(built->piece_count(), 1U);
-  EXPECT_EQ(built->piece(0).data, whole.data) << "not copied";
+  EXPECT_EQ(built->body_piece_count(), 1U);
+  EXPECT_EQ(built->body_piece(0).data, whole.data) << "not copied";
   EXPECT_TRUE(is_whole(*built, "k"));
   const auto listed = Object::make_large("k", meta_of("k", 1), bytes_of("k", 1, "head", 10), parts);
-  EXPECT_EQ(listed->piece_count(), 3U);
+  EXPECT_EQ(listed->body_piece_count(), 3U);
   EXPECT_TRUE(is_whole(*listed, "k"));
   EXPECT_LT(listed->footprint_bytes(), 120'000U + 500U);
   EXPECT_GE(listed->footprint_bytes(), 120'000U);
@@ -165,7 +165,7 @@ TEST(Object, AFarBodyHasItsSizeAndNoPieces) {
   EXPECT_EQ(far->key(), "k");
   EXPECT_EQ(far->head(), "head");
   EXPECT_EQ(far->body_size(), 10'000'000'000U);
-  EXPECT_EQ(far->piece_count(), 0U);
+  EXPECT_EQ(far->body_piece_count(), 0U);
   EXPECT_EQ(far->detached_body(), elsewhere.owner.get());
   EXPECT_TRUE(far->has_cold_copy());
   const auto fresh = far->with_new_head(meta_of("k", 2), "newer head");
@@ -175,7 +175,8 @@ TEST(Object, AFarBodyHasItsSizeAndNoPieces) {
   EXPECT_TRUE(fresh->has_cold_copy());
   for (const std::size_t size : {std::size_t{0}, std::size_t{10}, Object::kInlineBody + 1}) {
     const SharedBytes body = SharedBytes::copy_of(std::string(size, 'x'));
-    EXPECT_EQ(Object::from_fill("k", meta_of("k", 1), "head", {&body, 1})->detached_body(), nullptr) << size;
+    EXPECT_EQ(Object::from_fetched_body("k", meta_of("k", 1), "head", {&body, 1})->detached_body(), nullptr)
+        << size;
     EXPECT_EQ(Object::make_large("k", meta_of("k", 1), "head", {&body, 1})->detached_body(), nullptr) << size;
   }
 }

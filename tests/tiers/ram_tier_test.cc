@@ -73,9 +73,9 @@ TEST(RamTier, ReplaceNeedsTheExpectedObject) {
 TEST(RamTier, PutIfAbsentSparesWhatIsThere) {
   RamTier tier({.capacity_bytes = kMiB});
   EXPECT_FALSE(tier.put_if_absent(object_of("k", 1, 100), [] { return false; }));
-  EXPECT_FALSE(tier.has(hash_of_key("k"), "k"));
+  EXPECT_FALSE(tier.has_key(hash_of_key("k"), "k"));
   EXPECT_TRUE(tier.put_if_absent(object_of("k", 2, 100), [] { return true; }));
-  EXPECT_TRUE(tier.has(hash_of_key("k"), "k"));
+  EXPECT_TRUE(tier.has_key(hash_of_key("k"), "k"));
   EXPECT_FALSE(tier.put_if_absent(object_of("k", 3, 100), [] { return true; }));
   EXPECT_EQ(find(tier, "k")->meta().fill_seq, 2U);
   EXPECT_FALSE(tier.put_if_absent({}, [] { return true; }));

@@ -40,7 +40,7 @@ TEST_F(BudgetTest, RequestsWaitForTheirTurnAndNotForLong) {
   options.queue_timeout_ms = 800;
   options.targets = {{.url = origin.url(), .requests_per_s = 20}};
   use_options();
-  set_budget_share(*shared, 0.1);
+  set_origin_budget_share(*shared, 0.1);
   EXPECT_EQ(state().max_requests_per_s, 2);
   EXPECT_TRUE(run()->done);
   const auto second = start();
@@ -74,7 +74,7 @@ TEST_F(BudgetTest, ConnectionsAreShared) {
   const auto running = [&](double share) {
     clients.clear();
     turns();
-    set_budget_share(*shared, share);
+    set_origin_budget_share(*shared, share);
     for (int i = 0; i < 20; ++i) clients.push_back(start());
     return state().running;
   };

@@ -194,7 +194,7 @@ TEST_F(TlsTest, AMissingFileIsAnErrorOfTheOperator) {
 }
 
 TEST(Group, RefusesWhatIsNoTarget) {
-  GroupOptions options{.name = "g"};
+  UpstreamGroupOptions options{.name = "g"};
   EXPECT_FALSE(make_shared_group(options));
   options.targets = {{.url = "gopher://x"}};
   EXPECT_FALSE(make_shared_group(options));

@@ -144,12 +144,12 @@ class H2Test : public UpstreamTest {
     head.fields.add("grpc-timeout", "1H");
     Request request;
     request.head = &head;
-    request.has_body = request.takes_trailers = true;
+    request.has_body = request.accepts_trailers = true;
     request.call.emplace();
     turns(1);
     if (within_ms) request.call->deadline_ms = loop->now_ms() + *within_ms;
     auto client = std::make_unique<Client>();
-    client->fetch = group->start(request, *client);
+    client->fetch = group->start_fetch(request, *client);
     return client;
   }
 

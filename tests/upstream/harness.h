@@ -266,7 +266,7 @@ class UpstreamTest : public ::testing::Test {
     request.upgrade = ask.upgrade;
     request.hash = ask.hash;
     if (ask.pinned != nullptr) request.pinned = *ask.pinned;
-    client.fetch = group->start(request, client);
+    client.fetch = group->start_fetch(request, client);
   }
   // Starts, lets the origin answer, and waits for the end.
   std::unique_ptr<Client> run(const Ask& ask = {}) {
@@ -291,7 +291,7 @@ class UpstreamTest : public ::testing::Test {
     clock.advance_ms(ms);
     turns();
   }
-  TargetState state(std::size_t i = 0) { return snapshot_targets(*shared, clock.mono_ms()).at(i); }
+  TargetStateSnapshot state(std::size_t i = 0) { return snapshot_targets(*shared, clock.mono_ms()).at(i); }
   // A port where nobody listens.
   std::string dead_url() {
     ListenSocket socket = ListenSocket::open(SocketAddress::parse("127.0.0.1:0").value()).value();
@@ -301,7 +301,7 @@ class UpstreamTest : public ::testing::Test {
   ManualClock clock;
   std::unique_ptr<EventLoop> loop = EventLoop::create(clock).value();
   FakeResolver resolver;
-  GroupOptions options{.name = "test"};
+  UpstreamGroupOptions options{.name = "test"};
   std::shared_ptr<SharedGroup> shared;
   std::unique_ptr<UpstreamGroup> group;
 };

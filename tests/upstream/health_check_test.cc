@@ -9,7 +9,7 @@
 namespace meridian::upstream::test {
 namespace {
 
-using Health = TargetState::Health;
+using Health = TargetStateSnapshot::Health;
 
 TEST(ServerHealth, ChangesAfterSeveralProbesInARowAndOnceAtTheStart) {
   ServerHealth health(nullptr, {.fall = 3, .rise = 2});
@@ -27,7 +27,7 @@ TEST(ServerHealth, ChangesAfterSeveralProbesInARowAndOnceAtTheStart) {
   EXPECT_FALSE(health.record_check_result("silent", 70));
   EXPECT_FALSE(health.is_down());
   EXPECT_TRUE(health.record_check_result("silent", 80));
-  TargetState state;
+  TargetStateSnapshot state;
   health.copy_health_to(state, 1080);
   EXPECT_EQ(state.health, Health::kDown);
   EXPECT_EQ(state.why_down, "silent");

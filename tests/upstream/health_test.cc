@@ -6,7 +6,7 @@
 namespace meridian::upstream::test {
 namespace {
 
-using State = TargetState::Breaker;
+using State = TargetStateSnapshot::Breaker;
 
 TEST(Breaker, OpensAfterFailuresInARowAndLetsOneTrialThrough) {
   CircuitBreaker breaker(3, 0, 1000);
@@ -84,14 +84,14 @@ TEST(RateWindow, ForgetsSecondBySecond) {
     window.increment_total(s * 1000);
     window.increment_subset(s * 1000 + 999);
   }
-  EXPECT_EQ(window.window_counts(9999).all, 10U);
-  EXPECT_EQ(window.window_counts(10'000).all, 9U);
-  EXPECT_EQ(window.window_counts(14'500).some, 5U);
-  EXPECT_EQ(window.window_counts(60'000).all, 0U);
+  EXPECT_EQ(window.window_counts(9999).total, 10U);
+  EXPECT_EQ(window.window_counts(10'000).total, 9U);
+  EXPECT_EQ(window.window_counts(14'500).subset, 5U);
+  EXPECT_EQ(window.window_counts(60'000).total, 0U);
   window.increment_total(60'000);
-  EXPECT_EQ(window.window_counts(60'000).all, 1U);
+  EXPECT_EQ(window.window_counts(60'000).total, 1U);
   window.clear();
-  EXPECT_EQ(window.window_counts(60'000).all, 0U);
+  EXPECT_EQ(window.window_counts(60'000).total, 0U);
 }
 
 // Whoever has no other server asks all the same, and learns that it is back.
@@ -241,7 +241,7 @@ TEST_F(HealthTest, ATargetThatFailsOftenIsLeftOutForAWhile) {
 
 // One slow report says nothing of the other pages.
 TEST_F(HealthTest, OneOddPathMovesAloneToAnotherTarget) {
-  options.balance = GroupOptions::Balance::kConsistentHash;
+  options.balance = UpstreamGroupOptions::Balance::kConsistentHash;
   use({origin.url(), other.url()});
   std::uint64_t hash = 0;
   for (ScriptedOrigin* each : {&origin, &other}) each->always(std::string(kOk));
@@ -378,7 +378,7 @@ TEST_F(HealthTest, PrimariesThatAreBackTogetherShareOneTenth) {
 }
 
 TEST_F(HealthTest, AKeyKeepsItsTargetAndMovesOnlyWhenThatIsOut) {
-  options.balance = GroupOptions::Balance::kConsistentHash;
+  options.balance = UpstreamGroupOptions::Balance::kConsistentHash;
   use({origin.url(), other.url()});
   origin.always(std::string(kOk));
   other.always(std::string(kOk));

@@ -111,7 +111,8 @@ TEST_F(RetryTest, WhatATargetHasBegunToAnswerOrWasTooSlowForIsNotRepeated) {
   constexpr std::string_view kHalfAHead = "HTTP/1.1 200 OK\r\nContent-";
   constexpr std::string_view kNonsense = "nonsense\r\n\r\n";
   for (const std::string_view answer : {std::string_view(), kHalfAHead, kNonsense}) {
-    for (const auto retry_on : {GroupOptions::RetryOn::kConnection, GroupOptions::RetryOn::kAny}) {
+    for (const auto retry_on :
+         {UpstreamGroupOptions::RetryOn::kConnection, UpstreamGroupOptions::RetryOn::kAny}) {
       ScriptedOrigin first(*loop), second(*loop);
       options.retry_on = retry_on;
       first.on_bytes = second.on_bytes = [answer](OriginConnection& c) {
@@ -124,7 +125,7 @@ TEST_F(RetryTest, WhatATargetHasBegunToAnswerOrWasTooSlowForIsNotRepeated) {
       EXPECT_EQ(client->error->code, answer.empty()         ? ErrorCode::kTimeout
                                      : answer == kHalfAHead ? ErrorCode::kClosed
                                                             : ErrorCode::kInvalid);
-      const bool repeats = retry_on == GroupOptions::RetryOn::kAny;
+      const bool repeats = retry_on == UpstreamGroupOptions::RetryOn::kAny;
       EXPECT_EQ(first.heads() + second.heads(), repeats ? options.retries + 1U : 1U) << answer;
     }
   }

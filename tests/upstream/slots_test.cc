@@ -305,7 +305,7 @@ TEST(SharedGroup, TwoWorkersOnTwoThreads) {
   origin.always(std::string(kOk));
   std::thread origin_thread([&] { origin_loop->run(); });
 
-  GroupOptions options{.name = "two"};
+  UpstreamGroupOptions options{.name = "two"};
   options.targets = {{.url = origin.url()}};
   options.connections = 3;
   std::shared_ptr<SharedGroup> shared = make_shared_group(options).value();
@@ -329,12 +329,12 @@ TEST(SharedGroup, TwoWorkersOnTwoThreads) {
         if (event != "done" && event != "error") return;
         ++done;
         if (--left > 3) {
-          client.fetch = group->start(request, client);
+          client.fetch = group->start_fetch(request, client);
         } else if (left == 0) {
           loop->stop();
         }
       };
-      client.fetch = group->start(request, client);
+      client.fetch = group->start_fetch(request, client);
     }
     loop->run();
   };

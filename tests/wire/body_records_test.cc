@@ -11,13 +11,13 @@
 namespace meridian::wire {
 namespace {
 
-std::string record_of(RecordEncoder& encoder, std::string_view payload) {
-  const RecordHeader header = encoder.header_for(payload);
+std::string record_of(BodyRecordEncoder& encoder, std::string_view payload) {
+  const RecordHeader header = encoder.next_record_header(payload);
   return std::string(header.data(), header.size()).append(payload);
 }
 
 std::string records_of(std::string_view body, std::size_t payload_bytes) {
-  RecordEncoder encoder;
+  BodyRecordEncoder encoder;
   std::string records;
   for (std::size_t at = 0; at < body.size(); at += payload_bytes)
     records += record_of(encoder, body.substr(at, payload_bytes));
@@ -26,15 +26,16 @@ std::string records_of(std::string_view body, std::size_t payload_bytes) {
 
 struct DecodedRecords {
   std::string body;
-  RecordError error = RecordError::kNone;
+  BodyRecordError error = BodyRecordError::kNone;
 };
 
 DecodedRecords decode_records(std::string_view input, std::optional<std::uint64_t> length,
                               std::size_t piece_bytes = 5) {
-  RecordDecoder decoder(length);
+  BodyRecordDecoder decoder(length);
   std::deque<SharedBytes> verified;
   for (std::size_t at = 0; at < input.size(); at += piece_bytes) {
-    if (decoder.add(SharedBytes::from_static(input.substr(at, piece_bytes)), verified) != RecordError::kNone)
+    if (decoder.add(SharedBytes::from_static(input.substr(at, piece_bytes)), verified) !=
+        BodyRecordError::kNone)
       break;
   }
   DecodedRecords decoded;
@@ -50,23 +51,23 @@ TEST(BodyRecords, EmptyBodyHasAFixedEncoding) {
 
 TEST(BodyRecords, LastPayloadIsReleasedOnlyAtTheEnd) {
   const std::string records = records_of("abcdef", 3);
-  RecordDecoder decoder(6);
+  BodyRecordDecoder decoder(6);
   std::deque<SharedBytes> verified;
-  EXPECT_EQ(decoder.add(SharedBytes::from_static(records), verified), RecordError::kNone);
+  EXPECT_EQ(decoder.add(SharedBytes::from_static(records), verified), BodyRecordError::kNone);
   EXPECT_EQ(verified.size(), 1U);
-  EXPECT_EQ(decoder.finish(verified), RecordError::kNone);
+  EXPECT_EQ(decoder.finish(verified), BodyRecordError::kNone);
   EXPECT_EQ(verified.size(), 2U);
 }
 
 TEST(BodyRecords, EachFaultHasItsError) {
   const std::string records = records_of("abcdef", 3);
-  EXPECT_EQ(decode_records(records, 5).error, RecordError::kLengthMismatch);
-  EXPECT_EQ(decode_records(records, 7).error, RecordError::kLengthMismatch);
+  EXPECT_EQ(decode_records(records, 5).error, BodyRecordError::kLengthMismatch);
+  EXPECT_EQ(decode_records(records, 7).error, BodyRecordError::kLengthMismatch);
   EXPECT_EQ(decode_records(records, 3).body, "");
-  EXPECT_EQ(decode_records(records + "x", 6).error, RecordError::kDataAfterEnd);
-  EXPECT_EQ(decode_records(records.substr(0, 30), {}).error, RecordError::kFinalRecordMissing);
-  EXPECT_EQ(decode_records(records.substr(15), {}).error, RecordError::kDigestMismatch);
-  EXPECT_EQ(decode_records("\x01" + records.substr(1), {}).error, RecordError::kRecordTooLarge);
+  EXPECT_EQ(decode_records(records + "x", 6).error, BodyRecordError::kDataAfterEnd);
+  EXPECT_EQ(decode_records(records.substr(0, 30), {}).error, BodyRecordError::kFinalRecordMissing);
+  EXPECT_EQ(decode_records(records.substr(15), {}).error, BodyRecordError::kDigestMismatch);
+  EXPECT_EQ(decode_records("\x01" + records.substr(1), {}).error, BodyRecordError::kRecordTooLarge);
 }
 
 TEST(BodyRecords, LargestPayloadIsAccepted) {
@@ -85,7 +86,7 @@ TEST(BodyRecords, RandomDamageFailsAndReleasesOnlyAPrefix) {
     if (seed % 2 == 0) length = body.size();
     std::string records = records_of(body, 1 + below(200));
     const DecodedRecords intact = decode_records(records, length, 1 + below(300));
-    ASSERT_EQ(intact.error, RecordError::kNone);
+    ASSERT_EQ(intact.error, BodyRecordError::kNone);
     ASSERT_EQ(intact.body, body);
 
     const std::size_t at = below(records.size());
@@ -95,7 +96,7 @@ TEST(BodyRecords, RandomDamageFailsAndReleasesOnlyAPrefix) {
     if (damage == 1) records.insert(at, records.substr(at, size));
     if (damage == 2) records.erase(at, size);
     const DecodedRecords damaged = decode_records(records, length, 1 + below(300));
-    ASSERT_NE(damaged.error, RecordError::kNone);
+    ASSERT_NE(damaged.error, BodyRecordError::kNone);
     ASSERT_TRUE(body.starts_with(damaged.body));
     ASSERT_TRUE(!length || damaged.body.size() < body.size());
   }

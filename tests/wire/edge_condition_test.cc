@@ -29,10 +29,10 @@ TEST(EdgeCondition, SkipsUnknownWordsAndExcessSites) {
 TEST(AddressFaults, SurviveTheRoundTrip) {
   std::mt19937_64 random(28);
   for (int i = 0; i < 200; ++i) {
-    Verdict verdict{"eu", RegionState::kUp, {}, 0, {}};
+    Verdict verdict{"eu", RegionHealthState::kUp, {}, 0, {}};
     for (std::uint64_t faults = random() % 12; faults > 0; --faults) {
       verdict.faults.push_back({"2001:db8::" + std::to_string(random() % 9), random() % 2 == 0 ? "" : "shop",
-                                static_cast<AddressState>(random() % 3),
+                                static_cast<AddressFaultState>(random() % 3),
                                 random() % 2 == 0 ? "" : "status 502"});
     }
     const Result<Verdict> read = parse_verdict(*Json::parse(serialize(verdict)));

@@ -10,17 +10,17 @@ namespace {
 RolloutStage all(std::int64_t wait_ms = 0) { return {{}, {}, wait_ms}; }
 RolloutStage region(std::string name) { return {{std::move(name)}, {}, 1000}; }
 
-ConfigEntry version(std::uint64_t number, const std::string& text,
-                    std::vector<RolloutStage> stages = {all()}) {
-  ConfigEntry entry;
+ConfigLogEntry version(std::uint64_t number, const std::string& text,
+                       std::vector<RolloutStage> stages = {all()}) {
+  ConfigLogEntry entry;
   entry.version = number;
   entry.text = text;
   entry.digest = sha256_hex(text);
   entry.plan.stages = std::move(stages);
   return entry;
 }
-RolloutEntry step(std::uint64_t number, RolloutStep what, std::uint64_t stage = 0) {
-  RolloutEntry entry;
+RolloutLogEntry step(std::uint64_t number, RolloutStep what, std::uint64_t stage = 0) {
+  RolloutLogEntry entry;
   entry.version = number, entry.step = what, entry.stage = stage;
   return entry;
 }
@@ -46,16 +46,16 @@ FleetConfig again(const FleetConfig& fleet) {
 TEST(ConfigEntries, CanBeReadWhateverTheirReason) {
   std::string reason = "x";
   for (std::size_t i = 0; i < kMaxMessageBytes; ++i) reason += "\xC3\xBC";
-  ConfigEntry back = version(2, "a");
+  ConfigLogEntry back = version(2, "a");
   back.message = reason;
   const auto read = parse_config_entry(*Json::parse(serialize(back)));
   ASSERT_TRUE(read) << read.error().context;
   EXPECT_EQ(read->message, reason.substr(0, kMaxMessageBytes - 1));
-  RolloutEntry halt = step(2, RolloutStep::kHalt);
-  halt.why = reason;
+  RolloutLogEntry halt = step(2, RolloutStep::kHalt);
+  halt.halt_reason = reason;
   const auto halted = parse_rollout_entry(*Json::parse(serialize(halt)));
   ASSERT_TRUE(halted) << halted.error().context;
-  EXPECT_EQ(halted->why, read->message);
+  EXPECT_EQ(halted->halt_reason, read->message);
 }
 
 TEST(Stage, SaysWhoBelongsToIt) {
@@ -70,16 +70,16 @@ TEST(Stage, SaysWhoBelongsToIt) {
 }
 
 TEST(Stage, IsSaidOnACommandLine) {
-  const auto one = parse_stage_text("region=eu-west,label=canary:yes,label=rack:,wait=5m");
+  const auto one = parse_rollout_stage_option("region=eu-west,label=canary:yes,label=rack:,wait=5m");
   ASSERT_TRUE(one) << one.error().context;
   EXPECT_EQ(*one, (RolloutStage{{"eu-west"}, {{"canary", "yes"}, {"rack", ""}}, 300'000}));
   EXPECT_EQ(describe_stage(*one), "region eu-west, label canary=yes, label rack=");
-  EXPECT_EQ(*parse_stage_text("all"), all());
-  EXPECT_EQ(*parse_stage_text("wait=250ms,all"), all(250));
+  EXPECT_EQ(*parse_rollout_stage_option("all"), all());
+  EXPECT_EQ(*parse_rollout_stage_option("wait=250ms,all"), all(250));
   for (const std::string_view bad :
        {"", "wait=5m", "all,region=eu", "region=", "label=x", "label=:y", "region=eu,wait=8d",
         "region=eu,wait=5", "region=eu,wait=-5s", "zone=eu", "all=1"})
-    EXPECT_FALSE(parse_stage_text(bad)) << bad;
+    EXPECT_FALSE(parse_rollout_stage_option(bad)) << bad;
 }
 
 TEST(RolloutPlan, EndsWithEveryEdge) {
@@ -98,18 +98,19 @@ TEST(RolloutPlan, EndsWithEveryEdge) {
 }
 
 TEST(FleetConfig, EntriesAreReadAsTheyWereWritten) {
-  ConfigEntry entry = version(3, "a: \"b\"\n", {region("eu"), all(7)});
+  ConfigLogEntry entry = version(3, "a: \"b\"\n", {region("eu"), all(7)});
   entry.message = "why", entry.baseline_ppm = 12, entry.parts = 2;
   EXPECT_EQ(*parse_config_entry(*Json::parse(serialize(entry))), entry);
   entry.restores = 1, entry.baseline_ppm.reset();
   EXPECT_EQ(*parse_config_entry(*Json::parse(serialize(entry))), entry);
   const ConfigPart part{entry.digest, 4, "\x01\n"};
   EXPECT_EQ(*parse_config_part(*Json::parse(serialize(part))), part);
-  RolloutEntry stage = step(3, RolloutStep::kStage, 1);
+  RolloutLogEntry stage = step(3, RolloutStep::kStage, 1);
   stage.baseline_ppm = 5;
-  RolloutEntry halt = step(3, RolloutStep::kHalt);
-  halt.why = "an edge refused it";
-  for (const RolloutEntry& each : {stage, halt, step(3, RolloutStep::kResume), step(3, RolloutStep::kFinish)})
+  RolloutLogEntry halt = step(3, RolloutStep::kHalt);
+  halt.halt_reason = "an edge refused it";
+  for (const RolloutLogEntry& each :
+       {stage, halt, step(3, RolloutStep::kResume), step(3, RolloutStep::kFinish)})
     EXPECT_EQ(*parse_rollout_entry(*Json::parse(serialize(each))), each);
 }
 
@@ -132,7 +133,7 @@ TEST(FleetConfig, StagesLetEdgesIn) {
   ASSERT_TRUE(fleet.apply(step(2, RolloutStep::kStage, 2)));
   EXPECT_EQ(wanted(fleet, "us"), 2U);
   ASSERT_TRUE(fleet.apply(step(2, RolloutStep::kFinish)));
-  EXPECT_EQ(fleet.stable()->version, 2U);
+  EXPECT_EQ(fleet.stable_version()->version, 2U);
   EXPECT_EQ(fleet.rollout(), nullptr);
 }
 
@@ -145,7 +146,7 @@ TEST(FleetConfig, WhatDoesNotFollowChangesNothing) {
   };
   refused(version(2, "two"));
   refused(version(0, "none"));
-  ConfigEntry other = version(1, "one");
+  ConfigLogEntry other = version(1, "one");
   other.digest = sha256_hex("other");
   refused(other);
   refused(version(1, "one", {}));
@@ -165,7 +166,7 @@ TEST(FleetConfig, WhatDoesNotFollowChangesNothing) {
   ASSERT_TRUE(fleet.apply(step(1, RolloutStep::kResume)));
   ASSERT_TRUE(fleet.apply(step(1, RolloutStep::kStage, 1)));
   refused(step(1, RolloutStep::kStage, 2));
-  ConfigEntry back = version(2, "two", {region("eu"), all()});
+  ConfigLogEntry back = version(2, "two", {region("eu"), all()});
   back.restores = 1;
   refused(back);  // at once, or not at all
   back = version(2, "two");
@@ -191,12 +192,12 @@ TEST(FleetConfig, TheWayBackHoldsEverywhereAtOnce) {
   FleetConfig fleet;
   ASSERT_TRUE(fleet.apply(version(1, "one")) && fleet.apply(step(1, RolloutStep::kFinish)));
   ASSERT_TRUE(fleet.apply(version(2, "two", {region("eu"), all()})));
-  ConfigEntry back = version(3, "one");
+  ConfigLogEntry back = version(3, "one");
   back.restores = 1;
   ASSERT_TRUE(fleet.apply(back));
   EXPECT_EQ(wanted(fleet, "eu"), 3U);
   EXPECT_EQ(wanted(fleet, "us"), 3U);
-  EXPECT_EQ(*fleet.stable()->text, "one");
+  EXPECT_EQ(*fleet.stable_version()->text, "one");
   EXPECT_EQ(fleet.rollout(), nullptr);
   EXPECT_EQ(fleet.version(), 3U);
 }
@@ -208,12 +209,12 @@ TEST(FleetConfig, LongDocumentsComeInPieces) {
   ASSERT_GT(pieces.size(), 5U);
   FleetConfig fleet;
   const std::string digest = sha256_hex(text);
-  ConfigEntry entry = version(1, pieces.back());
+  ConfigLogEntry entry = version(1, pieces.back());
   entry.digest = digest, entry.parts = pieces.size() - 1;
   EXPECT_FALSE(fleet.apply(entry));
   for (std::size_t i = 0; i + 1 < pieces.size(); ++i) {
     const ConfigPart part{digest, i, pieces[i]};
-    EXPECT_LE(serialize(part).size(), kMaxPieceBytes + 1024);
+    EXPECT_LE(serialize(part).size(), kMaxConfigChunkBytes + 1024);
     EXPECT_TRUE(is_utf8(pieces[i]));
     EXPECT_FALSE(fleet.apply(ConfigPart{digest, i + 1, pieces[i]}));
     EXPECT_FALSE(fleet.apply(entry));
@@ -236,7 +237,7 @@ TEST(FleetConfig, OnlySoManyDocumentsWaitForTheirEnd) {
   const std::string digest = sha256_hex("long"), piece(90'000, 'x');
   std::uint64_t part = 0;
   while (fleet.apply(ConfigPart{digest, part, piece})) ++part;
-  EXPECT_EQ(part, kMaxDocumentBytes / piece.size());
+  EXPECT_EQ(part, kMaxFleetConfigBytes / piece.size());
 }
 
 TEST(FleetConfig, DamagedTextsAreRefused) {

@@ -8,9 +8,9 @@ namespace meridian::wire {
 namespace {
 
 TEST(JsonFormat, IndentsEachLevelAndKeepsEmptyValuesOnTheirLine) {
-  EXPECT_EQ(indented_json("[]"), "[]");
-  EXPECT_EQ(indented_json("null"), "null");
-  EXPECT_EQ(indented_json(R"({"a":[1,{"b":true},[]],"c":{}})"), R"({
+  EXPECT_EQ(pretty_print_json("[]"), "[]");
+  EXPECT_EQ(pretty_print_json("null"), "null");
+  EXPECT_EQ(pretty_print_json(R"({"a":[1,{"b":true},[]],"c":{}})"), R"({
   "a": [
     1,
     {
@@ -23,7 +23,7 @@ TEST(JsonFormat, IndentsEachLevelAndKeepsEmptyValuesOnTheirLine) {
 }
 
 TEST(JsonFormat, IndentingLeavesStringsAsTheyAre) {
-  EXPECT_EQ(indented_json(R"(["{a:[1,2]}","\",","\\",""])"), R"([
+  EXPECT_EQ(pretty_print_json(R"(["{a:[1,2]}","\",","\\",""])"), R"([
   "{a:[1,2]}",
   "\",",
   "\\",
@@ -32,20 +32,20 @@ TEST(JsonFormat, IndentingLeavesStringsAsTheyAre) {
 }
 
 TEST(JsonFormat, DoublesHaveTheFewestDigitsAndAFractionOrAnExponent) {
-  EXPECT_EQ(json_double(0), "0.0");
-  EXPECT_EQ(json_double(100000), "100000.0");
-  EXPECT_EQ(json_double(-0.25), "-0.25");
-  EXPECT_EQ(json_double(0.1 + 0.2), "0.30000000000000004");
-  EXPECT_EQ(json_double(0.0001), "0.0001");
-  EXPECT_EQ(json_double(0.000099), "9.9e-05");
-  EXPECT_EQ(json_double(999999999999999), "999999999999999.0");
-  EXPECT_EQ(json_double(1e15), "1e+15");
-  EXPECT_EQ(json_double(std::numeric_limits<double>::lowest()), "-1.7976931348623157e+308");
+  EXPECT_EQ(format_json_double(0), "0.0");
+  EXPECT_EQ(format_json_double(100000), "100000.0");
+  EXPECT_EQ(format_json_double(-0.25), "-0.25");
+  EXPECT_EQ(format_json_double(0.1 + 0.2), "0.30000000000000004");
+  EXPECT_EQ(format_json_double(0.0001), "0.0001");
+  EXPECT_EQ(format_json_double(0.000099), "9.9e-05");
+  EXPECT_EQ(format_json_double(999999999999999), "999999999999999.0");
+  EXPECT_EQ(format_json_double(1e15), "1e+15");
+  EXPECT_EQ(format_json_double(std::numeric_limits<double>::lowest()), "-1.7976931348623157e+308");
 }
 
 TEST(JsonFormat, NanAndInfinityAreNull) {
-  EXPECT_EQ(json_double(std::numeric_limits<double>::quiet_NaN()), "null");
-  EXPECT_EQ(json_double(std::numeric_limits<double>::infinity()), "null");
+  EXPECT_EQ(format_json_double(std::numeric_limits<double>::quiet_NaN()), "null");
+  EXPECT_EQ(format_json_double(std::numeric_limits<double>::infinity()), "null");
 }
 
 }  // namespace

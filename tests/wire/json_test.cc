@@ -101,8 +101,16 @@ TEST(JsonWriter, PutsCommasWhereTheyBelong) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("a").begin_array().number(1).integer(-2).begin_object().end_object().end_array();
-  writer.key("b\n").null().key("c").boolean(true).key("d").raw("[]").key("e").begin_object().key("f").string(
-      "\x7F");
+  writer.key("b\n")
+      .null()
+      .key("c")
+      .boolean(true)
+      .key("d")
+      .raw_json("[]")
+      .key("e")
+      .begin_object()
+      .key("f")
+      .string("\x7F");
   writer.end_object().end_object();
   EXPECT_EQ(text, R"({"a":[1,-2,{}],"b\n":null,"c":true,"d":[],"e":{"f":"\u007f"}})");
   EXPECT_EQ(again(text), text);
@@ -118,9 +126,9 @@ TEST(JsonFields, SaysTheFirstMistake) {
   const auto problem = [](std::string_view text) {
     const Result<Json> json = Json::parse(text);
     JsonObjectReader fields(*json, "job");
-    (void)fields.text("name", 1, 5);
-    (void)fields.number_or("count", 1, 10);
-    (void)fields.boolean_or("now", false);
+    (void)fields.read_string("name", 1, 5);
+    (void)fields.read_number_or("count", 1, 10);
+    (void)fields.read_bool_or("now", false);
     const Result<void> end = fields.finish();
     return end ? std::string("ok") : end.error().context;
   };

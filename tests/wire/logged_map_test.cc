@@ -11,7 +11,7 @@ std::string written(const SteeringMapAssembler& map) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object();
-  map.write_members(writer);
+  map.write_json_members(writer);
   writer.end_object();
   return text;
 }

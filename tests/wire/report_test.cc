@@ -29,10 +29,10 @@ TEST(Report, IsReadAsItWasWritten) {
       R"("refused":{"version":8,"why":"sites[0] has no origin"}},"load_permille":210,"requests":1000,)"
       R"("hits":900,"errors":2,"purge_hits":[{"seq":120,"objects":3},{"seq":121,"objects":14}],)"
       R"("widened":[{"seq":119,"to":"site shop","why":"its target is of a kind that is not known here"}]})");
-  EXPECT_EQ(*parse_report(serialize(full())), full());
+  EXPECT_EQ(*parse_edge_status_report(serialize(full())), full());
   EdgeStatusReport least;
   least.edge = "a";
-  EXPECT_EQ(*parse_report(serialize(least)), least);
+  EXPECT_EQ(*parse_edge_status_report(serialize(least)), least);
 }
 
 TEST(Report, NamesAnOlderNode) {
@@ -40,7 +40,7 @@ TEST(Report, NamesAnOlderNode) {
   report.older_node = OutdatedControlNode{"https://control-2:7400", kFirstLogFormat};
   const std::string text = serialize(report);
   EXPECT_TRUE(text.ends_with(R"("older_node":{"url":"https://control-2:7400","log_format":1}})")) << text;
-  EXPECT_EQ(*parse_report(text), report);
+  EXPECT_EQ(*parse_edge_status_report(text), report);
 }
 
 constexpr std::string_view kRest =
@@ -49,28 +49,30 @@ constexpr std::string_view kRest =
 std::string with(std::string_view more) { return "{" + std::string(kRest) + "," + std::string(more) + "}"; }
 
 TEST(Report, WhatALaterVersionAddsIsPassedOver) {
-  const auto report =
-      parse_report(with(R"("edge":"a","mood":"good","purge_hits":[{"seq":1,"objects":2,"x":0}])"));
+  const auto report = parse_edge_status_report(
+      with(R"("edge":"a","mood":"good","purge_hits":[{"seq":1,"objects":2,"x":0}])"));
   ASSERT_TRUE(report) << report.error().context;
   EXPECT_EQ(report->purge_hits, (std::vector<PurgeMatchCount>{{1, 2}}));
 }
 
 TEST(Report, SaysWhatTheEdgeSeesOfOtherRegions) {
   EdgeStatusReport report = full();
-  report.health_view = HealthView{1000, 2, false, {{"us", RegionState::kDead, "no answer: refused"}}};
-  EXPECT_EQ(*parse_report(serialize(report)), report);
-  EXPECT_FALSE(parse_report(with(R"("edge":"a","sight":{"again_ms":1,"regions":[{"region":"us"}]})")));
-  EXPECT_FALSE(parse_report(with(R"("edge":"a","sight":[])")));
+  report.health_view = HealthView{1000, 2, false, {{"us", RegionHealthState::kDead, "no answer: refused"}}};
+  EXPECT_EQ(*parse_edge_status_report(serialize(report)), report);
+  EXPECT_FALSE(
+      parse_edge_status_report(with(R"("edge":"a","sight":{"again_ms":1,"regions":[{"region":"us"}]})")));
+  EXPECT_FALSE(parse_edge_status_report(with(R"("edge":"a","sight":[])")));
 }
 
 TEST(Report, SaysWhereClientsAre) {
   EdgeStatusReport report = full();
   report.areas = {{"DE-west", 6400, 23, 460'000}, {"BE", 64, 0, 0}};
   EXPECT_NE(serialize(report).find(R"("areas":"DE-west 6400 23 460000, BE 64 0 0")"), std::string::npos);
-  EXPECT_EQ(*parse_report(serialize(report)), report);
+  EXPECT_EQ(*parse_edge_status_report(serialize(report)), report);
   for (const std::string_view broken :
        {"DE-west 1 2", "DE-west 1 2 3 4", " 1 2 3", "DE-west 1 2 x", "BE 1 2 3,"})
-    EXPECT_FALSE(parse_report(with(R"("edge":"a","areas":")" + std::string(broken) + "\""))) << broken;
+    EXPECT_FALSE(parse_edge_status_report(with(R"("edge":"a","areas":")" + std::string(broken) + "\"")))
+        << broken;
 }
 
 TEST(Report, SaysWhatSitesServe) {
@@ -82,40 +84,41 @@ TEST(Report, SaysWhatSitesServe) {
   EXPECT_NE(serialize(report).find(R"("span_ms":10000,"counts":"120 90 0 0 1 80 10 0 0 0 0 0 20 9 1 0 0")"),
             std::string::npos)
       << serialize(report);
-  EXPECT_EQ(*parse_report(serialize(report)), report);
+  EXPECT_EQ(*parse_edge_status_report(serialize(report)), report);
   const std::string numbers = "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17";
   const auto site = [](const std::string& text) {
     return with(R"("edge":"a","sites":[{"site":"s","span_ms":1,"counts":")" + text + "\"}]");
   };
   // A later version may count more.
-  EXPECT_EQ(parse_report(site(numbers + " 18 19"))->sites, parse_report(site(numbers))->sites);
+  EXPECT_EQ(parse_edge_status_report(site(numbers + " 18 19"))->sites,
+            parse_edge_status_report(site(numbers))->sites);
   for (const std::string& broken :
        {numbers.substr(0, numbers.size() - 3), numbers + " x", numbers + " -1", std::string("x")})
-    EXPECT_FALSE(parse_report(site(broken))) << broken;
+    EXPECT_FALSE(parse_edge_status_report(site(broken))) << broken;
   report.sites.assign(kMaxReportedSites + 1, {"s", 1, counts});
-  EXPECT_EQ(parse_report(serialize(report))->sites.size(), kMaxReportedSites);
+  EXPECT_EQ(parse_edge_status_report(serialize(report))->sites.size(), kMaxReportedSites);
 }
 
 TEST(Report, SaysWhereMetricsAre) {
   EdgeStatusReport report = full();
   report.metrics = "https://10.0.1.11:9180";
   EXPECT_TRUE(serialize(report).ends_with(R"(,"metrics":"https://10.0.1.11:9180"})"));
-  EXPECT_EQ(*parse_report(serialize(report)), report);
+  EXPECT_EQ(*parse_edge_status_report(serialize(report)), report);
 }
 
 TEST(Report, WhatIsBrokenIsRefused) {
-  ASSERT_TRUE(parse_report(with(R"("edge":"a")")));
+  ASSERT_TRUE(parse_edge_status_report(with(R"("edge":"a")")));
   for (const std::string_view bad :
        {R"("edge":"")", R"("edge":"a b")", R"("edge":"-a")", R"("edge":"a","region":"a/b")",
         R"("edge":"a","load_permille":1001)", R"("edge":"a","requests":-1)", R"("edge":"a","draining":1)",
         R"("edge":"a","purge_hits":[{"seq":1}])", R"("edge":"a","purge_hits":[1])",
         R"("edge":"a","widened":[{"seq":1,"to":"","why":""}])", R"("edge":"a","widened":{})"})
-    EXPECT_FALSE(parse_report(with(bad))) << bad;
+    EXPECT_FALSE(parse_edge_status_report(with(bad))) << bad;
   for (const std::string_view bad : {"", "[]", "{}", R"({"edge":"a"})"})
-    EXPECT_FALSE(parse_report(bad)) << bad;
+    EXPECT_FALSE(parse_edge_status_report(bad)) << bad;
   std::string refused(with(R"("edge":"a")"));
   refused.replace(refused.find(R"("hash":"")"), 9, R"("hash":"","refused":{"version":1})");
-  EXPECT_FALSE(parse_report(refused));
+  EXPECT_FALSE(parse_edge_status_report(refused));
 }
 
 TEST(Report, WhatIsTooLongIsCutWhenItIsWritten) {
@@ -125,7 +128,7 @@ TEST(Report, WhatIsTooLongIsCutWhenItIsWritten) {
   report.purge_hits.clear();
   for (std::uint64_t seq = 0; seq < kMaxPurgeHits + 10; ++seq) report.purge_hits.push_back({seq, seq});
   report.load_permille = 5000;
-  const auto read = parse_report(serialize(report));
+  const auto read = parse_edge_status_report(serialize(report));
   ASSERT_TRUE(read) << read.error().context;
   EXPECT_EQ(read->refused->why, std::string(kMaxReasonBytes - 1, 'x'));
   EXPECT_EQ(read->widened.size(), kMaxWidened);

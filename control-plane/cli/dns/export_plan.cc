@@ -18,12 +18,12 @@ bool is_in_zone(const std::string& name, const std::string& zone) {
   return name == zone || name.ends_with("." + zone);
 }
 
-Result<void> add_region_addresses(const config::FleetConfig& fleet, ExportPlan& plan) {
+Result<void> add_region_addresses(const config::FleetConfig& fleet, DnsExportPlan& plan) {
   for (const config::FleetRegionConfig& region : fleet.regions) {
     if (region.listed_addresses.empty())
-      return export_error("the region " + region.name + " needs `addresses`, to which the records lead");
+      return make_export_error("the region " + region.name + " needs `addresses`, to which the records lead");
     if (region.country.is_unknown() && !region.location)
-      return export_error("the region " + region.name + " needs `country` or `location`");
+      return make_export_error("the region " + region.name + " needs `country` or `location`");
     RegionAddresses& to = plan.regions[region.name];
     to.host_names = region.host_names;
     for (const SocketAddress& address : region.addresses)
@@ -49,7 +49,7 @@ void warn_of_fleet_settings(const config::FleetConfig& fleet, std::vector<std::s
 }
 
 // Returns the names of the site in the zone, and sets the host of its health checks.
-std::vector<std::string> names_in_zone(const config::SiteConfig& site, ExportPlan& plan, SitePlan& to) {
+std::vector<std::string> names_in_zone(const config::SiteConfig& site, DnsExportPlan& plan, SiteDnsPlan& to) {
   std::vector<std::string> names;
   std::string below_wildcard;
   for (const config::HostPattern& host : site.hosts) {
@@ -70,35 +70,36 @@ std::vector<std::string> names_in_zone(const config::SiteConfig& site, ExportPla
 
 }  // namespace
 
-bool ExportPlan::any_region_has(const SitePlan& site, AddressKind kind) const {
+bool DnsExportPlan::any_region_has_addresses(const SiteDnsPlan& site, AddressKind kind) const {
   return std::any_of(site.regions.begin(), site.regions.end(),
                      [&](const std::string& region) { return !(regions.at(region).*kind).empty(); });
 }
 
-bool ExportPlan::all_regions_have(const SitePlan& site, AddressKind kind) const {
+bool DnsExportPlan::all_regions_have_addresses(const SiteDnsPlan& site, AddressKind kind) const {
   return std::all_of(site.regions.begin(), site.regions.end(),
                      [&](const std::string& region) { return !(regions.at(region).*kind).empty(); });
 }
 
-Result<ExportPlan> plan_export(const config::FleetConfig& fleet, control::steering::SteeringSnapshot healthy,
-                               const ExportSettings& settings) {
-  ExportPlan plan;
+Result<DnsExportPlan> build_dns_export_plan(const config::FleetConfig& fleet,
+                                            control::steering::SteeringSnapshot healthy,
+                                            const ExportSettings& settings) {
+  DnsExportPlan plan;
   plan.settings = settings;
   plan.ttl_s = static_cast<std::uint32_t>(healthy.ttl_ms / 1000);
   if (auto added = add_region_addresses(fleet, plan); !added) return Failure(added.error());
   warn_of_fleet_settings(fleet, plan.warnings);
-  const steering::SteeringMap map = control::steering::converged_map(
-      control::steering::next_steering_map(steering::SteeringMap(), healthy), healthy);
+  const steering::SteeringMap map = control::steering::compute_converged_map(
+      control::steering::compute_next_steering_map(steering::SteeringMap(), healthy), healthy);
   const control::steering::SteeringModel world(healthy);
   std::vector<std::string> region_names;
   region_names.reserve(fleet.regions.size());
   for (const config::FleetRegionConfig& region : fleet.regions) region_names.push_back(region.name);
-  const config::RegionHosts region_hosts(fleet.sites, region_names);
+  const config::RegionalHostNames region_hosts(fleet.sites, region_names);
 
   std::map<steering::SteeringMap::ClassId, std::vector<GeoRule>> rules;
   for (const config::SiteConfig& site : fleet.sites) {
     if (!settings.site.empty() && site.name != settings.site) continue;
-    SitePlan made;
+    SiteDnsPlan made;
     made.name = site.name;
     const std::vector<std::string> names = names_in_zone(site, plan, made);
     if (names.empty()) continue;
@@ -106,18 +107,19 @@ Result<ExportPlan> plan_export(const config::FleetConfig& fleet, control::steeri
     if (site.serve_from && (site.serve_from->next || site.serve_from->anycast))
       plan.warnings.push_back("site " + site.name +
                               ": `next` and `anycast` of `serve_from` are not exported");
-    const steering::RegionConstraint fence = control::steering::site_region_constraint(site);
-    const auto of = map.find_site_class(fence);
-    if (!of) return export_error("the steering map lacks the site " + site.name);
-    if (!rules.contains(*of)) rules[*of] = geo_rules(world, map, *of, plan.warnings);
+    const steering::RegionConstraint constraint = control::steering::site_region_constraint(site);
+    const auto of = map.find_site_class(constraint);
+    if (!of) return make_export_error("the steering map lacks the site " + site.name);
+    if (!rules.contains(*of)) rules[*of] = build_geo_rules(world, map, *of, plan.warnings);
     for (const std::string& name : names) made.names.push_back({name, rules[*of]});
     for (const control::steering::Region* region : world.regions()) {
-      if (!fence.allows(region->name, region->country)) continue;
+      if (!constraint.allows(region->name, region->country)) continue;
       made.regions.push_back(region->name);
       for (const std::string& host : names) {
         const std::string name = region_hosts.regional_name(region->name, host);
         if (is_in_zone(name, settings.zone))
-          made.names.push_back({name, {GeoRule{"", "", "", failover_chain_from(world, fence, *region)}}});
+          made.names.push_back(
+              {name, {GeoRule{"", "", "", failover_chain_from(world, constraint, *region)}}});
         else if (!name.empty())
           plan.warnings.push_back("site " + site.name + ": " + name +
                                   " is not a name in the zone, and is left out");
@@ -126,21 +128,22 @@ Result<ExportPlan> plan_export(const config::FleetConfig& fleet, control::steeri
     plan.sites.push_back(std::move(made));
   }
   if (plan.sites.empty())
-    return export_error("no host of " + (settings.site.empty() ? "any site" : "the site " + settings.site) +
-                        " lies in the zone " + settings.zone);
+    return make_export_error("no host of " +
+                             (settings.site.empty() ? "any site" : "the site " + settings.site) +
+                             " lies in the zone " + settings.zone);
   return plan;
 }
 
-std::vector<WeightedValue> weighted_values(const ExportPlan& plan, const RegionPool& pool,
-                                           const std::vector<ExportPlan::AddressKind>& kinds) {
+std::vector<WeightedAddress> weighted_pool_addresses(const DnsExportPlan& plan, const RegionPool& pool,
+                                                     const std::vector<DnsExportPlan::AddressKind>& kinds) {
   constexpr unsigned kMaxWeight = 100;
   unsigned total = 0;
   for (const RegionShare& share : pool) total += share.weight;
-  std::vector<WeightedValue> values;
+  std::vector<WeightedAddress> values;
   std::set<std::string> seen;
   for (const RegionShare& share : pool) {
     std::vector<std::string> own;
-    for (const ExportPlan::AddressKind kind : kinds) {
+    for (const DnsExportPlan::AddressKind kind : kinds) {
       for (const std::string& value : plan.regions.at(share.region).*kind) {
         if (seen.insert(value).second) own.push_back(value);
       }
@@ -151,12 +154,12 @@ std::vector<WeightedValue> weighted_values(const ExportPlan& plan, const RegionP
     for (const std::string& value : own) values.push_back({share.region, value, weight});
   }
   unsigned common = 0;
-  for (const WeightedValue& value : values) common = std::gcd(common, value.weight);
-  for (WeightedValue& value : values) value.weight /= std::max(common, 1U);
+  for (const WeightedAddress& value : values) common = std::gcd(common, value.weight);
+  for (WeightedAddress& value : values) value.weight /= std::max(common, 1U);
   return values;
 }
 
-std::string hashed_label(std::string_view hint, std::string_view identity) {
+std::string make_hashed_dns_label(std::string_view hint, std::string_view identity) {
   std::string label;
   for (const char c : hint.substr(0, 27)) {
     const bool is_plain = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
@@ -168,7 +171,7 @@ std::string hashed_label(std::string_view hint, std::string_view identity) {
   return label;
 }
 
-Failure export_error(std::string sentence) {
+Failure make_export_error(std::string sentence) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(sentence));
 }
 

@@ -21,54 +21,54 @@ struct ExportSettings {
   bool shares_checks = false;  // one health check per region instead of one per site and region
 };
 
-struct SteeredName {
+struct GeoSteeredDnsName {
   std::string name;  // DNS name; may begin with "*."
   std::vector<GeoRule> rules;
 };
 
-struct SitePlan {
+struct SiteDnsPlan {
   std::string name;
   std::string check_host;  // host for health checks: in the zone, and never a wildcard
   std::string check_path;
   std::vector<std::string> regions;  // all regions that may serve the site
-  std::vector<SteeredName> names;
+  std::vector<GeoSteeredDnsName> names;
 };
 
 struct RegionAddresses {
   std::vector<std::string> v4, v6, host_names;
 };
 
-struct ExportPlan {
+struct DnsExportPlan {
   ExportSettings settings;
   std::uint32_t ttl_s = 0;
   std::map<std::string, RegionAddresses> regions;
-  std::vector<SitePlan> sites;  // never empty
+  std::vector<SiteDnsPlan> sites;  // never empty
   std::vector<std::string> warnings;
 
   // Return true if any, or all, of the site's regions have addresses of this kind.
   using AddressKind = std::vector<std::string> RegionAddresses::*;
-  bool any_region_has(const SitePlan& site, AddressKind kind) const;
-  bool all_regions_have(const SitePlan& site, AddressKind kind) const;
+  bool any_region_has_addresses(const SiteDnsPlan& site, AddressKind kind) const;
+  bool all_regions_have_addresses(const SiteDnsPlan& site, AddressKind kind) const;
 };
 
 // Builds the provider-independent record plan. `healthy` is the fleet's snapshot without verdicts and drains,
 // which the provider detects through its own health checks.
-[[nodiscard]] Result<ExportPlan> plan_export(const config::FleetConfig& fleet,
-                                             control::steering::SteeringSnapshot healthy,
-                                             const ExportSettings& settings);
+[[nodiscard]] Result<DnsExportPlan> build_dns_export_plan(const config::FleetConfig& fleet,
+                                                          control::steering::SteeringSnapshot healthy,
+                                                          const ExportSettings& settings);
 
-struct WeightedValue {
+struct WeightedAddress {
   std::string region;
   std::string value;    // an IP address or a host name
   unsigned weight = 1;  // 1 to 100
 };
 // Divides each region's weight among its addresses of the given kinds. Duplicate addresses are dropped.
-std::vector<WeightedValue> weighted_values(const ExportPlan& plan, const RegionPool& pool,
-                                           const std::vector<ExportPlan::AddressKind>& kinds);
+std::vector<WeightedAddress> weighted_pool_addresses(const DnsExportPlan& plan, const RegionPool& pool,
+                                                     const std::vector<DnsExportPlan::AddressKind>& kinds);
 
 // Returns a DNS label of at most 40 characters: the start of `hint`, and a hash of `identity`.
-std::string hashed_label(std::string_view hint, std::string_view identity);
+std::string make_hashed_dns_label(std::string_view hint, std::string_view identity);
 
-Failure export_error(std::string sentence);
+Failure make_export_error(std::string sentence);
 
 }  // namespace meridian::cli::dns_export

@@ -29,7 +29,7 @@ FailoverChain with_fallbacks(const SteeringModel& world, const steering::RegionC
   FailoverChain chain = {first};
   RegionPool all, resting;
   bool has_more = false;
-  for (const SteeringModel::RegionId id : world.regions_by_cost(area)) {
+  for (const SteeringModel::RegionId id : world.regions_by_rtt(area)) {
     const control::steering::Region& region = *world.regions()[id];
     if (!constraint.allows(region.name, region.country)) continue;
     if (region.weight > 0) all.push_back({region.name});
@@ -52,11 +52,11 @@ FailoverChain with_fallbacks(const SteeringModel& world, const steering::RegionC
 FailoverChain chain_of_area(const SteeringModel& world, const steering::SteeringMap& map,
                             steering::SteeringMap::ClassId of, geo::AreaId area) {
   std::map<std::string, unsigned> parts;
-  for (const steering::SteeringShare& share : map.shares(of, area))
+  for (const steering::SteeringShare& share : map.region_shares(of, area))
     parts[map.regions()[share.region].name] += share.parts;
   RegionPool first;
   for (const auto& [region, weight] : parts) first.push_back({region, parts.size() == 1 ? 1 : weight});
-  return with_fallbacks(world, map.classes()[of], area, first);
+  return with_fallbacks(world, map.site_classes()[of], area, first);
 }
 
 // Picks one failover chain for several locations by weighted vote.
@@ -94,8 +94,8 @@ struct RankedRule {
 
 bool is_pinned(const SteeringModel& world, geo::Country country) {
   for (const control::steering::Region* region : world.regions()) {
-    for (const geo::AreaId area : region->first_for) {
-      if (geo::areas()[area].country == country) return true;
+    for (const geo::AreaId area : region->preferred_for_areas) {
+      if (geo::all_areas()[area].country == country) return true;
     }
   }
   return false;
@@ -126,7 +126,7 @@ std::vector<GeoRule> within_quota(std::vector<RankedRule> ranked, std::vector<st
   if (!moved.empty()) warnings.push_back(limit + "get the region of the location around them:" + moved);
   if (!fallbacks.empty()) warnings.push_back(limit + "fail over like the location around them:" + fallbacks);
   const auto order = [](const GeoRule& rule) {
-    return std::to_string(rule.breadth()) + rule.continent + rule.country + rule.state;
+    return std::to_string(rule.geographic_breadth()) + rule.continent + rule.country + rule.state;
   };
   std::sort(rules.begin(), rules.end(),
             [&](const GeoRule& a, const GeoRule& b) { return order(a) < order(b); });
@@ -135,9 +135,9 @@ std::vector<GeoRule> within_quota(std::vector<RankedRule> ranked, std::vector<st
 
 }  // namespace
 
-std::vector<GeoRule> geo_rules(const SteeringModel& world, const steering::SteeringMap& map,
-                               steering::SteeringMap::ClassId of, std::vector<std::string>& warnings) {
-  const std::span<const geo::Area> areas = geo::areas();
+std::vector<GeoRule> build_geo_rules(const SteeringModel& world, const steering::SteeringMap& map,
+                                     steering::SteeringMap::ClassId of, std::vector<std::string>& warnings) {
+  const std::span<const geo::Area> areas = geo::all_areas();
   std::vector<FailoverChain> chains;
   std::map<geo::Country, ChainVotes> countries;
   for (std::size_t i = 0; i < areas.size(); ++i) {

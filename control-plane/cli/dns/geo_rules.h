@@ -30,7 +30,9 @@ struct GeoRule {
   FailoverChain chain;
 
   // Returns 0 for a state, 1 for a country, 2 for a continent and 3 for the default rule.
-  int breadth() const { return !state.empty() ? 0 : !country.empty() ? 1 : !continent.empty() ? 2 : 3; }
+  int geographic_breadth() const {
+    return !state.empty() ? 0 : !country.empty() ? 1 : !continent.empty() ? 2 : 3;
+  }
 };
 
 // Route 53's quota of geolocation records with the same name and type.
@@ -39,9 +41,9 @@ inline constexpr std::size_t kMaxGeoRules = 100;
 // Returns the geolocation rules for one site class of the map, narrowest first and the default last. A
 // location gets a rule only if it differs from the enclosing location. `map` must come from the same snapshot
 // as `world`.
-std::vector<GeoRule> geo_rules(const control::steering::SteeringModel& world,
-                               const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
-                               std::vector<std::string>& warnings);
+std::vector<GeoRule> build_geo_rules(const control::steering::SteeringModel& world,
+                                     const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
+                                     std::vector<std::string>& warnings);
 
 // Returns a failover chain from `first` to its nearest neighbours that the region constraint allows.
 FailoverChain failover_chain_from(const control::steering::SteeringModel& world,

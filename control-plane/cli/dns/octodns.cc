@@ -42,10 +42,11 @@ std::string octodns_geo(const GeoRule& rule) {
 // Writes one dynamic record. All values come from a checked configuration, so none needs escaping.
 class DynamicRecord {
  public:
-  DynamicRecord(const ExportPlan& plan, const SitePlan& site, std::string type, ExportPlan::AddressKind kind)
+  DynamicRecord(const DnsExportPlan& plan, const SiteDnsPlan& site, std::string type,
+                DnsExportPlan::AddressKind kind)
       : plan_(plan), site_(site), type_(std::move(type)), kind_(kind) {}
 
-  std::string write(const SteeredName& name) {
+  std::string write(const GeoSteeredDnsName& name) {
     const std::string rules = write_rules(name.rules);
     std::string text = "- dynamic:\n    pools:\n";
     for (const auto& [pool, body] : pools_) text.append("      '").append(pool).append("':\n").append(body);
@@ -54,15 +55,16 @@ class DynamicRecord {
             "\n      protocol: " + (plan_.settings.uses_https ? "HTTPS" : "HTTP") +
             "\n  ttl: " + std::to_string(plan_.ttl_s) + "\n  type: " + type_ + "\n";
     // Providers return these default values when all pools are unhealthy.
-    const std::vector<WeightedValue> last = weighted_values(plan_, name.rules.back().chain.front(), {kind_});
+    const std::vector<WeightedAddress> last =
+        weighted_pool_addresses(plan_, name.rules.back().chain.front(), {kind_});
     if (type_ == "CNAME") return text + "  value: " + quoted(last.front()) + "\n";
     text += "  values:\n";
-    for (const WeightedValue& value : last) text.append("  - ").append(quoted(value)).append("\n");
+    for (const WeightedAddress& value : last) text.append("  - ").append(quoted(value)).append("\n");
     return text;
   }
 
  private:
-  std::string quoted(const WeightedValue& value) const {
+  std::string quoted(const WeightedAddress& value) const {
     return "'" + value.value + (type_ == "CNAME" ? ".'" : "'");
   }
 
@@ -73,13 +75,13 @@ class DynamicRecord {
     for (std::size_t i = chain.size(); i-- > 0;) {
       std::string body = name.empty() ? "" : "        fallback: '" + name + "'\n";
       body += "        values:\n";
-      for (const WeightedValue& value : weighted_values(plan_, chain[i], {kind_})) {
+      for (const WeightedAddress& value : weighted_pool_addresses(plan_, chain[i], {kind_})) {
         body.append("        - value: ").append(quoted(value)).append("\n");
         if (value.weight != 1)
           body.append("          weight: ").append(std::to_string(value.weight)).append("\n");
       }
-      name = hashed_label(chain[i].size() == 1 ? chain[i].front().region : "shared",
-                          body + std::to_string(i == 0 ? variant : 0));
+      name = make_hashed_dns_label(chain[i].size() == 1 ? chain[i].front().region : "shared",
+                                   body + std::to_string(i == 0 ? variant : 0));
       pools_[name] = body;
     }
     return name;
@@ -90,10 +92,10 @@ class DynamicRecord {
   std::string write_rules(const std::vector<GeoRule>& rules) {
     std::string text;
     std::set<std::string> used;
-    for (int breadth = 0; breadth < rules.back().breadth(); ++breadth) {
+    for (int breadth = 0; breadth < rules.back().geographic_breadth(); ++breadth) {
       std::map<FailoverChain, std::string> geos;
       for (const GeoRule& rule : rules) {
-        const std::string code = rule.breadth() == breadth ? octodns_geo(rule) : "";
+        const std::string code = rule.geographic_breadth() == breadth ? octodns_geo(rule) : "";
         if (!code.empty()) geos[rule.chain].append("      - '").append(code).append("'\n");
       }
       for (const auto& [chain, lines] : geos) {
@@ -106,34 +108,37 @@ class DynamicRecord {
     return text + "    - pool: '" + add_chain(rules.back().chain, 0) + "'\n";
   }
 
-  const ExportPlan& plan_;
-  const SitePlan& site_;
+  const DnsExportPlan& plan_;
+  const SiteDnsPlan& site_;
   const std::string type_;
-  const ExportPlan::AddressKind kind_;
+  const DnsExportPlan::AddressKind kind_;
   YamlEntries pools_;
 };
 
 }  // namespace
 
-Result<std::string> octodns_zone(ExportPlan& plan) {
+Result<std::string> generate_octodns_zone(DnsExportPlan& plan) {
   const std::string& zone = plan.settings.zone;
   YamlEntries names;
-  for (const SitePlan& site : plan.sites) {
-    std::vector<std::pair<std::string, ExportPlan::AddressKind>> types;
-    if (plan.all_regions_have(site, &RegionAddresses::v4)) types.emplace_back("A", &RegionAddresses::v4);
-    if (plan.all_regions_have(site, &RegionAddresses::v6)) types.emplace_back("AAAA", &RegionAddresses::v6);
+  for (const SiteDnsPlan& site : plan.sites) {
+    std::vector<std::pair<std::string, DnsExportPlan::AddressKind>> types;
+    if (plan.all_regions_have_addresses(site, &RegionAddresses::v4))
+      types.emplace_back("A", &RegionAddresses::v4);
+    if (plan.all_regions_have_addresses(site, &RegionAddresses::v6))
+      types.emplace_back("AAAA", &RegionAddresses::v6);
     const bool needs_cname = types.empty();
-    if (needs_cname && !plan.all_regions_have(site, &RegionAddresses::host_names)) {
-      return export_error("site " + site.name +
-                          ": some regions have only IP addresses and others only host names, which octoDNS "
-                          "cannot mix in one record; give each region a host name");
+    if (needs_cname && !plan.all_regions_have_addresses(site, &RegionAddresses::host_names)) {
+      return make_export_error(
+          "site " + site.name +
+          ": some regions have only IP addresses and others only host names, which octoDNS "
+          "cannot mix in one record; give each region a host name");
     }
     if (needs_cname)
       types.emplace_back("CNAME", &RegionAddresses::host_names);
-    else if (plan.any_region_has(site, &RegionAddresses::host_names))
+    else if (plan.any_region_has_addresses(site, &RegionAddresses::host_names))
       plan.warnings.push_back("site " + site.name +
                               ": all regions have IP addresses, so host names are left out");
-    for (const SteeredName& name : site.names) {
+    for (const GeoSteeredDnsName& name : site.names) {
       if (needs_cname && name.name == zone) {
         plan.warnings.push_back("site " + site.name + ": " + zone +
                                 " is left out, because the apex of a zone cannot have a CNAME record");
@@ -149,7 +154,7 @@ Result<std::string> octodns_zone(ExportPlan& plan) {
     }
   }
   if (names.empty())
-    return export_error("only the apex is left to export, and it cannot have a CNAME record");
+    return make_export_error("only the apex is left to export, and it cannot have a CNAME record");
   std::string text = "# Generated by `meridian dns export` for the zone " + zone + ".\n---\n";
   for (const auto& [name, records] : names) text.append("'").append(name).append("':\n").append(records);
   return text;

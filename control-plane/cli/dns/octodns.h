@@ -8,6 +8,6 @@
 namespace meridian::cli::dns_export {
 
 // Returns a zone file with dynamic records for octoDNS's YamlProvider. May add warnings to `plan`.
-[[nodiscard]] Result<std::string> octodns_zone(ExportPlan& plan);
+[[nodiscard]] Result<std::string> generate_octodns_zone(DnsExportPlan& plan);
 
 }  // namespace meridian::cli::dns_export

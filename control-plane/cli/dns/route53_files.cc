@@ -95,26 +95,27 @@ std::string identity_of(const RecordSet& set) { return set.name + " " + set.type
 
 }  // namespace
 
-Result<std::vector<CurrentRecord>> parse_current_records(std::string_view text, const std::string& zone) {
+Result<std::vector<ExistingDnsRecord>> parse_existing_dns_records(std::string_view text,
+                                                                  const std::string& zone) {
   const Result<wire::Json> json = wire::Json::parse(text, {.bytes = text.size(), .values = 2'000'000});
-  if (!json) return export_error(json.error().context);
+  if (!json) return make_export_error(json.error().context);
   const wire::Json* const sets = json->find("ResourceRecordSets");
   if (sets == nullptr || !sets->is(wire::Json::Kind::kArray))
-    return export_error(
+    return make_export_error(
         "expected the JSON of `aws route53 list-resource-record-sets`, with ResourceRecordSets");
   if (json->find("NextToken") != nullptr || json->find("NextRecordName") != nullptr)
-    return export_error(
+    return make_export_error(
         "the list of record sets is incomplete; list them without --max-items and --no-paginate");
-  std::vector<CurrentRecord> records;
+  std::vector<ExistingDnsRecord> records;
   for (const wire::Json& item : sets->items()) {
     RecordSet set{member_text(item, "Name"), member_text(item, "Type"), member_text(item, "SetIdentifier"),
                   item.to_text()};
-    if (set.name.empty() || set.type.empty()) return export_error("a record set lacks Name or Type");
+    if (set.name.empty() || set.type.empty()) return make_export_error("a record set lacks Name or Type");
     if (set.name.ends_with('.')) set.name.pop_back();
     // Route 53 lists the asterisk as an octal escape.
     if (set.name.starts_with("\\052.")) set.name.replace(0, 4, 1, '*');
     if (set.type == "SOA" && set.name != zone)
-      return export_error("these are the records of the zone " + set.name + ", and not of " + zone);
+      return make_export_error("these are the records of the zone " + set.name + ", and not of " + zone);
     if (const wire::Json* const values = item.find("ResourceRecords")) {
       set.values = std::max<std::size_t>(values->items().size(), 1);
       for (const wire::Json& value : values->items()) set.characters += member_text(value, "Value").size();
@@ -122,14 +123,14 @@ Result<std::vector<CurrentRecord>> parse_current_records(std::string_view text, 
     // Validate the ID, because it is written into a shell script.
     std::string check = member_text(item, "HealthCheckId");
     if (check.find_first_not_of("0123456789abcdef-") != std::string::npos)
-      return export_error("the HealthCheckId of " + set.name + " is malformed");
+      return make_export_error("the HealthCheckId of " + set.name + " is malformed");
     records.push_back({std::move(set), std::move(check)});
   }
   return records;
 }
 
-std::map<std::string, std::string> route53_files(const Route53Records& records,
-                                                 const std::vector<CurrentRecord>& current) {
+std::map<std::string, std::string> generate_route53_files(const Route53Records& records,
+                                                          const std::vector<ExistingDnsRecord>& current) {
   std::set<std::string> wanted, old_checks;
   for (const RecordSet& set : records.inner) wanted.insert(identity_of(set));
   for (const auto& [name, sets] : records.locations) {
@@ -137,7 +138,7 @@ std::map<std::string, std::string> route53_files(const Route53Records& records,
   }
   std::map<std::string, std::vector<RecordSet>> replaced;
   std::vector<RecordSet> stale;
-  for (const CurrentRecord& record : current) {
+  for (const ExistingDnsRecord& record : current) {
     const RecordSet& set = record.set;
     const bool is_steered = records.locations.contains(set.name);
     const bool is_inner = std::any_of(records.subtrees.begin(), records.subtrees.end(),

@@ -12,18 +12,18 @@
 namespace meridian::cli::dns_export {
 
 // A record set that already exists in the hosted zone.
-struct CurrentRecord {
+struct ExistingDnsRecord {
   RecordSet set;
   std::string health_check;  // ID of the record's health check; may be empty
 };
 // Parses the output of `aws route53 list-resource-record-sets`, which must be complete and of this zone.
-[[nodiscard]] Result<std::vector<CurrentRecord>> parse_current_records(std::string_view text,
-                                                                       const std::string& zone);
+[[nodiscard]] Result<std::vector<ExistingDnsRecord>> parse_existing_dns_records(std::string_view text,
+                                                                                const std::string& zone);
 
 // Returns the file contents, keyed by relative path. The batches create the intermediate records, then switch
 // each steered name in one transaction, and finally delete the intermediate records of earlier exports. From
 // `current`, only address and CNAME records of the steered names and the sites' subtrees are deleted.
-std::map<std::string, std::string> route53_files(const Route53Records& records,
-                                                 const std::vector<CurrentRecord>& current);
+std::map<std::string, std::string> generate_route53_files(const Route53Records& records,
+                                                          const std::vector<ExistingDnsRecord>& current);
 
 }  // namespace meridian::cli::dns_export

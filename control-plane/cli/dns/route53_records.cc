@@ -38,17 +38,17 @@ void write_alias(std::string_view zone, const std::string& target, bool inherits
 // export builds its tree beside the old one, and clients switch when the geolocation records change.
 class RecordTree {
  public:
-  struct Parts {
-    const ExportPlan& plan;
+  struct TreeInputs {
+    const DnsExportPlan& plan;
     const Route53Settings& settings;
-    const SitePlan& site;
+    const SiteDnsPlan& site;
     std::string subtree;
     std::string type;
-    std::vector<ExportPlan::AddressKind> kinds;
+    std::vector<DnsExportPlan::AddressKind> kinds;
   };
-  RecordTree(Parts parts, Route53Records& to) : parts_(std::move(parts)), to_(to) {}
+  RecordTree(TreeInputs parts, Route53Records& to) : parts_(std::move(parts)), to_(to) {}
 
-  void add(const SteeredName& name) {
+  void add(const GeoSteeredDnsName& name) {
     for (const GeoRule& rule : name.rules) {
       const std::string target = add_chain(rule.chain);
       const std::string place = !rule.state.empty()       ? "country " + rule.country + "-" + rule.state
@@ -76,7 +76,7 @@ class RecordTree {
   std::string inner_name(std::size_t height, const RegionPool& pool, const std::string& content) const {
     const std::string hint =
         std::to_string(height) + "-" + (pool.size() == 1 ? pool.front().region : "shared");
-    return hashed_label(hint, parts_.type + content) + "." + parts_.subtree;
+    return make_hashed_dns_label(hint, parts_.type + content) + "." + parts_.subtree;
   }
 
   std::string add_chain(const FailoverChain& chain) {
@@ -101,14 +101,14 @@ class RecordTree {
   }
 
   std::string add_pool(const RegionPool& pool) {
-    const std::vector<WeightedValue> values = weighted_values(parts_.plan, pool, parts_.kinds);
+    const std::vector<WeightedAddress> values = weighted_pool_addresses(parts_.plan, pool, parts_.kinds);
     largest_pool_ = std::max(largest_pool_, values.size());
     std::string content;
-    for (const WeightedValue& each : values)
+    for (const WeightedAddress& each : values)
       content.append(" ").append(each.value).append(" ").append(std::to_string(each.weight));
     std::string name = inner_name(1, pool, content);
     if (!made_.insert(name).second) return name;
-    for (const WeightedValue& each : values) {
+    for (const WeightedAddress& each : values) {
       const auto alias = parts_.settings.alias_zones.find(each.value);
       const bool is_alias = parts_.type != "CNAME" && alias != parts_.settings.alias_zones.end();
       const auto fields = [&](wire::JsonWriter& json) {
@@ -120,7 +120,8 @@ class RecordTree {
         json.key("TTL").number(parts_.plan.ttl_s).key("ResourceRecords").begin_array();
         json.begin_object().key("Value").string(each.value).end_object().end_array();
       };
-      to_.inner.push_back(record_set(name, parts_.type, hashed_label(each.value, each.value), fields));
+      to_.inner.push_back(
+          record_set(name, parts_.type, make_hashed_dns_label(each.value, each.value), fields));
       to_.inner.back().characters = each.value.size();
     }
     return name;
@@ -128,7 +129,7 @@ class RecordTree {
 
   // For an IP target, omit the domain name: Route 53 then sends the IP address as Host, which tells the edge
   // which address is checked.
-  std::string add_health_check(const WeightedValue& target) {
+  std::string add_health_check(const WeightedAddress& target) {
     const ExportSettings& settings = parts_.plan.settings;
     const bool is_ip = SocketAddress::from_ip(target.value, 0).has_value();
     std::string config;
@@ -139,23 +140,25 @@ class RecordTree {
     if (settings.uses_https) json.key("EnableSNI").boolean(!is_ip);
     json.key("RequestInterval").number(10).key("FailureThreshold").number(2).end_object();
     // The same CallerReference returns the existing check, so an export can be applied any number of times.
-    std::string key = hashed_label(target.region, config + settings.zone + parts_.settings.reference);
+    std::string key =
+        make_hashed_dns_label(target.region, config + settings.zone + parts_.settings.reference);
     to_.health_checks[key] =
         R"({"CallerReference":"meridian-)" + key + R"(","HealthCheckConfig":)" + config + "}\n";
     return key;
   }
 
-  const Parts parts_;
+  const TreeInputs parts_;
   Route53Records& to_;
   std::set<std::string> made_;
   std::size_t largest_pool_ = 0;
 };
 
-using RecordTypes = std::map<std::string, std::vector<ExportPlan::AddressKind>>;
+using RecordTypes = std::map<std::string, std::vector<DnsExportPlan::AddressKind>>;
 
 // Chooses the site's record types. A host name becomes an alias if its hosted zone ID is known. A CNAME needs
 // no ID, but is not allowed at the zone apex or alongside address records.
-Result<RecordTypes> record_types(ExportPlan& plan, const Route53Settings& settings, const SitePlan& site) {
+Result<RecordTypes> record_types(DnsExportPlan& plan, const Route53Settings& settings,
+                                 const SiteDnsPlan& site) {
   std::string unknown;
   for (const std::string& region : site.regions) {
     for (const std::string& host : plan.regions.at(region).host_names) {
@@ -163,14 +166,15 @@ Result<RecordTypes> record_types(ExportPlan& plan, const Route53Settings& settin
     }
   }
   if (!unknown.empty()) {
-    const auto is_apex = [&](const SteeredName& name) { return name.name == plan.settings.zone; };
+    const auto is_apex = [&](const GeoSteeredDnsName& name) { return name.name == plan.settings.zone; };
     const bool has_apex = std::any_of(site.names.begin(), site.names.end(), is_apex);
-    if (!has_apex && !plan.any_region_has(site, &RegionAddresses::v4) &&
-        !plan.any_region_has(site, &RegionAddresses::v6))
+    if (!has_apex && !plan.any_region_has_addresses(site, &RegionAddresses::v4) &&
+        !plan.any_region_has_addresses(site, &RegionAddresses::v6))
       return RecordTypes{{"CNAME", {&RegionAddresses::host_names}}};
-    return export_error("site " + site.name + ": a CNAME record cannot stand " +
-                        (has_apex ? "at the apex of the zone" : "beside IP addresses") + "; give --alias " +
-                        unknown + "=ID with the CanonicalHostedZoneId of that AWS load balancer");
+    return make_export_error("site " + site.name + ": a CNAME record cannot stand " +
+                             (has_apex ? "at the apex of the zone" : "beside IP addresses") +
+                             "; give --alias " + unknown +
+                             "=ID with the CanonicalHostedZoneId of that AWS load balancer");
   }
   RecordTypes types;
   const auto has_v4 = [&](const std::string& name) {
@@ -178,38 +182,40 @@ Result<RecordTypes> record_types(ExportPlan& plan, const Route53Settings& settin
   };
   if (std::all_of(site.regions.begin(), site.regions.end(), has_v4))
     types["A"] = {&RegionAddresses::v4, &RegionAddresses::host_names};
-  if (plan.all_regions_have(site, &RegionAddresses::v6))
+  if (plan.all_regions_have_addresses(site, &RegionAddresses::v6))
     types["AAAA"] = {&RegionAddresses::v6};
-  else if (plan.any_region_has(site, &RegionAddresses::v6))
+  else if (plan.any_region_has_addresses(site, &RegionAddresses::v6))
     plan.warnings.push_back("site " + site.name +
                             " gets no AAAA records, because a region has no IPv6 address");
   if (types.empty())
-    return export_error("site " + site.name + ": its regions have no address family in common");
+    return make_export_error("site " + site.name + ": its regions have no address family in common");
   return types;
 }
 
 }  // namespace
 
-Result<Route53Records> route53_records(ExportPlan& plan, const Route53Settings& settings) {
+Result<Route53Records> build_route53_records(DnsExportPlan& plan, const Route53Settings& settings) {
   Route53Records records;
-  for (const SitePlan& site : plan.sites) {
+  for (const SiteDnsPlan& site : plan.sites) {
     const Result<RecordTypes> types = record_types(plan, settings, site);
     if (!types) return Failure(types.error());
     // Name the subtree after a host, because two fleets in one zone may use the same site name.
-    const std::string subtree = hashed_label("", site.check_host) + "._meridian." + plan.settings.zone;
+    const std::string subtree =
+        make_hashed_dns_label("", site.check_host) + "._meridian." + plan.settings.zone;
     records.subtrees.push_back(subtree);
     for (const auto& [type, kinds] : *types) {
       RecordTree tree({plan, settings, site, subtree, type, kinds}, records);
-      for (const SteeredName& name : site.names) tree.add(name);
+      for (const GeoSteeredDnsName& name : site.names) tree.add(name);
       if (tree.largest_pool() > kMaxWeightedRecords) {
-        return export_error("site " + site.name + ": its regions have " +
-                            std::to_string(tree.largest_pool()) + " addresses, and Route 53 allows " +
-                            std::to_string(kMaxWeightedRecords) + " weighted records for a name");
+        return make_export_error("site " + site.name + ": its regions have " +
+                                 std::to_string(tree.largest_pool()) + " addresses, and Route 53 allows " +
+                                 std::to_string(kMaxWeightedRecords) + " weighted records for a name");
       }
     }
   }
   for (const RecordSet& set : records.inner) {
-    if (set.name.size() > kMaxNameBytes) return export_error("the zone's name is too long for " + set.name);
+    if (set.name.size() > kMaxNameBytes)
+      return make_export_error("the zone's name is too long for " + set.name);
   }
   if (records.health_checks.size() > kDefaultCheckQuota) {
     plan.warnings.push_back(std::to_string(records.health_checks.size()) +

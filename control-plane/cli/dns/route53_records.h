@@ -39,6 +39,7 @@ struct Route53Records {
 inline constexpr std::string_view kZonePlaceholder = "@HOSTED_ZONE_ID@";
 
 // Builds the Route 53 record sets and health checks for `plan`, and may add warnings to it.
-[[nodiscard]] Result<Route53Records> route53_records(ExportPlan& plan, const Route53Settings& settings);
+[[nodiscard]] Result<Route53Records> build_route53_records(DnsExportPlan& plan,
+                                                           const Route53Settings& settings);
 
 }  // namespace meridian::cli::dns_export

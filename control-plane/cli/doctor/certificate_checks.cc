@@ -24,57 +24,60 @@ struct TrustedCaFile {
   std::string file;
 };
 
-void add(std::string key, const config::UpstreamTlsConfig& tls, std::vector<OwnCertificate>& shown,
+void add(std::string key, const config::UpstreamTlsConfig& tls, std::vector<OwnCertificate>& own_certificates,
          std::vector<TrustedCaFile>& trusted) {
-  shown.push_back({key + ".certificate", tls.certificate_file, tls.key_file});
+  own_certificates.push_back({key + ".certificate", tls.certificate_file, tls.key_file});
   trusted.push_back({key + ".ca", tls.ca_file});
 }
 
-void add(const std::string& key, const config::ListenTlsConfig& tls, std::vector<OwnCertificate>& shown) {
-  if (!tls.certificate.empty()) shown.push_back({key + ".certificate", tls.certificate, tls.key});
+void add(const std::string& key, const config::ListenTlsConfig& tls,
+         std::vector<OwnCertificate>& own_certificates) {
+  if (!tls.certificate.empty()) own_certificates.push_back({key + ".certificate", tls.certificate, tls.key});
   for (const config::CertificateFilesConfig& each : tls.certificates)
-    shown.push_back({key + ".certificates", each.certificate, each.key, true});
+    own_certificates.push_back({key + ".certificates", each.certificate, each.key, true});
   if (tls.folder.empty()) return;
   for (const CertificateFiles& each :
-       certificates_in_folder(tls.folder).value_or(std::vector<CertificateFiles>()))
-    shown.push_back({key + ".folder", each.certificate, each.key, true});
+       list_certificate_files(tls.folder).value_or(std::vector<CertificateFiles>()))
+    own_certificates.push_back({key + ".folder", each.certificate, each.key, true});
 }
 
-void collect(const config::EdgeConfig& edge, std::vector<OwnCertificate>& shown,
+void collect(const config::EdgeConfig& edge, std::vector<OwnCertificate>& own_certificates,
              std::vector<TrustedCaFile>& trusted) {
   for (std::size_t i = 0; i < edge.listen.size(); ++i) {
-    if (edge.listen[i].tls) add("listen[" + std::to_string(i) + "].tls", *edge.listen[i].tls, shown);
+    if (edge.listen[i].tls)
+      add("listen[" + std::to_string(i) + "].tls", *edge.listen[i].tls, own_certificates);
   }
   if (edge.peers && edge.peers->tls) {
-    shown.push_back({"peers.tls.certificate", edge.peers->tls->certificate_file, edge.peers->tls->key_file});
+    own_certificates.push_back(
+        {"peers.tls.certificate", edge.peers->tls->certificate_file, edge.peers->tls->key_file});
     trusted.push_back({"peers.tls.ca", edge.peers->tls->ca_file});
   }
   for (const config::SiteConfig& site : edge.sites) {
-    add("upstream.tls (site " + site.name + ")", site.upstream.tls, shown, trusted);
+    add("upstream.tls (site " + site.name + ")", site.upstream.tls, own_certificates, trusted);
     trusted.push_back({"client_certificate.ca (site " + site.name + ")", site.client_certificate.ca_file});
     for (const config::RuleConfig& rule : site.rules)
-      add("upstream.tls (a rule of site " + site.name + ")", rule.settings->values.upstream.tls, shown,
-          trusted);
+      add("upstream.tls (a rule of site " + site.name + ")", rule.settings->values.upstream.tls,
+          own_certificates, trusted);
   }
   if (edge.control) trusted.push_back({"control.ca", edge.control->ca_file});
   if (edge.tracing) trusted.push_back({"tracing.ca", edge.tracing->ca_file});
 }
 
 // Collects the configuration's own and CA certificate files, without duplicates.
-void collect(const CheckContext& subject, std::vector<OwnCertificate>& shown,
+void collect(const CheckContext& subject, std::vector<OwnCertificate>& own_certificates,
              std::vector<TrustedCaFile>& trusted) {
-  if (subject.edge) collect(*subject.edge, shown, trusted);
+  if (subject.edge) collect(*subject.edge, own_certificates, trusted);
   if (subject.control && subject.control->tls)
-    shown.push_back(
+    own_certificates.push_back(
         {"tls.certificate", subject.control->tls->certificate_file, subject.control->tls->key_file});
   if (subject.control && subject.control->etcd) {
     const config::ControlEtcdConfig& etcd = *subject.control->etcd;
-    shown.push_back({"etcd.certificate", etcd.certificate_file, etcd.key_file});
+    own_certificates.push_back({"etcd.certificate", etcd.certificate_file, etcd.key_file});
     trusted.push_back({"etcd.ca", etcd.ca_file});
   }
   if (subject.dns && subject.dns->control) trusted.push_back({"control.ca", subject.dns->control->ca_file});
   std::set<std::string> seen = {""};
-  std::erase_if(shown,
+  std::erase_if(own_certificates,
                 [&](const OwnCertificate& each) { return !seen.insert(each.certificate_file).second; });
   std::erase_if(trusted, [&](const TrustedCaFile& each) { return !seen.insert(each.file).second; });
 }
@@ -91,11 +94,13 @@ std::vector<CertificateInfo> certificates_in(const std::string& file) {
   return found;
 }
 
-ValidityPeriod validity_of(const CertificateInfo& info) { return {info.not_before_ms, info.not_after_ms}; }
+ValidityPeriod validity_period(const CertificateInfo& info) {
+  return {info.not_before_ms, info.not_after_ms};
+}
 
 // Returns the period in which every certificate of the chain is valid.
 ValidityPeriod common_validity(const std::vector<CertificateInfo>& chain) {
-  ValidityPeriod common = validity_of(chain.front());
+  ValidityPeriod common = validity_period(chain.front());
   for (const CertificateInfo& each : chain) {
     common.not_before_ms = std::max(common.not_before_ms, each.not_before_ms);
     common.not_after_ms = std::min(common.not_after_ms, each.not_after_ms);
@@ -132,14 +137,14 @@ bool matches_host(const std::vector<std::string>& names, const std::string& host
 
 // Returns the names in the client-facing listeners' certificates. Returns nullopt if there is no TLS
 // listener, or if a proxy in front may present a different certificate.
-std::optional<std::vector<std::string>> names_for_clients(const config::EdgeConfig& edge) {
+std::optional<std::vector<std::string>> client_facing_names(const config::EdgeConfig& edge) {
   std::optional<std::vector<std::string>> names;
   for (const config::ListenConfig& listen : edge.listen) {
     if (!listen.tls) continue;
     if (!listen.trusted_proxies.empty()) return std::nullopt;
-    std::vector<OwnCertificate> shown;
-    add({}, *listen.tls, shown);
-    for (const OwnCertificate& each : shown) {
+    std::vector<OwnCertificate> own_certificates;
+    add({}, *listen.tls, own_certificates);
+    for (const OwnCertificate& each : own_certificates) {
       const std::vector<CertificateInfo> chain = certificates_in(each.certificate_file);
       if (chain.empty()) continue;
       if (!names) names.emplace();
@@ -150,7 +155,7 @@ std::optional<std::vector<std::string>> names_for_clients(const config::EdgeConf
 }
 
 void check_hosts(const config::EdgeConfig& edge, Findings& to) {
-  const auto names = names_for_clients(edge);
+  const auto names = client_facing_names(edge);
   if (!names || edge.acme) return;
   std::vector<std::string> hosts;
   for (const config::SiteConfig& site : edge.sites) {
@@ -175,33 +180,33 @@ void check_hosts(const config::EdgeConfig& edge, Findings& to) {
 }  // namespace
 
 void check_certificate_expiry(const CheckContext& subject, Findings& to) {
-  std::vector<OwnCertificate> shown;
+  std::vector<OwnCertificate> own_certificates;
   std::vector<TrustedCaFile> trusted;
-  collect(subject, shown, trusted);
-  for (const OwnCertificate& each : shown) {
+  collect(subject, own_certificates, trusted);
+  for (const OwnCertificate& each : own_certificates) {
     const std::vector<CertificateInfo> chain = certificates_in(each.certificate_file);
     if (!chain.empty())
       report_validity(each.key, each.certificate_file, common_validity(chain),
                       "Once the certificate has expired, connections that rely on it fail.", subject, to);
   }
   for (const TrustedCaFile& each : trusted) {
-    const std::vector<CertificateInfo> authorities = certificates_in(each.file);
+    const std::vector<CertificateInfo> ca_certificates = certificates_in(each.file);
     // A CA bundle may contain expired certificates; check only the one that expires last.
     const auto last = std::max_element(
-        authorities.begin(), authorities.end(),
+        ca_certificates.begin(), ca_certificates.end(),
         [](const CertificateInfo& a, const CertificateInfo& b) { return a.not_after_ms < b.not_after_ms; });
-    if (last != authorities.end())
-      report_validity(each.key, each.file, validity_of(*last),
+    if (last != ca_certificates.end())
+      report_validity(each.key, each.file, validity_period(*last),
                       "Once this certificate has expired, no certificate that it signed is trusted.", subject,
                       to);
   }
 }
 
 void check_certificate_keys(const CheckContext& subject, Findings& to) {
-  std::vector<OwnCertificate> shown;
+  std::vector<OwnCertificate> own_certificates;
   std::vector<TrustedCaFile> trusted;
-  collect(subject, shown, trusted);
-  for (const OwnCertificate& each : shown) {
+  collect(subject, own_certificates, trusted);
+  for (const OwnCertificate& each : own_certificates) {
     TlsServerOptions options;
     options.certificate_file = each.certificate_file;
     options.key_file = each.key_file;

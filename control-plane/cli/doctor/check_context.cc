@@ -13,16 +13,16 @@ namespace {
 // shortest error list.
 void read_file(CheckContext& subject) {
   std::vector<Error> errors;
-  const auto take = [&](auto read, auto& to) {
+  const auto try_load = [&](auto read, auto& to) {
     if (read)
       to = *std::move(read);
     else
       errors.push_back(read.error());
     return to.has_value();
   };
-  if (take(config::load_edge_config(subject.file, subject.warnings), subject.edge)) return;
-  if (take(config::load_control_config(subject.file), subject.control)) return;
-  if (take(config::load_dns_config(subject.file), subject.dns)) return;
+  if (try_load(config::load_edge_config(subject.file, subject.warnings), subject.edge)) return;
+  if (try_load(config::load_control_config(subject.file), subject.control)) return;
+  if (try_load(config::load_dns_config(subject.file), subject.dns)) return;
   const auto lines = [](const Error& error) {
     return std::count(error.context.begin(), error.context.end(), '\n');
   };
@@ -33,8 +33,8 @@ void read_file(CheckContext& subject) {
 
 // Returns the newest process that uses `file`. During an upgrade, the old edge also runs until it has
 // drained.
-std::optional<RunningProgram> program_with(const std::string& file,
-                                           const std::vector<RunningProgram>& programs) {
+std::optional<RunningProgram> find_program_using(const std::string& file,
+                                                 const std::vector<RunningProgram>& programs) {
   const auto youngest = std::find_if(programs.rbegin(), programs.rend(), [&](const RunningProgram& program) {
     return !program.file.empty() && is_same_file(program.file, file);
   });
@@ -46,12 +46,13 @@ Result<ServerProbe> make_status_probe(const CheckContext& subject) {
   const auto nowhere = [](std::string why) {
     return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, std::move(why));
   };
-  if (!subject.edge || !subject.program) return nowhere("no edge runs with this file");
+  if (!subject.edge || !subject.running_program) return nowhere("no edge runs with this file");
   const config::AdminConfig& admin = subject.edge->admin;
   if (!admin.address.valid() || admin.address.port() == 0) return nowhere("the file has no `admin.address`");
   const bool is_v6 = admin.address.family() == AF_INET6;
-  http::ServerEndpoint server{admin.address.is_any() ? (is_v6 ? "::1" : "127.0.0.1") : admin.address.ip(),
-                              admin.address.port(), nullptr};
+  http::ServerEndpoint server{
+      admin.address.is_unspecified() ? (is_v6 ? "::1" : "127.0.0.1") : admin.address.ip(),
+      admin.address.port(), nullptr};
   if (admin.has_tls) {
     // The admin listener presents a certificate issued by the cluster CA.
     TlsClientOptions options;
@@ -86,19 +87,19 @@ Result<CheckContext> load_check_context(const std::string& file,
   subject.file = file;
   subject.kernel = read_kernel_info();
   read_file(subject);
-  subject.program = program_with(file, programs);
-  subject.limits = read_process_limits(subject.program ? subject.program->process : "self");
+  subject.running_program = find_program_using(file, programs);
+  subject.limits = read_process_limits(subject.running_program ? subject.running_program->process : "self");
   subject.servers = subject.edge      ? configured_servers(*subject.edge)
                     : subject.control ? configured_servers(*subject.control)
                     : subject.dns     ? configured_servers(*subject.dns)
                                       : std::vector<ConfiguredServer>();
-  std::vector<ServerProbe> questions;
-  for (const ConfiguredServer& server : subject.servers) questions.push_back(server.probe);
+  std::vector<ServerProbe> probes;
+  for (const ConfiguredServer& server : subject.servers) probes.push_back(server.probe);
   const Result<ServerProbe> status = make_status_probe(subject);
-  if (status) questions.push_back(*status);
+  if (status) probes.push_back(*status);
   Resolver::Options resolver;
-  if (subject.edge) resolver = config::resolver_options(subject.edge->resolver);
-  auto answers = probe_servers(questions, resolver);
+  if (subject.edge) resolver = config::to_resolver_options(subject.edge->resolver);
+  auto answers = probe_servers(probes, resolver);
   if (!answers) return Failure(answers.error());
   for (std::size_t i = 0; i < subject.servers.size(); ++i)
     subject.servers[i].response = std::move((*answers)[i]);

@@ -32,8 +32,8 @@ struct CheckContext {
   std::optional<config::EdgeConfig> edge = {};
   std::optional<config::ControlConfig> control = {};
   std::optional<config::DnsConfig> dns = {};
-  std::optional<RunningProgram> program = {};  // the running process that uses this file
-  ProcessLimits limits = {};                   // limits of that process, or else of this process
+  std::optional<RunningProgram> running_program = {};  // the running process that uses this file
+  ProcessLimits limits = {};                           // limits of that process, or else of this process
   KernelInfo kernel = {};
   std::vector<ConfiguredServer> servers = {};
   std::optional<wire::Json> status = {};  // the running edge's response to GET /readyz

@@ -68,7 +68,7 @@ void check_data(const std::string& key, const std::string& folder, std::uint64_t
 
 }  // namespace
 
-void check_ssd(const CheckContext& subject, Findings& to) {
+void check_ssd_cache_disk(const CheckContext& subject, Findings& to) {
   if (!subject.edge || !subject.edge->cache.ssd) return;
   const config::SsdConfig& ssd = *subject.edge->cache.ssd;
   const std::string means =
@@ -87,7 +87,7 @@ void check_ssd(const CheckContext& subject, Findings& to) {
                means, "Lower `cache.ssd.size`, or free disk space.");
 }
 
-void check_folders(const CheckContext& subject, Findings& to) {
+void check_data_and_log_disks(const CheckContext& subject, Findings& to) {
   if (subject.edge && subject.edge->control)
     // Rewriting the journal needs space for both the old and the new copy.
     check_data("control.data", subject.edge->control->data_folder,

@@ -23,10 +23,10 @@ Result<void> examine(const std::string& file, const std::vector<RunningProgram>&
 }
 
 // Runs only the machine checks for a program whose configuration file is unknown.
-void examine_alone(const RunningProgram& program, DoctorReport& to) {
+void examine_without_config(const RunningProgram& program, DoctorReport& to) {
   const std::string name = program.name + " (process " + program.process + ")";
   CheckContext subject;
-  subject.program = program;
+  subject.running_program = program;
   run_checks(subject, name, to.findings);
   to.findings.begin_check("configuration", name);
   if (!program.why_no_file.empty()) to.findings.add_inconclusive(program.why_no_file);
@@ -44,7 +44,7 @@ Result<void> examine_machine(DoctorReport& to) {
   for (const RunningProgram& program : programs) {
     if (std::find(to.examined.begin(), to.examined.end(), program.file) != to.examined.end()) continue;
     if (program.file.empty()) {
-      examine_alone(program, to);
+      examine_without_config(program, to);
     } else if (auto examined = examine(program.file, programs, to); !examined) {
       return examined;
     }
@@ -57,10 +57,10 @@ Result<void> examine_fleet(const std::vector<std::string>& urls, const TlsClient
   const Result<FleetStatus> fleet = collect_fleet_status(urls, trust, calls);
   if (!fleet) return Failure(fleet.error());
   for (const FleetCheck& check : fleet_checks()) {
-    to.findings.begin_check(check.name, kFleet);
+    to.findings.begin_check(check.name, kFleetLocation);
     check.run(*fleet, to.findings);
   }
-  to.examined.emplace_back(kFleet);
+  to.examined.emplace_back(kFleetLocation);
   return {};
 }
 

@@ -4,7 +4,7 @@ namespace meridian::doctor {
 namespace {
 
 // Returns the items of the array member `name`, or the member itself if it is an object.
-std::vector<const wire::Json*> parts_of(const wire::Json& status, std::string_view name) {
+std::vector<const wire::Json*> section_items(const wire::Json& status, std::string_view name) {
   std::vector<const wire::Json*> parts;
   const wire::Json* const value = status.find(name);
   if (value == nullptr) return parts;
@@ -25,7 +25,7 @@ struct StatusProblemRule {
 constexpr std::string_view kSeeTiers =
     "Run `journalctl -u meridian-edge` on the edge's machine to see when this began.";
 
-constexpr StatusProblemRule kOwn[] = {
+constexpr StatusProblemRule kEdgeProblemRules[] = {
     {"tiers", "trouble", "tier", "the tier", "The edge serves without a part of this tier.", kSeeTiers},
     {"geo", "trouble", "file", "the database file", "The edge uses the data that it read before, if any.",
      "Correct the file, or fetch it again: `meridian geo fetch`."},
@@ -34,7 +34,7 @@ constexpr StatusProblemRule kOwn[] = {
     {"control", "trouble", "", "the journal of the control plane", "Purges may be forgotten at a restart.",
      "Look at the disk of `control.data`."},
 };
-constexpr StatusProblemRule kOfMachine[] = {
+constexpr StatusProblemRule kMachineProblemRules[] = {
     {"certificates", "warning", "", "", "Once the certificate has expired, connections that rely on it fail.",
      "Renew it, then run `systemctl reload meridian-edge` there."},
     {"names", "trouble", "name", "the name", "The edge keeps using the last known addresses for a while.",
@@ -44,15 +44,15 @@ constexpr StatusProblemRule kOfMachine[] = {
 };
 
 void report_matching(const wire::Json& status, const StatusProblemRule& kind, Findings& to) {
-  for (const wire::Json* const part : parts_of(status, kind.part)) {
-    const std::string trouble = json_text_at(*part, kind.member);
+  for (const wire::Json* const part : section_items(status, kind.part)) {
+    const std::string trouble = json_member_text(*part, kind.member);
     if (trouble.empty()) continue;
     std::string what(kind.kind);
-    if (!kind.name.empty()) what.append(" ").append(json_text_at(*part, kind.name));
+    if (!kind.name.empty()) what.append(" ").append(json_member_text(*part, kind.name));
     what.append(what.empty() ? "" : ": ").append(trouble);
     // A negative `left_s` means that the certificate has expired.
-    const bool is_over = json_text_at(*part, "left_s").starts_with('-');
-    if (is_over)
+    const bool has_expired = json_member_text(*part, "left_s").starts_with('-');
+    if (has_expired)
       to.add_error(what, std::string(kind.means), std::string(kind.next));
     else
       to.add_warning(what, std::string(kind.means), std::string(kind.next));
@@ -61,7 +61,7 @@ void report_matching(const wire::Json& status, const StatusProblemRule& kind, Fi
 
 }  // namespace
 
-std::string json_text_at(const wire::Json& json, std::string_view name) {
+std::string json_member_text(const wire::Json& json, std::string_view name) {
   const wire::Json* const value = json.find(name);
   return value == nullptr ? std::string() : value->text();
 }
@@ -81,17 +81,17 @@ void report_pending_restart(const wire::Json& status, Findings& to) {
 }
 
 void report_edge_problems(const wire::Json& status, Findings& to) {
-  for (const StatusProblemRule& each : kOwn) report_matching(status, each, to);
-  for (const wire::Json* const tier : parts_of(status, "tiers")) {
-    const std::string state = json_text_at(*tier, "state");
+  for (const StatusProblemRule& each : kEdgeProblemRules) report_matching(status, each, to);
+  for (const wire::Json* const tier : section_items(status, "tiers")) {
+    const std::string state = json_member_text(*tier, "state");
     if (state.empty() || state == "ok" || state == "recovering") continue;
-    to.add_warning("the tier " + json_text_at(*tier, "tier") + " is " + state,
+    to.add_warning("the tier " + json_member_text(*tier, "tier") + " is " + state,
                    "The edge serves without this tier, or writes nothing to it.", std::string(kSeeTiers));
   }
 }
 
 void report_machine_problems(const wire::Json& status, Findings& to) {
-  for (const StatusProblemRule& each : kOfMachine) report_matching(status, each, to);
+  for (const StatusProblemRule& each : kMachineProblemRules) report_matching(status, each, to);
 }
 
 }  // namespace meridian::doctor

@@ -12,7 +12,7 @@
 namespace meridian::doctor {
 
 // Returns a JSON object's member as text, or "" if it is missing.
-std::string json_text_at(const wire::Json& json, std::string_view name);
+std::string json_member_text(const wire::Json& json, std::string_view name);
 
 // Reports configuration changes that take effect only after the edge restarts.
 void report_pending_restart(const wire::Json& status, Findings& to);

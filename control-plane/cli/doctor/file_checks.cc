@@ -20,13 +20,13 @@ void check_file(const CheckContext& subject, Findings& to) {
 
 constexpr FileCheck kFileChecks[] = {
     {"configuration", check_file},
-    {"open-files", check_open_files},
+    {"open-files", check_open_file_limit},
     {"mappings", check_max_map_count},
     {"locked-memory", check_locked_memory},
-    {"memory", check_memory},
-    {"ssd", check_ssd},
-    {"folders", check_folders},
-    {"geo", check_geo},
+    {"memory", check_memory_limit},
+    {"ssd", check_ssd_cache_disk},
+    {"folders", check_data_and_log_disks},
+    {"geo", check_geo_databases},
     {"certificate-times", check_certificate_expiry},
     {"certificate-keys", check_certificate_keys},
     {"certificate-names", check_certificate_names},
@@ -35,7 +35,7 @@ constexpr FileCheck kFileChecks[] = {
     {"memcached", check_memcached},
     {"peers", check_peers},
     {"etcd", check_etcd},
-    {"clock", check_clock},
+    {"clock", check_clock_skew},
     {"restart", check_pending_restart},
     {"edge-status", check_edge_status},
 };
@@ -45,11 +45,11 @@ constexpr FileCheck kFileChecks[] = {
 std::span<const FileCheck> file_checks() { return kFileChecks; }
 
 std::string_view edge_description(const CheckContext& subject) {
-  return subject.program ? "the running edge" : "an edge that is started from here";
+  return subject.running_program ? "the running edge" : "an edge that is started from here";
 }
 
 std::string systemd_unit_name(const CheckContext& subject) {
-  if (subject.program) return subject.program->name;
+  if (subject.running_program) return subject.running_program->name;
   return subject.control ? "meridian-control" : subject.dns ? "meridian-dns" : "meridian-edge";
 }
 

@@ -19,14 +19,14 @@ std::span<const FileCheck> file_checks();
 
 // --- individual checks
 
-void check_open_files(const CheckContext& subject, Findings& to);
+void check_open_file_limit(const CheckContext& subject, Findings& to);
 void check_max_map_count(const CheckContext& subject, Findings& to);
 void check_locked_memory(const CheckContext& subject, Findings& to);
-void check_memory(const CheckContext& subject, Findings& to);
+void check_memory_limit(const CheckContext& subject, Findings& to);
 
-void check_ssd(const CheckContext& subject, Findings& to);
-void check_folders(const CheckContext& subject, Findings& to);
-void check_geo(const CheckContext& subject, Findings& to);
+void check_ssd_cache_disk(const CheckContext& subject, Findings& to);
+void check_data_and_log_disks(const CheckContext& subject, Findings& to);
+void check_geo_databases(const CheckContext& subject, Findings& to);
 
 void check_certificate_expiry(const CheckContext& subject, Findings& to);
 void check_certificate_keys(const CheckContext& subject, Findings& to);
@@ -37,7 +37,7 @@ void check_control_nodes(const CheckContext& subject, Findings& to);
 void check_memcached(const CheckContext& subject, Findings& to);
 void check_peers(const CheckContext& subject, Findings& to);
 void check_etcd(const CheckContext& subject, Findings& to);
-void check_clock(const CheckContext& subject, Findings& to);
+void check_clock_skew(const CheckContext& subject, Findings& to);
 
 void check_pending_restart(const CheckContext& subject, Findings& to);
 void check_edge_status(const CheckContext& subject, Findings& to);

@@ -14,14 +14,14 @@ Result<std::vector<ControlNodeStatus>> probe_nodes(const std::vector<std::string
                                                    const TlsClientOptions& trust) {
   auto tls = TlsClientContext::create(trust);
   if (!tls) return Failure(tls.error());
-  std::vector<ServerProbe> questions;
+  std::vector<ServerProbe> probes;
   for (const std::string& url : urls) {
     auto server = http::parse_server_url(url, url.starts_with("https://") ? *tls : nullptr);
     if (!server) return Failure(server.error());
-    questions.push_back({*server, "/readyz"});
-    questions.push_back({*std::move(server), "/metrics"});
+    probes.push_back({*server, "/readyz"});
+    probes.push_back({*std::move(server), "/metrics"});
   }
-  auto answers = probe_servers(questions, {});
+  auto answers = probe_servers(probes, {});
   if (!answers) return Failure(answers.error());
   std::vector<ControlNodeStatus> nodes;
   for (std::size_t i = 0; i < urls.size(); ++i)
@@ -36,18 +36,18 @@ std::map<std::string, std::string> admin_urls(const wire::Json& targets) {
     const wire::Json* const labels = each.find("labels");
     const wire::Json* const addresses = each.find("targets");
     if (labels == nullptr || addresses == nullptr || addresses->items().empty()) continue;
-    urls[json_text_at(*labels, "edge")] =
-        json_text_at(*labels, "__scheme__") + "://" + addresses->items().front().text();
+    urls[json_member_text(*labels, "edge")] =
+        json_member_text(*labels, "__scheme__") + "://" + addresses->items().front().text();
   }
   return urls;
 }
 
 // Returns the cluster's CA certificates as PEM; they sign the edges' certificates.
-std::string authorities_in(const wire::Json& answer) {
+std::string extract_ca_pem(const wire::Json& answer) {
   std::string pem;
   const wire::Json* const all = answer.find("authorities");
   for (std::size_t i = 0; all != nullptr && i < all->items().size(); ++i)
-    pem += json_text_at(all->items()[i], "certificate");
+    pem += json_member_text(all->items()[i], "certificate");
   return pem;
 }
 
@@ -64,13 +64,13 @@ void store_edge_status(ProbeResponse answer, FleetEdgeStatus& to) {
 
 // Fetches each edge's /readyz. Trusts only the CAs in `authorities`, so that an impostor cannot produce
 // findings.
-Result<void> probe_edges(const std::map<std::string, std::string>& urls, const std::string& authorities,
+Result<void> probe_edges(const std::map<std::string, std::string>& urls, const std::string& cluster_cas,
                          std::vector<FleetEdgeStatus>& edges) {
   TlsClientOptions options;
-  options.ca_pem = authorities;
+  options.ca_pem = cluster_cas;
   auto tls = TlsClientContext::create(options);
   if (!tls) return Failure(tls.error());
-  std::vector<ServerProbe> questions;
+  std::vector<ServerProbe> probes;
   std::vector<FleetEdgeStatus*> asked;
   for (FleetEdgeStatus& edge : edges) {
     edge.status_error = "no admin listener of this edge is reachable from other machines";
@@ -79,10 +79,10 @@ Result<void> probe_edges(const std::map<std::string, std::string>& urls, const s
     auto server = http::parse_server_url(url->second, url->second.starts_with("https://") ? *tls : nullptr);
     if (!server) continue;
     server->server_name = wire::edge_certificate_name(edge.name);
-    questions.push_back({*std::move(server), "/readyz"});
+    probes.push_back({*std::move(server), "/readyz"});
     asked.push_back(&edge);
   }
-  auto answers = probe_servers(questions, {});
+  auto answers = probe_servers(probes, {});
   if (!answers) return Failure(answers.error());
   for (std::size_t i = 0; i < asked.size(); ++i) store_edge_status(std::move((*answers)[i]), *asked[i]);
   return {};
@@ -109,15 +109,15 @@ Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls, c
   fleet.overview = *std::move(overview);
   for (wire::Json& record : *edges) {
     FleetEdgeStatus& edge = fleet.edges.emplace_back();
-    edge.name = json_text_at(record, "name");
+    edge.name = json_member_text(record, "name");
     edge.record = std::move(record);
   }
   // This request fails on a node that has just started and has not heard from all edges yet.
   const auto targets = calls.get("/v1/targets");
   fleet.has_all_reports = targets.has_value();
-  const auto authorities = calls.get("/v1/authority");
+  const auto cluster_cas = calls.get("/v1/authority");
   if (auto asked = probe_edges(targets ? admin_urls(*targets) : std::map<std::string, std::string>(),
-                               authorities ? authorities_in(*authorities) : std::string(), fleet.edges);
+                               cluster_cas ? extract_ca_pem(*cluster_cas) : std::string(), fleet.edges);
       !asked)
     return Failure(asked.error());
   return fleet;

@@ -59,6 +59,6 @@ struct FleetCheck {
 std::span<const FleetCheck> fleet_checks();
 
 // The location shown for findings about the fleet as a whole.
-inline constexpr std::string_view kFleet = "the fleet";
+inline constexpr std::string_view kFleetLocation = "the fleet";
 
 }  // namespace meridian::doctor

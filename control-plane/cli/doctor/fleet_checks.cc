@@ -17,7 +17,7 @@ struct Sample {
   std::string labels;
   double value = 0;
 };
-std::vector<Sample> samples_of(std::string_view text, std::string_view metric) {
+std::vector<Sample> parse_metric_samples(std::string_view text, std::string_view metric) {
   std::vector<Sample> found;
   while (!text.empty()) {
     const std::string_view line = text.substr(0, text.find('\n'));
@@ -69,7 +69,7 @@ void check_edges(const FleetStatus& fleet, Findings& to) {
     return to.add_inconclusive("the node has just started, and not every edge has reported to it yet");
   std::map<std::string, std::vector<std::string>> by_state;
   for (const FleetEdgeStatus& edge : fleet.edges)
-    by_state[json_text_at(edge.record, "state")].push_back(edge.name);
+    by_state[json_member_text(edge.record, "state")].push_back(edge.name);
   const auto names = [&](const std::string& state) { return abbreviated_list(by_state[state]); };
   if (by_state.contains("unreachable"))
     to.add_error(
@@ -89,7 +89,7 @@ void check_configuration(const FleetStatus& fleet, Findings& to) {
     const wire::Json* const config = report == nullptr ? nullptr : report->find("config");
     const wire::Json* const refused = config == nullptr ? nullptr : config->find("refused");
     if (refused != nullptr)
-      by_reason["version " + json_text_at(*refused, "version") + ": " + json_text_at(*refused, "why")]
+      by_reason["version " + json_member_text(*refused, "version") + ": " + json_member_text(*refused, "why")]
           .push_back(edge.name);
   }
   for (const auto& [reason, edges] : by_reason)
@@ -99,8 +99,8 @@ void check_configuration(const FleetStatus& fleet, Findings& to) {
   const wire::Json* const config = fleet.overview.find("config");
   const wire::Json* const halted = config == nullptr ? nullptr : config->find("halted");
   if (halted != nullptr && halted->as_bool() && by_reason.empty())
-    to.add_warning("the roll-out of version " + json_text_at(*config, "rolling_out") +
-                       " is halted: " + json_text_at(*config, "why"),
+    to.add_warning("the roll-out of version " + json_member_text(*config, "rolling_out") +
+                       " is halted: " + json_member_text(*config, "why"),
                    "Some edges have the new version, and some the old one.",
                    "Run `meridian config resume`, or `meridian config rollback`.");
 }
@@ -109,7 +109,7 @@ void check_regions(const FleetStatus& fleet, Findings& to) {
   const wire::Json* const regions = fleet.overview.find("regions");
   for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
     const wire::Json& region = regions->items()[i];
-    const std::string health = json_text_at(region, "health"), name = json_text_at(region, "region");
+    const std::string health = json_member_text(region, "health"), name = json_member_text(region, "region");
     if (health != "dead" && health != "ill") continue;
     to.add_error(
         std::string("the region ").append(name).append(" is ").append(health),
@@ -123,12 +123,12 @@ void check_regions(const FleetStatus& fleet, Findings& to) {
 void check_versions(const FleetStatus& fleet, Findings& to) {
   std::map<std::string, std::vector<std::string>> by_version;
   for (const ControlNodeStatus& node : fleet.nodes) {
-    for (const Sample& info : samples_of(node.metrics.body, "meridian_build_info"))
+    for (const Sample& info : parse_metric_samples(node.metrics.body, "meridian_build_info"))
       by_version[label_in(info.labels, "version")].push_back(node.url);
   }
   for (const FleetEdgeStatus& edge : fleet.edges) {
     const wire::Json* const report = edge.record.find("report");
-    const std::string version = report == nullptr ? std::string() : json_text_at(*report, "version");
+    const std::string version = report == nullptr ? std::string() : json_member_text(*report, "version");
     if (!version.empty()) by_version[version].push_back(edge.name);
   }
   if (by_version.size() < 2) return;
@@ -154,14 +154,15 @@ void check_clocks(const FleetStatus& fleet, Findings& to) {
 void check_certificates(const FleetStatus& fleet, Findings& to) {
   std::map<std::string, double> left_s;
   for (const ControlNodeStatus& node : fleet.nodes) {
-    for (const Sample& left : samples_of(node.metrics.body, "meridian_control_certificate_left_seconds")) {
+    for (const Sample& left :
+         parse_metric_samples(node.metrics.body, "meridian_control_certificate_left_seconds")) {
       const std::string what = label_in(left.labels, "what");
       // Edge and CA certificates are cluster-wide; all others belong to one node.
       const std::string name = what == "edge"        ? "of an edge"
                                : what == "authority" ? "of the cluster's authority"
                                                      : "`" + what + "` of " + node.url;
-      const double most = (what == "authority" ? 30 : 3) * kDayS;
-      if (left.value < most) left_s.emplace(name, left.value);
+      const double threshold_s = (what == "authority" ? 30 : 3) * kDayS;
+      if (left.value < threshold_s) left_s.emplace(name, left.value);
     }
   }
   for (const auto& [name, left] : left_s) {
@@ -180,7 +181,7 @@ void check_certificates(const FleetStatus& fleet, Findings& to) {
 void check_edge_statuses(const FleetStatus& fleet, Findings& to) {
   for (const FleetEdgeStatus& edge : fleet.edges) {
     to.begin_check("edge-status", edge.name);
-    const std::string state = json_text_at(edge.record, "state");
+    const std::string state = json_member_text(edge.record, "state");
     // Skip edges that are not expected to respond.
     if (state == "not-joined" || state == "unreachable") continue;
     if (!edge.status) {

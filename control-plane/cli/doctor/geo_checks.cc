@@ -5,7 +5,7 @@
 namespace meridian::doctor {
 namespace {
 
-void report_geo_files(const config::GeoInspection& files, const CheckContext& subject, Findings& to) {
+void report_geo_files(const config::GeoFileInspection& files, const CheckContext& subject, Findings& to) {
   const std::string fetch = "Correct the file, or fetch it again: `meridian geo fetch`.";
   for (const std::string& error : files.errors) {
     if (subject.dns)
@@ -14,7 +14,7 @@ void report_geo_files(const config::GeoInspection& files, const CheckContext& su
     else if (!subject.status)  // check_edge_status() reports the files of a running edge
       to.add_warning(error, "An edge that starts now cannot locate these clients.", fetch);
   }
-  for (const std::string& warning : files.old) {
+  for (const std::string& warning : files.outdated) {
     to.add_warning(warning, "Some clients get a distant region, or the rules of another country.",
                    "Update the file every month, for example with `meridian geo fetch` from a timer.");
   }
@@ -22,19 +22,23 @@ void report_geo_files(const config::GeoInspection& files, const CheckContext& su
     to.add_warning(warning, "These lines of the geofeed have no effect.", "Correct the lines.");
 }
 
-void check_name_server_geo(const config::DnsConfig& dns, const config::GeoInspection& files, Findings& to) {
+void check_name_server_geo(const config::DnsConfig& dns, const config::GeoFileInspection& files,
+                           Findings& to) {
   // A name server that follows a control plane saves the fleet configuration in its data folder.
-  const Result<config::FleetZoneConfig> document =
+  const Result<config::FleetZoneConfig> fleet_config =
       config::load_fleet_zone_config(dns.control ? dns.control->data_folder + "/fleet.yaml" : dns.fleet_file);
-  if (!document) return to.add_inconclusive("cannot read the fleet's regions: " + document.error().context);
-  for (const std::string& warning : config::steering_geo_warnings(document->fleet, dns.geo, files.coverage)) {
+  if (!fleet_config)
+    return to.add_inconclusive("cannot read the fleet's regions: " + fleet_config.error().context);
+  for (const std::string& warning :
+       config::steering_geo_warnings(fleet_config->fleet, dns.geo, files.coverage)) {
     to.add_warning(warning, "Many clients are sent to a distant region.",
                    "Install the data, name them in `geo.databases`, and restart the name server.");
   }
 }
 
-void check_edge_geo(const config::EdgeConfig& edge, const config::GeoInspection& files, Findings& to) {
-  for (const std::string& warning : config::missing_field_warnings(edge.sites, edge.places, files.coverage)) {
+void check_edge_geo(const config::EdgeConfig& edge, const config::GeoFileInspection& files, Findings& to) {
+  for (const std::string& warning :
+       config::missing_geo_field_warnings(edge.sites, edge.places, files.coverage)) {
     to.add_warning(warning, "The rule treats all clients alike.",
                    "Add a file with this field to `geo.databases`.");
   }
@@ -42,12 +46,12 @@ void check_edge_geo(const config::EdgeConfig& edge, const config::GeoInspection&
 
 }  // namespace
 
-void check_geo(const CheckContext& subject, Findings& to) {
+void check_geo_databases(const CheckContext& subject, Findings& to) {
   const config::GeoConfig* const geo = subject.edge  ? &subject.edge->geo
                                        : subject.dns ? &subject.dns->geo
                                                      : nullptr;
   if (geo == nullptr) return;
-  const config::GeoInspection files = config::inspect_geo_files(*geo, system_clock().wall_ms());
+  const config::GeoFileInspection files = config::inspect_geo_files(*geo, system_clock().wall_ms());
   report_geo_files(files, subject, to);
   if (subject.dns && files.errors.empty()) check_name_server_geo(*subject.dns, files, to);
   if (subject.edge) check_edge_geo(*subject.edge, files, to);

@@ -16,7 +16,9 @@ constexpr std::string_view kPrograms[] = {"meridian-edge", "meridian-control", "
 // The kernel truncates /proc/PID/comm to this length.
 constexpr std::size_t kNameBytes = 15;
 
-std::string folder_of(std::string_view process) { return std::string("/proc/").append(process).append("/"); }
+std::string proc_folder(std::string_view process) {
+  return std::string("/proc/").append(process).append("/");
+}
 
 std::string first_line(const std::string& path) {
   std::ifstream file(path);
@@ -40,10 +42,10 @@ std::uint64_t hard_limit(std::string_view line, std::string_view name) {
   return number_in(line).value_or(UINT64_MAX);
 }
 
-bool may_lock_all(std::string_view process) {
+bool has_ipc_lock_capability(std::string_view process) {
   constexpr std::string_view kEffective = "CapEff:";
   constexpr unsigned kIpcLock = 14;  // CAP_IPC_LOCK; see capabilities(7)
-  std::ifstream file(folder_of(process) + "status");
+  std::ifstream file(proc_folder(process) + "status");
   for (std::string line; std::getline(file, line);) {
     if (!line.starts_with(kEffective)) continue;
     const auto all = number_in(std::string_view(line).substr(kEffective.size()), 16);
@@ -52,8 +54,8 @@ bool may_lock_all(std::string_view process) {
   return true;
 }
 
-std::vector<std::string> arguments_of(std::string_view process) {
-  std::ifstream file(folder_of(process) + "cmdline", std::ios::binary);
+std::vector<std::string> read_command_line(std::string_view process) {
+  std::ifstream file(proc_folder(process) + "cmdline", std::ios::binary);
   std::vector<std::string> arguments;
   for (std::string argument; std::getline(file, argument, '\0');) arguments.push_back(argument);
   return arguments;
@@ -73,9 +75,9 @@ std::string config_in(const std::vector<std::string>& arguments) {
 // Finds the process's --config file. Verifies it through /proc/PID/root, because in a container the same path
 // is a different file.
 void find_config(RunningProgram& program) {
-  std::string path = config_in(arguments_of(program.process));
+  std::string path = config_in(read_command_line(program.process));
   if (path.empty()) return;
-  const std::string folder = folder_of(program.process);
+  const std::string folder = proc_folder(program.process);
   std::error_code failed;
   if (path.front() != '/') path = std::filesystem::read_symlink(folder + "cwd", failed).string() + "/" + path;
   if (!failed && is_same_file(folder + "root" + path, path)) {
@@ -86,8 +88,8 @@ void find_config(RunningProgram& program) {
   }
 }
 
-std::optional<std::uint64_t> mappings_of(std::string_view process) {
-  std::ifstream file(folder_of(process) + "maps");
+std::optional<std::uint64_t> count_mappings(std::string_view process) {
+  std::ifstream file(proc_folder(process) + "maps");
   std::uint64_t lines = 0;
   for (std::string line; std::getline(file, line);) ++lines;
   return lines == 0 ? std::nullopt : std::optional(lines);
@@ -95,7 +97,7 @@ std::optional<std::uint64_t> mappings_of(std::string_view process) {
 
 std::optional<bool> is_replaced(std::string_view process) {
   std::error_code failed;
-  const std::string path = std::filesystem::read_symlink(folder_of(process) + "exe", failed).string();
+  const std::string path = std::filesystem::read_symlink(proc_folder(process) + "exe", failed).string();
   return failed ? std::nullopt : std::optional(path.ends_with(" (deleted)"));
 }
 
@@ -111,12 +113,13 @@ bool is_same_file(const std::string& a, const std::string& b) {
 ProcessLimits read_process_limits(std::string_view process) {
   constexpr std::string_view kFiles = "Max open files", kLocked = "Max locked memory";
   ProcessLimits limits;
-  std::ifstream file(folder_of(process) + "limits");
+  std::ifstream file(proc_folder(process) + "limits");
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with(kFiles)) limits.open_files = hard_limit(line, kFiles);
-    if (line.starts_with(kLocked) && !may_lock_all(process)) limits.locked_bytes = hard_limit(line, kLocked);
+    if (line.starts_with(kLocked) && !has_ipc_lock_capability(process))
+      limits.locked_bytes = hard_limit(line, kLocked);
   }
-  limits.memory_bytes = config::available_memory(process);
+  limits.memory_bytes = config::available_memory_bytes(process);
   return limits;
 }
 
@@ -126,7 +129,7 @@ std::vector<RunningProgram> running_programs() {
   for (const auto& entry : std::filesystem::directory_iterator("/proc", failed)) {
     const std::string process = entry.path().filename().string();
     if (!number_in(process)) continue;
-    const std::string name = first_line(folder_of(process) + "comm");
+    const std::string name = first_line(proc_folder(process) + "comm");
     const auto known = std::find_if(std::begin(kPrograms), std::end(kPrograms), [&](std::string_view each) {
       return !name.empty() && each.substr(0, kNameBytes) == name;
     });
@@ -135,7 +138,7 @@ std::vector<RunningProgram> running_programs() {
     program.process = process;
     program.name = *known;
     find_config(program);
-    program.mappings = mappings_of(process);
+    program.mappings = count_mappings(process);
     program.is_replaced = is_replaced(process);
   }
   std::sort(found.begin(), found.end(), [](const RunningProgram& a, const RunningProgram& b) {

@@ -23,13 +23,13 @@ std::string size_text(std::uint64_t bytes) {
 }
 
 // Returns the buffer memory that the cache needs in addition to `cache.ram`.
-std::uint64_t buffers_of(const config::CacheConfig& cache) {
+std::uint64_t cache_buffer_bytes(const config::CacheConfig& cache) {
   return cache.fill_bytes + (cache.ssd ? cache.ssd->buffer_bytes + cache.ssd->read_buffer_bytes : 0);
 }
 
 }  // namespace
 
-void check_open_files(const CheckContext& subject, Findings& to) {
+void check_open_file_limit(const CheckContext& subject, Findings& to) {
   if (!subject.edge || subject.limits.open_files == UINT64_MAX) return;
   const std::uint64_t files = subject.limits.open_files;
   const auto clients =
@@ -48,12 +48,12 @@ void check_open_files(const CheckContext& subject, Findings& to) {
 
 void check_max_map_count(const CheckContext& subject, Findings& to) {
   if (!subject.edge || subject.kernel.max_map_count == UINT64_MAX) return;
-  const std::uint64_t most = subject.kernel.max_map_count;
-  const std::uint64_t bodies = subject.edge->cache.ram_bytes + buffers_of(subject.edge->cache);
-  const std::uint64_t used = subject.program ? subject.program->mappings.value_or(0) : 0;
+  const std::uint64_t limit = subject.kernel.max_map_count;
+  const std::uint64_t bodies = subject.edge->cache.ram_bytes + cache_buffer_bytes(subject.edge->cache);
+  const std::uint64_t used = subject.running_program ? subject.running_program->mappings.value_or(0) : 0;
   const std::uint64_t needed = std::max(used, bodies / kMappedBytes + kOtherMappings);
-  if (needed <= most) return;
-  to.add_error("a process may have " + std::to_string(most) + " memory mappings (vm.max_map_count), and " +
+  if (needed <= limit) return;
+  to.add_error("a process may have " + std::to_string(limit) + " memory mappings (vm.max_map_count), and " +
                    std::string(edge_description(subject)) + " needs about " + std::to_string(needed),
                "At that limit the edge cannot allocate memory, and exits.",
                "Run `sysctl -w vm.max_map_count=65530`, and write the same to a file in /etc/sysctl.d.");
@@ -74,21 +74,21 @@ void check_locked_memory(const CheckContext& subject, Findings& to) {
       "or later.");
 }
 
-void check_memory(const CheckContext& subject, Findings& to) {
-  const std::uint64_t most = subject.limits.memory_bytes;
-  if (!subject.edge || most == UINT64_MAX) return;
+void check_memory_limit(const CheckContext& subject, Findings& to) {
+  const std::uint64_t limit = subject.limits.memory_bytes;
+  if (!subject.edge || limit == UINT64_MAX) return;
   const std::uint64_t ram = subject.edge->cache.ram_bytes;
-  const std::uint64_t buffers = buffers_of(subject.edge->cache);
-  if (ram + buffers <= most) return;
+  const std::uint64_t buffers = cache_buffer_bytes(subject.edge->cache);
+  if (ram + buffers <= limit) return;
   const std::string next =
       "Lower `cache.ram`, or raise the limit: `MemoryMax` of the service, or that of the container.";
-  if (ram > most) {
+  if (ram > limit) {
     to.add_error("`cache.ram` is " + size_text(ram) + ", and " + std::string(edge_description(subject)) +
-                     " may have " + size_text(most) + " of memory",
+                     " may have " + size_text(limit) + " of memory",
                  "The edge makes its cache smaller than configured.", next);
   } else {
     to.add_error("the cache may take " + size_text(ram + buffers) + " with its buffers, and " +
-                     std::string(edge_description(subject)) + " may have " + size_text(most) + " of memory",
+                     std::string(edge_description(subject)) + " may have " + size_text(limit) + " of memory",
                  "When the cache is full, the kernel kills the edge.", next);
   }
 }

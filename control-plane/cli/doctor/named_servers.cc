@@ -26,8 +26,8 @@ std::shared_ptr<TlsClientContext> context(const TlsClientOptions& options) {
 
 // Parses the server part of a URL, ignoring its path. Returns nullopt for an invalid URL, or for https
 // without `tls`.
-std::optional<http::ServerEndpoint> server_of(std::string_view url,
-                                              const std::shared_ptr<TlsClientContext>& tls) {
+std::optional<http::ServerEndpoint> parse_server_endpoint(std::string_view url,
+                                                          const std::shared_ptr<TlsClientContext>& tls) {
   url = http::split_url(url).origin;
   const bool is_tls = url.starts_with("https://");
   if (is_tls && tls == nullptr) return std::nullopt;
@@ -36,7 +36,7 @@ std::optional<http::ServerEndpoint> server_of(std::string_view url,
 }
 
 // Treats a name such as _http._tcp.example.test without a port as a DNS SRV name; see Resolver.
-void use_service_name(std::string_view url, http::ServerEndpoint& server) {
+void apply_srv_name(std::string_view url, http::ServerEndpoint& server) {
   std::string_view host, port;
   const std::string_view authority = http::split_url(url).authority;
   if (!server.host.starts_with('_') || !http::split_authority(authority, host, port) || !port.empty()) return;
@@ -45,16 +45,16 @@ void use_service_name(std::string_view url, http::ServerEndpoint& server) {
 }
 
 // Collects the distinct origins; thousands of sites may share an origin.
-class Origins {
+class OriginCollector {
  public:
-  explicit Origins(std::vector<ConfiguredServer>& to) : to_(to) {}
+  explicit OriginCollector(std::vector<ConfiguredServer>& to) : to_(to) {}
 
   void add(config::SiteConfig site) {
     add_own(site);
     const std::vector<config::RuleConfig> rules = std::move(site.rules);
     site.rules.clear();
     for (const config::RuleConfig& rule : rules) {
-      if (rule.settings->has("origins")) add_own(config::site_with_rules(site, {&rule}));
+      if (rule.settings->has("origins")) add_own(config::apply_rules_to_site(site, {&rule}));
     }
   }
 
@@ -82,9 +82,9 @@ class Origins {
                   const std::shared_ptr<TlsClientContext>& context) {
     ConfiguredServer& added = to_.emplace_back();
     added.name = url;
-    auto server = server_of(url, context);
+    auto server = parse_server_endpoint(url, context);
     if (!server) return;
-    use_service_name(url, *server);
+    apply_srv_name(url, *server);
     if (!tls.server_name.empty()) server->server_name = tls.server_name;
     added.probe.server = *std::move(server);
   }
@@ -110,7 +110,7 @@ class Origins {
 TlsClientOptions control_tls(const config::EdgeConfig& config) {
   TlsClientOptions options;
   options.ca_file = config.control->ca_file;
-  if (!config::joins_cluster(config)) return options;
+  if (!config::is_cluster_member(config)) return options;
   options.ca_pem = read_cluster_ca_pem(config);
   // Before joining, only the join token identifies the CA. Skipping verification is safe: the probe sends no
   // secret, and its response grants nothing.
@@ -118,11 +118,12 @@ TlsClientOptions control_tls(const config::EdgeConfig& config) {
   return options;
 }
 
-void add_urls(ServerRole use, const std::vector<std::string>& urls, const std::string& target,
+void add_urls(ServerRole server_role, const std::vector<std::string>& urls, const std::string& target,
               const TlsClientOptions& options, std::vector<ConfiguredServer>& to) {
   const std::shared_ptr<TlsClientContext> tls = context(options);
   for (const std::string& url : urls) {
-    if (auto server = server_of(url, tls)) to.push_back({use, url, {}, {*std::move(server), target}});
+    if (auto server = parse_server_endpoint(url, tls))
+      to.push_back({server_role, url, {}, {*std::move(server), target}});
   }
 }
 
@@ -146,7 +147,7 @@ std::string read_cluster_ca_pem(const config::EdgeConfig& config) {
 std::vector<ConfiguredServer> configured_servers(const config::EdgeConfig& config) {
   std::vector<ConfiguredServer> servers;
   // Skip the file's origins if the sites come from the control plane.
-  Origins origins(servers);
+  OriginCollector origins(servers);
   for (std::size_t i = 0; i < config.sites.size() && !config::has_control_plane(config); ++i)
     origins.add(config.sites[i]);
   if (config.control)

@@ -16,15 +16,14 @@ constexpr std::size_t kMaxBytes = std::size_t{16} << 20U;
 // Runs the probe of one server, and calls `on_done` once when it has finished.
 class RunningProbe {
  public:
-  RunningProbe(EventLoop& loop, Resolver& resolver, const ServerProbe& question,
-               std::function<void()> on_done)
-      : loop_(loop), resolver_(resolver), question_(question), on_done_(std::move(on_done)) {}
+  RunningProbe(EventLoop& loop, Resolver& resolver, const ServerProbe& probe, std::function<void()> on_done)
+      : loop_(loop), resolver_(resolver), probe_(probe), on_done_(std::move(on_done)) {}
 
   void begin() {
-    if (!question_.target.empty()) return ask();
+    if (!probe_.target.empty()) return send_request();
     // The resolver may call the callback synchronously.
     lookup_ =
-        resolver_.resolve(question_.server.host, question_.server.port,
+        resolver_.resolve(probe_.server.host, probe_.server.port,
                           [this](Result<std::vector<SocketAddress>> found) { connect(std::move(found)); });
   }
   ProbeResponse& answer() { return answer_; }
@@ -32,21 +31,21 @@ class RunningProbe {
  private:
   void connect(Result<std::vector<SocketAddress>> found) {
     if (!found) return end(found.error().context);
-    const http::ServerEndpoint& server = question_.server;
+    const http::ServerEndpoint& server = probe_.server;
     ConnectOptions options;
     options.timeout_ms = kProbeTimeoutMs;
     options.tls = server.tls;
     options.server_name = server.server_name.empty() ? server.host : server.server_name;
-    connection_ = connect_any(loop_, *std::move(found), options, unanswered_,
-                              [this](Result<std::unique_ptr<Stream>> stream) {
-                                end(stream ? std::string() : stream.error().context);
-                              });
+    connection_ = connect_to_any_address(loop_, *std::move(found), options, unanswered_,
+                                         [this](Result<std::unique_ptr<Stream>> stream) {
+                                           end(stream ? std::string() : stream.error().context);
+                                         });
   }
 
-  void ask() {
-    client_ = std::make_unique<http::Client>(loop_, resolver_, question_.server);
+  void send_request() {
+    client_ = std::make_unique<http::Client>(loop_, resolver_, probe_.server);
     http::ClientRequest request;
-    request.target = question_.target;
+    request.target = probe_.target;
     request.timeout_ms = request.idle_timeout_ms = kProbeTimeoutMs;
     http::Client::StreamHandlers handlers;
     handlers.on_head = [this, sent_ms = loop_.clock().wall_ms()](const http::ResponseHead& head) {
@@ -71,7 +70,7 @@ class RunningProbe {
 
   EventLoop& loop_;
   Resolver& resolver_;
-  const ServerProbe& question_;
+  const ServerProbe& probe_;
   const std::function<void()> on_done_;
   ProbeResponse answer_;
   UnresponsiveAddresses unanswered_;
@@ -94,8 +93,8 @@ Result<std::vector<ProbeResponse>> probe_servers(const std::vector<ServerProbe>&
     --running;
     (*loop)->stop();
   };
-  for (const ServerProbe& question : probes)
-    conversations.push_back(std::make_unique<RunningProbe>(**loop, *resolver, question, on_done));
+  for (const ServerProbe& probe : probes)
+    conversations.push_back(std::make_unique<RunningProbe>(**loop, *resolver, probe, on_done));
   while (begun < probes.size() || running > 0) {
     while (begun < probes.size() && running < kMaxAtOnce) {
       ++running;

@@ -5,12 +5,13 @@
 namespace meridian::doctor {
 
 void check_pending_restart(const CheckContext& subject, Findings& to) {
-  if (!subject.program) return;
+  if (!subject.running_program) return;
   const std::string unit = systemd_unit_name(subject);
-  if (!subject.program->is_replaced) to.add_inconclusive("only root can see which program runs as " + unit);
-  if (subject.program->is_replaced.value_or(false))
+  if (!subject.running_program->is_replaced)
+    to.add_inconclusive("only root can see which program runs as " + unit);
+  if (subject.running_program->is_replaced.value_or(false))
     to.add_warning("the file of the program has been replaced, and the old program still runs (process " +
-                       subject.program->process + ")",
+                       subject.running_program->process + ")",
                    "The fixes of the newer release are not in effect yet.",
                    "Run `systemctl restart " + unit + "` at a quiet time" +
                        (subject.edge ? ", or send the edge SIGUSR2: then no request is lost." : "."));
@@ -18,7 +19,7 @@ void check_pending_restart(const CheckContext& subject, Findings& to) {
   if (!subject.status)
     return to.add_inconclusive("cannot ask the edge which changes need a restart: " + subject.status_error);
   // The format is "1a2b+7": the local file's version, then the fleet configuration's version.
-  const std::string version = json_text_at(*subject.status, "config");
+  const std::string version = json_member_text(*subject.status, "config");
   if (version.substr(0, version.find('+')) != subject.edge->version)
     to.add_warning("the file was changed after the running edge had read it",
                    "The edge still uses the previous configuration.",

@@ -25,15 +25,16 @@ std::string server_error(const ConfiguredServer& server) {
 }
 
 // Reports the unusable servers of one kind. An origin is a fallback only for the sites that use it.
-void report_unusable(const CheckContext& subject, ServerRole use, const ServerMessages& words, Findings& to) {
+void report_unusable(const CheckContext& subject, ServerRole server_role, const ServerMessages& words,
+                     Findings& to) {
   std::set<std::string> served = {};  // sites with a working origin; contains "" if a non-origin server works
   for (const ConfiguredServer& server : subject.servers) {
-    if (server.role != use || !server_error(server).empty()) continue;
+    if (server.role != server_role || !server_error(server).empty()) continue;
     served.insert(server.sites.begin(), server.sites.end());
     if (server.sites.empty()) served.insert("");
   }
   for (const ConfiguredServer& server : subject.servers) {
-    const std::string trouble = server.role == use ? server_error(server) : std::string();
+    const std::string trouble = server.role == server_role ? server_error(server) : std::string();
     if (trouble.empty()) continue;
     const bool has_others = server.sites.empty()
                                 ? served.contains("")
@@ -94,7 +95,7 @@ void check_etcd(const CheckContext& subject, Findings& to) {
                   to);
 }
 
-void check_clock(const CheckContext& subject, Findings& to) {
+void check_clock_skew(const CheckContext& subject, Findings& to) {
   std::vector<ClockReading> clocks = {{"this machine", {0, 0}}};
   for (const ConfiguredServer& server : subject.servers) {
     if (server.role == ServerRole::kControl && server.response.clock_offset)

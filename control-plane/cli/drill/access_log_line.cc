@@ -35,17 +35,17 @@ Result<std::optional<LoggedRequest>> parse_log_line(std::string_view line) {
   const bool was_unreadable = !fields.has("method") && fields.has("detail");
   if (was_unreadable || fields.has("peer")) return skipped;
   LoggedRequest request;
-  request.method = fields.text("method", 1, kMaxLoggedTextBytes);
+  request.method = fields.read_string("method", 1, kMaxLoggedTextBytes);
   if (fields.ok() && request.method != "GET" && request.method != "HEAD") return skipped;
-  request.host = host_in_authority(fields.text("host", 0, kMaxLoggedTextBytes));
-  request.site = fields.text_or("site", "", kMaxLoggedTextBytes);
-  request.path = fields.text("path", 1, kMaxLoggedTextBytes);
-  request.client =
-      SocketAddress::from_ip(fields.text_or("client", "", kMaxLoggedTextBytes), 0).value_or(SocketAddress());
-  request.status = static_cast<int>(fields.number_or("status", 0, 999));
-  request.bytes = fields.number_or("bytes", 0);
-  request.weight = std::max<std::uint64_t>(fields.number_or("weight", 1, UINT32_MAX), 1);
-  const std::string cache = fields.text_or("cache", "", kMaxLoggedTextBytes);
+  request.host = host_in_authority(fields.read_string("host", 0, kMaxLoggedTextBytes));
+  request.site = fields.read_string_or("site", "", kMaxLoggedTextBytes);
+  request.path = fields.read_string("path", 1, kMaxLoggedTextBytes);
+  request.client = SocketAddress::from_ip(fields.read_string_or("client", "", kMaxLoggedTextBytes), 0)
+                       .value_or(SocketAddress());
+  request.status = static_cast<int>(fields.read_number_or("status", 0, 999));
+  request.bytes = fields.read_number_or("bytes", 0);
+  request.weight = std::max<std::uint64_t>(fields.read_number_or("weight", 1, UINT32_MAX), 1);
+  const std::string cache = fields.read_string_or("cache", "", kMaxLoggedTextBytes);
   request.is_cacheable = cache != "pass" && cache != "hit-for-miss";
   if (fields.ok() && !is_visible_text(request.host))
     fields.report_invalid("host", "must be without spaces and control characters");

@@ -8,8 +8,8 @@
 namespace meridian::drill {
 namespace {
 
-using config::DrillBudget;
 using config::DrillLimits;
+using config::FailureDrillBudget;
 
 // The clients to which one section of the budget applies.
 struct Group {
@@ -20,9 +20,9 @@ struct Group {
 
 // Groups the clients by the most specific budget section that sets this limit.
 template <class Value>
-std::vector<Group> groups_of(const DrillBudget& budget, const DrillAnalyzer& accounts,
-                             std::optional<Value> DrillLimits::*limit) {
-  const std::size_t clients = accounts.record().clients.size();
+std::vector<Group> group_clients_by_limit(const FailureDrillBudget& budget, const DrillAnalyzer& analyzer,
+                                          std::optional<Value> DrillLimits::*limit) {
+  const std::size_t clients = analyzer.record().clients.size();
   const DrillLimits* const of_kinds[] = {&budget.of_new, &budget.of_kept, &budget.of_old};
   std::vector<Group> groups = {{"", &budget, std::vector<bool>(clients)}};
   for (const ClientKind kind : kClientKinds) {
@@ -31,8 +31,8 @@ std::vector<Group> groups_of(const DrillBudget& budget, const DrillAnalyzer& acc
   }
   groups.push_back({"bystanders.", &budget.of_bystanders, std::vector<bool>(clients)});
   for (std::size_t client = 0; client < clients; ++client) {
-    const auto kind = static_cast<std::size_t>(accounts.record().clients[client].kind);
-    const bool is_bystander = !accounts.is_affected(client);
+    const auto kind = static_cast<std::size_t>(analyzer.record().clients[client].kind);
+    const bool is_bystander = !analyzer.was_served_by_faulty_region(client);
     const std::size_t at = is_bystander && (budget.of_bystanders.*limit) ? groups.size() - 1
                            : (of_kinds[kind]->*limit)                    ? kind + 1
                                                                          : 0;
@@ -44,16 +44,16 @@ std::vector<Group> groups_of(const DrillBudget& budget, const DrillAnalyzer& acc
   return groups;
 }
 
-ImpactStats figures_of(const DrillAnalyzer& accounts, const Group& group) {
-  return accounts.impact_stats([&](std::size_t client) { return group.has[client]; });
+ImpactStats group_impact(const DrillAnalyzer& analyzer, const Group& group) {
+  return analyzer.impact_stats([&](std::size_t client) { return group.has[client]; });
 }
 
-std::string percent(double share) { return format_rounded(share * 100) + " %"; }
+std::string percent(double share) { return format_two_significant_digits(share * 100) + " %"; }
 
-BudgetCheck check_blackout(const DrillAnalyzer& accounts, const Group& group) {
+BudgetCheck check_blackout(const DrillAnalyzer& analyzer, const Group& group) {
   const std::int64_t allowed_us = *group.limits->blackout_ms * 1000;
-  const std::int64_t interval_us = accounts.record().interval_us;
-  const std::int64_t found_us = figures_of(accounts, group).blackout_us;
+  const std::int64_t interval_us = analyzer.record().interval_us;
+  const std::int64_t found_us = group_impact(analyzer, group).blackout_us;
   std::string found = format_measured_time(found_us, interval_us);
   // Rounding must not hide that the limit is exceeded.
   if (found_us > allowed_us && found == format_duration_us(allowed_us)) found.insert(0, "more than ");
@@ -63,31 +63,31 @@ BudgetCheck check_blackout(const DrillAnalyzer& accounts, const Group& group) {
   return finding;
 }
 
-BudgetCheck check_error_rate(const DrillAnalyzer& accounts, const Group& group, std::int64_t min_us) {
-  const ImpactStats figures = figures_of(accounts, group);
+BudgetCheck check_error_rate(const DrillAnalyzer& analyzer, const Group& group, std::int64_t min_us) {
+  const ImpactStats figures = group_impact(analyzer, group);
   const double allowed = *group.limits->errors;
-  const auto least = figures.clients * static_cast<std::uint64_t>(min_us / accounts.record().interval_us);
+  const auto least = figures.clients * static_cast<std::uint64_t>(min_us / analyzer.record().interval_us);
   const std::uint64_t requests = std::max<std::uint64_t>({figures.requests, least, 1});
-  const double share = static_cast<double>(figures.failed()) / static_cast<double>(requests);
+  const double share = static_cast<double>(figures.failed_requests()) / static_cast<double>(requests);
   std::string found = figures.failure_rate_text();
   if (share > allowed && found == percent(allowed)) found.insert(0, "more than ");
-  BudgetCheck finding{group.prefix + "errors", found + " of " +
-                                                   pluralize(figures.rate_denominator(), "request") +
-                                                   " failed, allowed: " + percent(allowed)};
+  BudgetCheck finding{group.prefix + "errors",
+                      found + " of " + format_count_with_noun(figures.failure_rate_denominator(), "request") +
+                          " failed, allowed: " + percent(allowed)};
   finding.is_exceeded = share > allowed;
   // Rule of three: with no failures, proof needs at least 3 / `allowed` requests. See format_share().
-  finding.is_unproven = figures.failed() == 0 && 3 > allowed * static_cast<double>(figures.sent);
+  finding.is_unproven = figures.failed_requests() == 0 && 3 > allowed * static_cast<double>(figures.sent);
   return finding;
 }
 
 // Checks the p99 latency limit at the location where latency has grown most.
-BudgetCheck check_p99(const DrillAnalyzer& accounts, const Group& group) {
-  const std::vector<Client>& clients = accounts.record().clients;
+BudgetCheck check_p99(const DrillAnalyzer& analyzer, const Group& group) {
+  const std::vector<SimulatedClient>& clients = analyzer.record().clients;
   std::size_t places = 0;
-  for (const Client& client : clients) places = std::max(places, client.place + 1);
+  for (const SimulatedClient& client : clients) places = std::max(places, client.place + 1);
   std::optional<double> worst;
   for (std::size_t place = 0; place < places; ++place) {
-    const ImpactStats figures = accounts.impact_stats(
+    const ImpactStats figures = analyzer.impact_stats(
         [&](std::size_t client) { return group.has[client] && clients[client].place == place; });
     const std::optional<std::int64_t> before_us = figures.latency[0].p99_us;
     for (const std::size_t phase : {1U, 2U}) {
@@ -102,36 +102,36 @@ BudgetCheck check_p99(const DrillAnalyzer& accounts, const Group& group) {
   BudgetCheck finding{group.prefix + "p99", ""};
   finding.is_exceeded = worst && *worst > allowed;
   finding.is_unproven = !worst;
-  finding.found = worst ? "the 99th percentile was " + format_factor(worst) +
-                              " as high as before, allowed: " + format_factor(allowed)
-                        : "too few answers for a 99th percentile, allowed: " + format_factor(allowed);
+  finding.result_text = worst ? "the 99th percentile was " + format_factor(worst) +
+                                    " as high as before, allowed: " + format_factor(allowed)
+                              : "too few answers for a 99th percentile, allowed: " + format_factor(allowed);
   return finding;
 }
 
-BudgetCheck check_needless_moves(const DrillAnalyzer& accounts, const Group& group) {
-  const ImpactStats figures = figures_of(accounts, group);
+BudgetCheck check_needless_moves(const DrillAnalyzer& analyzer, const Group& group) {
+  const ImpactStats figures = group_impact(analyzer, group);
   const std::uint64_t allowed = *group.limits->moved_without_need;
   return {group.prefix + "moved_without_need",
-          pluralize(figures.moved_without_need, "client") +
+          format_count_with_noun(figures.moved_without_need, "client") +
               " moved needlessly, allowed: " + format_count(allowed),
           figures.moved_without_need > allowed};
 }
 
 }  // namespace
 
-std::vector<BudgetCheck> check_budget(const DrillBudget& budget, const DrillAnalyzer& accounts,
+std::vector<BudgetCheck> check_budget(const FailureDrillBudget& budget, const DrillAnalyzer& analyzer,
                                       std::int64_t min_us) {
   std::vector<BudgetCheck> findings;
-  for (const Group& group : groups_of(budget, accounts, &DrillLimits::blackout_ms))
-    findings.push_back(check_blackout(accounts, group));
-  for (const Group& group : groups_of(budget, accounts, &DrillLimits::errors))
-    findings.push_back(check_error_rate(accounts, group, min_us));
-  for (const Group& group : groups_of(budget, accounts, &DrillLimits::p99))
-    findings.push_back(check_p99(accounts, group));
-  for (const Group& group : groups_of(budget, accounts, &DrillLimits::moved_without_need))
-    findings.push_back(check_needless_moves(accounts, group));
+  for (const Group& group : group_clients_by_limit(budget, analyzer, &DrillLimits::blackout_ms))
+    findings.push_back(check_blackout(analyzer, group));
+  for (const Group& group : group_clients_by_limit(budget, analyzer, &DrillLimits::errors))
+    findings.push_back(check_error_rate(analyzer, group, min_us));
+  for (const Group& group : group_clients_by_limit(budget, analyzer, &DrillLimits::p99))
+    findings.push_back(check_p99(analyzer, group));
+  for (const Group& group : group_clients_by_limit(budget, analyzer, &DrillLimits::moved_without_need))
+    findings.push_back(check_needless_moves(analyzer, group));
   if (budget.origin_requests) {
-    const std::optional<double> found = accounts.cache_effectiveness().origin_factor;
+    const std::optional<double> found = analyzer.cache_effectiveness().origin_factor;
     const std::string allowed = ", allowed: " + format_factor(budget.origin_requests);
     findings.push_back(
         {"origin_requests",

@@ -10,8 +10,8 @@ namespace meridian::drill {
 
 // The result of comparing a drill's measurement with one limit of its budget.
 struct BudgetCheck {
-  std::string limit;  // key in the budget file, such as "errors" or "bystanders.blackout"
-  std::string found;  // result text, such as "2.1 % of 5,400 requests failed, allowed: 0.1 %"
+  std::string limit_key;    // key in the budget file, such as "errors" or "bystanders.blackout"
+  std::string result_text;  // result text, such as "2.1 % of 5,400 requests failed, allowed: 0.1 %"
   bool is_exceeded = false;
   // True if the limit was not exceeded, but there were too few requests to prove that it holds.
   bool is_unproven = false;
@@ -20,7 +20,7 @@ struct BudgetCheck {
 // Compares a drill's impact on clients with the budget. Each client gets the most specific limit: for
 // bystanders (clients outside the faulty region), for its kind, or for all. During a drill, the error rate's
 // denominator is at least the number of requests sent in `min_us`.
-std::vector<BudgetCheck> check_budget(const config::DrillBudget& budget, const DrillAnalyzer& accounts,
+std::vector<BudgetCheck> check_budget(const config::FailureDrillBudget& budget, const DrillAnalyzer& analyzer,
                                       std::int64_t min_us = 0);
 
 }  // namespace meridian::drill

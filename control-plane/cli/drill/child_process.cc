@@ -9,7 +9,7 @@
 
 namespace meridian::drill {
 
-Result<pid_t> spawn(std::vector<std::string> command, int input, int output, int errors) {
+Result<pid_t> spawn_process(std::vector<std::string> command, int input, int output, int errors) {
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
   if (input >= 0) ::posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);

@@ -12,7 +12,8 @@ namespace meridian::drill {
 
 // Starts a program with these descriptors as its standard streams; -1 inherits the stream. The child gets a
 // process group of its own, so that Ctrl-C reaches only this program.
-[[nodiscard]] Result<pid_t> spawn(std::vector<std::string> command, int input, int output, int errors);
+[[nodiscard]] Result<pid_t> spawn_process(std::vector<std::string> command, int input, int output,
+                                          int errors);
 
 // An in-memory file that collects the output of a child process.
 class CapturedOutput {
@@ -23,7 +24,7 @@ class CapturedOutput {
   std::string text() const;
 
  private:
-  const Descriptor file_;
+  const OwnedDescriptor file_;
 };
 
 }  // namespace meridian::drill

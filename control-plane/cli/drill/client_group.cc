@@ -10,7 +10,7 @@
 namespace meridian::drill {
 namespace {
 
-RequestOutcome end_of_status(int status, const RequestTarget& target) {
+RequestOutcome outcome_for_status(int status, const RequestTarget& target) {
   const std::vector<int>& expected = target.expected_statuses;
   if (std::find(expected.begin(), expected.end(), status) != expected.end()) return RequestOutcome::kGood;
   return status >= 500   ? RequestOutcome::kServerError
@@ -18,7 +18,7 @@ RequestOutcome end_of_status(int status, const RequestTarget& target) {
                          : RequestOutcome::kGood;
 }
 
-RequestOutcome end_of_error(ErrorCode code) {
+RequestOutcome outcome_for_error(ErrorCode code) {
   switch (code) {
     case ErrorCode::kUnresolved:
       return RequestOutcome::kNoAddress;
@@ -38,10 +38,10 @@ RequestOutcome end_of_error(ErrorCode code) {
 class ClientGroup::Connection final : private Resolver {
  public:
   // `members` are indexes into ClientGroup::members_. `turn` selects the first address to connect to.
-  Connection(ClientGroup& caller, ConnectionGroup& lane, std::size_t site, std::vector<std::size_t> members,
-             std::uint64_t turn)
+  Connection(ClientGroup& caller, ConnectionGroup& siblings, std::size_t site,
+             std::vector<std::size_t> members, std::uint64_t turn)
       : caller_(caller),
-        lane_(lane),
+        siblings_(siblings),
         site_(site),
         members_(std::move(members)),
         turn_(turn),
@@ -81,13 +81,13 @@ class ClientGroup::Connection final : private Resolver {
     const auto others = std::stable_partition(members_.begin(), members_.end(),
                                               [&](std::size_t index) { return answer_of(index) == answer; });
     if (others != members_.end()) {
-      Connection& split =
-          lane_.emplace_back(caller_, lane_, site_, std::vector<std::size_t>(others, members_.end()), turn_);
+      Connection& split = siblings_.emplace_back(caller_, siblings_, site_,
+                                                 std::vector<std::size_t>(others, members_.end()), turn_);
       members_.erase(others, members_.end());
       split.waiting_ = waiting_;
       split.begin_next();
     }
-    route_ = select_connect_targets(answer, turn_++, *caller_.load_.world, caller_.load_.region, port);
+    route_ = select_connect_targets(answer, turn_++, *caller_.load_.topology, caller_.load_.region, port);
     if (route_.addresses.empty()) {
       done(fail(ErrorCode::kUnresolved, ErrorSource::kOperator, host + " has no address"));
     } else {
@@ -118,17 +118,18 @@ class ClientGroup::Connection final : private Resolver {
     request.timeout_ms = request.idle_timeout_ms = left_ms;
     status_ = 0;
     http::Client::StreamHandlers handlers;
-    handlers.on_head = [this](const http::ResponseHead& head) { take(head); };
+    handlers.on_head = [this](const http::ResponseHead& head) { on_response_head(head); };
     handlers.on_bytes = [](std::string_view) {};
     handlers.on_end = [this](const Result<void>& result) { end(result); };
     running_ = client_.send_streaming(std::move(request), std::move(handlers));
   }
 
-  void take(const http::ResponseHead& head) {
+  void on_response_head(const http::ResponseHead& head) {
     status_ = head.status;
     std::string scratch;
-    const ParsedCacheStatus answer = read_cache_status(head.fields.combined_value("Cache-Status", scratch));
-    const DrillTopology& world = *caller_.load_.world;
+    const ParsedCacheStatus answer =
+        parse_cache_status_header(head.fields.combined_value("Cache-Status", scratch));
+    const DrillTopology& world = *caller_.load_.topology;
     if (const auto region = world.region_of_edge(answer.edge)) {
       sample_.served_by = static_cast<std::uint16_t>(*region);
     } else if (route_.is_single_region) {
@@ -144,7 +145,8 @@ class ClientGroup::Connection final : private Resolver {
     if (has_no_answer && std::exchange(may_repeat_, false)) {
       begin();
     } else {
-      finish(result ? end_of_status(status_, *waiting_.front().target) : end_of_error(result.error().code));
+      finish(result ? outcome_for_status(status_, *waiting_.front().target)
+                    : outcome_for_error(result.error().code));
     }
     begin_next();
   }
@@ -164,7 +166,7 @@ class ClientGroup::Connection final : private Resolver {
   }
 
   ClientGroup& caller_;
-  ConnectionGroup& lane_;
+  ConnectionGroup& siblings_;
   const std::size_t site_;
   std::vector<std::size_t> members_;
   std::uint64_t turn_;
@@ -178,7 +180,7 @@ class ClientGroup::Connection final : private Resolver {
 };
 
 ClientGroup::ClientGroup(EventLoop& loop, const TrafficSettings& load,
-                         std::vector<const DnsAnswerHistory*> histories, Done done)
+                         std::vector<const DnsAnswerHistory*> histories, SampleCallback done)
     : loop_(loop),
       load_(load),
       histories_(std::move(histories)),
@@ -189,7 +191,7 @@ ClientGroup::~ClientGroup() = default;
 
 std::int64_t ClientGroup::now_us() const { return (loop_.clock().mono_ns() - load_.began_ns) / 1000; }
 
-void ClientGroup::add_client(std::uint32_t number, const Client& client) {
+void ClientGroup::add_client(std::uint32_t number, const SimulatedClient& client) {
   members_.push_back({number, client, std::vector<std::size_t>(histories_.size())});
 }
 
@@ -198,28 +200,28 @@ void ClientGroup::send_request(std::uint64_t number, std::int64_t planned_us) {
   const RequestTarget& target = targets[number % targets.size()];
   const auto slots = static_cast<std::uint64_t>((kSecondUs + load_.interval_us - 1) / load_.interval_us);
   const std::uint64_t slot = kind() == ClientKind::kKeepAlive ? number % slots : number;
-  ConnectionGroup& lane = groups_[{target.site, slot}];
-  if (lane.empty()) {
+  ConnectionGroup& siblings = groups_[{target.site, slot}];
+  if (siblings.empty()) {
     std::vector<std::size_t> all(members_.size());
     std::iota(all.begin(), all.end(), std::size_t{0});
-    lane.emplace_back(*this, lane, target.site, std::move(all), slot);
+    siblings.emplace_back(*this, siblings, target.site, std::move(all), slot);
   }
-  for (auto each = lane.begin(); each != lane.end(); ++each) {
-    for (auto other = std::next(each); other != lane.end();)
-      other = each->absorb(*other) ? lane.erase(other) : std::next(other);
+  for (auto each = siblings.begin(); each != siblings.end(); ++each) {
+    for (auto other = std::next(each); other != siblings.end();)
+      other = each->absorb(*other) ? siblings.erase(other) : std::next(other);
     each->call(target, planned_us);
   }
 }
 
 void ClientGroup::remove_idle_connections() {
-  std::erase_if(groups_, [](const auto& lane) {
-    return std::all_of(lane.second.begin(), lane.second.end(), std::mem_fn(&Connection::is_idle));
+  std::erase_if(groups_, [](const auto& siblings) {
+    return std::all_of(siblings.second.begin(), siblings.second.end(), std::mem_fn(&Connection::is_idle));
   });
 }
 
 bool ClientGroup::is_idle() const {
-  return std::all_of(groups_.begin(), groups_.end(), [](const auto& lane) {
-    return std::all_of(lane.second.begin(), lane.second.end(), std::mem_fn(&Connection::is_idle));
+  return std::all_of(groups_.begin(), groups_.end(), [](const auto& siblings) {
+    return std::all_of(siblings.second.begin(), siblings.second.end(), std::mem_fn(&Connection::is_idle));
   });
 }
 

@@ -18,7 +18,7 @@ namespace meridian::drill {
 
 // The traffic settings shared by all clients of a drill. Must outlive the clients.
 struct TrafficSettings {
-  const DrillTopology* world = nullptr;
+  const DrillTopology* topology = nullptr;
   std::size_t region = 0;                     // index of the region with the fault
   std::vector<http::ServerEndpoint> servers;  // one server per site, addressed by its DNS name
   // The request targets for each client location, used round-robin.
@@ -35,17 +35,17 @@ struct TrafficSettings {
 // earlier ones take (open loop). Used only on its event loop's thread.
 class ClientGroup {
  public:
-  using Done = std::function<void(const RequestSample&)>;
+  using SampleCallback = std::function<void(const RequestSample&)>;
   // `histories` has one DNS history per entry of TrafficSettings::servers; they must outlive this object.
   ClientGroup(EventLoop& loop, const TrafficSettings& load, std::vector<const DnsAnswerHistory*> histories,
-              Done done);
+              SampleCallback done);
   ~ClientGroup();
   ClientGroup(const ClientGroup&) = delete;
   ClientGroup& operator=(const ClientGroup&) = delete;
 
   // Adds a client; must precede send_request(). All clients must have the same place and kind. `number`
   // becomes RequestSample::client.
-  void add_client(std::uint32_t number, const Client& client);
+  void add_client(std::uint32_t number, const SimulatedClient& client);
   // Starts the request with the zero-based index `number`. Every DNS history must be non-empty.
   void send_request(std::uint64_t number, std::int64_t planned_us);
   bool is_idle() const;
@@ -54,7 +54,7 @@ class ClientGroup {
   class Connection;
   struct Member {
     std::uint32_t number;
-    Client client;
+    SimulatedClient client;
     std::vector<std::size_t> cursors;  // this client's cursor in each DNS history
   };
   // The connections for one sequence of requests. Each client uses exactly one of them.
@@ -67,7 +67,7 @@ class ClientGroup {
   EventLoop& loop_;
   const TrafficSettings& load_;
   const std::vector<const DnsAnswerHistory*> histories_;
-  const Done done_;
+  const SampleCallback done_;
   std::vector<Member> members_;
   // Connection groups by site and slot. Keep-alive clients have enough slots to allow one second per
   // response; other clients have one slot per request in flight.

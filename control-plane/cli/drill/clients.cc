@@ -4,11 +4,11 @@
 
 namespace meridian::drill {
 
-std::vector<Client> make_drill_clients(const DrillTopology& world) {
-  std::vector<Client> clients;
-  const bool has_phases = !world.name_servers.empty();
-  for (std::size_t at = 0; at < world.places.size(); ++at) {
-    const ClientLocation& place = world.places[at];
+std::vector<SimulatedClient> make_drill_clients(const DrillTopology& topology) {
+  std::vector<SimulatedClient> clients;
+  const bool has_phases = !topology.name_servers.empty();
+  for (std::size_t at = 0; at < topology.places.size(); ++at) {
+    const ClientLocation& place = topology.places[at];
     const auto add = [&](ClientKind kind, const ClientResolver& resolver) {
       const std::int64_t min_ttl_ms = has_phases ? resolver.min_ttl_ms : 0;
       for (const bool is_ipv6 : {false, true}) {

@@ -14,6 +14,6 @@ inline constexpr std::array kCachePhases = {0.0, 0.25, 0.5, 0.75, 1.0};
 // Returns the simulated clients of a drill, ordered by place, kind and resolver. Each place has
 // new-connection clients for every resolver, and the other kinds for one resolver. Each exists per address
 // family and, if the name servers are known, per cache phase.
-std::vector<Client> make_drill_clients(const DrillTopology& world);
+std::vector<SimulatedClient> make_drill_clients(const DrillTopology& topology);
 
 }  // namespace meridian::drill

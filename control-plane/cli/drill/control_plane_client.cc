@@ -38,7 +38,8 @@ bool is_last_part(const wire::Json& map) {
 
 }  // namespace
 
-std::vector<TimelineEvent> events_from_log(const std::vector<wire::Json>& entries, std::int64_t began_ms) {
+std::vector<TimelineEvent> timeline_events_from_log(const std::vector<wire::Json>& entries,
+                                                    std::int64_t began_ms) {
   std::vector<TimelineEvent> events;
   std::set<std::string> draining_now;
   for (const wire::Json& entry : entries) {
@@ -55,8 +56,8 @@ std::vector<TimelineEvent> events_from_log(const std::vector<wire::Json>& entrie
       const bool begins = draining != nullptr && draining->as_bool();
       const std::string region = json_field_text(payload, "region");
       // Ignore renewals of a drain that is already active.
-      const bool is_news = begins ? draining_now.insert(region).second : draining_now.erase(region) > 0;
-      if (is_news) events.push_back({at_us, "drain", region + (begins ? kDrains : " serves again")});
+      const bool has_changed = begins ? draining_now.insert(region).second : draining_now.erase(region) > 0;
+      if (has_changed) events.push_back({at_us, "drain", region + (begins ? kDrains : " serves again")});
     }
     if (kind == "leader")
       events.push_back({at_us, "leader", json_field_text(&entry, "node") + " leads the control plane"});
@@ -74,11 +75,11 @@ void correct_clock_skew(std::vector<TimelineEvent>& events, const std::string& r
   for (TimelineEvent& event : events) event.at_us -= ahead_us;
 }
 
-Result<std::vector<TimelineEvent>> ControlPlaneClient::events_since(const ThreadState& line) {
+Result<std::vector<TimelineEvent>> ControlPlaneClient::fetch_new_log_events(const ThreadState& thread_state) {
   std::vector<wire::Json> entries;
-  std::string from = line.after;
+  std::string from = thread_state.start_seq;
   for (bool has_more = true; has_more;) {
-    const Result<wire::Json> page = line.ask("GET", "/v1/log?after=" + from, "");
+    const Result<wire::Json> page = thread_state.call_api("GET", "/v1/log?after=" + from, "");
     if (!page) return Failure(page.error());
     const wire::Json* const found = page->find("entries");
     const wire::Json* const more = page->find("more");
@@ -87,16 +88,16 @@ Result<std::vector<TimelineEvent>> ControlPlaneClient::events_since(const Thread
     from = json_field_text(&*page, "next");
     has_more = more != nullptr && more->as_bool() && !from.empty();
   }
-  return events_from_log(entries, line.began_ms);
+  return timeline_events_from_log(entries, thread_state.began_ms);
 }
 
 ControlPlaneClient::ControlPlaneClient(EventLoop& loop, const std::string& network, const std::string& login,
                                        ApiClientFactory open, std::int64_t began_ms)
     : thread_(loop) {
-  const auto connect = [line = state_, network, login, open = std::move(open), began_ms] {
-    line->began_ms = began_ms;
+  const auto connect = [thread_state = state_, network, login, open = std::move(open), began_ms] {
+    thread_state->began_ms = began_ms;
     const auto give_up = [&](const Error& error) {
-      line->ask = [error](const std::string&, const std::string&, const std::string&) {
+      thread_state->call_api = [error](const std::string&, const std::string&, const std::string&) {
         return Result<wire::Json>(Failure(error));
       };
       return true;
@@ -105,17 +106,18 @@ ControlPlaneClient::ControlPlaneClient(EventLoop& loop, const std::string& netwo
       return give_up(entered.error());
     Result<ApiRequestFn> opened = open(login);
     if (!opened) return give_up(opened.error());
-    line->ask = *std::move(opened);
-    const Result<wire::Json> state = line->ask("GET", "/v1/state", "");
+    thread_state->call_api = *std::move(opened);
+    const Result<wire::Json> state = thread_state->call_api("GET", "/v1/state", "");
     if (!state) return give_up(state.error());
-    line->after = json_field_text(&*state, "seq");
+    thread_state->start_seq = json_field_text(&*state, "seq");
     return true;
   };
   thread_.submit_job(connect, [](bool) {});
 }
 
-void ControlPlaneClient::read_events(std::function<void(Result<std::vector<TimelineEvent>>)> done) {
-  thread_.submit_job([line = state_] { return events_since(*line); }, std::move(done));
+void ControlPlaneClient::fetch_timeline_events(std::function<void(Result<std::vector<TimelineEvent>>)> done) {
+  thread_.submit_job([thread_state = state_] { return fetch_new_log_events(*thread_state); },
+                     std::move(done));
 }
 
 }  // namespace meridian::drill

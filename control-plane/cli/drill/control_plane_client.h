@@ -16,7 +16,8 @@ namespace meridian::drill {
 
 // Converts control plane log entries into timeline events: region verdicts, drains and steering maps. Times
 // are relative to `began_ms`, on the clock of the node that wrote each entry.
-std::vector<TimelineEvent> events_from_log(const std::vector<wire::Json>& entries, std::int64_t began_ms);
+std::vector<TimelineEvent> timeline_events_from_log(const std::vector<wire::Json>& entries,
+                                                    std::int64_t began_ms);
 // Corrects the events for clock skew, by aligning the start of the drain of `region` with the local time at
 // which it was requested.
 void correct_clock_skew(std::vector<TimelineEvent>& events, const std::string& region,
@@ -34,19 +35,21 @@ class ControlPlaneClient {
   // result on the event loop.
   template <class Work, class Done>
   void run_async(Work work, Done done) {
-    thread_.submit_job([line = state_, work = std::move(work)] { return work(line->ask); }, std::move(done));
+    thread_.submit_job(
+        [thread_state = state_, work = std::move(work)] { return work(thread_state->call_api); },
+        std::move(done));
   }
   // Reads the events that were logged since this object was created.
-  void read_events(std::function<void(Result<std::vector<TimelineEvent>>)> done);
+  void fetch_timeline_events(std::function<void(Result<std::vector<TimelineEvent>>)> done);
 
  private:
   // State used only on the worker thread.
   struct ThreadState {
-    ApiRequestFn ask;
-    std::string after;  // newest log entry when the drill began
+    ApiRequestFn call_api;
+    std::string start_seq;  // newest log entry when the drill began
     std::int64_t began_ms = 0;
   };
-  static Result<std::vector<TimelineEvent>> events_since(const ThreadState& line);
+  static Result<std::vector<TimelineEvent>> fetch_new_log_events(const ThreadState& thread_state);
 
   const std::shared_ptr<ThreadState> state_ = std::make_shared<ThreadState>();
   BlockingThread thread_;

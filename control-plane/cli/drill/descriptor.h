@@ -6,12 +6,12 @@ namespace meridian::drill {
 
 // Owns a file descriptor and closes it on destruction. As a member, declare it before the watch on that
 // descriptor.
-class Descriptor {
+class OwnedDescriptor {
  public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  ~Descriptor() { ::close(fd_); }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
+  explicit OwnedDescriptor(int fd) : fd_(fd) {}
+  ~OwnedDescriptor() { ::close(fd_); }
+  OwnedDescriptor(const OwnedDescriptor&) = delete;
+  OwnedDescriptor& operator=(const OwnedDescriptor&) = delete;
   int get() const { return fd_; }
 
  private:

@@ -22,7 +22,7 @@ class CauseFinder {
     for (const std::optional<FailureCause>& flaw : {shield(), origins(), serving_regions(), name_servers()}) {
       if (flaw) found.push_back(*flaw);
     }
-    if (found.empty() && evidence_.hurt_us > 0) {
+    if (found.empty() && evidence_.last_failure_us > 0) {
       if (evidence_.false_recoveries > 0)
         found.push_back(unstable_verdict());
       else
@@ -33,7 +33,7 @@ class CauseFinder {
       shortage->is_flaw = false;  // `drill all` reports capacity in a separate row
       found.push_back(*shortage);
     }
-    if (evidence_.has_recovered && evidence_.stale_hurt_us > evidence_.hurt_us + kSecondUs)
+    if (evidence_.has_recovered && evidence_.stale_last_failure_us > evidence_.last_failure_us + kSecondUs)
       found.push_back(stale());
     return found;
   }
@@ -107,14 +107,15 @@ class CauseFinder {
   FailureCause unstable_verdict() const {
     return {"unstable verdict",
             "The fleet found the fault, but declared " + name_ + " up again " +
-                pluralize(evidence_.false_recoveries, "time") +
+                format_count_with_noun(evidence_.false_recoveries, "time") +
                 " while the fault lasted, because some probes succeeded in a row.",
             "health.rise", "A higher `health.rise` keeps a region out that fails only part of the time."};
   }
 
   // Explains errors that ended while the fault lasted.
   FailureCause delay() const {
-    const std::string end = "The last request failed after " + format_duration_us(evidence_.hurt_us) + ".";
+    const std::string end =
+        "The last request failed after " + format_duration_us(evidence_.last_failure_us) + ".";
     if (evidence_.fails_elsewhere || evidence_.fault == Fault::kOrigin503 ||
         evidence_.fault == Fault::kOriginCut) {
       return {"fetches rerouted",
@@ -153,11 +154,11 @@ class CauseFinder {
                   format_duration_us(evidence_.limit_us) + ".",
               "steering.ttl", "Drill with a longer --for, or lower `steering.ttl`."};
     }
-    if (evidence_.last_end == RequestOutcome::kNoAddress) {
+    if (evidence_.last_outcome == RequestOutcome::kNoAddress) {
       return {"no DNS answers", "Resolvers got no address for the site from the remaining name servers.",
               "steering.name_servers", "Run name servers in more regions: `steering.name_servers`."};
     }
-    const LabDeployment::Region* const region = setup_.region_named(name_);
+    const LabDeployment::Region* const region = setup_.find_region(name_);
     if (evidence_.fault == Fault::kEdgeHang && evidence_.verdict_us && region != nullptr &&
         !region->anycast.empty()) {
       return {"anycast route stays", "The fleet found the hung edge, but routers kept sending clients to it.",
@@ -200,7 +201,7 @@ class CauseFinder {
   }
 
   FailureCause failing_fetches() const {
-    const std::string failures = " kept failing (" + std::string(name_of(evidence_.last_end)) + ")";
+    const std::string failures = " kept failing (" + std::string(name_of(evidence_.last_outcome)) + ")";
     if (setup_.shield == name_ && evidence_.fault != Fault::kOrigin503) {
       return {"shield without fallback",
               "Requests in other regions" + failures + ": no region took over from the shield " + name_ + ".",
@@ -224,8 +225,10 @@ class CauseFinder {
                   ", and the name servers did not remove the region by themselves.",
               "observe", "Run control nodes in three regions, and let the name servers `observe`."};
     }
-    const std::vector<wire::Vote>& votes = evidence_.verdict->votes;
-    const auto is_down = [](const wire::Vote& vote) { return vote.state != wire::RegionState::kUp; };
+    const std::vector<wire::RegionHealthVote>& votes = evidence_.verdict->votes;
+    const auto is_down = [](const wire::RegionHealthVote& vote) {
+      return vote.state != wire::RegionHealthState::kUp;
+    };
     const auto down = std::find_if(votes.begin(), votes.end(), is_down);
     if (down == votes.end()) {
       return {"fault not detected",
@@ -235,21 +238,23 @@ class CauseFinder {
     }
     const auto count = static_cast<std::uint64_t>(std::count_if(votes.begin(), votes.end(), is_down));
     return {find_observer_flaw(setup_) ? "no third observer" : "no majority",
-            start + format_count(count) + " of " + pluralize(votes.size(), "vote") + " found it down (" +
-                down->why + "), which was not enough.",
+            start + format_count(count) + " of " + format_count_with_noun(votes.size(), "vote") +
+                " found it down (" + down->why + "), which was not enough.",
             "observe", "Add an observer in another location: a region, or a node with `observe`."};
   }
 
   FailureCause stale() const {
     return {"TTL ignored",
             "Clients that keep a DNS answer beyond its TTL, or keep a failing connection, had errors for " +
-                format_duration_us(evidence_.stale_hurt_us) + ".",
+                format_duration_us(evidence_.stale_last_failure_us) + ".",
             "stand_in",
             "DNS cannot move these clients. A `stand_in` or anycast moves the address instead, and "
             "`serve_from.next` gives browsers a second one."};
   }
 
-  bool is_ill() const { return evidence_.verdict && evidence_.verdict->state == wire::RegionState::kIll; }
+  bool is_ill() const {
+    return evidence_.verdict && evidence_.verdict->state == wire::RegionHealthState::kIll;
+  }
 
   const LabDeployment& setup_;
   const FaultEvidence& evidence_;
@@ -258,13 +263,13 @@ class CauseFinder {
 
 }  // namespace
 
-Diagnosis diagnose(const LabDeployment& setup, FaultEvidence evidence) {
+Diagnosis diagnose_failures(const LabDeployment& setup, FaultEvidence evidence) {
   std::vector<FailureCause> causes = CauseFinder(setup, evidence).causes();
   return {std::move(evidence), std::move(causes)};
 }
 
 std::optional<FailureCause> find_capacity_flaw(const LabDeployment& setup, const std::string& region) {
-  const LabDeployment::Region* const lost = setup.region_named(region);
+  const LabDeployment::Region* const lost = setup.find_region(region);
   if (lost == nullptr || lost->excess <= 0) return std::nullopt;
   return FailureCause{"too little spare capacity",
                       "By the steering plan " + region + " serves " + per_second(lost->load) + " of " +
@@ -289,7 +294,7 @@ std::optional<FailureCause> find_observer_flaw(const LabDeployment& setup) {
       true};
 }
 
-std::vector<std::string> cause_lines(const Diagnosis& diagnosis) {
+std::vector<std::string> format_failure_causes(const Diagnosis& diagnosis) {
   std::vector<std::string> lines;
   lines.reserve(diagnosis.causes.size());
   for (const FailureCause& cause : diagnosis.causes) lines.push_back(cause.why + " " + cause.fix);

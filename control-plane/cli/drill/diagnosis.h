@@ -23,13 +23,13 @@ struct FaultEvidence {
   std::int64_t limit_us = 0;  // time allowed for recovery; see recovery_limit_ms()
   bool had_clients = true;    // the region served a client before the fault
 
-  double hurt_share = 0;           // fraction of all users who saw failures
-  std::int64_t hurt_us = 0;        // time of the last failed request; 0 if none failed
-  bool has_recovered = true;       // requests stopped failing while the fault lasted
-  std::int64_t stale_hurt_us = 0;  // like `hurt_us`, for clients that ignore the TTL
+  double affected_share = 0;               // fraction of all users who saw failures
+  std::int64_t last_failure_us = 0;        // time of the last failed request; 0 if none failed
+  bool has_recovered = true;               // requests stopped failing while the fault lasted
+  std::int64_t stale_last_failure_us = 0;  // like `hurt_us`, for clients that ignore the TTL
   // The next two members describe the last seconds in which requests failed.
-  RequestOutcome last_end = RequestOutcome::kGood;  // the most frequent kind of failure
-  bool fails_elsewhere = false;                     // most failed requests went to other regions
+  RequestOutcome last_outcome = RequestOutcome::kGood;  // the most frequent kind of failure
+  bool fails_elsewhere = false;                         // most failed requests went to other regions
 
   // Time of the first health verdict on the region or one of its addresses.
   std::optional<std::int64_t> verdict_us;
@@ -56,14 +56,14 @@ struct Diagnosis {
   std::vector<FailureCause> causes;  // most important first; empty if no user was affected
 };
 
-Diagnosis diagnose(const LabDeployment& setup, FaultEvidence evidence);
+Diagnosis diagnose_failures(const LabDeployment& setup, FaultEvidence evidence);
 
 // Detect configuration flaws that lab traffic cannot reveal. Each returns nullopt if there is no flaw.
 std::optional<FailureCause> find_capacity_flaw(const LabDeployment& setup, const std::string& region);
 std::optional<FailureCause> find_observer_flaw(const LabDeployment& setup);
 
 // Returns one line per cause, with its fix.
-std::vector<std::string> cause_lines(const Diagnosis& diagnosis);
+std::vector<std::string> format_failure_causes(const Diagnosis& diagnosis);
 
 void write(const FailureCause& cause, wire::JsonWriter& to);
 void write(const Diagnosis& diagnosis, wire::JsonWriter& to);

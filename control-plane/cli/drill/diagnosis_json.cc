@@ -13,11 +13,17 @@ void write(const FailureCause& cause, wire::JsonWriter& to) {
 }
 
 void write(const Diagnosis& diagnosis, wire::JsonWriter& to) {
-  const FaultEvidence& seen = diagnosis.evidence;
-  to.begin_object().key("had_clients").boolean(seen.had_clients);
-  to.key("hurt_share").raw(std::to_string(seen.hurt_share)).key("hurt_us").integer(seen.hurt_us);
-  to.key("recovered").boolean(seen.has_recovered).key("ignoring_ttl_us").integer(seen.stale_hurt_us);
-  to.key("fault_us").integer(seen.fault_us).key("limit_us").integer(seen.limit_us);
+  const FaultEvidence& evidence = diagnosis.evidence;
+  to.begin_object().key("had_clients").boolean(evidence.had_clients);
+  to.key("hurt_share")
+      .raw_json(std::to_string(evidence.affected_share))
+      .key("hurt_us")
+      .integer(evidence.last_failure_us);
+  to.key("recovered")
+      .boolean(evidence.has_recovered)
+      .key("ignoring_ttl_us")
+      .integer(evidence.stale_last_failure_us);
+  to.key("fault_us").integer(evidence.fault_us).key("limit_us").integer(evidence.limit_us);
   to.key("causes").begin_array();
   for (const FailureCause& cause : diagnosis.causes) write(cause, to);
   to.end_array().end_object();
@@ -26,17 +32,17 @@ void write(const Diagnosis& diagnosis, wire::JsonWriter& to) {
 std::optional<Diagnosis> parse_diagnosis(const wire::Json& json) {
   wire::JsonObjectReader fields(json, "");
   const auto time_us = [&](std::string_view name) {
-    return static_cast<std::int64_t>(fields.number(name, INT64_MAX));
+    return static_cast<std::int64_t>(fields.read_number(name, INT64_MAX));
   };
   Diagnosis diagnosis;
-  FaultEvidence& seen = diagnosis.evidence;
-  seen.had_clients = fields.boolean("had_clients");
-  seen.has_recovered = fields.boolean("recovered");
-  seen.hurt_share = std::strtod(json_field_text(&json, "hurt_share").c_str(), nullptr);
-  seen.hurt_us = time_us("hurt_us");
-  seen.stale_hurt_us = time_us("ignoring_ttl_us");
-  seen.fault_us = time_us("fault_us");
-  seen.limit_us = time_us("limit_us");
+  FaultEvidence& evidence = diagnosis.evidence;
+  evidence.had_clients = fields.read_bool("had_clients");
+  evidence.has_recovered = fields.read_bool("recovered");
+  evidence.affected_share = std::strtod(json_field_text(&json, "hurt_share").c_str(), nullptr);
+  evidence.last_failure_us = time_us("hurt_us");
+  evidence.stale_last_failure_us = time_us("ignoring_ttl_us");
+  evidence.fault_us = time_us("fault_us");
+  evidence.limit_us = time_us("limit_us");
   if (!fields.ok()) return std::nullopt;
   for (const wire::Json& cause : json_array_items(&json, "causes")) {
     const wire::Json* const flaw = cause.find("flaw");

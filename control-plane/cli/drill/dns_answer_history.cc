@@ -15,7 +15,8 @@ void DnsAnswerHistory::add(std::int64_t at_us, Addresses addresses, std::int64_t
   }
 }
 
-bool DnsAnswerHistory::has_expired(std::size_t entry, const Client& client, std::int64_t now_us) const {
+bool DnsAnswerHistory::has_expired(std::size_t entry, const SimulatedClient& client,
+                                   std::int64_t now_us) const {
   if (entry + 1 == entries_.size()) return false;
   const std::int64_t replaced_us = entries_[entry + 1].since_us;
   if (entries_[entry].addresses.empty() || replaced_us < warm_us_) return true;
@@ -24,7 +25,7 @@ bool DnsAnswerHistory::has_expired(std::size_t entry, const Client& client, std:
   return static_cast<double>(now_us - replaced_us) >= client.cache_phase * static_cast<double>(lifetime_us);
 }
 
-const DnsAnswerHistory::Addresses& DnsAnswerHistory::cached_addresses(const Client& client,
+const DnsAnswerHistory::Addresses& DnsAnswerHistory::cached_addresses(const SimulatedClient& client,
                                                                       std::int64_t now_us,
                                                                       std::size_t& cursor) const {
   while (has_expired(cursor, client, now_us)) ++cursor;
@@ -32,18 +33,19 @@ const DnsAnswerHistory::Addresses& DnsAnswerHistory::cached_addresses(const Clie
 }
 
 ConnectTargets select_connect_targets(const DnsAnswerHistory::Addresses& answer, std::uint64_t turn,
-                                      const DrillTopology& world, std::size_t watched, std::uint16_t port) {
+                                      const DrillTopology& world, std::size_t drilled_region,
+                                      std::uint16_t port) {
   ConnectTargets route;
   std::uint16_t first = kNoRegion;
   for (std::size_t i = 0; i < answer.size(); ++i) {
     SocketAddress address = answer[(turn + i) % answer.size()];
-    const std::optional<DrillTopology::EdgeEndpoint> door = world.find_edge_by_ip(address.ip());
-    address.set_port(door && door->port != 0 ? door->port : port);
-    const std::uint16_t region = door ? static_cast<std::uint16_t>(door->region) : kNoRegion;
+    const std::optional<DrillTopology::EdgeEndpoint> endpoint = world.find_edge_by_ip(address.ip());
+    address.set_port(endpoint && endpoint->port != 0 ? endpoint->port : port);
+    const std::uint16_t region = endpoint ? static_cast<std::uint16_t>(endpoint->region) : kNoRegion;
     if (i == 0) route.region = first = region;
     if (i == 0 || region != first) route.addresses.push_back(address);
     if (region != first) route.is_single_region = false;
-    if (region == watched) route.region = region;
+    if (region == drilled_region) route.region = region;
   }
   return route;
 }

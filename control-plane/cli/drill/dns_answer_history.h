@@ -29,7 +29,8 @@ class DnsAnswerHistory {
 
   // Returns the addresses that the client has at `now_us`, valid until the next add(). `cursor` belongs to
   // the client and starts at 0. The history must not be empty.
-  const Addresses& cached_addresses(const Client& client, std::int64_t now_us, std::size_t& cursor) const;
+  const Addresses& cached_addresses(const SimulatedClient& client, std::int64_t now_us,
+                                    std::size_t& cursor) const;
 
  private:
   struct Entry {
@@ -37,7 +38,7 @@ class DnsAnswerHistory {
     Addresses addresses;  // sorted
     std::int64_t ttl_ms;
   };
-  bool has_expired(std::size_t entry, const Client& client, std::int64_t now_us) const;
+  bool has_expired(std::size_t entry, const SimulatedClient& client, std::int64_t now_us) const;
 
   const std::int64_t warm_us_;
   std::vector<Entry> entries_;
@@ -54,6 +55,7 @@ struct ConnectTargets {
 // (`serve_from.next`). There is no fallback within a region, so that a dead edge fails its share of the
 // connections. `port` is the default for addresses without a port in `world`.
 ConnectTargets select_connect_targets(const DnsAnswerHistory::Addresses& answer, std::uint64_t turn,
-                                      const DrillTopology& world, std::size_t watched, std::uint16_t port);
+                                      const DrillTopology& world, std::size_t drilled_region,
+                                      std::uint16_t port);
 
 }  // namespace meridian::drill

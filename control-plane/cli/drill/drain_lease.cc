@@ -18,17 +18,17 @@ DrainLease::DrainLease(EventLoop& loop, std::string region, ControlPlaneClient& 
       fleet_(fleet),
       on_refusal_(std::move(on_refusal)),
       renew_(loop, [this] { renew(); }),
-      retry_(loop, [this] { try_to_end(); }) {}
+      retry_(loop, [this] { try_end_drain(); }) {}
 
 void DrainLease::begin(std::int64_t for_ms, Done done) {
   until_ms_ = loop_.now_ms() + for_ms;
-  request_lease(std::move(done));
+  request_drain_lease(std::move(done));
 }
 
-void DrainLease::request_lease(Done done) {
+void DrainLease::request_drain_lease(Done done) {
   const std::int64_t for_ms = std::min(until_ms_ - loop_.now_ms(), kTermMs);
-  const auto work = [region = region_, for_ms, held = held_](const ApiRequestFn& ask) {
-    Result<std::uint64_t> seq = start_or_extend_drain(ask, region, for_ms);
+  const auto work = [region = region_, for_ms, held = held_](const ApiRequestFn& call_api) {
+    Result<std::uint64_t> seq = start_or_extend_drain(call_api, region, for_ms);
     // A rejected request (kInvalid) has changed nothing.
     if (seq || seq.error().code != ErrorCode::kInvalid) *held = seq.value_or(kAnySeq);
     return seq;
@@ -45,7 +45,7 @@ void DrainLease::request_lease(Done done) {
 
 void DrainLease::renew() {
   if (loop_.now_ms() >= until_ms_) return;
-  request_lease([this](const Result<void>& held) {
+  request_drain_lease([this](const Result<void>& held) {
     if (ended_ != nullptr || held) return;
     if (held.error().code == ErrorCode::kInvalid) return on_refusal_(held.error().context);
     renew_.arm(kRetryMs);
@@ -55,12 +55,12 @@ void DrainLease::renew() {
 void DrainLease::end(Done done) {
   renew_.cancel();
   ended_ = std::move(done);
-  try_to_end();
+  try_end_drain();
 }
 
-void DrainLease::try_to_end() {
-  const auto work = [region = region_, held = held_](const ApiRequestFn& ask) {
-    return *held == 0 ? Result<void>() : end_drain(ask, region, *held);
+void DrainLease::try_end_drain() {
+  const auto work = [region = region_, held = held_](const ApiRequestFn& call_api) {
+    return *held == 0 ? Result<void>() : end_drain(call_api, region, *held);
   };
   fleet_.run_async(work, [this](const Result<void>& ended) {
     if (ended) return ended_({});

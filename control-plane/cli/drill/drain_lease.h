@@ -33,9 +33,9 @@ class DrainLease {
   std::uint64_t seq() const { return seq_; }
 
  private:
-  void request_lease(Done done);
+  void request_drain_lease(Done done);
   void renew();
-  void try_to_end();
+  void try_end_drain();
 
   EventLoop& loop_;
   const std::string region_;

@@ -18,28 +18,29 @@ DrainSafetyMonitor::DrainSafetyMonitor(EventLoop& loop, std::string region, Cont
 }
 
 void DrainSafetyMonitor::poll_regions() {
-  fleet_.run_async([](const ApiRequestFn& ask) { return fetch_region_views(ask); },
-                   [this](const Result<std::vector<RegionView>>& views) { on_region_views(views); });
+  fleet_.run_async(
+      [](const ApiRequestFn& call_api) { return fetch_region_statuses(call_api); },
+      [this](const Result<std::vector<DrillRegionStatus>>& statuses) { on_region_statuses(statuses); });
 }
 
-void DrainSafetyMonitor::on_region_views(const Result<std::vector<RegionView>>& views) {
+void DrainSafetyMonitor::on_region_statuses(const Result<std::vector<DrillRegionStatus>>& statuses) {
   timer_.arm(kPollIntervalMs);
-  if (!views) {
+  if (!statuses) {
     if (loop_.now_ms() - answered_ms_ > kMaxSilentMs)
-      handlers_.on_danger("the control plane does not answer: " + views.error().context);
+      handlers_.on_danger("the control plane does not answer: " + statuses.error().context);
     return;
   }
   answered_ms_ = loop_.now_ms();
-  handlers_.on_views(*views);
-  std::string danger = find_drain_hazard(*views, region_);
-  if (danger.empty()) danger = check_drain_ownership(*views);
+  handlers_.on_statuses(*statuses);
+  std::string danger = why_drain_is_unsafe(*statuses, region_);
+  if (danger.empty()) danger = check_drain_ownership(*statuses);
   if (!danger.empty()) handlers_.on_danger(danger);
 }
 
-std::string DrainSafetyMonitor::check_drain_ownership(const std::vector<RegionView>& views) {
-  const auto region =
-      std::find_if(views.begin(), views.end(), [&](const RegionView& each) { return each.name == region_; });
-  const std::uint64_t seq = region == views.end() ? 0 : region->drain_seq;
+std::string DrainSafetyMonitor::check_drain_ownership(const std::vector<DrillRegionStatus>& statuses) {
+  const auto region = std::find_if(statuses.begin(), statuses.end(),
+                                   [&](const DrillRegionStatus& each) { return each.name == region_; });
+  const std::uint64_t seq = region == statuses.end() ? 0 : region->drain_seq;
   // Responses arrive in request order, so a newer entry cannot belong to this drill.
   if (seq > lease_.seq())
     return "somebody else has started a drain of " + region_ + " (" + region->drained_by + ")";

@@ -20,7 +20,7 @@ class DrainSafetyMonitor {
   static constexpr std::int64_t kMaxSilentMs = 10'000;
 
   struct Handlers {
-    std::function<void(const std::vector<RegionView>&)> on_views;
+    std::function<void(const std::vector<DrillRegionStatus>&)> on_statuses;
     std::function<void(const std::string& why)> on_danger;  // may be called repeatedly
   };
   DrainSafetyMonitor(EventLoop& loop, std::string region, ControlPlaneClient& fleet, const DrainLease& lease,
@@ -28,8 +28,8 @@ class DrainSafetyMonitor {
 
  private:
   void poll_regions();
-  void on_region_views(const Result<std::vector<RegionView>>& views);
-  std::string check_drain_ownership(const std::vector<RegionView>& views);
+  void on_region_statuses(const Result<std::vector<DrillRegionStatus>>& statuses);
+  std::string check_drain_ownership(const std::vector<DrillRegionStatus>& statuses);
 
   EventLoop& loop_;
   const std::string region_;

@@ -18,13 +18,14 @@ std::int64_t percentile(const std::vector<std::int64_t>& sorted, double share) {
 }
 
 // `answers` is the number of distinct responses, excluding copies shared between clients.
-LatencyPercentiles latency_of(std::vector<std::int64_t> latencies_us, std::size_t answers) {
+LatencyPercentiles latency_percentiles(std::vector<std::int64_t> latencies_us, std::size_t answers) {
   LatencyPercentiles latency;
-  latency.answers = answers;
-  if (latency.answers < LatencyPercentiles::kMinForP50) return latency;
+  latency.response_count = answers;
+  if (latency.response_count < LatencyPercentiles::kMinForP50) return latency;
   std::sort(latencies_us.begin(), latencies_us.end());
   latency.p50_us = percentile(latencies_us, 0.5);
-  if (latency.answers >= LatencyPercentiles::kMinForP99) latency.p99_us = percentile(latencies_us, 0.99);
+  if (latency.response_count >= LatencyPercentiles::kMinForP99)
+    latency.p99_us = percentile(latencies_us, 0.99);
   return latency;
 }
 
@@ -32,15 +33,15 @@ struct Span {
   std::int64_t from_us;
   std::int64_t to_us;
 };
-Span span_of(const DrillRecord& record, Phase phase) {
+Span phase_span(const DrillRecord& record, DrillPhase phase) {
   const std::int64_t fault_us = std::min(record.fault_us, record.end_us);
   const std::int64_t heal_us = std::min(record.heal_us, record.end_us);
   switch (phase) {
-    case Phase::kBefore:
+    case DrillPhase::kBefore:
       return {record.warm_us, fault_us};
-    case Phase::kDuring:
+    case DrillPhase::kDuring:
       return {fault_us, heal_us};
-    case Phase::kAfter:
+    case DrillPhase::kAfter:
       break;
   }
   return {heal_us, record.end_us};
@@ -59,11 +60,11 @@ struct OriginLoad {
 };
 OriginLoad origin_load(const DrillRecord& record, const Span& span) {
   OriginLoad load;
-  std::vector<const OriginCount*> last;
+  std::vector<const OriginRequestCount*> last;
   std::vector<double> seconds;
-  for (const OriginCount& count : record.origins) {
+  for (const OriginRequestCount& count : record.origins) {
     if (count.origin >= last.size()) last.resize(count.origin + 1), seconds.resize(count.origin + 1);
-    const OriginCount* const before = last[count.origin];
+    const OriginRequestCount* const before = last[count.origin];
     last[count.origin] = &count;
     if (before == nullptr || count.at_us <= before->at_us) continue;
     const double part = overlap(before->at_us, count.at_us, span);
@@ -82,13 +83,13 @@ struct Outages {
   double failed_share = 0;  // fraction of the requests during the outages that failed
 };
 // `samples` must belong to one client and be ordered by time.
-Outages outages_of(const DrillRecord& record, const std::vector<RequestSample>& samples) {
+Outages sum_outages(const DrillRecord& record, const std::vector<RequestSample>& samples) {
   const std::int64_t max_gap_us = std::max(2 * kSecondUs, 8 * record.interval_us);
   std::int64_t total_us = 0;
   std::int64_t failed_us = 0;
   const RequestSample* last = nullptr;
   for (const RequestSample& sample : samples) {
-    if (sample.succeeded() || record.phase_of(sample) == Phase::kBefore) continue;
+    if (sample.succeeded() || record.sample_phase(sample) == DrillPhase::kBefore) continue;
     // A request in flight when the fault began counts only from that moment.
     const std::int64_t early_us = std::max<std::int64_t>(record.fault_us - sample.planned_us, 0);
     const std::int64_t own_us = std::max<std::int64_t>(record.interval_us - early_us, 1);
@@ -107,7 +108,9 @@ Outages outages_of(const DrillRecord& record, const std::vector<RequestSample>& 
 
 }  // namespace
 
-std::string ImpactStats::failure_rate_text() const { return format_share(failed(), rate_denominator()); }
+std::string ImpactStats::failure_rate_text() const {
+  return format_ratio_as_percent(failed_requests(), failure_rate_denominator());
+}
 
 DrillAnalyzer::DrillAnalyzer(const DrillRecord& record)
     : record_(record), by_client_(record.clients.size()), homes_(record.clients.size()) {
@@ -119,7 +122,7 @@ DrillAnalyzer::DrillAnalyzer(const DrillRecord& record)
     std::sort(samples.begin(), samples.end(),
               [](const RequestSample& a, const RequestSample& b) { return a.planned_us < b.planned_us; });
     for (const RequestSample& sample : samples) {
-      const bool is_before = record.phase_of(sample) == Phase::kBefore;
+      const bool is_before = record.sample_phase(sample) == DrillPhase::kBefore;
       if (is_before && sample.served_by != kNoRegion && !served_before_fault(client, sample.served_by))
         homes_[client].push_back(sample.served_by);
     }
@@ -131,25 +134,25 @@ bool DrillAnalyzer::served_before_fault(std::size_t client, std::uint16_t region
   return std::find(homes.begin(), homes.end(), region) != homes.end();
 }
 
-bool DrillAnalyzer::is_affected(std::size_t client) const {
+bool DrillAnalyzer::was_served_by_faulty_region(std::size_t client) const {
   return served_before_fault(client, static_cast<std::uint16_t>(record_.region));
 }
 
-std::optional<ClientMove> DrillAnalyzer::first_move(std::size_t client) const {
+std::optional<ClientRegionChange> DrillAnalyzer::first_region_change(std::size_t client) const {
   const std::vector<RequestSample>& samples = by_client_[client];
   const auto moved = std::find_if(samples.begin(), samples.end(), [&](const RequestSample& sample) {
     return sample.served_by != kNoRegion && !served_before_fault(client, sample.served_by);
   });
   if (homes_[client].empty() || moved == samples.end()) return std::nullopt;
-  const bool was_needed = is_affected(client);
+  const bool was_needed = was_served_by_faulty_region(client);
   const std::uint16_t from = was_needed ? static_cast<std::uint16_t>(record_.region) : homes_[client].front();
-  return ClientMove{client, from, moved->served_by, moved->ended_us(), was_needed};
+  return ClientRegionChange{client, from, moved->served_by, moved->ended_us(), was_needed};
 }
 
-std::vector<ClientMove> DrillAnalyzer::client_moves() const {
-  std::vector<ClientMove> moves;
+std::vector<ClientRegionChange> DrillAnalyzer::region_changes() const {
+  std::vector<ClientRegionChange> moves;
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
-    if (const std::optional<ClientMove> move = first_move(client)) moves.push_back(*move);
+    if (const std::optional<ClientRegionChange> move = first_region_change(client)) moves.push_back(*move);
   }
   return moves;
 }
@@ -158,7 +161,7 @@ std::int64_t DrillAnalyzer::longest_blackout_us(std::size_t client) const {
   std::int64_t longest_us = 0;
   std::optional<std::int64_t> since_us;
   for (const RequestSample& sample : by_client_[client]) {
-    if (record_.phase_of(sample) == Phase::kBefore) continue;
+    if (record_.sample_phase(sample) == DrillPhase::kBefore) continue;
     if (!sample.succeeded() && !since_us) since_us = std::max(sample.planned_us, record_.fault_us);
     // A blackout still in progress at the end counts until the next request would have been sent.
     const std::int64_t until_us = sample.planned_us + (sample.succeeded() ? 0 : record_.interval_us);
@@ -178,10 +181,10 @@ UserImpact DrillAnalyzer::user_impact(const std::function<bool(std::size_t clien
   double hurt_weight = 0;
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
     if (!include(client)) continue;
-    const Client& who = record_.clients[client];
+    const SimulatedClient& who = record_.clients[client];
     const double weight = static_cast<double>(who.share) / clients_in[who.place];
     all_weight += weight;
-    const Outages outages = outages_of(record_, by_client_[client]);
+    const Outages outages = sum_outages(record_, by_client_[client]);
     if (outages.total_us == 0 || weight <= 0) continue;
     hurt.emplace_back(outages.total_us, weight * outages.failed_share);
     hurt_weight += hurt.back().second;
@@ -207,10 +210,10 @@ ImpactStats DrillAnalyzer::impact_stats(const std::function<bool(std::size_t cli
     if (!include(client)) continue;
     ++figures.clients;
     for (const RequestSample& sample : by_client_[client]) {
-      const Phase phase = record_.phase_of(sample);
+      const DrillPhase phase = record_.sample_phase(sample);
       if (sample.succeeded()) latencies_us[static_cast<std::size_t>(phase)].push_back(sample.latency_us);
       if (sample.succeeded() && !sample.is_copy) ++answers[static_cast<std::size_t>(phase)];
-      if (phase == Phase::kBefore) continue;
+      if (phase == DrillPhase::kBefore) continue;
       ++figures.requests;
       if (!sample.is_copy) ++figures.sent;
       ++figures.outcome_counts[static_cast<std::size_t>(sample.outcome)];
@@ -219,13 +222,13 @@ ImpactStats DrillAnalyzer::impact_stats(const std::function<bool(std::size_t cli
       figures.blackout_us = longest_us;
       figures.longest = client;
     }
-    const std::optional<ClientMove> move = first_move(client);
+    const std::optional<ClientRegionChange> move = first_region_change(client);
     if (!move) continue;
     ++figures.moved;
     if (!move->was_needed) ++figures.moved_without_need;
   }
   for (std::size_t phase = 0; phase < kPhases; ++phase)
-    figures.latency[phase] = latency_of(std::move(latencies_us[phase]), answers[phase]);
+    figures.latency[phase] = latency_percentiles(std::move(latencies_us[phase]), answers[phase]);
   return figures;
 }
 
@@ -262,7 +265,7 @@ CacheEffectiveness DrillAnalyzer::cache_effectiveness() const {
   std::array<std::size_t, kPhases> hits{};
   for (const RequestSample& sample : record_.samples) {
     if (sample.is_copy || sample.planned_us < record_.warm_us) continue;
-    const auto phase = static_cast<std::size_t>(record_.phase_of(sample));
+    const auto phase = static_cast<std::size_t>(record_.sample_phase(sample));
     answers[phase] += sample.succeeded() ? 1 : 0;
     hits[phase] += sample.succeeded() && sample.is_hit ? 1 : 0;
   }
@@ -270,7 +273,7 @@ CacheEffectiveness DrillAnalyzer::cache_effectiveness() const {
   for (std::size_t phase = 0; phase < kPhases; ++phase) {
     if (answers[phase] > 0)
       warmth.hit_share[phase] = static_cast<double>(hits[phase]) / static_cast<double>(answers[phase]);
-    loads[phase] = origin_load(record_, span_of(record_, static_cast<Phase>(phase)));
+    loads[phase] = origin_load(record_, phase_span(record_, static_cast<DrillPhase>(phase)));
     if (loads[phase].seconds > 0)
       warmth.origin_requests_per_s[phase] = loads[phase].requests / loads[phase].seconds;
   }

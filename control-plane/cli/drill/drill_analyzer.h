@@ -17,7 +17,7 @@ struct LatencyPercentiles {
   // Minimum sample counts for reporting the median and the 99th percentile.
   static constexpr std::size_t kMinForP50 = 10;
   static constexpr std::size_t kMinForP99 = 100;
-  std::size_t answers = 0;
+  std::size_t response_count = 0;
   std::optional<std::int64_t> p50_us;
   std::optional<std::int64_t> p99_us;
 };
@@ -50,16 +50,16 @@ struct ImpactStats {
   std::size_t moved = 0;
   std::size_t moved_without_need = 0;
 
-  std::uint64_t failed() const { return requests - outcome_counts[0]; }
+  std::uint64_t failed_requests() const { return requests - outcome_counts[0]; }
   // Returns the number of requests on which failure_rate_text() is based.
-  std::uint64_t rate_denominator() const { return failed() == 0 ? sent : requests; }
+  std::uint64_t failure_rate_denominator() const { return failed_requests() == 0 ? sent : requests; }
   // Formats the failure rate, such as "1.2 %". With no failures, gives the upper bound that the sample size
   // supports.
   std::string failure_rate_text() const;
 };
 
 // A client's move to another region after the fault began.
-struct ClientMove {
+struct ClientRegionChange {
   std::size_t client = 0;
   std::uint16_t from = 0, to = 0;  // indexes into FaultInjector::regions
   std::int64_t at_us = 0;          // time of the first response from the new region
@@ -86,17 +86,17 @@ class DrillAnalyzer {
   // Returns a client's samples in order of their scheduled time.
   const std::vector<RequestSample>& client_samples(std::size_t client) const { return by_client_[client]; }
   // Returns true if the faulty region served this client before the fault.
-  bool is_affected(std::size_t client) const;
+  bool was_served_by_faulty_region(std::size_t client) const;
   // Computes the statistics of the clients for which `include` returns true.
   ImpactStats impact_stats(const std::function<bool(std::size_t client)>& include) const;
   UserImpact user_impact(const std::function<bool(std::size_t client)>& include) const;
   CacheEffectiveness cache_effectiveness() const;
   // Returns each client's first move to another region, ordered by client.
-  std::vector<ClientMove> client_moves() const;
+  std::vector<ClientRegionChange> region_changes() const;
 
  private:
   bool served_before_fault(std::size_t client, std::uint16_t region) const;
-  std::optional<ClientMove> first_move(std::size_t client) const;
+  std::optional<ClientRegionChange> first_region_change(std::size_t client) const;
   std::int64_t longest_blackout_us(std::size_t client) const;
   std::optional<std::int64_t> hit_ratio_recovery_us(double share_before) const;
 

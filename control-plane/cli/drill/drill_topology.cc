@@ -21,7 +21,7 @@ using wire::JsonObjectReader;
 
 // Reads the "name" member. Rejects control characters, because reports print the name to a terminal.
 std::string name_in(JsonObjectReader& fields) {
-  std::string name = fields.text("name", 1, kMaxBytes);
+  std::string name = fields.read_string("name", 1, kMaxBytes);
   const auto is_control = [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; };
   if (std::any_of(name.begin(), name.end(), is_control))
     fields.report_invalid("name", "must be without control characters");
@@ -31,13 +31,13 @@ std::string name_in(JsonObjectReader& fields) {
 // Returns an invalid address if the member is absent.
 SocketAddress optional_address(JsonObjectReader& fields, std::string_view name) {
   if (!fields.has(name)) return {};
-  const Result<SocketAddress> address = SocketAddress::parse(fields.text(name, 1, kMaxBytes));
+  const Result<SocketAddress> address = SocketAddress::parse(fields.read_string(name, 1, kMaxBytes));
   if (!address && fields.ok()) fields.report_invalid(name, "must be an IP address with a port");
   return address.value_or(SocketAddress());
 }
 
 std::optional<geo::Coordinates> location_in(JsonObjectReader& fields) {
-  const wire::Json* const pair = fields.has("location") ? fields.array("location", 2) : nullptr;
+  const wire::Json* const pair = fields.has("location") ? fields.read_array("location", 2) : nullptr;
   if (pair == nullptr) return std::nullopt;
   std::vector<float> degrees;
   for (const wire::Json& item : pair->items()) {
@@ -65,11 +65,12 @@ Result<void> each(const wire::Json* list, const std::string& path, Read read) {
 
 Result<void> read_edges(JsonObjectReader& fields, const std::string& path, Region& region) {
   return each(
-      fields.array("edges", kMaxMembers), path + ".edges", [&](JsonObjectReader& edge) -> Result<void> {
-        const Result<SocketAddress> address = SocketAddress::parse(edge.text("address", 1, kMaxBytes));
+      fields.read_array("edges", kMaxMembers), path + ".edges", [&](JsonObjectReader& edge) -> Result<void> {
+        const Result<SocketAddress> address = SocketAddress::parse(edge.read_string("address", 1, kMaxBytes));
         if (!address) edge.report_invalid("address", "must be an IP address with a port");
         region.edges.push_back({name_in(edge), address.value_or(SocketAddress()),
-                                edge.text_or("admin", "", kMaxBytes), optional_address(edge, "address_v6")});
+                                edge.read_string_or("admin", "", kMaxBytes),
+                                optional_address(edge, "address_v6")});
         return {};
       });
 }
@@ -77,21 +78,21 @@ Result<void> read_edges(JsonObjectReader& fields, const std::string& path, Regio
 Result<void> read_place(JsonObjectReader& fields, DrillTopology& world) {
   ClientLocation& place = world.places.emplace_back();
   place.name = name_in(fields);
-  place.network = fields.text_or("network", "", kMaxBytes);
-  place.share = fields.number_or("share", 1, UINT32_MAX);
-  place.has_ipv6 = !fields.text_or("address_v6", "", kMaxBytes).empty();
-  place.country = fields.text_or("country", "", 2);
+  place.network = fields.read_string_or("network", "", kMaxBytes);
+  place.share = fields.read_number_or("share", 1, UINT32_MAX);
+  place.has_ipv6 = !fields.read_string_or("address_v6", "", kMaxBytes).empty();
+  place.country = fields.read_string_or("country", "", 2);
   place.location = location_in(fields);
-  const wire::Json* const resolvers = fields.array("resolvers", 16);
+  const wire::Json* const resolvers = fields.read_array("resolvers", 16);
   if (resolvers != nullptr && resolvers->items().empty())
     fields.report_invalid("resolvers", "must not be empty");
   return each(resolvers, place.name + ".resolvers", [&](JsonObjectReader& resolver) -> Result<void> {
-    const std::string kind = resolver.text("kind", 1, 64);
-    const Result<SocketAddress> server = parse_name_server(resolver.text("address", 1, kMaxBytes));
+    const std::string kind = resolver.read_string("kind", 1, 64);
+    const Result<SocketAddress> server = parse_name_server(resolver.read_string("address", 1, kMaxBytes));
     if (!server && resolver.ok())
       resolver.report_invalid("address", "must be an IP address, perhaps with a port");
     const auto min_ttl_s = static_cast<std::int64_t>(
-        resolver.number_or("min_ttl_s", kind == "late" ? kLateResolverS : 0, INT32_MAX));
+        resolver.read_number_or("min_ttl_s", kind == "late" ? kLateResolverS : 0, INT32_MAX));
     place.resolvers.push_back({kind, server ? server->to_string() : "", min_ttl_s * 1000});
     return {};
   });
@@ -100,17 +101,17 @@ Result<void> read_place(JsonObjectReader& fields, DrillTopology& world) {
 // Reads the scheme, port and CA file. All are optional, and the first site's values override the top-level
 // ones.
 void read_scheme(JsonObjectReader& fields, DrillTopology& world) {
-  const std::string scheme = fields.text_or("scheme", world.is_https ? "https" : "http", 16);
+  const std::string scheme = fields.read_string_or("scheme", world.is_https ? "https" : "http", 16);
   if (scheme != "http" && scheme != "https" && fields.ok())
     fields.report_invalid("scheme", "must be http or https");
   world.is_https = scheme == "https";
-  world.port = static_cast<std::uint16_t>(fields.number_or("port", world.port, UINT16_MAX));
-  world.ca_file = fields.text_or("ca", world.ca_file, kMaxBytes);
+  world.port = static_cast<std::uint16_t>(fields.read_number_or("port", world.port, UINT16_MAX));
+  world.ca_file = fields.read_string_or("ca", world.ca_file, kMaxBytes);
 }
 
 Result<void> read_name_servers(JsonObjectReader& top, DrillTopology& world) {
   if (!top.has("name_servers")) return {};
-  return each(top.array("name_servers", kMaxMembers), "name_servers",
+  return each(top.read_array("name_servers", kMaxMembers), "name_servers",
               [&](JsonObjectReader& server) -> Result<void> {
                 for (const std::string_view name : {"address", "address_v6"}) {
                   if (const SocketAddress address = optional_address(server, name); address.valid())
@@ -122,39 +123,41 @@ Result<void> read_name_servers(JsonObjectReader& top, DrillTopology& world) {
 
 Result<void> read(JsonObjectReader& top, DrillTopology& world) {
   constexpr std::uint64_t kFormat = 1;
-  if (top.number("format") != kFormat && top.ok())
+  if (top.read_number("format") != kFormat && top.ok())
     top.report_invalid(
         "format", "must be 1: this meridian is older than the lab, or the file belongs to something else");
-  world.login = top.text_or("login", "", kMaxBytes);
+  world.login = top.read_string_or("login", "", kMaxBytes);
   read_scheme(top, world);
-  if (const wire::Json* const files = top.has("geo") ? top.array("geo", kMaxMembers) : nullptr) {
+  if (const wire::Json* const files = top.has("geo") ? top.read_array("geo", kMaxMembers) : nullptr) {
     for (const wire::Json& file : files->items()) world.geo_files.push_back(file.text());
   }
   Result<void> done =
-      each(top.array("sites", kMaxMembers), "sites", [&](JsonObjectReader& site) -> Result<void> {
+      each(top.read_array("sites", kMaxMembers), "sites", [&](JsonObjectReader& site) -> Result<void> {
         if (world.sites.empty()) read_scheme(site, world);
-        world.sites.push_back(
-            {site.text("host", 1, 255), site.text("name", 1, 255), site.text_or("site", "", 255)});
+        world.sites.push_back({site.read_string("host", 1, 255), site.read_string("name", 1, 255),
+                               site.read_string_or("site", "", 255)});
         return {};
       });
   if (done) done = read_name_servers(top, world);
   if (!done) return done;
-  done = each(top.array("regions", kMaxRegions), "regions", [&](JsonObjectReader& fields) {
+  done = each(top.read_array("regions", kMaxRegions), "regions", [&](JsonObjectReader& fields) {
     Region& region = world.regions.emplace_back();
     region.name = name_in(fields);
-    region.network = fields.text_or("network", "", kMaxBytes);
+    region.network = fields.read_string_or("network", "", kMaxBytes);
     return read_edges(fields, region.name, region);
   });
   if (!done) return done;
   if (top.has("origins")) {
-    done = each(top.array("origins", kMaxMembers), "origins", [&](JsonObjectReader& origin) -> Result<void> {
-      world.origins.push_back({name_in(origin), origin.text_or("region", "", kMaxBytes),
-                               origin.text_or("admin", "", kMaxBytes), origin.boolean_or("user", false)});
-      return {};
-    });
+    done = each(top.read_array("origins", kMaxMembers), "origins",
+                [&](JsonObjectReader& origin) -> Result<void> {
+                  world.origins.push_back({name_in(origin), origin.read_string_or("region", "", kMaxBytes),
+                                           origin.read_string_or("admin", "", kMaxBytes),
+                                           origin.read_bool_or("user", false)});
+                  return {};
+                });
     if (!done) return done;
   }
-  return each(top.array("places", kMaxPlaces), "places",
+  return each(top.read_array("places", kMaxPlaces), "places",
               [&](JsonObjectReader& fields) { return read_place(fields, world); });
 }
 
@@ -177,15 +180,15 @@ std::optional<std::size_t> DrillTopology::region_of_edge(std::string_view name) 
 }
 
 std::optional<DrillTopology::EdgeEndpoint> DrillTopology::find_edge_by_ip(std::string_view ip) const {
-  std::optional<EdgeEndpoint> door;
+  std::optional<EdgeEndpoint> endpoint;
   for (std::size_t i = 0; i < regions.size(); ++i) {
     for (const Edge& edge : regions[i].edges) {
       if (edge.address.ip() != ip && (!edge.address_v6.valid() || edge.address_v6.ip() != ip)) continue;
-      if (door && door->region != i) return std::nullopt;
-      if (!door) door = EdgeEndpoint{i, port != 0 ? port : edge.address.port()};
+      if (endpoint && endpoint->region != i) return std::nullopt;
+      if (!endpoint) endpoint = EdgeEndpoint{i, port != 0 ? port : edge.address.port()};
     }
   }
-  return door;
+  return endpoint;
 }
 
 Result<SocketAddress> parse_name_server(const std::string& text) {

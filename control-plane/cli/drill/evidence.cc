@@ -12,13 +12,13 @@ using FailedSamples = std::vector<const RequestSample*>;
 
 // Returns true if a DNS change could have prevented this failure. A client with a working connection never
 // resolves again, even on 5xx responses.
-bool follows_dns(const Client& client, const RequestSample& sample) {
+bool follows_dns(const SimulatedClient& client, const RequestSample& sample) {
   if (!client.honours_ttl()) return false;
   return client.kind == ClientKind::kNewConnection || sample.outcome != RequestOutcome::kServerError;
 }
 
 // Sorts by time and drops isolated late failures, which a busy machine causes even without a fault.
-void drop_strays(FailedSamples& failed, std::int64_t fault_us) {
+void drop_isolated_failures(FailedSamples& failed, std::int64_t fault_us) {
   std::sort(failed.begin(), failed.end(),
             [](const RequestSample* a, const RequestSample* b) { return a->planned_us < b->planned_us; });
   while (!failed.empty()) {
@@ -41,7 +41,7 @@ void describe_last_failures(const FailedSamples& failed, const DrillRecord& reco
     ++ends[static_cast<std::size_t>(sample->outcome)];
     if (sample->sent_to != kNoRegion) ++(sample->sent_to == record.region ? here : elsewhere);
   }
-  to.last_end = static_cast<RequestOutcome>(std::max_element(ends.begin(), ends.end()) - ends.begin());
+  to.last_outcome = static_cast<RequestOutcome>(std::max_element(ends.begin(), ends.end()) - ends.begin());
   to.fails_elsewhere = elsewhere > here;
 }
 
@@ -49,42 +49,43 @@ void describe_last_failures(const FailedSamples& failed, const DrillRecord& reco
 
 FaultEvidence collect_evidence(const DrillTopology& world, const DrillRecord& record,
                                const std::vector<TimelineEvent>& events) {
-  FaultEvidence seen;
-  seen.fault = record.fault;
-  seen.region = world.regions[record.region].name;
-  seen.fault_us = std::min(record.heal_us, record.end_us) - record.fault_us;
-  seen.had_clients = false;
+  FaultEvidence evidence;
+  evidence.fault = record.fault;
+  evidence.region = world.regions[record.region].name;
+  evidence.fault_us = std::min(record.heal_us, record.end_us) - record.fault_us;
+  evidence.had_clients = false;
   FailedSamples failed, stale;
   for (const RequestSample& sample : record.samples) {
-    const Phase phase = record.phase_of(sample);
-    if (phase == Phase::kBefore && sample.served_by == record.region) seen.had_clients = true;
-    if (phase != Phase::kDuring || sample.succeeded()) continue;
+    const DrillPhase phase = record.sample_phase(sample);
+    if (phase == DrillPhase::kBefore && sample.served_by == record.region) evidence.had_clients = true;
+    if (phase != DrillPhase::kDuring || sample.succeeded()) continue;
     (follows_dns(record.clients[sample.client], sample) ? failed : stale).push_back(&sample);
   }
-  drop_strays(failed, record.fault_us);
-  drop_strays(stale, record.fault_us);
-  seen.hurt_us = std::min(time_to_last_us(failed, record), seen.fault_us);
-  seen.stale_hurt_us = std::min(time_to_last_us(stale, record), seen.fault_us);
-  seen.has_recovered =
-      failed.empty() || seen.fault_us - seen.hurt_us > std::min(kFailureGapUs, seen.fault_us / 4);
-  if (!failed.empty()) describe_last_failures(failed, record, seen);
+  drop_isolated_failures(failed, record.fault_us);
+  drop_isolated_failures(stale, record.fault_us);
+  evidence.last_failure_us = std::min(time_to_last_us(failed, record), evidence.fault_us);
+  evidence.stale_last_failure_us = std::min(time_to_last_us(stale, record), evidence.fault_us);
+  evidence.has_recovered = failed.empty() || evidence.fault_us - evidence.last_failure_us >
+                                                 std::min(kFailureGapUs, evidence.fault_us / 4);
+  if (!failed.empty()) describe_last_failures(failed, record, evidence);
   const auto first = [&](std::string_view what, const std::string& start) -> std::optional<std::int64_t> {
     for (const TimelineEvent& event : events) {
       const std::int64_t at_us = event.at_us - record.fault_us;
-      if (event.what == what && event.text.starts_with(start) && at_us >= 0 && at_us < seen.fault_us)
+      if (event.what == what && event.text.starts_with(start) && at_us >= 0 && at_us < evidence.fault_us)
         return at_us;
     }
     return std::nullopt;
   };
-  seen.verdict_us = first("verdict", seen.region + " is ");
+  evidence.verdict_us = first("verdict", evidence.region + " is ");
   for (const TimelineEvent& event : events) {
     const std::int64_t at_us = event.at_us - record.fault_us;
-    const bool is_later = seen.verdict_us && at_us > *seen.verdict_us && at_us < seen.fault_us;
-    if (is_later && event.what == "verdict" && event.text == seen.region + " is up") ++seen.false_recoveries;
+    const bool is_later = evidence.verdict_us && at_us > *evidence.verdict_us && at_us < evidence.fault_us;
+    if (is_later && event.what == "verdict" && event.text == evidence.region + " is up")
+      ++evidence.false_recoveries;
   }
-  seen.map_us = first("map", "");
-  seen.answer_us = first("DNS", "first ");
-  return seen;
+  evidence.map_us = first("map", "");
+  evidence.answer_us = first("DNS", "first ");
+  return evidence;
 }
 
 }  // namespace meridian::drill

@@ -11,7 +11,7 @@ namespace meridian::drill {
 FailoverDrill::FailoverDrill(EventLoop& loop, Options parts)
     : loop_(loop),
       options_(std::move(parts)),
-      region_(options_.load.world->regions[options_.load.region].name),
+      region_(options_.load.topology->regions[options_.load.region].name),
       fault_timer_(loop, [this] { begin_fault(); }),
       heal_timer_(loop, [this] { end_fault(); }),
       end_timer_(loop, [this] { stop_traffic(); }),
@@ -30,16 +30,16 @@ std::int64_t FailoverDrill::now_us() const {
   return (loop_.clock().mono_ns() - options_.load.began_ns) / 1000;
 }
 
-void FailoverDrill::add_event(std::string_view what, std::string text, std::int64_t resolution_us) {
+void FailoverDrill::add_timeline_event(std::string_view what, std::string text, std::int64_t resolution_us) {
   events_.push_back({now_us(), std::string(what), std::move(text), resolution_us});
 }
 
 Result<void> FailoverDrill::start_threads() {
-  const DrillTopology& world = *options_.load.world;
+  const DrillTopology& world = *options_.load.topology;
   // Only labs are polled directly; for a real fleet, the control plane relays the edges' reports.
   for (std::size_t i = 0; options_.is_lab && i < world.regions.size(); ++i) {
     RegionMetricsPoller::Handlers handlers;
-    handlers.count = [this](OriginCount count) {
+    handlers.count = [this](OriginRequestCount count) {
       loop_.post([this, count]() mutable {
         count.at_us = now_us();
         record_.origins.push_back(count);
@@ -47,23 +47,23 @@ Result<void> FailoverDrill::start_threads() {
     };
     handlers.failure = [this](const std::string& edge) {
       loop_.post([this, edge] {
-        if (!std::exchange(has_probe_, true))
-          add_event("health", "first failed probe of " + region_ + " (by " + edge + ")",
-                    RegionMetricsPoller::kPollIntervalMs * 1000);
+        if (!std::exchange(has_failed_probe_, true))
+          add_timeline_event("health", "first failed probe of " + region_ + " (by " + edge + ")",
+                             RegionMetricsPoller::kPollIntervalMs * 1000);
       });
     };
     handlers.announcement = [this](const std::string& edge) {
       loop_.post([this, edge] {
         if (!std::exchange(has_announcement_, true))
-          add_event("BGP", edge + " announces addresses of " + region_,
-                    RegionMetricsPoller::kPollIntervalMs * 1000);
+          add_timeline_event("BGP", edge + " announces addresses of " + region_,
+                             RegionMetricsPoller::kPollIntervalMs * 1000);
       });
     };
     auto started = NetnsThread::start(world.regions[i].network, [&, i](EventLoop& loop) {
       return std::make_unique<RegionMetricsPoller>(loop, world, i, options_.load.region, std::move(handlers));
     });
     if (!started) return Failure(started.error());
-    watches_.push_back(*std::move(started));
+    metrics_threads_.push_back(*std::move(started));
   }
   for (std::size_t i = 0; i < world.places.size(); ++i) {
     TrafficGenerator::Handlers handlers;
@@ -83,7 +83,7 @@ Result<void> FailoverDrill::start_threads() {
                                                 std::move(handlers));
     });
     if (!started) return Failure(started.error());
-    places_.push_back(*std::move(started));
+    traffic_threads_.push_back(*std::move(started));
     ++running_places_;
   }
   return {};
@@ -95,15 +95,15 @@ Result<void> FailoverDrill::run() {
   fault_timer_.arm(options_.before_ms);
   on_progress_tick();
   loop_.run();
-  places_.clear();
-  watches_.clear();
+  traffic_threads_.clear();
+  metrics_threads_.clear();
   return result_;
 }
 
 // Returns why the baseline before the fault is unfit for a drill, or "" if it is fine.
-std::string FailoverDrill::baseline_problem() const {
+std::string FailoverDrill::find_baseline_problem() const {
   constexpr std::size_t kOneOf = 20;
-  std::vector<std::size_t> good(options_.load.world->places.size());
+  std::vector<std::size_t> good(options_.load.topology->places.size());
   std::size_t failed = 0;
   const RequestSample* example = nullptr;
   for (const RequestSample& sample : record_.samples) {
@@ -117,10 +117,10 @@ std::string FailoverDrill::baseline_problem() const {
   const std::string why = example == nullptr ? "" : ": " + std::string(name_of(example->outcome));
   for (std::size_t place = 0; place < good.size(); ++place) {
     if (good[place] == 0)
-      return "no client in " + options_.load.world->places[place].name + " gets a good answer" + why;
+      return "no client in " + options_.load.topology->places[place].name + " gets a good answer" + why;
   }
   if (failed * kOneOf > record_.samples.size())
-    return format_share(failed, record_.samples.size()) + " of the requests fail" + why;
+    return format_ratio_as_percent(failed, record_.samples.size()) + " of the requests fail" + why;
   return options_.needs_clients && !region_serves_clients()
              ? region_ + " serves none of the clients, so its loss would affect nobody"
              : "";
@@ -132,7 +132,7 @@ bool FailoverDrill::region_serves_clients() const {
 }
 
 void FailoverDrill::begin_fault() {
-  if (const std::string ill = baseline_problem(); !ill.empty()) return stop(ill);
+  if (const std::string ill = find_baseline_problem(); !ill.empty()) return stop(ill);
   if (!options_.is_lab && !region_serves_clients()) {
     notes_.push_back("DNS does not send this machine to " + region_ +
                      ", so only the reports of its edges show the effect on its users.");
@@ -142,11 +142,11 @@ void FailoverDrill::begin_fault() {
   progress_.print_message("With the fault (" + std::string(name_of(options_.fault)) + " " + region_ +
                           "), for " + format_duration_us(options_.for_ms * 1000) + ".");
   heal_timer_.arm(options_.for_ms);
-  for (const auto& watch : watches_)
-    watch->post([](NetnsThread::HostedObject& tenant) {
-      static_cast<RegionMetricsPoller&>(tenant).expect_failure();
+  for (const auto& watch : metrics_threads_)
+    watch->post([](NetnsThread::HostedObject& hosted) {
+      static_cast<RegionMetricsPoller&>(hosted).start_failure_reporting();
     });
-  options_.fault_switch->begin(options_.for_ms, [this](const Result<void>& begun) {
+  options_.fault_injector->begin(options_.for_ms, [this](const Result<void>& begun) {
     if (begun) return;
     result_ = Failure(begun.error());
     end_fault();
@@ -163,15 +163,15 @@ void FailoverDrill::stop(const std::string& why) {
   }
   if (record_.heal_us != INT64_MAX) return;
   notes_.push_back("The drill was stopped early: " + why + ".");
-  add_event("stop", why);
+  add_timeline_event("stop", why);
   progress_.print_message("Stopping the drill: " + why + ".");
   end_fault();
 }
 
-void FailoverDrill::record_region_loads(const std::vector<RegionView>& views) {
+void FailoverDrill::record_region_loads(const std::vector<DrillRegionStatus>& statuses) {
   const std::int64_t at_us = now_us();
-  for (const RegionView& each : views) {
-    const std::optional<std::size_t> region = options_.load.world->find_region(each.name);
+  for (const DrillRegionStatus& each : statuses) {
+    const std::optional<std::size_t> region = options_.load.topology->find_region(each.name);
     if (region)
       record_.loads.push_back({*region, at_us, each.requests_per_s, each.errors_per_s, each.hits_per_s});
   }
@@ -181,17 +181,17 @@ void FailoverDrill::end_fault() {
   if (record_.fault_us == INT64_MAX || record_.heal_us != INT64_MAX) return;
   heal_timer_.cancel();
   record_.heal_us = now_us();
-  add_event("heal",
-            options_.fault == Fault::kDrain ? "the drain ends" : "the drill starts to remove the fault");
+  add_timeline_event(
+      "heal", options_.fault == Fault::kDrain ? "the drain ends" : "the drill starts to remove the fault");
   if (result_ && !was_interrupted_)
     progress_.print_message("After the fault, for " + format_duration_us(options_.after_ms * 1000) + ".");
   end_timer_.arm(options_.after_ms);
   is_healing_ = true;
-  options_.fault_switch->end([this](const Result<void>& ended) {
+  options_.fault_injector->end([this](const Result<void>& ended) {
     is_healing_ = false;
     if (ended) {
       // Omit this event for a drain, whose clients return only gradually.
-      if (options_.fault != Fault::kDrain) add_event("heal", region_ + " is free of the fault");
+      if (options_.fault != Fault::kDrain) add_timeline_event("heal", region_ + " is free of the fault");
     } else {
       notes_.push_back("Ending the fault failed: " + ended.error().context);
     }
@@ -205,15 +205,16 @@ void FailoverDrill::stop_traffic() {
   end_timer_.cancel();
   record_.end_us = now_us();
   progress_.print_message(is_healing_ ? "Waiting for the fault to end." : "Waiting for the last answers.");
-  for (const auto& place : places_)
-    place->post([](NetnsThread::HostedObject& tenant) { static_cast<TrafficGenerator&>(tenant).finish(); });
+  for (const auto& place : traffic_threads_)
+    place->post(
+        [](NetnsThread::HostedObject& hosted) { static_cast<TrafficGenerator&>(hosted).stop_sending(); });
 }
 
 // Stops the event loop once all requests have finished and the fault has been removed.
 void FailoverDrill::stop_loop_if_done() {
   if (!is_finishing_ || running_places_ > 0 || is_healing_) return;
   if (options_.fleet == nullptr) return loop_.stop();
-  options_.fleet->read_events([this](Result<std::vector<TimelineEvent>> found) {
+  options_.fleet->fetch_timeline_events([this](Result<std::vector<TimelineEvent>> found) {
     if (found) {
       if (!options_.is_lab && record_.fault_us != INT64_MAX)
         correct_clock_skew(*found, region_, record_.fault_us);
@@ -230,7 +231,7 @@ void FailoverDrill::stop_loop_if_done() {
 void FailoverDrill::on_progress_tick() {
   constexpr std::int64_t kSecondMs = 1000;
   if (is_finishing_) return;
-  progress_.update_status_line(last_second_summary(*options_.load.world, record_, now_us()));
+  progress_.update_status_line(last_second_summary(*options_.load.topology, record_, now_us()));
   second_timer_.arm(kSecondMs);
   const bool has_fault = record_.fault_us != INT64_MAX && record_.heal_us == INT64_MAX;
   if (has_fault && options_.guarded_budget && now_us() >= next_check_us_) enforce_budget();
@@ -246,7 +247,7 @@ void FailoverDrill::enforce_budget() {
   for (BudgetCheck& finding : check_budget(*options_.guarded_budget, DrillAnalyzer(record_),
                                            std::min(kMinUs, options_.for_ms * 1000))) {
     if (!finding.is_exceeded) continue;
-    stop("over budget: " + finding.limit + ": " + finding.found);
+    stop("over budget: " + finding.limit_key + ": " + finding.result_text);
     exceeded_limit_ = std::move(finding);
     return;
   }

@@ -22,16 +22,16 @@ namespace meridian::drill {
 class FailoverDrill {
  public:
   struct Options {
-    std::vector<Client> clients;
+    std::vector<SimulatedClient> clients;
     TrafficSettings load;
     Fault fault = Fault::kKill;
     std::int64_t before_ms, for_ms, after_ms;
-    FaultInjector* fault_switch;
+    FaultInjector* fault_injector;
     ControlPlaneClient* fleet;  // control plane client; nullptr if there is no control plane
     bool is_lab = true;
     bool needs_clients = true;  // if true, skip the fault when the region serves none of the clients
     // If set, the drill stops as soon as the impact on users exceeds this budget.
-    std::optional<config::DrillBudget> guarded_budget = std::nullopt;
+    std::optional<config::FailureDrillBudget> guarded_budget = std::nullopt;
   };
   FailoverDrill(EventLoop& loop, Options parts);
   ~FailoverDrill();
@@ -43,18 +43,18 @@ class FailoverDrill {
   [[nodiscard]] Result<void> run();
   // Ends the fault early, or prevents it from starting. Later calls have no effect.
   void stop(const std::string& why);
-  void record_region_loads(const std::vector<RegionView>& views);
-  void record_fault_step(const std::string& text) { add_event("fault", text); }
+  void record_region_loads(const std::vector<DrillRegionStatus>& statuses);
+  void record_fault_step(const std::string& text) { add_timeline_event("fault", text); }
   const DrillRecord& record() const { return record_; }
-  std::vector<TimelineEvent> take_events() { return std::move(events_); }
-  std::vector<std::string> take_notes() { return std::move(notes_); }
+  std::vector<TimelineEvent> take_timeline_events() { return std::move(events_); }
+  std::vector<std::string> take_report_notes() { return std::move(notes_); }
   // Returns the budget limit that stopped the drill, if any.
   const std::optional<BudgetCheck>& exceeded_limit() const { return exceeded_limit_; }
 
  private:
   Result<void> start_threads();
   std::int64_t now_us() const;
-  std::string baseline_problem() const;
+  std::string find_baseline_problem() const;
   bool region_serves_clients() const;
   void begin_fault();
   void end_fault();
@@ -63,7 +63,7 @@ class FailoverDrill {
   void on_signal();
   void on_progress_tick();
   void enforce_budget();
-  void add_event(std::string_view what, std::string text, std::int64_t resolution_us = 0);
+  void add_timeline_event(std::string_view what, std::string text, std::int64_t resolution_us = 0);
 
   EventLoop& loop_;
   const Options options_;
@@ -74,7 +74,7 @@ class FailoverDrill {
   std::optional<BudgetCheck> exceeded_limit_;
   Result<void> result_;
   std::int64_t next_check_us_ = 0;  // time of the next budget check
-  bool has_probe_ = false;          // the first failed probe is already in the timeline
+  bool has_failed_probe_ = false;   // the first failed probe is already in the timeline
   bool has_announcement_ = false;
   bool is_finishing_ = false;
   bool is_healing_ = false;
@@ -83,8 +83,8 @@ class FailoverDrill {
   ProgressPrinter progress_;
   Timer fault_timer_, heal_timer_, end_timer_, second_timer_;
   SignalWatch signals_;
-  std::vector<std::unique_ptr<NetnsThread>> watches_;  // one metrics polling thread per region
-  std::vector<std::unique_ptr<NetnsThread>> places_;
+  std::vector<std::unique_ptr<NetnsThread>> metrics_threads_;  // one metrics polling thread per region
+  std::vector<std::unique_ptr<NetnsThread>> traffic_threads_;
 };
 
 }  // namespace meridian::drill

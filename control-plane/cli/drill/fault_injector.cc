@@ -12,11 +12,11 @@ FaultInjector::FaultInjector(EventLoop& loop, Fault fault, std::string region, L
       handlers_(std::move(handlers)),
       flap_(loop, [this] { toggle_partition(); }),
       restart_(loop, [this] { restart_name_servers(); }) {
-  if (fault == Fault::kDrain) drain_.emplace(loop, region_, *fleet, handlers_.on_refusal);
+  if (fault == Fault::kDrain) drain_lease_.emplace(loop, region_, *fleet, handlers_.on_refusal);
 }
 
 void FaultInjector::begin(std::int64_t for_ms, Done done) {
-  if (drain_) return drain_->begin(for_ms, std::move(done));
+  if (drain_lease_) return drain_lease_->begin(for_ms, std::move(done));
   Fault first = fault_;
   if (fault_ == Fault::kFlap) {
     first = Fault::kPartition;
@@ -46,7 +46,7 @@ void FaultInjector::toggle_partition() {
 void FaultInjector::end(Done done) {
   flap_.cancel();
   restart_.cancel();
-  if (drain_) return drain_->end(std::move(done));
+  if (drain_lease_) return drain_lease_->end(std::move(done));
   if (std::exchange(is_cut_, false)) return lab_->send_command("heal " + region_, std::move(done));
   done({});
 }

@@ -32,7 +32,7 @@ class FaultInjector {
   void begin(std::int64_t for_ms, Done done);
   void end(Done done);
   // Returns the drain lease, or nullopt if the fault is not a drain.
-  const std::optional<DrainLease>& drain() const { return drain_; }
+  const std::optional<DrainLease>& drain_lease() const { return drain_lease_; }
 
  private:
   void toggle_partition();
@@ -42,7 +42,7 @@ class FaultInjector {
   const std::string region_;
   LabConnection* const lab_;
   const Handlers handlers_;
-  std::optional<DrainLease> drain_;
+  std::optional<DrainLease> drain_lease_;
   bool is_cut_ = false;
   Timer flap_, restart_;
 };

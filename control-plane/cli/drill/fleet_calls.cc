@@ -15,14 +15,16 @@ double decimal(const wire::Json* json, std::string_view name) {
   return value;
 }
 
-std::uint64_t drain_seq_of(const wire::Json& region) {
+std::uint64_t parse_drain_seq(const wire::Json& region) {
   const std::string seq = json_field_text(region.find("drain"), "seq");
   std::uint64_t number = 0;
   std::from_chars(seq.data(), seq.data() + seq.size(), number);
   return number;
 }
 
-std::string path_of(const std::string& region) { return "/v1/regions/" + wire::percent_encoded(region); }
+std::string region_api_path(const std::string& region) {
+  return "/v1/regions/" + wire::percent_encode(region);
+}
 
 Failure no_list(std::string_view name) {
   return fail(ErrorCode::kUnavailable, ErrorSource::kOperator,
@@ -30,10 +32,10 @@ Failure no_list(std::string_view name) {
 }
 
 // Adds an edge's reported rates to its region's totals.
-void add_report(const wire::Json& edge, std::vector<RegionView>& to) {
+void add_report(const wire::Json& edge, std::vector<DrillRegionStatus>& to) {
   const std::string name = json_field_text(&edge, "region");
   const auto region =
-      std::find_if(to.begin(), to.end(), [&](const RegionView& each) { return each.name == name; });
+      std::find_if(to.begin(), to.end(), [&](const DrillRegionStatus& each) { return each.name == name; });
   const wire::Json* const report = edge.find("report");
   // Skip unreachable edges, whose last report is stale.
   if (region == to.end() || report == nullptr || json_field_text(&edge, "state") == "unreachable") return;
@@ -57,7 +59,7 @@ std::span<const wire::Json> json_array_items(const wire::Json* json, std::string
 }
 
 Result<wire::Verdict> fetch_region_verdict(const ApiRequestFn& call_api, const std::string& region) {
-  const Result<wire::Json> answer = call_api("GET", path_of(region), "");
+  const Result<wire::Json> answer = call_api("GET", region_api_path(region), "");
   if (!answer) return Failure(answer.error());
   // "unknown" means that no observer probes the region.
   if (json_field_text(&*answer, "state") == "unknown") return wire::Verdict();
@@ -76,33 +78,33 @@ Result<std::vector<wire::Json>> fetch_edges(const ApiRequestFn& call_api) {
     const wire::Json* const more = page->find("more");
     const std::string next = json_field_text(&*page, "next");
     if (more == nullptr || !more->as_bool() || next.empty()) return edges;
-    target = "/v1/edges?after=" + wire::percent_encoded(next);
+    target = "/v1/edges?after=" + wire::percent_encode(next);
   }
 }
 
-Result<std::vector<RegionView>> fetch_region_views(const ApiRequestFn& call_api) {
+Result<std::vector<DrillRegionStatus>> fetch_region_statuses(const ApiRequestFn& call_api) {
   const Result<wire::Json> answer = call_api("GET", "/v1/regions", "");
   if (!answer) return Failure(answer.error());
   const wire::Json* const regions = answer->find("regions");
   if (regions == nullptr) return no_list("regions");
-  std::vector<RegionView> views;
+  std::vector<DrillRegionStatus> statuses;
   for (const wire::Json& region : regions->items()) {
-    RegionView& each = views.emplace_back();
+    DrillRegionStatus& each = statuses.emplace_back();
     each.name = json_field_text(&region, "region");
     each.state = json_field_text(&region, "state");
     const wire::Json* const from = region.find("unreachable_from");
     if (from != nullptr && !from->items().empty()) each.unreachable_from = from->items().front().text();
-    each.drain_seq = drain_seq_of(region);
+    each.drain_seq = parse_drain_seq(region);
     each.drained_by = json_field_text(region.find("drain"), "by");
   }
   const Result<std::vector<wire::Json>> edges = fetch_edges(call_api);
   if (!edges) return Failure(edges.error());
-  for (const wire::Json& edge : *edges) add_report(edge, views);
-  return views;
+  for (const wire::Json& edge : *edges) add_report(edge, statuses);
+  return statuses;
 }
 
-std::string find_drain_hazard(const std::vector<RegionView>& views, std::string_view region) {
-  for (const RegionView& each : views) {
+std::string why_drain_is_unsafe(const std::vector<DrillRegionStatus>& statuses, std::string_view region) {
+  for (const DrillRegionStatus& each : statuses) {
     if (each.state == "ill" || each.state == "dead") return each.name + " is " + each.state;
     if (!each.unreachable_from.empty()) return each.name + " cannot be reached from " + each.unreachable_from;
     if (each.drain_seq != 0 && each.name != region)
@@ -114,7 +116,7 @@ std::string find_drain_hazard(const std::vector<RegionView>& views, std::string_
 Result<std::uint64_t> start_or_extend_drain(const ApiRequestFn& call_api, const std::string& region,
                                             std::int64_t for_ms) {
   const Result<wire::Json> answer =
-      call_api("PUT", path_of(region) + "/drain", "{\"for_ms\":" + std::to_string(for_ms) + "}");
+      call_api("PUT", region_api_path(region) + "/drain", "{\"for_ms\":" + std::to_string(for_ms) + "}");
   if (!answer) return Failure(answer.error());
   const wire::Json* const seq = answer->find("seq");
   return seq == nullptr ? 0 : seq->number().value_or(0);
@@ -122,15 +124,15 @@ Result<std::uint64_t> start_or_extend_drain(const ApiRequestFn& call_api, const 
 
 Result<void> end_drain(const ApiRequestFn& call_api, const std::string& region, std::uint64_t seq) {
   const auto is_there = [&]() -> Result<bool> {
-    const Result<wire::Json> now = call_api("GET", path_of(region), "");
+    const Result<wire::Json> now = call_api("GET", region_api_path(region), "");
     if (!now) return Failure(now.error());
-    const std::uint64_t drain_seq = drain_seq_of(*now);
+    const std::uint64_t drain_seq = parse_drain_seq(*now);
     return drain_seq != 0 && drain_seq <= seq;
   };
   const Result<bool> before = is_there();
   if (!before) return Failure(before.error());
   if (!*before) return {};
-  const Result<wire::Json> ended = call_api("DELETE", path_of(region) + "/drain", "");
+  const Result<wire::Json> ended = call_api("DELETE", region_api_path(region) + "/drain", "");
   if (ended) return {};
   // The DELETE may have failed because the drain expired in the meantime.
   const Result<bool> after = is_there();

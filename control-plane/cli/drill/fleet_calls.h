@@ -33,7 +33,7 @@ std::span<const wire::Json> json_array_items(const wire::Json* json, std::string
 [[nodiscard]] Result<std::vector<wire::Json>> fetch_edges(const ApiRequestFn& call_api);
 
 // The control plane's view of a region: health, drain and traffic.
-struct RegionView {
+struct DrillRegionStatus {
   std::string name;
   std::string state;             // "up", "ill", "dead" or "unknown"
   std::string unreachable_from;  // a region that cannot reach this one while others can; "" if none
@@ -43,11 +43,11 @@ struct RegionView {
   double errors_per_s = 0;       // 5xx responses per second
   double hits_per_s = 0;         // cache hits per second
 };
-[[nodiscard]] Result<std::vector<RegionView>> fetch_region_views(const ApiRequestFn& call_api);
+[[nodiscard]] Result<std::vector<DrillRegionStatus>> fetch_region_statuses(const ApiRequestFn& call_api);
 
 // Returns why draining `region` is unsafe, such as "ap is ill", or "" if it is safe. The region's own drain
 // does not count.
-std::string find_drain_hazard(const std::vector<RegionView>& views, std::string_view region);
+std::string why_drain_is_unsafe(const std::vector<DrillRegionStatus>& statuses, std::string_view region);
 
 // Starts or extends a region's drain, to last `for_ms` from now. Returns the log entry's number.
 [[nodiscard]] Result<std::uint64_t> start_or_extend_drain(const ApiRequestFn& call_api,

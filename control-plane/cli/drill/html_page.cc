@@ -39,7 +39,7 @@ td{border-top:1px solid var(--line);padding:6px 14px 6px 0;vertical-align:top}
 color:var(--faint)}}
 )";
 
-std::string_view class_of(TextStyle look) {
+std::string_view css_class(TextStyle look) {
   switch (look) {
     case TextStyle::kStrong:
       return "strong";
@@ -62,8 +62,8 @@ std::string with_code(std::string text) {
   return text + (is_open ? "</code>" : "");
 }
 
-std::string table_cell(const Table& table, std::size_t column, const Cell& cell) {
-  std::string html = "<td class=\"" + std::string(class_of(cell.style));
+std::string table_cell(const ReportTable& table, std::size_t column, const ReportCell& cell) {
+  std::string html = "<td class=\"" + std::string(css_class(cell.style));
   if (table.right_aligned[column]) {
     html += " right";
   } else if (column + 1 == table.right_aligned.size()) {
@@ -96,7 +96,7 @@ std::string render_section(std::string_view heading, std::string_view content_ht
   return "<section>" + render_element("h2", "", heading) + "\n" + std::string(content_html) + "</section>\n";
 }
 
-std::string render_section(const Table& table) {
+std::string render_section(const ReportTable& table) {
   if (table.rows.empty()) return {};
   std::string html = "<table class=\"figures\">";
   if (!table.columns.empty()) {
@@ -105,7 +105,7 @@ std::string render_section(const Table& table) {
       html += render_element("th", table.right_aligned[i] ? "right" : "", table.columns[i]);
     html += "</tr></thead>\n";
   }
-  for (const std::vector<Cell>& cells : table.rows) {
+  for (const std::vector<ReportCell>& cells : table.rows) {
     html += "<tr>";
     for (std::size_t i = 0; i < cells.size(); ++i) html += table_cell(table, i, cells[i]);
     html += "</tr>\n";
@@ -120,10 +120,10 @@ std::string render_list(std::string_view heading, const std::vector<std::string>
   return render_section(heading, html + "</ul>");
 }
 
-std::string render_tiles(const std::vector<Tile>& tiles) {
+std::string render_key_figures(const std::vector<KeyFigureTile>& tiles) {
   std::string html = "<div class=\"tiles\">\n";
-  for (const Tile& tile : tiles) {
-    html.append("<div class=\"tile\">").append(render_element("b", class_of(tile.look), tile.figure));
+  for (const KeyFigureTile& tile : tiles) {
+    html.append("<div class=\"tile\">").append(render_element("b", css_class(tile.style), tile.figure));
     html.append(render_element("span", "", tile.caption)).append("</div>\n");
   }
   return html + "</div>\n";

@@ -19,15 +19,15 @@ std::string render_page(std::string_view title, std::string_view style, std::str
 std::string render_section(std::string_view heading, std::string_view content_html);
 // Renders a table as a section, or "" if it has no rows. On narrow screens each row becomes a block of
 // labelled cells.
-std::string render_section(const Table& table);
+std::string render_section(const ReportTable& table);
 // Renders a bulleted list as a section, or "" if there are no lines.
 std::string render_list(std::string_view heading, const std::vector<std::string>& lines);
 
-struct Tile {
+struct KeyFigureTile {
   std::string figure;
   std::string caption;
-  TextStyle look = TextStyle::kPlain;
+  TextStyle style = TextStyle::kPlain;
 };
-std::string render_tiles(const std::vector<Tile>& tiles);
+std::string render_key_figures(const std::vector<KeyFigureTile>& tiles);
 
 }  // namespace meridian::drill::html

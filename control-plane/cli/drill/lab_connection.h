@@ -32,7 +32,7 @@ class LabConnection final : private FdHandler {
   void parse_replies();
   void fail_pending(const std::string& why);
 
-  const Descriptor socket_;
+  const OwnedDescriptor socket_;
   FdWatch watch_;
   std::string input_;
   std::deque<Done> waiting_;

@@ -30,8 +30,9 @@ std::vector<double> planned_loads(const planning::SteeringMap& map, const planni
 double excess_without(std::size_t dead, const planning::SteeringMap& map, planning::SteeringSnapshot now) {
   // Steering divides areas into whole parts, which may overfill a region slightly.
   constexpr double kRounding = 1.01;
-  now.regions[dead].health = wire::RegionState::kDead;
-  const planning::SteeringMap after = planning::converged_map(planning::next_steering_map(map, now), now);
+  now.regions[dead].health = wire::RegionHealthState::kDead;
+  const planning::SteeringMap after =
+      planning::compute_converged_map(planning::compute_next_steering_map(map, now), now);
   const std::vector<double> loads = planned_loads(after, now);
   double excess = 0;
   for (std::size_t i = 0; i < loads.size(); ++i) {
@@ -45,7 +46,7 @@ void add_steering_plan(const config::FleetConfig& fleet, const config::SiteConfi
                        LabDeployment& setup) {
   if (fleet.regions.empty()) return;
   const planning::SteeringSnapshot now = planning::make_steering_snapshot(fleet);
-  const planning::SteeringMap map = planning::next_steering_map(planning::SteeringMap(), now);
+  const planning::SteeringMap map = planning::compute_next_steering_map(planning::SteeringMap(), now);
   const std::vector<double> loads = planned_loads(map, now);
   const planning::RegionConstraint allowed = planning::site_region_constraint(site);
   for (LabDeployment::Region& region : setup.regions) {
@@ -115,7 +116,7 @@ LabDeployment::Region region_setup(const wire::Json& world, const wire::Json& js
 
 }  // namespace
 
-const LabDeployment::Region* LabDeployment::region_named(std::string_view name) const {
+const LabDeployment::Region* LabDeployment::find_region(std::string_view name) const {
   const auto found =
       std::find_if(regions.begin(), regions.end(), [&](const Region& each) { return each.name == name; });
   return found == regions.end() ? nullptr : &*found;
@@ -139,7 +140,7 @@ LabDeployment make_lab_deployment(const wire::Json& world, const config::FleetCo
     setup.origins.push_back({json_field_text(&origin, "region"), is("backup"), is("user")});
   }
   for (const wire::Json& server : json_array_items(&world, "name_servers")) {
-    if (setup.region_named(json_field_text(&server, "region")) == nullptr)
+    if (setup.find_region(json_field_text(&server, "region")) == nullptr)
       setup.has_outside_name_server = true;
   }
   for (const wire::Json& note : json_array_items(&world, "notes"))

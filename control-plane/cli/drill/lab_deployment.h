@@ -47,7 +47,7 @@ struct LabDeployment {
   std::vector<std::string> notes;  // notes on where the lab differs from the user's configuration
 
   // Returns nullptr if there is no such region.
-  const Region* region_named(std::string_view name) const;
+  const Region* find_region(std::string_view name) const;
   double total_load() const;  // total planned requests/s of all regions
 };
 

@@ -60,14 +60,14 @@ Result<std::unique_ptr<LabProcess>> LabProcess::start(const LabOptions& options)
   int input[2];
   int output[2];
   if (::pipe2(input, O_CLOEXEC) != 0) return no_lab(std::strerror(errno));
-  const Descriptor its_input(input[0]);
+  const OwnedDescriptor its_input(input[0]);
   lab->input_ = input[1];
   if (::pipe2(output, O_CLOEXEC) != 0) return no_lab(std::strerror(errno));
   lab->output_ = output[0];
   {
-    const Descriptor its_output(output[1]);
+    const OwnedDescriptor its_output(output[1]);
     const Result<pid_t> pid =
-        spawn(lab_command(options, folder), its_input.get(), its_output.get(), lab->errors_.fd());
+        spawn_process(lab_command(options, folder), its_input.get(), its_output.get(), lab->errors_.fd());
     if (!pid) return no_lab(pid.error().context);
     lab->pid_ = *pid;
   }
@@ -76,14 +76,14 @@ Result<std::unique_ptr<LabProcess>> LabProcess::start(const LabOptions& options)
 }
 
 Result<void> LabProcess::wait_until_ready() const {
-  std::string said;
+  std::string output_text;
   char buffer[4096];
   while (true) {
     const ssize_t got = ::read(output_, buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
     if (got <= 0) return no_lab(stderr_text().empty() ? "meridian-lab has exited" : stderr_text());
-    said.append(buffer, static_cast<std::size_t>(got));
-    if (said.starts_with("ready\n") || said.find("\nready\n") != std::string::npos) return {};
+    output_text.append(buffer, static_cast<std::size_t>(got));
+    if (output_text.starts_with("ready\n") || output_text.find("\nready\n") != std::string::npos) return {};
   }
 }
 

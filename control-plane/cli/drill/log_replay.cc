@@ -14,13 +14,13 @@ Failure unusable_log(std::string why) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why));
 }
 
-Result<geo::Locator> locator_of(const DrillTopology& world) {
+Result<geo::Locator> load_geo_locator(const DrillTopology& world) {
   constexpr std::uint64_t kMaxDatabaseBytes = std::uint64_t{2} << 30;
   std::vector<std::shared_ptr<const geo::LocationTable>> layers;
   for (const std::string& file : world.geo_files) {
     const Result<geo::Database> database = geo::read_database(file, kMaxDatabaseBytes);
     if (!database) return Failure(database.error());
-    layers.push_back(database->layer);
+    layers.push_back(database->table);
   }
   return geo::Locator(std::move(layers));
 }
@@ -32,12 +32,12 @@ struct LogCounts {
   std::string first_error;          // for example "access.json:17: not a JSON object"
 };
 
-Result<LogCounts> count_log(const std::string& file, const DrillTopology& world, TrafficMix& mix) {
+Result<LogCounts> count_log(const std::string& file, const DrillTopology& world, TrafficReplayBuilder& mix) {
   std::ifstream input(file, std::ios::binary);
   if (!input) return unusable_log("cannot read " + file);
-  const Result<geo::Locator> locator = locator_of(world);
+  const Result<geo::Locator> locator = load_geo_locator(world);
   if (!locator) return Failure(locator.error());
-  PlaceFinder finder(world.places);
+  ClientLocationMatcher finder(world.places);
   LogCounts counts;
   std::string buffer(std::size_t{1024} * 1024, '\0');
   std::uint64_t number = 1;
@@ -72,25 +72,25 @@ Result<LogCounts> count_log(const std::string& file, const DrillTopology& world,
 
 }  // namespace
 
-Result<TrafficReplay> load_replay(const std::string& log_file, const DrillTopology& world) {
-  TrafficMix mix(world);
+Result<TrafficReplay> load_traffic_replay(const std::string& log_file, const DrillTopology& world) {
+  TrafficReplayBuilder mix(world);
   const Result<LogCounts> counts = count_log(log_file, world, mix);
   if (!counts) return Failure(counts.error());
   if (counts->bad > counts->good) {
     return unusable_log(counts->first_error + " (" + format_count(counts->bad) + " of " +
-                        pluralize(counts->bad + counts->good, "line") +
+                        format_count_with_noun(counts->bad + counts->good, "line") +
                         " unreadable); --log needs the access log of an edge with `format: json`");
   }
   Result<TrafficReplay> replay = mix.build_replay();
   if (!replay) return unusable_log(log_file + " has " + replay.error().context);
   std::vector<std::string>& notes = replay->notes;
   if (counts->bad > 0) {
-    notes.push_back("Skipped " + pluralize(counts->bad, "unreadable line") + ", first " +
+    notes.push_back("Skipped " + format_count_with_noun(counts->bad, "unreadable line") + ", first " +
                     counts->first_error + ".");
   }
   if (counts->skipped > 0) {
     notes.push_back(
-        "Not replayed: " + pluralize(counts->skipped, "line") +
+        "Not replayed: " + format_count_with_noun(counts->skipped, "line") +
         " with methods other than GET and HEAD, tunnels, malformed requests or requests between edges.");
   }
   if (world.geo_files.empty()) {
@@ -98,7 +98,8 @@ Result<TrafficReplay> load_replay(const std::string& log_file, const DrillTopolo
         "Without a GeoIP file the clients of the log cannot be located, so the places keep their shares. "
         "`--geo` names one.");
   } else if (counts->unlocated > 0) {
-    notes.push_back("The client's location is unknown in " + pluralize(counts->unlocated, "line") +
+    notes.push_back("The client's location is unknown in " +
+                    format_count_with_noun(counts->unlocated, "line") +
                     " of the log. These are divided between the places by their shares.");
   }
   return replay;

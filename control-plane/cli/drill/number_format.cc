@@ -22,7 +22,7 @@ std::string format_count(std::uint64_t number) {
   return text;
 }
 
-std::string format_rounded(double number) {
+std::string format_two_significant_digits(double number) {
   if (number <= 0) return "0";
   const int magnitude = static_cast<int>(std::floor(std::log10(number)));
   if (magnitude >= 1) {
@@ -36,17 +36,17 @@ std::string format_rounded(double number) {
 }
 
 std::string format_percent(double share) {
-  const std::string text = format_rounded(100 * share);
+  const std::string text = format_two_significant_digits(100 * share);
   return text == "100" && share < 1 - 1e-9 ? "> 99 %" : text + " %";
 }
 
-std::string format_share(std::uint64_t part, std::uint64_t whole) {
+std::string format_ratio_as_percent(std::uint64_t part, std::uint64_t whole) {
   constexpr double kMaxUnseen = 3;
   if (whole == 0) return "-";
   const double parts =
       part == 0 ? std::min(kMaxUnseen, static_cast<double>(whole)) : static_cast<double>(part);
   if (part > 0) return format_percent(parts / static_cast<double>(whole));
-  return "< " + format_rounded(100 * parts / static_cast<double>(whole)) + " %";
+  return "< " + format_two_significant_digits(100 * parts / static_cast<double>(whole)) + " %";
 }
 
 std::string format_duration_us(std::int64_t us) {
@@ -77,10 +77,10 @@ std::string format_latency(const std::optional<std::int64_t>& us) {
 }
 
 std::string format_factor(const std::optional<double>& factor) {
-  return factor ? format_rounded(*factor) + "x" : "-";
+  return factor ? format_two_significant_digits(*factor) + "x" : "-";
 }
 
-std::string pluralize(std::uint64_t number, const std::string& one) {
+std::string format_count_with_noun(std::uint64_t number, const std::string& one) {
   return format_count(number) + " " + one + (number == 1 ? "" : "s");
 }
 

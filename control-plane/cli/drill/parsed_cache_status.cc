@@ -4,9 +4,9 @@
 
 namespace meridian::drill {
 
-ParsedCacheStatus read_cache_status(std::string_view field) {
+ParsedCacheStatus parse_cache_status_header(std::string_view field) {
   ParsedCacheStatus answer;
-  http::for_each_member(field, [&](std::string_view member) {
+  http::for_each_list_member(field, [&](std::string_view member) {
     answer.edge = http::trim(member.substr(0, member.find(';')));
     for (std::size_t at = member.find(';'); at != std::string_view::npos;) {
       const std::size_t next = member.find(';', at + 1);

@@ -9,25 +9,25 @@ namespace {
 std::optional<geo::Coordinates> coordinates_or_centre(geo::Country country,
                                                       const std::optional<geo::Coordinates>& at) {
   if (at || country.is_unknown()) return at;
-  return geo::areas()[geo::nearest_area(country, std::nullopt)].centre;
+  return geo::all_areas()[geo::nearest_area(country, std::nullopt)].centre;
 }
 
 }  // namespace
 
-PlaceFinder::PlaceFinder(const std::vector<ClientLocation>& places) {
+ClientLocationMatcher::ClientLocationMatcher(const std::vector<ClientLocation>& places) {
   for (const ClientLocation& place : places) {
     const geo::Country country = geo::Country::parse(place.country);
     places_.emplace_back(country, coordinates_or_centre(country, place.location));
   }
 }
 
-const std::vector<std::size_t>& PlaceFinder::find(const geo::Place& client) {
-  const auto [entry, is_new] = found_.try_emplace({client.country, client.at});
+const std::vector<std::size_t>& ClientLocationMatcher::find(const geo::Place& client) {
+  const auto [entry, is_new] = found_.try_emplace({client.country, client.coordinates});
   if (is_new) entry->second = search(entry->first);
   return entry->second;
 }
 
-std::vector<std::size_t> PlaceFinder::search(const Location& client) const {
+std::vector<std::size_t> ClientLocationMatcher::search(const Location& client) const {
   const std::optional<geo::Coordinates> at = coordinates_or_centre(client.first, client.second);
   if (!at) return {};
   std::vector<std::size_t> in_country;

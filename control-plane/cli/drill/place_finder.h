@@ -11,9 +11,9 @@
 namespace meridian::drill {
 
 // Maps a real client's geolocation to the simulated client locations (places) of a lab.
-class PlaceFinder {
+class ClientLocationMatcher {
  public:
-  explicit PlaceFinder(const std::vector<ClientLocation>& places);
+  explicit ClientLocationMatcher(const std::vector<ClientLocation>& places);
 
   // Returns the nearest place, preferring the client's country. Returns all places in that country if the
   // client has no coordinates, and none if its location is unknown. The result is valid for the finder's

@@ -25,7 +25,7 @@ struct LabOptions {
   bool is_https = false;
 
   // Returns the file that describes the lab, or "" if the drill starts no lab.
-  const std::string& source() const { return fleet.empty() ? world : fleet; }
+  const std::string& description_file() const { return fleet.empty() ? world : fleet; }
 };
 
 // The command-line options of a drill.
@@ -46,15 +46,15 @@ struct DrillOptions {
   std::vector<std::string> name_servers;  // DNS servers for the clients; if empty, this machine's
   bool is_confirmed = false;
   // Options of `drill all`.
-  bool tries_all = false;
+  bool runs_all_faults = false;
   bool only_lists = false;
   std::vector<std::string> only, skip;
   std::optional<unsigned> jobs;
 
   // Returns true for a lab drill, and false for a drill on the user's real fleet.
-  bool is_in_lab() const { return !lab.empty() || !own_lab.source().empty(); }
+  bool is_lab_drill() const { return !lab.empty() || !own_lab.description_file().empty(); }
   DrillSchedule schedule() const {
-    const DrillSchedule& usual = is_in_lab() ? kLabSchedule : kFleetSchedule;
+    const DrillSchedule& usual = is_lab_drill() ? kLabSchedule : kFleetSchedule;
     return {before_ms.value_or(usual.before_ms), for_ms.value_or(usual.for_ms),
             after_ms.value_or(usual.after_ms), rate.value_or(usual.rate)};
   }

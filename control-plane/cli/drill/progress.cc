@@ -24,8 +24,8 @@ std::string last_second_summary(const DrillTopology& world, const DrillRecord& r
     fails_in[record.clients[sample->client].place] = true;
   }
   std::string text = format_duration_us(now_us / kSecondUs * kSecondUs) + ": " +
-                     pluralize(requests, "request") + ", " + (failed == 0 ? "none" : format_count(failed)) +
-                     " failed";
+                     format_count_with_noun(requests, "request") + ", " +
+                     (failed == 0 ? "none" : format_count(failed)) + " failed";
   for (std::size_t place = 0, named = 0; place < fails_in.size(); ++place) {
     if (fails_in[place]) text += (named++ == 0 ? " in " : ", ") + world.places[place].name;
   }

@@ -41,7 +41,7 @@ inline constexpr std::array kRequestOutcomes = {RequestOutcome::kGood,         R
 std::string_view name_of(RequestOutcome end);  // name for reports, such as "no connection"
 
 // A simulated client. Clients of the same place and kind are distinct if they use different DNS servers.
-struct Client {
+struct SimulatedClient {
   std::size_t place = 0;
   ClientKind kind = ClientKind::kNewConnection;
   std::string resolver;  // kind of DNS resolver that the client uses
@@ -76,7 +76,7 @@ struct RequestSample {
 };
 
 // An origin's cumulative request count at one point in time.
-struct OriginCount {
+struct OriginRequestCount {
   std::size_t origin = 0;  // index into FaultInjector::origins
   std::int64_t at_us = 0;
   std::uint64_t requests = 0;
@@ -91,17 +91,17 @@ struct RegionLoad {
   double hits_per_s = 0;    // cache hits per second
 };
 
-enum class Phase : std::uint8_t { kBefore, kDuring, kAfter };
+enum class DrillPhase : std::uint8_t { kBefore, kDuring, kAfter };
 inline constexpr std::size_t kPhases = 3;
 
 struct DrillRecord {
   Fault fault = Fault::kKill;
-  std::vector<Client> clients;
+  std::vector<SimulatedClient> clients;
   std::int64_t interval_us = 1;  // time between two requests of one client
   std::size_t region = 0;        // index of the region with the fault
   std::vector<RequestSample> samples;
-  std::vector<OriginCount> origins;  // ordered by time for each origin
-  std::vector<RegionLoad> loads;     // ordered by time for each region; real fleets only
+  std::vector<OriginRequestCount> origins;  // ordered by time for each origin
+  std::vector<RegionLoad> loads;            // ordered by time for each region; real fleets only
   // End of the warm-up. Requests scheduled earlier only fill the caches and are not counted.
   std::int64_t warm_us = 0;
   // Start and end of the fault; INT64_MAX if the drill stopped before that point.
@@ -110,9 +110,9 @@ struct DrillRecord {
   std::int64_t end_us = 0;
 
   // Returns a sample's phase. A request in flight when the fault began counts as during the fault.
-  Phase phase_of(const RequestSample& sample) const {
-    if (sample.ended_us() < fault_us) return Phase::kBefore;
-    return sample.planned_us < heal_us ? Phase::kDuring : Phase::kAfter;
+  DrillPhase sample_phase(const RequestSample& sample) const {
+    if (sample.ended_us() < fault_us) return DrillPhase::kBefore;
+    return sample.planned_us < heal_us ? DrillPhase::kDuring : DrillPhase::kAfter;
   }
 };
 

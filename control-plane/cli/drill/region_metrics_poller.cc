@@ -6,8 +6,8 @@
 
 namespace meridian::drill {
 
-std::uint64_t sum_metric(std::string_view metrics, std::string_view name,
-                         std::initializer_list<std::string_view> labels) {
+std::uint64_t sum_prometheus_samples(std::string_view metrics, std::string_view name,
+                                     std::initializer_list<std::string_view> labels) {
   std::uint64_t sum = 0;
   while (!metrics.empty()) {
     const std::string_view line = metrics.substr(0, metrics.find('\n'));
@@ -34,36 +34,37 @@ RegionMetricsPoller::RegionMetricsPoller(EventLoop& loop, const DrillTopology& w
       timer_(loop, [this] { scrape_all(); }) {
   for (std::size_t i = 0; i < world.origins.size(); ++i) {
     if (world.origins[i].region != world.regions[region].name) continue;
-    add_target(world.origins[i].admin, [this, i](std::string_view metrics) {
-      handlers_.count({i, 0, sum_metric(metrics, "meridian_origin_requests_total", {})});
+    add_scrape_target(world.origins[i].admin, [this, i](std::string_view metrics) {
+      handlers_.count({i, 0, sum_prometheus_samples(metrics, "meridian_origin_requests_total", {})});
     });
   }
   const std::string label = "region=\"" + world.regions[watched].name + "\"";
   for (const Edge& edge : world.regions[region].edges) {
     if (region == watched) break;
-    add_target(edge.admin, [this, name = edge.name, label,
-                            before = std::optional<EdgeCounts>()](std::string_view metrics) mutable {
+    add_scrape_target(edge.admin, [this, name = edge.name, label,
+                                   before = std::optional<EdgeCounts>()](std::string_view metrics) mutable {
       constexpr std::string_view kProbes = "meridian_edge_region_probes_total";
       constexpr std::string_view kAnnounced = "meridian_edge_announced";
-      const EdgeCounts now = {sum_metric(metrics, kProbes, {label, "result=\"failed\""}) +
-                                  sum_metric(metrics, kProbes, {label, "result=\"silent\""}),
-                              sum_metric(metrics, kAnnounced, {"preference=\"normal\""}) +
-                                  sum_metric(metrics, kAnnounced, {"preference=\"low\""})};
-      if (before && expects_failure_) report_changes(name, *before, now);
+      const EdgeCounts now = {sum_prometheus_samples(metrics, kProbes, {label, "result=\"failed\""}) +
+                                  sum_prometheus_samples(metrics, kProbes, {label, "result=\"silent\""}),
+                              sum_prometheus_samples(metrics, kAnnounced, {"preference=\"normal\""}) +
+                                  sum_prometheus_samples(metrics, kAnnounced, {"preference=\"low\""})};
+      if (before && expects_failure_) report_counter_increases(name, *before, now);
       before = now;
     });
   }
   scrape_all();
 }
 
-void RegionMetricsPoller::report_changes(const std::string& edge, const EdgeCounts& before,
-                                         const EdgeCounts& now) {
+void RegionMetricsPoller::report_counter_increases(const std::string& edge, const EdgeCounts& before,
+                                                   const EdgeCounts& now) {
   if (now.failed > before.failed && !std::exchange(has_failure_, true)) handlers_.failure(edge);
   if (now.announced > before.announced && !std::exchange(has_announcement_, true))
     handlers_.announcement(edge);
 }
 
-void RegionMetricsPoller::add_target(const std::string& admin, std::function<void(std::string_view)> read) {
+void RegionMetricsPoller::add_scrape_target(const std::string& admin,
+                                            std::function<void(std::string_view)> read) {
   const Result<SocketAddress> address = SocketAddress::parse(admin);
   if (!address) return;
   auto program = std::make_unique<ScrapeTarget>();

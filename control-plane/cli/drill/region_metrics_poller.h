@@ -17,8 +17,8 @@
 namespace meridian::drill {
 
 // Sums the samples of a metric in Prometheus text that have all the given labels.
-std::uint64_t sum_metric(std::string_view metrics, std::string_view name,
-                         std::initializer_list<std::string_view> labels);
+std::uint64_t sum_prometheus_samples(std::string_view metrics, std::string_view name,
+                                     std::initializer_list<std::string_view> labels);
 
 // Polls the metrics of one region's origins and edges. Reports the origins' load, the first failed probe of
 // the faulty region, and the first BGP takeover of its addresses. Used only on its event loop's thread.
@@ -27,7 +27,7 @@ class RegionMetricsPoller final : public NetnsThread::HostedObject {
   static constexpr std::int64_t kPollIntervalMs = 500;
 
   struct Handlers {
-    std::function<void(OriginCount)> count;  // receives an origin's request count; `at_us` is not set
+    std::function<void(OriginRequestCount)> count;  // receives an origin's request count; `at_us` is not set
     // After expect_failure(), called for the first edge whose probes fail, and the first that announces more
     // addresses.
     std::function<void(const std::string&edge)> failure, announcement;
@@ -36,7 +36,7 @@ class RegionMetricsPoller final : public NetnsThread::HostedObject {
   RegionMetricsPoller(EventLoop& loop, const DrillTopology& world, std::size_t region, std::size_t watched,
                       Handlers handlers);
 
-  void expect_failure() { expects_failure_ = true; }
+  void start_failure_reporting() { expects_failure_ = true; }
 
  private:
   // An edge's counters at the last poll.
@@ -49,8 +49,8 @@ class RegionMetricsPoller final : public NetnsThread::HostedObject {
     std::unique_ptr<Operation> running;
     std::function<void(std::string_view metrics)> read;
   };
-  void add_target(const std::string& admin, std::function<void(std::string_view)> read);
-  void report_changes(const std::string& edge, const EdgeCounts& before, const EdgeCounts& now);
+  void add_scrape_target(const std::string& admin, std::function<void(std::string_view)> read);
+  void report_counter_increases(const std::string& edge, const EdgeCounts& before, const EdgeCounts& now);
   void scrape_all();
 
   EventLoop& loop_;

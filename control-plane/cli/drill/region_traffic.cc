@@ -10,13 +10,13 @@ std::size_t phase_at(const DrillRecord& record, std::int64_t at_us) {
 }
 
 // The total traffic of all regions in one poll.
-struct Moment {
+struct FleetTrafficSample {
   std::int64_t at_us = 0;
   double requests_per_s = 0, hits_per_s = 0;
 };
 
-std::vector<Moment> moments_of(const DrillRecord& record) {
-  std::vector<Moment> moments;
+std::vector<FleetTrafficSample> fleet_traffic_samples(const DrillRecord& record) {
+  std::vector<FleetTrafficSample> moments;
   for (const RegionLoad& load : record.loads) {
     if (moments.empty() || moments.back().at_us != load.at_us) moments.push_back({load.at_us});
     moments.back().requests_per_s += load.requests_per_s;
@@ -53,12 +53,12 @@ std::vector<RegionTraffic> traffic_by_region(const DrillRecord& record, std::siz
 CacheEffectiveness fleet_cache_effectiveness(const DrillRecord& record) {
   // The caches count as recovered once the hit ratio is within this margin of its previous level.
   constexpr double kAsGoodAs = 0.05;
-  const std::vector<Moment> moments = moments_of(record);
+  const std::vector<FleetTrafficSample> moments = fleet_traffic_samples(record);
   struct Sum {
     double requests = 0, hits = 0, moments = 0;
   };
   std::array<Sum, kPhases> sums;
-  for (const Moment& moment : moments) {
+  for (const FleetTrafficSample& moment : moments) {
     Sum& sum = sums[phase_at(record, moment.at_us)];
     sum.requests += moment.requests_per_s;
     sum.hits += moment.hits_per_s;
@@ -78,7 +78,7 @@ CacheEffectiveness fleet_cache_effectiveness(const DrillRecord& record) {
   }
   if (!warmth.hit_share[0]) return warmth;
   warmth.warm_after_us = 0;
-  for (const Moment& moment : moments) {
+  for (const FleetTrafficSample& moment : moments) {
     if (moment.at_us < record.fault_us || moment.requests_per_s <= 0) continue;
     const bool is_cold = moment.hits_per_s / moment.requests_per_s < *warmth.hit_share[0] - kAsGoodAs;
     if (is_cold) {

@@ -10,8 +10,8 @@
 namespace meridian::drill {
 namespace {
 
-std::string where_of(const DrillTopology& world, const Client& client) {
-  return world.places[client.place].name + resolver_suffix(world, client);
+std::string client_label(const DrillTopology& world, const SimulatedClient& client) {
+  return world.places[client.place].name + resolver_label_suffix(world, client);
 }
 
 // Adds timeline events for the first failed request, and for the last failed request of each client kind.
@@ -19,18 +19,19 @@ void add_failures(const DrillTopology& world, const DrillRecord& record, std::ve
   const RequestSample* first = nullptr;
   std::array<const RequestSample*, kClientKinds.size()> last{};
   for (const RequestSample& sample : record.samples) {
-    if (sample.succeeded() || record.phase_of(sample) == Phase::kBefore) continue;
+    if (sample.succeeded() || record.sample_phase(sample) == DrillPhase::kBefore) continue;
     if (first == nullptr || sample.planned_us < first->planned_us) first = &sample;
     const RequestSample*& latest = last[static_cast<std::size_t>(record.clients[sample.client].kind)];
     if (latest == nullptr || sample.planned_us > latest->planned_us) latest = &sample;
   }
   const auto add = [&](const RequestSample* sample, std::string_view which) {
     if (sample == nullptr) return;
-    const Client& client = record.clients[sample->client];
+    const SimulatedClient& client = record.clients[sample->client];
     // Date a request that was already in flight at the start of the fault, not before it.
     events.push_back({std::max(sample->planned_us, record.fault_us), "users",
                       std::string(which) + " failed request with " + std::string(describe(client.kind)) +
-                          " (" + where_of(world, client) + ": " + std::string(name_of(sample->outcome)) + ")",
+                          " (" + client_label(world, client) + ": " + std::string(name_of(sample->outcome)) +
+                          ")",
                       record.interval_us});
   };
   add(first, "first");
@@ -38,16 +39,18 @@ void add_failures(const DrillTopology& world, const DrillRecord& record, std::ve
 }
 
 // Adds timeline events for when DNS stopped sending clients to the faulty region.
-void add_answers(const DrillTopology& world, const DrillAnalyzer& accounts,
+void add_answers(const DrillTopology& world, const DrillAnalyzer& analyzer,
                  std::vector<TimelineEvent>& events) {
-  const DrillRecord& record = accounts.record();
+  const DrillRecord& record = analyzer.record();
   const std::string& region = world.regions[record.region].name;
   const RequestSample* first_without = nullptr;
   const RequestSample* last_with = nullptr;
   for (std::size_t client = 0; client < record.clients.size(); ++client) {
-    if (record.clients[client].kind != ClientKind::kNewConnection || !accounts.is_affected(client)) continue;
-    for (const RequestSample& sample : accounts.client_samples(client)) {
-      if (sample.sent_to == kNoRegion || record.phase_of(sample) != Phase::kDuring) continue;
+    if (record.clients[client].kind != ClientKind::kNewConnection ||
+        !analyzer.was_served_by_faulty_region(client))
+      continue;
+    for (const RequestSample& sample : analyzer.client_samples(client)) {
+      if (sample.sent_to == kNoRegion || record.sample_phase(sample) != DrillPhase::kDuring) continue;
       if (sample.sent_to != record.region) {
         if (first_without == nullptr || sample.planned_us < first_without->planned_us)
           first_without = &sample;
@@ -58,7 +61,7 @@ void add_answers(const DrillTopology& world, const DrillAnalyzer& accounts,
   }
   if (first_without == nullptr) return;
   const auto who = [&](const RequestSample& sample) {
-    return " (" + where_of(world, record.clients[sample.client]) + ")";
+    return " (" + client_label(world, record.clients[sample.client]) + ")";
   };
   events.push_back({first_without->planned_us, "DNS", "first answer without " + region + who(*first_without),
                     record.interval_us});
@@ -85,10 +88,10 @@ void join_maps(std::vector<TimelineEvent>& events, std::int64_t fault_us) {
   events = std::move(joined);
 }
 
-std::vector<ServingInterval> stretches_of(const DrillAnalyzer& accounts,
-                                          const std::vector<std::size_t>& cohort) {
+std::vector<ServingInterval> find_serving_intervals(const DrillAnalyzer& analyzer,
+                                                    const std::vector<std::size_t>& cohort) {
   constexpr std::int64_t kSteps = 120;
-  const DrillRecord& record = accounts.record();
+  const DrillRecord& record = analyzer.record();
   // Each step spans several requests, so that round-robin addresses appear as a share rather than as stripes.
   const std::int64_t step_us = std::max(record.end_us / kSteps, 4 * record.interval_us);
   struct Step {
@@ -100,8 +103,9 @@ std::vector<ServingInterval> stretches_of(const DrillAnalyzer& accounts,
   const std::int64_t start_us = std::min(record.fault_us, record.end_us) % step_us - step_us;
   std::vector<Step> steps(static_cast<std::size_t>((record.end_us - start_us) / step_us) + 1);
   for (const std::size_t client : cohort) {
-    for (const RequestSample& sample : accounts.client_samples(client)) {
-      const bool has_failed_by_fault = !sample.succeeded() && record.phase_of(sample) != Phase::kBefore;
+    for (const RequestSample& sample : analyzer.client_samples(client)) {
+      const bool has_failed_by_fault =
+          !sample.succeeded() && record.sample_phase(sample) != DrillPhase::kBefore;
       const std::int64_t at_us = std::max(sample.planned_us, has_failed_by_fault ? record.fault_us : 0);
       const auto at = static_cast<std::size_t>((at_us - start_us) / step_us);
       if (at >= steps.size()) continue;
@@ -130,7 +134,7 @@ std::vector<ServingInterval> stretches_of(const DrillAnalyzer& accounts,
   return stretches;
 }
 
-std::vector<std::vector<std::size_t>> cohorts_of(const std::vector<Client>& clients) {
+std::vector<std::vector<std::size_t>> group_into_cohorts(const std::vector<SimulatedClient>& clients) {
   std::vector<std::vector<std::size_t>> cohorts;
   const auto key = [&](std::size_t at) {
     return std::tie(clients[at].place, clients[at].kind, clients[at].resolver);
@@ -142,21 +146,21 @@ std::vector<std::vector<std::size_t>> cohorts_of(const std::vector<Client>& clie
   return cohorts;
 }
 
-UserImpact harm_within_ttl(const DrillAnalyzer& accounts) {
-  const std::vector<Client>& clients = accounts.record().clients;
+UserImpact harm_within_ttl(const DrillAnalyzer& analyzer) {
+  const std::vector<SimulatedClient>& clients = analyzer.record().clients;
   std::set<std::size_t> places;  // places that have clients that honour the TTL
-  for (const Client& client : clients) {
+  for (const SimulatedClient& client : clients) {
     if (client.honours_ttl()) places.insert(client.place);
   }
-  return accounts.user_impact([&](std::size_t at) {
-    const Client& client = clients[at];
+  return analyzer.user_impact([&](std::size_t at) {
+    const SimulatedClient& client = clients[at];
     return places.contains(client.place) ? client.honours_ttl() : client.kind != ClientKind::kStaleDns;
   });
 }
 
 }  // namespace
 
-std::string resolver_suffix(const DrillTopology& world, const Client& client) {
+std::string resolver_label_suffix(const DrillTopology& world, const SimulatedClient& client) {
   const bool has_others =
       client.kind == ClientKind::kNewConnection && world.places[client.place].resolvers.size() > 1;
   return has_others ? ", DNS server '" + client.resolver + "'" : "";
@@ -172,27 +176,28 @@ bool ImpactRow::has_visible_impact() const {
     return before_us && during_us && *during_us - *before_us > kClearlyUs &&
            static_cast<double>(*during_us) > kMuchSlower * static_cast<double>(*before_us);
   };
-  return figures.failed() > 0 || figures.moved > 0 || is_slower(&LatencyPercentiles::p50_us) ||
+  return figures.failed_requests() > 0 || figures.moved > 0 || is_slower(&LatencyPercentiles::p50_us) ||
          is_slower(&LatencyPercentiles::p99_us);
 }
 
 bool ReportData::exceeds_budget() const {
-  return std::any_of(findings.begin(), findings.end(),
+  return std::any_of(budget_checks.begin(), budget_checks.end(),
                      [](const BudgetCheck& each) { return each.is_exceeded; });
 }
 
-ReportData make_report(const DrillTopology& world, const DrillRecord& record, ReportInputs inputs) {
-  const DrillAnalyzer accounts(record);
+ReportData make_drill_report(const DrillTopology& world, const DrillRecord& record, ReportInputs inputs) {
+  const DrillAnalyzer analyzer(record);
   ReportData report;
-  report.world = &world;
+  report.topology = &world;
   report.record = &record;
   report.is_lab = inputs.is_lab;
   report.began_ms = inputs.began_ms;
-  report.all = accounts.impact_stats([](std::size_t) { return true; });
+  report.all = analyzer.impact_stats([](std::size_t) { return true; });
   report.affected =
-      accounts.impact_stats([&](std::size_t client) { return accounts.is_affected(client); }).clients;
-  report.warmth = accounts.cache_effectiveness();
-  report.moves = accounts.client_moves();
+      analyzer.impact_stats([&](std::size_t client) { return analyzer.was_served_by_faulty_region(client); })
+          .clients;
+  report.cache_effect = analyzer.cache_effectiveness();
+  report.moves = analyzer.region_changes();
   report.regions = traffic_by_region(record, world.regions.size());
   report.events = std::move(inputs.events);
   report.notes = std::move(inputs.notes);
@@ -205,18 +210,19 @@ ReportData make_report(const DrillTopology& world, const DrillRecord& record, Re
         return record.clients[client].place == place && record.clients[client].kind == kind;
       };
       for (std::size_t client = 0; client < record.clients.size(); ++client)
-        row.is_affected = row.is_affected || (is_meant(client) && accounts.is_affected(client));
-      row.figures = accounts.impact_stats(is_meant);
+        row.is_affected =
+            row.is_affected || (is_meant(client) && analyzer.was_served_by_faulty_region(client));
+      row.figures = analyzer.impact_stats(is_meant);
       if (row.figures.clients == 0) continue;
       report.rows.push_back(row);
     }
   }
-  report.harm = harm_within_ttl(accounts);
-  report.cohorts = cohorts_of(record.clients);
+  report.harm = harm_within_ttl(analyzer);
+  report.cohorts = group_into_cohorts(record.clients);
   for (const std::vector<std::size_t>& cohort : report.cohorts)
-    report.stretches.push_back(stretches_of(accounts, cohort));
+    report.serving_intervals.push_back(find_serving_intervals(analyzer, cohort));
   add_failures(world, record, report.events);
-  add_answers(world, accounts, report.events);
+  add_answers(world, analyzer, report.events);
   std::stable_sort(report.events.begin(), report.events.end(),
                    [](const TimelineEvent& a, const TimelineEvent& b) { return a.at_us < b.at_us; });
   if (record.fault_us != INT64_MAX) join_maps(report.events, record.fault_us);
@@ -226,10 +232,10 @@ ReportData make_report(const DrillTopology& world, const DrillRecord& record, Re
         "No client has moved yet: from a region that answers, steering moves at most a quarter of an area "
         "within one `ttl`. A longer --for shows more.");
   }
-  if (inputs.budget) report.findings = check_budget(*inputs.budget, accounts);
+  if (inputs.budget) report.budget_checks = check_budget(*inputs.budget, analyzer);
   // The limit that stopped the drill counts as exceeded, whatever the final statistics are.
-  for (BudgetCheck& finding : report.findings) {
-    if (inputs.exceeded_limit && inputs.exceeded_limit->limit == finding.limit)
+  for (BudgetCheck& finding : report.budget_checks) {
+    if (inputs.exceeded_limit && inputs.exceeded_limit->limit_key == finding.limit_key)
       finding = *inputs.exceeded_limit;
   }
   return report;

@@ -41,7 +41,7 @@ struct ServingInterval {
 };
 
 struct ReportData {
-  const DrillTopology* world = nullptr;  // `world` and `record` must outlive the report
+  const DrillTopology* topology = nullptr;  // `world` and `record` must outlive the report
   const DrillRecord* record = nullptr;
   bool is_lab = true;
   std::int64_t began_ms = 0;  // Unix time
@@ -54,17 +54,17 @@ struct ReportData {
   // Groups of clients with the same place, kind and resolver, which differ only in address family and cache
   // phase.
   std::vector<std::vector<std::size_t>> cohorts;
-  std::vector<std::vector<ServingInterval>> stretches;  // serving region over time, per cohort
-  std::vector<TimelineEvent> events;                    // timeline, ordered by time
-  std::vector<ClientMove> moves;
-  CacheEffectiveness warmth;
-  std::vector<RegionTraffic> regions;  // per-region traffic from the edges' reports; empty for labs
-  std::vector<BudgetCheck> findings;   // results of the budget checks
-  std::vector<std::string> notes;      // limitations and failures of the drill itself
+  std::vector<std::vector<ServingInterval>> serving_intervals;  // serving region over time, per cohort
+  std::vector<TimelineEvent> events;                            // timeline, ordered by time
+  std::vector<ClientRegionChange> moves;
+  CacheEffectiveness cache_effect;
+  std::vector<RegionTraffic> regions;      // per-region traffic from the edges' reports; empty for labs
+  std::vector<BudgetCheck> budget_checks;  // results of the budget checks
+  std::vector<std::string> notes;          // limitations and failures of the drill itself
 
   std::optional<Diagnosis> diagnosis;  // only for lab drills; not set by make_report()
 
-  std::string region() const { return world->regions[record->region].name; }
+  std::string region() const { return topology->regions[record->region].name; }
   bool exceeds_budget() const;
 };
 
@@ -73,14 +73,14 @@ struct ReportInputs {
   std::int64_t began_ms = 0;
   std::vector<TimelineEvent> events;  // timeline events that cannot be derived from the samples
   std::vector<std::string> notes;
-  std::optional<config::DrillBudget> budget;
+  std::optional<config::FailureDrillBudget> budget;
   std::optional<BudgetCheck> exceeded_limit;  // the budget limit that stopped the drill early
 };
-ReportData make_report(const DrillTopology& world, const DrillRecord& record, ReportInputs inputs);
+ReportData make_drill_report(const DrillTopology& world, const DrillRecord& record, ReportInputs inputs);
 
 // Returns a label suffix such as ", DNS server 'late'" if the place has several resolvers for this kind of
 // client, otherwise "".
-std::string resolver_suffix(const DrillTopology& world, const Client& client);
+std::string resolver_label_suffix(const DrillTopology& world, const SimulatedClient& client);
 
 // Returns a few sentences with the drill's key results.
 std::vector<std::string> summary_sentences(const ReportData& report);

@@ -93,7 +93,7 @@ class TimeAxis {
   const std::int64_t span_us_;
 };
 
-std::string colour_of(std::uint16_t region) {
+std::string region_colour(std::uint16_t region) {
   return region == kNoRegion ? "var(--none)" : "var(--r" + std::to_string(region % kColours) + ")";
 }
 
@@ -110,13 +110,16 @@ std::string strip(const ReportData& report, const TimeAxis& axis,
     const std::string extent = axis.extent(stretch.from_us, stretch.to_us, kOverlap);
     std::string tip = format_time_offset(stretch.from_us - fault_us);
     tip.append(" to ").append(format_time_offset(stretch.to_us - fault_us)).append(": served by ");
-    tip += stretch.region == kNoRegion ? "nobody" : report.world->regions[stretch.region].name;
+    tip += stretch.region == kNoRegion ? "nobody" : report.topology->regions[stretch.region].name;
     if (stretch.failed > 0) tip.append(", ").append(format_percent(stretch.failed)).append(" failed");
     const std::string title = "\" title=\"" + html::escape_html(tip) + "\"></";
-    out.append("<i style=\"").append(extent).append(";background:").append(colour_of(stretch.region));
+    out.append("<i style=\"").append(extent).append(";background:").append(region_colour(stretch.region));
     out.append(title).append("i>");
     if (stretch.failed <= 0) continue;
-    out.append("<u style=\"").append(extent).append(";height:").append(format_rounded(stretch.failed * 100));
+    out.append("<u style=\"")
+        .append(extent)
+        .append(";height:")
+        .append(format_two_significant_digits(stretch.failed * 100));
     out.append("%").append(title).append("u>");
   }
   return out + "</div>\n";
@@ -129,9 +132,9 @@ using Medians = std::map<std::int64_t, std::int64_t>;
 std::vector<std::array<Medians, 2>> medians_by_place(const ReportData& report, std::int64_t step_us) {
   const DrillRecord& record = *report.record;
   using Steps = std::map<std::int64_t, std::vector<std::uint32_t>>;
-  std::vector<std::array<Steps, 2>> latencies(report.world->places.size());
+  std::vector<std::array<Steps, 2>> latencies(report.topology->places.size());
   for (const RequestSample& sample : record.samples) {
-    const Client& client = record.clients[sample.client];
+    const SimulatedClient& client = record.clients[sample.client];
     const bool counts = sample.succeeded() && sample.planned_us >= record.warm_us;
     if (!counts || client.kind == ClientKind::kStaleDns) continue;
     const std::int64_t step = (sample.planned_us - record.warm_us) / step_us;
@@ -164,29 +167,29 @@ std::int64_t scale_top_us(const std::array<Medians, 2>& lines) {
 
 }  // namespace
 
-std::string_view chart_style() { return kChartStyle; }
+std::string_view chart_css() { return kChartStyle; }
 
-std::string region_chart(const ReportData& report) {
-  const DrillTopology& world = *report.world;
+std::string render_serving_region_chart(const ReportData& report) {
+  const DrillTopology& world = *report.topology;
   const TimeAxis axis(*report.record);
   std::string legend = "<div class=\"legend\">";
   for (std::size_t i = 0; i < world.regions.size(); ++i)
-    legend += legend_entry(colour_of(static_cast<std::uint16_t>(i)), world.regions[i].name);
+    legend += legend_entry(region_colour(static_cast<std::uint16_t>(i)), world.regions[i].name);
   legend += legend_entry("var(--bad)", "failed requests; the height is their share") + "</div>\n";
   std::string rows;
   std::size_t place = SIZE_MAX;
   for (std::size_t i = 0; i < report.cohorts.size(); ++i) {
-    const Client& client = report.record->clients[report.cohorts[i].front()];
+    const SimulatedClient& client = report.record->clients[report.cohorts[i].front()];
     if (client.place != place) rows += html::render_element("div", "place", world.places[client.place].name);
     place = client.place;
     rows += html::render_element("div", "faint",
-                                 std::string(describe(client.kind)) + resolver_suffix(world, client));
-    rows += strip(report, axis, report.stretches[i]);
+                                 std::string(describe(client.kind)) + resolver_label_suffix(world, client));
+    rows += strip(report, axis, report.serving_intervals[i]);
   }
   return html::render_section("Serving region over time", legend + axis.around(rows));
 }
 
-std::string latency_chart(const ReportData& report) {
+std::string render_latency_chart(const ReportData& report) {
   constexpr std::int64_t kSteps = 60;
   constexpr std::int64_t kHeight = 1000;
   const DrillRecord& record = *report.record;
@@ -203,7 +206,7 @@ std::string latency_chart(const ReportData& report) {
   for (std::size_t place = 0; place < medians.size(); ++place) {
     const std::int64_t top_us = scale_top_us(medians[place]);
     rows.append("<div class=\"scale\">")
-        .append(html::render_element("span", "strong", report.world->places[place].name));
+        .append(html::render_element("span", "strong", report.topology->places[place].name));
     rows.append(html::render_element("span", "faint", "0 to " + format_duration_us(top_us)))
         .append("</div>")
         .append(frame);

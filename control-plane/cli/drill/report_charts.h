@@ -10,8 +10,8 @@
 namespace meridian::drill {
 
 // Returns the CSS rules that the charts need.
-std::string_view chart_style();
-std::string region_chart(const ReportData& report);
-std::string latency_chart(const ReportData& report);
+std::string_view chart_css();
+std::string render_serving_region_chart(const ReportData& report);
+std::string render_latency_chart(const ReportData& report);
 
 }  // namespace meridian::drill

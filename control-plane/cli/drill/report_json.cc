@@ -14,7 +14,7 @@ std::string decimal(double number) {
 constexpr std::array<std::string_view, kPhases> kPhaseNames = {"before", "during", "after"};
 
 void write_harm(const UserImpact& harm, JsonWriter& to) {
-  to.key("hurt").begin_object().key("users_share").raw(decimal(harm.users));
+  to.key("hurt").begin_object().key("users_share").raw_json(decimal(harm.users));
   to.key("median_us").integer(harm.median_us).key("worst_us").integer(harm.worst_us).end_object();
 }
 
@@ -22,7 +22,7 @@ void write_figures(const ImpactStats& figures, JsonWriter& to) {
   write_harm(figures.harm, to);
   to.key("sent").number(figures.sent);
   to.key("clients").number(figures.clients).key("requests").number(figures.requests);
-  to.key("failed").number(figures.failed()).key("errors").begin_object();
+  to.key("failed").number(figures.failed_requests()).key("errors").begin_object();
   for (const RequestOutcome end : kRequestOutcomes) {
     const std::uint64_t count = figures.outcome_counts[static_cast<std::size_t>(end)];
     if (end != RequestOutcome::kGood && count > 0) to.key(name_of(end)).number(count);
@@ -32,7 +32,7 @@ void write_figures(const ImpactStats& figures, JsonWriter& to) {
   to.key("latency").begin_object();
   for (std::size_t phase = 0; phase < kPhases; ++phase) {
     const LatencyPercentiles& latency = figures.latency[phase];
-    to.key(kPhaseNames[phase]).begin_object().key("answers").number(latency.answers);
+    to.key(kPhaseNames[phase]).begin_object().key("answers").number(latency.response_count);
     if (latency.p50_us) to.key("p50_us").integer(*latency.p50_us);
     if (latency.p99_us) to.key("p99_us").integer(*latency.p99_us);
     to.end_object();
@@ -44,7 +44,7 @@ void write_phases(std::string_view name, const std::array<std::optional<double>,
                   JsonWriter& to) {
   to.key(name).begin_object();
   for (std::size_t phase = 0; phase < kPhases; ++phase) {
-    if (values[phase]) to.key(kPhaseNames[phase]).raw(decimal(*values[phase]));
+    if (values[phase]) to.key(kPhaseNames[phase]).raw_json(decimal(*values[phase]));
   }
   to.end_object();
 }
@@ -57,13 +57,13 @@ void write_lines(std::string_view name, const std::vector<std::string>& lines, J
 
 void write_moves(const ReportData& report, JsonWriter& to) {
   to.key("moves").begin_array();
-  for (const ClientMove& move : report.moves) {
-    const Client& client = report.record->clients[move.client];
-    to.begin_object().key("place").string(report.world->places[client.place].name);
+  for (const ClientRegionChange& move : report.moves) {
+    const SimulatedClient& client = report.record->clients[move.client];
+    to.begin_object().key("place").string(report.topology->places[client.place].name);
     to.key("client_with").string(name_of(client.kind)).key("dns_server").string(client.resolver);
-    to.key("ipv6").boolean(client.is_ipv6).key("cache_phase").raw(decimal(client.cache_phase));
-    to.key("from").string(report.world->regions[move.from].name);
-    to.key("to").string(report.world->regions[move.to].name);
+    to.key("ipv6").boolean(client.is_ipv6).key("cache_phase").raw_json(decimal(client.cache_phase));
+    to.key("from").string(report.topology->regions[move.from].name);
+    to.key("to").string(report.topology->regions[move.to].name);
     to.key("at_us").integer(move.at_us).key("needed").boolean(move.was_needed).end_object();
   }
   to.end_array();
@@ -73,9 +73,9 @@ void write_regions(const ReportData& report, JsonWriter& to) {
   if (report.regions.empty()) return;
   to.key("regions").begin_array();
   for (std::size_t i = 0; i < report.regions.size(); ++i) {
-    const Region& region = report.world->regions[i];
-    to.begin_object().key("name").string(region.name).key("capacity").raw(decimal(region.capacity));
-    to.key("expected_per_s").raw(decimal(region.expected));
+    const Region& region = report.topology->regions[i];
+    to.begin_object().key("name").string(region.name).key("capacity").raw_json(decimal(region.capacity));
+    to.key("expected_per_s").raw_json(decimal(region.expected));
     write_phases("requests_per_s", report.regions[i].requests_per_s, to);
     write_phases("error_share", report.regions[i].error_share, to);
     to.end_object();
@@ -100,7 +100,7 @@ std::string to_json(const ReportData& report) {
   write_figures(report.all, to);
   to.end_object().key("rows").begin_array();
   for (const ImpactRow& row : report.rows) {
-    to.begin_object().key("place").string(report.world->places[row.place].name);
+    to.begin_object().key("place").string(report.topology->places[row.place].name);
     to.key("clients_with").string(name_of(row.kind)).key("affected").boolean(row.is_affected);
     write_figures(row.figures, to);
     to.end_object();
@@ -113,13 +113,14 @@ std::string to_json(const ReportData& report) {
   to.end_array();
   write_moves(report, to);
   write_regions(report, to);
-  write_phases("hit_share", report.warmth.hit_share, to);
-  write_phases("origin_requests_per_s", report.warmth.origin_requests_per_s, to);
-  if (report.warmth.warm_after_us) to.key("warm_after_us").integer(*report.warmth.warm_after_us);
-  if (report.warmth.origin_factor) to.key("origin_factor").raw(decimal(*report.warmth.origin_factor));
+  write_phases("hit_share", report.cache_effect.hit_share, to);
+  write_phases("origin_requests_per_s", report.cache_effect.origin_requests_per_s, to);
+  if (report.cache_effect.warm_after_us) to.key("warm_after_us").integer(*report.cache_effect.warm_after_us);
+  if (report.cache_effect.origin_factor)
+    to.key("origin_factor").raw_json(decimal(*report.cache_effect.origin_factor));
   to.key("budget").begin_array();
-  for (const BudgetCheck& finding : report.findings) {
-    to.begin_object().key("limit").string(finding.limit).key("found").string(finding.found);
+  for (const BudgetCheck& finding : report.budget_checks) {
+    to.begin_object().key("limit").string(finding.limit_key).key("found").string(finding.result_text);
     to.key("broken").boolean(finding.is_exceeded).key("unproven").boolean(finding.is_unproven).end_object();
   }
   to.end_array();

@@ -8,7 +8,7 @@ namespace {
 
 // Formats the longest blackouts, such as "2 s with new connections (berlin) and 60 s with old DNS answers
 // (paris)".
-std::string blackouts_of(const ReportData& report) {
+std::string describe_blackouts(const ReportData& report) {
   std::vector<std::string> parts;
   for (const ClientKind kind : kClientKinds) {
     const ImpactRow* worst = nullptr;
@@ -18,8 +18,9 @@ std::string blackouts_of(const ReportData& report) {
     }
     if (worst == nullptr || worst->figures.blackout_us == 0) continue;
     parts.push_back(format_duration_us(worst->figures.blackout_us) + " with " + std::string(describe(kind)) +
-                    " (" + report.world->places[worst->place].name +
-                    resolver_suffix(*report.world, report.record->clients[worst->figures.longest]) + ")");
+                    " (" + report.topology->places[worst->place].name +
+                    resolver_label_suffix(*report.topology, report.record->clients[worst->figures.longest]) +
+                    ")");
   }
   std::string text;
   for (std::size_t i = 0; i < parts.size(); ++i)
@@ -35,20 +36,22 @@ std::string harm_sentence(const UserImpact& harm) {
 }
 
 // Describes the moves, such as "4 of 7 clients of eu-west moved to another region. No other client moved."
-std::string moves_of(const ReportData& report) {
+std::string describe_region_changes(const ReportData& report) {
   const std::size_t without_need = report.all.moved_without_need;
   const std::size_t needed = report.all.moved - without_need;
   std::string text;
   if (report.affected > 0) {
-    text = (needed == 0 ? "None" : format_count(needed)) + " of " + pluralize(report.affected, "client") +
-           " of " + report.region() + " moved to another region. ";
+    text = (needed == 0 ? "None" : format_count(needed)) + " of " +
+           format_count_with_noun(report.affected, "client") + " of " + report.region() +
+           " moved to another region. ";
   }
   if (without_need == 0) return text + (text.empty() ? "No client moved." : "No other client moved.");
-  return text + pluralize(without_need, text.empty() ? "client" : "other client") + " moved needlessly.";
+  return text + format_count_with_noun(without_need, text.empty() ? "client" : "other client") +
+         " moved needlessly.";
 }
 
 // Describes how long the fleet took to detect the fault and to change its DNS answers.
-std::string reaction_of(const ReportData& report) {
+std::string describe_failover_timing(const ReportData& report) {
   const std::int64_t fault_us = report.record->fault_us;
   const auto first = [&](std::string_view what, const std::string& text) {
     return std::find_if(report.events.begin(), report.events.end(), [&](const TimelineEvent& event) {
@@ -79,22 +82,23 @@ std::vector<std::string> summary_sentences(const ReportData& report) {
   std::vector<std::string> sentences = {report.region() + " " + std::string(describe(record.fault)) +
                                         " for " + format_duration_us(until_us - record.fault_us) + "."};
   const ImpactStats& all = report.all;
-  if (all.failed() == 0) {
-    sentences.push_back("None of " + pluralize(all.rate_denominator(), "request") +
+  if (all.failed_requests() == 0) {
+    sentences.push_back("None of " + format_count_with_noun(all.failure_rate_denominator(), "request") +
                         " failed from then on: " + all.failure_rate_text() + " with 95 % certainty.");
   } else {
-    sentences.push_back(format_share(all.failed(), all.requests) + " of " +
-                        pluralize(all.requests, "request") + " failed from then on.");
-    sentences.push_back("The longest time without a good answer was " + blackouts_of(report) + ".");
+    sentences.push_back(format_ratio_as_percent(all.failed_requests(), all.requests) + " of " +
+                        format_count_with_noun(all.requests, "request") + " failed from then on.");
+    sentences.push_back("The longest time without a good answer was " + describe_blackouts(report) + ".");
     sentences.push_back(harm_sentence(report.harm));
   }
-  if (std::string reaction = reaction_of(report); !reaction.empty()) sentences.push_back(std::move(reaction));
-  sentences.push_back(moves_of(report));
+  if (std::string reaction = describe_failover_timing(report); !reaction.empty())
+    sentences.push_back(std::move(reaction));
+  sentences.push_back(describe_region_changes(report));
   return sentences;
 }
 
 std::vector<std::string> cache_effect_sentences(const ReportData& report) {
-  const CacheEffectiveness& warmth = report.warmth;
+  const CacheEffectiveness& warmth = report.cache_effect;
   std::vector<std::string> sentences;
   const auto course = [](const auto& of, const auto& text) {
     std::string all;
@@ -104,7 +108,9 @@ std::vector<std::string> cache_effect_sentences(const ReportData& report) {
   if (warmth.hit_share[0]) {
     sentences.push_back(
         "Answers from caches: " +
-        course(warmth.hit_share, [](double share) { return format_rounded(share * 100) + " %"; }) + ". " +
+        course(warmth.hit_share,
+               [](double share) { return format_two_significant_digits(share * 100) + " %"; }) +
+        ". " +
         (!warmth.warm_after_us ? "The hit ratio had not recovered when the drill ended."
          : *warmth.warm_after_us > 0
              ? "Back at the previous level after " + format_duration_us(*warmth.warm_after_us) +
@@ -112,13 +118,14 @@ std::vector<std::string> cache_effect_sentences(const ReportData& report) {
              : "Never clearly below the previous level."));
   }
   if (warmth.origin_requests_per_s[0]) {
-    sentences.push_back(
-        (report.is_lab ? "Requests to the origins: " : "Requests that no cache answered: ") +
-        course(warmth.origin_requests_per_s, [](double rate) { return format_rounded(rate); }) + " a second" +
-        (warmth.origin_factor.value_or(0) > 1
-             ? ", at most " + format_factor(warmth.origin_factor) + " as many"
-             : "") +
-        ".");
+    sentences.push_back((report.is_lab ? "Requests to the origins: " : "Requests that no cache answered: ") +
+                        course(warmth.origin_requests_per_s,
+                               [](double rate) { return format_two_significant_digits(rate); }) +
+                        " a second" +
+                        (warmth.origin_factor.value_or(0) > 1
+                             ? ", at most " + format_factor(warmth.origin_factor) + " as many"
+                             : "") +
+                        ".");
   }
   return sentences;
 }
@@ -127,7 +134,7 @@ std::vector<std::string> measurement_caveats(const ReportData& report) {
   const std::string interval = format_duration_us(report.record->interval_us);
   std::vector<std::string> limits = {"Each client sends a request every " + interval +
                                      ", so no time here is more exact than that."};
-  if (report.all.sent < report.all.rate_denominator()) {
+  if (report.all.sent < report.all.failure_rate_denominator()) {
     limits.push_back("Clients of one place with the same DNS answer share a request: " +
                      format_count(report.all.sent) + " were sent from the fault on.");
   }

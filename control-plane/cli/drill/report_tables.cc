@@ -13,7 +13,7 @@ namespace {
 std::string course(const std::array<std::optional<double>, kPhases>& of, double factor) {
   std::string text;
   for (const std::optional<double>& each : of)
-    text.append(text.empty() ? "" : " → ").append(each ? format_rounded(*each * factor) : "-");
+    text.append(text.empty() ? "" : " → ").append(each ? format_two_significant_digits(*each * factor) : "-");
   return text;
 }
 
@@ -26,15 +26,15 @@ std::string latency_course(const ImpactStats& figures, std::optional<std::int64_
   std::string text;
   for (const LatencyPercentiles& latency : figures.latency) {
     text += text.empty() ? "" : " → ";
-    text += latency.*of ? format_rounded(static_cast<double>(*(latency.*of)) / 1000) : "-";
+    text += latency.*of ? format_two_significant_digits(static_cast<double>(*(latency.*of)) / 1000) : "-";
   }
   return text + " ms";
 }
 
-std::vector<Cell> row_cells(const ReportData& report, const ImpactRow& row) {
+std::vector<ReportCell> row_cells(const ReportData& report, const ImpactRow& row) {
   const ImpactStats& figures = row.figures;
-  const TextStyle look = figures.failed() > 0 ? TextStyle::kBad : TextStyle::kFaint;
-  return {{report.world->places[row.place].name},
+  const TextStyle look = figures.failed_requests() > 0 ? TextStyle::kBad : TextStyle::kFaint;
+  return {{report.topology->places[row.place].name},
           {std::string(describe(row.kind))},
           {format_measured_time(figures.blackout_us, report.record->interval_us), look},
           {figures.failure_rate_text(), look},
@@ -46,47 +46,48 @@ std::vector<Cell> row_cells(const ReportData& report, const ImpactRow& row) {
 
 }  // namespace
 
-Table impact_table(const ReportData& report) {
-  Table table{"Impact on users, before → during → after the fault",
-              {"place", "clients with", "blackout", "failed", "median", "99th percentile", "moved"},
-              {false, false, true, true, true, true, true},
-              {}};
+ReportTable make_user_impact_table(const ReportData& report) {
+  ReportTable table{"Impact on users, before → during → after the fault",
+                    {"place", "clients with", "blackout", "failed", "median", "99th percentile", "moved"},
+                    {false, false, true, true, true, true, true},
+                    {}};
   for (const ImpactRow& row : report.rows) table.rows.push_back(row_cells(report, row));
   return table;
 }
 
-Table move_table(const ReportData& report) {
-  Table table{"Clients that moved to another region",
-              {"place", "clients with", "moved", "from", "to", "after", ""},
-              {false, false, true, false, false, true, false},
-              {}};
+ReportTable make_region_change_table(const ReportData& report) {
+  ReportTable table{"Clients that moved to another region",
+                    {"place", "clients with", "moved", "from", "to", "after", ""},
+                    {false, false, true, false, false, true, false},
+                    {}};
   for (const std::vector<std::size_t>& cohort : report.cohorts) {
     // Move times, keyed by old region, new region and whether the move was needed.
     std::map<std::tuple<std::uint16_t, std::uint16_t, bool>, std::multiset<std::int64_t>> moves;
-    for (const ClientMove& move : report.moves) {
+    for (const ClientRegionChange& move : report.moves) {
       if (move.client >= cohort.front() && move.client <= cohort.back())
         moves[{move.from, move.to, move.was_needed}].insert(move.at_us - report.record->fault_us);
     }
-    const Client& client = report.record->clients[cohort.front()];
+    const SimulatedClient& client = report.record->clients[cohort.front()];
     for (const auto& [key, times_us] : moves) {
       const auto [from, to, was_needed] = key;
       std::string after = format_time_offset(*times_us.begin());
       if (const std::string last = format_time_offset(*times_us.rbegin()); last != after)
         after += " to " + last;
-      table.rows.push_back({{report.world->places[client.place].name},
-                            {std::string(describe(client.kind)) + resolver_suffix(*report.world, client)},
-                            {format_count(times_us.size()) + " of " + format_count(cohort.size())},
-                            {report.world->regions[from].name},
-                            {report.world->regions[to].name},
-                            {after},
-                            {was_needed ? "" : "needlessly", TextStyle::kBad}});
+      table.rows.push_back(
+          {{report.topology->places[client.place].name},
+           {std::string(describe(client.kind)) + resolver_label_suffix(*report.topology, client)},
+           {format_count(times_us.size()) + " of " + format_count(cohort.size())},
+           {report.topology->regions[from].name},
+           {report.topology->regions[to].name},
+           {after},
+           {was_needed ? "" : "needlessly", TextStyle::kBad}});
     }
   }
   return table;
 }
 
-Table error_table(const ReportData& report) {
-  Table table{"Why requests failed", {"place", "clients with"}, {false, false}, {}};
+ReportTable make_failure_reason_table(const ReportData& report) {
+  ReportTable table{"Why requests failed", {"place", "clients with"}, {false, false}, {}};
   std::vector<std::size_t> ends;
   for (const RequestOutcome end : kRequestOutcomes) {
     const auto at = static_cast<std::size_t>(end);
@@ -96,22 +97,22 @@ Table error_table(const ReportData& report) {
     table.right_aligned.push_back(true);
   }
   const auto add = [&](std::string place, std::string kind, const ImpactStats& figures) {
-    std::vector<Cell> cells = {{std::move(place)}, {std::move(kind)}};
+    std::vector<ReportCell> cells = {{std::move(place)}, {std::move(kind)}};
     for (const std::size_t end : ends)
       cells.push_back({format_count(figures.outcome_counts[end]),
                        figures.outcome_counts[end] > 0 ? TextStyle::kPlain : TextStyle::kFaint});
     table.rows.push_back(std::move(cells));
   };
   for (const ImpactRow& row : report.rows) {
-    if (row.figures.failed() > 0)
-      add(report.world->places[row.place].name, std::string(describe(row.kind)), row.figures);
+    if (row.figures.failed_requests() > 0)
+      add(report.topology->places[row.place].name, std::string(describe(row.kind)), row.figures);
   }
   if (table.rows.size() > 1) add("all", "", report.all);
   return table;
 }
 
-Table event_table(const ReportData& report) {
-  Table table{"Timeline since the fault began", {}, {true, false, false, false}, {}};
+ReportTable make_timeline_table(const ReportData& report) {
+  ReportTable table{"Timeline since the fault began", {}, {true, false, false, false}, {}};
   for (const TimelineEvent& event : report.events) {
     table.rows.push_back({{format_time_offset(event.at_us - report.record->fault_us), TextStyle::kStrong},
                           {error_mark(event.resolution_us), TextStyle::kFaint},
@@ -121,32 +122,33 @@ Table event_table(const ReportData& report) {
   return table;
 }
 
-Table region_table(const ReportData& report) {
-  Table table{"Load of each region, before → during → after the drain, as its edges report",
-              {"region", "requests/s", "expected", "capacity", "5xx"},
-              {false, true, true, true, true},
-              {}};
+ReportTable make_region_load_table(const ReportData& report) {
+  ReportTable table{"Load of each region, before → during → after the drain, as its edges report",
+                    {"region", "requests/s", "expected", "capacity", "5xx"},
+                    {false, true, true, true, true},
+                    {}};
   for (std::size_t i = 0; i < report.regions.size(); ++i) {
-    const Region& region = report.world->regions[i];
+    const Region& region = report.topology->regions[i];
     const auto& errors = report.regions[i].error_share;
     const bool has_errors = std::any_of(errors.begin(), errors.end(),
                                         [](const std::optional<double>& share) { return share > 0; });
-    table.rows.push_back({{region.name},
-                          {course(report.regions[i].requests_per_s, 1), TextStyle::kStrong},
-                          {format_rounded(region.expected), TextStyle::kFaint},
-                          {region.capacity > 0 ? format_rounded(region.capacity) : "-", TextStyle::kFaint},
-                          {course(errors, 100) + " %", has_errors ? TextStyle::kBad : TextStyle::kFaint}});
+    table.rows.push_back(
+        {{region.name},
+         {course(report.regions[i].requests_per_s, 1), TextStyle::kStrong},
+         {format_two_significant_digits(region.expected), TextStyle::kFaint},
+         {region.capacity > 0 ? format_two_significant_digits(region.capacity) : "-", TextStyle::kFaint},
+         {course(errors, 100) + " %", has_errors ? TextStyle::kBad : TextStyle::kFaint}});
   }
   return table;
 }
 
-Table budget_table(const ReportData& report) {
-  Table table{"Budget", {}, {false, false, false}, {}};
-  for (const BudgetCheck& finding : report.findings) {
-    const Cell mark = finding.is_exceeded   ? Cell{"broken", TextStyle::kBad}
-                      : finding.is_unproven ? Cell{"unproven", TextStyle::kStrong}
-                                            : Cell{"kept", TextStyle::kGood};
-    table.rows.push_back({mark, {finding.limit}, {finding.found}});
+ReportTable make_budget_table(const ReportData& report) {
+  ReportTable table{"Budget", {}, {false, false, false}, {}};
+  for (const BudgetCheck& finding : report.budget_checks) {
+    const ReportCell mark = finding.is_exceeded   ? ReportCell{"broken", TextStyle::kBad}
+                            : finding.is_unproven ? ReportCell{"unproven", TextStyle::kStrong}
+                                                  : ReportCell{"kept", TextStyle::kGood};
+    table.rows.push_back({mark, {finding.limit_key}, {finding.result_text}});
   }
   return table;
 }

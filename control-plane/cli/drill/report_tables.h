@@ -10,23 +10,26 @@ namespace meridian::drill {
 
 enum class TextStyle : std::uint8_t { kPlain, kStrong, kFaint, kGood, kBad };
 
-struct Cell {
+struct ReportCell {
   std::string text;
   TextStyle style = TextStyle::kPlain;
 };
 
-struct Table {
+struct ReportTable {
   std::string heading;
-  std::vector<std::string> columns;     // column headers in lower case; empty if the table has none
-  std::vector<bool> right_aligned;      // per column, true if it is right-aligned (numeric)
-  std::vector<std::vector<Cell>> rows;  // the table is omitted if this is empty
+  std::vector<std::string> columns;           // column headers in lower case; empty if the table has none
+  std::vector<bool> right_aligned;            // per column, true if it is right-aligned (numeric)
+  std::vector<std::vector<ReportCell>> rows;  // the table is omitted if this is empty
 };
 
-Table impact_table(const ReportData& report);  // one row per entry of EdgeStatusReport::rows
-Table move_table(const ReportData& report);    // lists the clients that moved to another region
-Table error_table(const ReportData& report);   // lists failure reasons by place and client kind
-Table event_table(const ReportData& report);   // lists the timeline events
-Table region_table(const ReportData& report);  // lists each region's load, as reported by its edges
-Table budget_table(const ReportData& report);
+ReportTable make_user_impact_table(const ReportData& report);  // one row per entry of EdgeStatusReport::rows
+ReportTable make_region_change_table(
+    const ReportData& report);  // lists the clients that moved to another region
+ReportTable make_failure_reason_table(
+    const ReportData& report);                              // lists failure reasons by place and client kind
+ReportTable make_timeline_table(const ReportData& report);  // lists the timeline events
+ReportTable make_region_load_table(
+    const ReportData& report);  // lists each region's load, as reported by its edges
+ReportTable make_budget_table(const ReportData& report);
 
 }  // namespace meridian::drill

@@ -8,7 +8,7 @@ namespace meridian::drill {
 namespace {
 
 // Returns the ECMA-48 SGR code for a text style, or "" for plain text.
-std::string_view code_of(TextStyle look) {
+std::string_view sgr_code(TextStyle look) {
   switch (look) {
     case TextStyle::kStrong:
       return "1";
@@ -37,18 +37,18 @@ class Printer {
 
   Printer& add(std::string_view text, TextStyle look = TextStyle::kPlain) {
     const bool is_plain = look == TextStyle::kPlain || !has_colours_ || text.empty();
-    if (!is_plain) text_.append("\033[").append(code_of(look)).append("m");
+    if (!is_plain) text_.append("\033[").append(sgr_code(look)).append("m");
     text_.append(text);
     if (!is_plain) text_.append("\033[0m");
     return *this;
   }
   void heading(std::string_view text) { add("\n").add(text, TextStyle::kStrong).add("\n"); }
 
-  void table(const Table& table) {
+  void table(const ReportTable& table) {
     if (table.rows.empty()) return;
-    std::vector<std::vector<Cell>> rows = table.rows;
+    std::vector<std::vector<ReportCell>> rows = table.rows;
     if (!table.columns.empty()) {
-      rows.insert(rows.begin(), std::vector<Cell>());
+      rows.insert(rows.begin(), std::vector<ReportCell>());
       for (const std::string& head : table.columns)
         rows.front().push_back({in_capitals(head), TextStyle::kFaint});
     }
@@ -56,7 +56,7 @@ class Printer {
     cells(rows, table.right_aligned);
   }
   // Prints rows with each column as wide as its widest cell. `to_right` marks the right-aligned columns.
-  void cells(const std::vector<std::vector<Cell>>& rows, const std::vector<bool>& to_right) {
+  void cells(const std::vector<std::vector<ReportCell>>& rows, const std::vector<bool>& to_right) {
     std::vector<std::size_t> widths(to_right.size());
     for (const auto& row : rows) {
       for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], columns_of(row[i].text));
@@ -86,10 +86,10 @@ class Printer {
 };
 
 void print_rows(const ReportData& report, Printer& to) {
-  Table table = impact_table(report);
+  ReportTable table = make_user_impact_table(report);
   std::size_t row = 0;
-  std::vector<std::vector<Cell>> felt;
-  for (std::vector<Cell>& cells : table.rows) {
+  std::vector<std::vector<ReportCell>> felt;
+  for (std::vector<ReportCell>& cells : table.rows) {
     if (report.rows[row++].has_visible_impact()) felt.push_back(std::move(cells));
   }
   table.rows = std::move(felt);
@@ -97,7 +97,8 @@ void print_rows(const ReportData& report, Printer& to) {
   if (table.rows.empty()) to.heading(table.heading);
   to.table(table);
   if (quiet == 0) return;
-  to.add("  ").add((!table.rows.empty() ? pluralize(quiet, "other row") : "All " + pluralize(quiet, "row")) +
+  to.add("  ").add((!table.rows.empty() ? format_count_with_noun(quiet, "other row")
+                                        : "All " + format_count_with_noun(quiet, "row")) +
                        ": no error, no move, and hardly slower than before.",
                    TextStyle::kGood);
   to.add("\n");
@@ -116,14 +117,14 @@ std::string to_text(const ReportData& report, bool has_colours) {
   for (const std::string& sentence : summary_sentences(report))
     to.add(sentence, TextStyle::kStrong).add("\n");
   if (report.record->fault_us != INT64_MAX) {
-    if (report.diagnosis) print_list("Causes and fixes", cause_lines(*report.diagnosis), to);
+    if (report.diagnosis) print_list("Causes and fixes", format_failure_causes(*report.diagnosis), to);
     print_rows(report, to);
-    to.table(error_table(report));
-    to.table(move_table(report));
-    to.table(event_table(report));
-    to.table(region_table(report));
+    to.table(make_failure_reason_table(report));
+    to.table(make_region_change_table(report));
+    to.table(make_timeline_table(report));
+    to.table(make_region_load_table(report));
     print_list("Caches and origins", cache_effect_sentences(report), to);
-    to.table(budget_table(report));
+    to.table(make_budget_table(report));
   }
   print_list("Notes", report.notes, to);
   print_list("Not measured by this drill", measurement_caveats(report), to);

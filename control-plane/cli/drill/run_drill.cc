@@ -26,7 +26,7 @@ Result<DrillTopology> load_world(const std::string& folder) {
 // Returns request paths for objects that the lab's origins generate. Half are requested everywhere and half
 // only at one place, so that a region taking over sees misses. One in five is uncacheable or must be
 // revalidated, so that caches cannot hide an origin outage.
-std::vector<std::string> objects_for(std::size_t place) {
+std::vector<std::string> generated_object_paths(std::size_t place) {
   constexpr std::size_t kObjects = 40;
   std::vector<std::string> targets;
   for (std::size_t i = 0; i < kObjects; ++i) {
@@ -51,7 +51,7 @@ Result<void> check_possible(const LabDeployment::Region& region, Fault fault) {
 }
 
 // Returns true if the fault can affect clients of other regions.
-bool reaches_beyond(const LabDeployment& setup, const LabDeployment::Region& region, Fault fault) {
+bool can_affect_other_regions(const LabDeployment& setup, const LabDeployment::Region& region, Fault fault) {
   const bool has_origin =
       std::any_of(setup.origins.begin(), setup.origins.end(),
                   [&](const LabDeployment::Origin& each) { return each.region == region.name; });
@@ -60,14 +60,14 @@ bool reaches_beyond(const LabDeployment& setup, const LabDeployment::Region& reg
          (is_whole_region_outage(fault) && has_servers);
 }
 
-Result<std::optional<config::DrillBudget>> read_budget(const DrillOptions& plan) {
-  if (plan.budget_file.empty()) return std::optional<config::DrillBudget>();
-  const Result<config::DrillBudget> read = config::load_drill_budget(plan.budget_file);
+Result<std::optional<config::FailureDrillBudget>> read_budget(const DrillOptions& plan) {
+  if (plan.budget_file.empty()) return std::optional<config::FailureDrillBudget>();
+  const Result<config::FailureDrillBudget> read = config::load_drill_budget(plan.budget_file);
   if (!read) return Failure(read.error());
   return std::optional(*read);
 }
 
-Result<DrillScenario> scene_in_lab(const std::string& folder, const DrillOptions& plan) {
+Result<DrillScenario> make_lab_scenario(const std::string& folder, const DrillOptions& plan) {
   const std::optional<Fault> fault = parse_fault(plan.kind);
   if (!fault) return refused("'" + plan.kind + "' is not a kind of fault");
   Result<DrillTopology> world = load_world(folder);
@@ -87,13 +87,13 @@ Result<DrillScenario> scene_in_lab(const std::string& folder, const DrillOptions
   DrillScenario scene{folder, *std::move(world), *region, *fault, {}, {}, {}};
   const Site& site = scene.world.sites.front();
   scene.server.host = site.name;
-  scene.server.site = site.host;
+  scene.server.host_header = site.host;
   std::vector<std::string> paths = plan.paths;
   const auto is_users = [](const LabDeployment::Origin& origin) { return origin.is_user_app; };
   if (paths.empty() && std::any_of(setup->origins.begin(), setup->origins.end(), is_users)) paths = {"/"};
   for (std::size_t place = 0; place < scene.world.places.size(); ++place)
-    scene.targets.push_back(paths.empty() ? objects_for(place) : paths);
-  scene.needs_clients = !plan.allows_idle && !reaches_beyond(*setup, faulty, *fault);
+    scene.targets.push_back(paths.empty() ? generated_object_paths(place) : paths);
+  scene.needs_clients = !plan.allows_idle && !can_affect_other_regions(*setup, faulty, *fault);
   scene.setup = *std::move(setup);
   return scene;
 }
@@ -110,20 +110,21 @@ Result<http::ServerEndpoint> server_at(const std::string& url) {
 
 Result<DrillResult> run_and_report(const DrillScenario& scene, const DrillOptions& plan,
                                    const ApiClientFactory& open_fleet, bool has_colours) {
-  Result<DrillObservations> seen = run_scenario(scene, plan, open_fleet);
+  Result<DrillObservations> seen = run_drill_scenario(scene, plan, open_fleet);
   if (!seen) return Failure(seen.error());
-  ReportData report = make_report(scene.world, seen->record, std::move(seen->report_inputs));
+  ReportData report = make_drill_report(scene.world, seen->record, std::move(seen->report_inputs));
   if (scene.setup && seen->record.fault_us != INT64_MAX) {
     FaultEvidence evidence = collect_evidence(scene.world, seen->record, report.events);
     evidence.limit_us = recovery_limit_ms(*scene.setup, scene.fault, plan.timeout_ms) * 1000;
-    evidence.hurt_share = evidence.hurt_us > 0 ? report.harm.users : 0;
+    evidence.affected_share = evidence.last_failure_us > 0 ? report.harm.users : 0;
     evidence.verdict = std::move(seen->verdict);
-    report.diagnosis = diagnose(*scene.setup, std::move(evidence));
+    report.diagnosis = diagnose_failures(*scene.setup, std::move(evidence));
     report.notes.insert(report.notes.end(), scene.setup->notes.begin(), scene.setup->notes.end());
   }
   DrillResult outcome{to_text(report, has_colours), to_json(report), to_html(report), {}};
-  for (const BudgetCheck& finding : report.findings) {
-    if (finding.is_exceeded) outcome.exceeded_limits.push_back(finding.limit + ": " + finding.found);
+  for (const BudgetCheck& finding : report.budget_checks) {
+    if (finding.is_exceeded)
+      outcome.exceeded_limits.push_back(finding.limit_key + ": " + finding.result_text);
   }
   return outcome;
 }
@@ -132,17 +133,17 @@ Result<DrillResult> run_and_report(const DrillScenario& scene, const DrillOption
 
 Result<DrillResult> run_lab_drill(const DrillOptions& plan, const ApiClientFactory& open_fleet,
                                   bool has_colours) {
-  const Result<std::optional<config::DrillBudget>> budget = read_budget(plan);
+  const Result<std::optional<config::FailureDrillBudget>> budget = read_budget(plan);
   if (!budget) return Failure(budget.error());
   std::unique_ptr<LabProcess> own_lab;
-  if (!plan.own_lab.source().empty()) {
-    ProgressPrinter().print_message("Starting a lab for " + plan.own_lab.source() + ".");
+  if (!plan.own_lab.description_file().empty()) {
+    ProgressPrinter().print_message("Starting a lab for " + plan.own_lab.description_file() + ".");
     if (Result<void> checked = check_geo_files(plan.own_lab); !checked) return Failure(checked.error());
     Result<std::unique_ptr<LabProcess>> started = LabProcess::start(plan.own_lab);
     if (!started) return Failure(started.error());
     own_lab = *std::move(started);
   }
-  Result<DrillScenario> scene = scene_in_lab(own_lab == nullptr ? plan.lab : own_lab->folder(), plan);
+  Result<DrillScenario> scene = make_lab_scenario(own_lab == nullptr ? plan.lab : own_lab->folder(), plan);
   if (!scene) return Failure(scene.error());
   scene->budget = *budget;
   Result<DrillResult> outcome = run_and_report(*scene, plan, open_fleet, has_colours);
@@ -153,7 +154,7 @@ Result<DrillResult> run_lab_drill(const DrillOptions& plan, const ApiClientFacto
 
 Result<DrillResult> run_drain_drill(const DrillOptions& plan, DrillTopology world,
                                     const ApiClientFactory& open_fleet, bool has_colours) {
-  const Result<std::optional<config::DrillBudget>> budget = read_budget(plan);
+  const Result<std::optional<config::FailureDrillBudget>> budget = read_budget(plan);
   if (!budget) return Failure(budget.error());
   const Result<http::ServerEndpoint> server = server_at(plan.url);
   if (!server) return Failure(server.error());

@@ -28,15 +28,15 @@ const Region& quiet_region(const DrillTopology& world, std::size_t faulty) {
 
 }  // namespace
 
-Result<DrillObservations> run_scenario(const DrillScenario& scenario, const DrillOptions& plan,
-                                       const ApiClientFactory& open_fleet) {
+Result<DrillObservations> run_drill_scenario(const DrillScenario& scenario, const DrillOptions& plan,
+                                             const ApiClientFactory& open_fleet) {
   const DrillSchedule pace = plan.schedule();
   FailoverDrill::Options parts;
   Result<ScenarioTraffic> load = make_scenario_traffic(scenario, plan);
   if (!load) return Failure(load.error());
   parts.clients = std::move(load->clients);
   if (const Result<void> fits = check_size(pace, parts.clients.size()); !fits) return Failure(fits.error());
-  SignalWatch::block({SIGINT, SIGTERM});
+  SignalWatch::block_signals({SIGINT, SIGTERM});
   const Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   std::unique_ptr<LabConnection> lab;
@@ -63,7 +63,7 @@ Result<DrillObservations> run_scenario(const DrillScenario& scenario, const Dril
   parts.for_ms = pace.for_ms;
   parts.after_ms = pace.after_ms;
   parts.needs_clients = scenario.needs_clients;
-  parts.fault_switch = &fault_switch;
+  parts.fault_injector = &fault_switch;
   parts.fleet = fleet ? &*fleet : nullptr;
   parts.is_lab = scenario.is_lab();
   if (!scenario.is_lab()) parts.guarded_budget = scenario.budget;
@@ -72,23 +72,25 @@ Result<DrillObservations> run_scenario(const DrillScenario& scenario, const Dril
   drill.emplace(**loop, std::move(parts));
   std::optional<DrainSafetyMonitor> guard;
   if (!scenario.is_lab()) {
-    const auto take = [&drill](const std::vector<RegionView>& sight) { drill->record_region_loads(sight); };
-    guard.emplace(**loop, plan.region, *fleet, *fault_switch.drain(),
-                  DrainSafetyMonitor::Handlers{take, stop});
+    const auto record_loads = [&drill](const std::vector<DrillRegionStatus>& statuses) {
+      drill->record_region_loads(statuses);
+    };
+    guard.emplace(**loop, plan.region, *fleet, *fault_switch.drain_lease(),
+                  DrainSafetyMonitor::Handlers{record_loads, stop});
   }
   // Fetch the votes during the fault: the log records them only with a verdict, and the diagnosis needs them
   // most when there is none.
   Timer read_votes(**loop, [&] {
-    fleet->run_async(
-        [region = plan.region](const ApiRequestFn& ask) { return fetch_region_verdict(ask, region); },
-        [&observations](const Result<wire::Verdict>& verdict) {
-          if (verdict) observations.verdict = *verdict;
-        });
+    fleet->run_async([region = plan.region](
+                         const ApiRequestFn& call_api) { return fetch_region_verdict(call_api, region); },
+                     [&observations](const Result<wire::Verdict>& verdict) {
+                       if (verdict) observations.verdict = *verdict;
+                     });
   });
   if (scenario.is_lab() && fleet) read_votes.arm(pace.before_ms + pace.for_ms * 4 / 5);
   if (const Result<void> done = drill->run(); !done) return Failure(done.error());
-  observations.report_inputs.events = drill->take_events();
-  observations.report_inputs.notes = drill->take_notes();
+  observations.report_inputs.events = drill->take_timeline_events();
+  observations.report_inputs.notes = drill->take_report_notes();
   observations.report_inputs.notes.insert(observations.report_inputs.notes.end(), load->notes.begin(),
                                           load->notes.end());
   observations.report_inputs.exceeded_limit = drill->exceeded_limit();

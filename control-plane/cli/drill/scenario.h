@@ -25,7 +25,7 @@ struct DrillScenario {
   http::ServerEndpoint server;                    // the site to request; see Load
   std::vector<std::vector<std::string>> targets;  // request paths, per place
   // Impact limits; exceeding them stops a real fleet's drill early.
-  std::optional<config::DrillBudget> budget;
+  std::optional<config::FailureDrillBudget> budget;
   std::optional<LabDeployment> setup = {};  // set only for a lab
   bool needs_clients = false;  // require the region to serve a client; see FailoverDrill::Options
 
@@ -39,7 +39,8 @@ struct DrillObservations {
 };
 
 // Runs the drill and returns its measurements. The fault has ended by the time this returns.
-[[nodiscard]] Result<DrillObservations> run_scenario(const DrillScenario& scenario, const DrillOptions& plan,
-                                                     const ApiClientFactory& open_fleet);
+[[nodiscard]] Result<DrillObservations> run_drill_scenario(const DrillScenario& scenario,
+                                                           const DrillOptions& plan,
+                                                           const ApiClientFactory& open_fleet);
 
 }  // namespace meridian::drill

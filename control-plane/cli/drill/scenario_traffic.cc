@@ -6,7 +6,7 @@
 namespace meridian::drill {
 namespace {
 
-Result<void> use_https(const DrillTopology& world, std::vector<http::ServerEndpoint>& servers) {
+Result<void> enable_https(const DrillTopology& world, std::vector<http::ServerEndpoint>& servers) {
   constexpr std::uint16_t kHttpsPort = 443;
   TlsClientOptions options;
   options.ca_file = world.ca_file;
@@ -15,20 +15,20 @@ Result<void> use_https(const DrillTopology& world, std::vector<http::ServerEndpo
   for (http::ServerEndpoint& server : servers) {
     server.tls = *tls;
     server.port = kHttpsPort;
-    server.server_name = server.site;
+    server.server_name = server.host_header;
   }
   return {};
 }
 
-void use_replay(TrafficReplay replay, ScenarioTraffic& to) {
+void apply_replay(TrafficReplay replay, ScenarioTraffic& to) {
   to.load.servers.clear();
   for (const Site& site : replay.sites) {
     http::ServerEndpoint& server = to.load.servers.emplace_back();
     server.host = site.name;
-    server.site = site.host;
+    server.host_header = site.host;
   }
   to.load.targets = std::move(replay.targets);
-  for (Client& client : to.clients) client.share = replay.shares[client.place];
+  for (SimulatedClient& client : to.clients) client.share = replay.shares[client.place];
   to.notes = std::move(replay.notes);
 }
 
@@ -37,7 +37,7 @@ void use_replay(TrafficReplay replay, ScenarioTraffic& to) {
 Result<ScenarioTraffic> make_scenario_traffic(const DrillScenario& scenario, const DrillOptions& plan) {
   ScenarioTraffic result{{}, make_drill_clients(scenario.world), {}};
   TrafficSettings& load = result.load;
-  load.world = &scenario.world;
+  load.topology = &scenario.world;
   load.region = scenario.region;
   load.servers = {scenario.server};
   for (const std::vector<std::string>& paths : scenario.targets) {
@@ -45,12 +45,12 @@ Result<ScenarioTraffic> make_scenario_traffic(const DrillScenario& scenario, con
     for (const std::string& path : paths) targets.push_back({path});
   }
   if (!plan.log_file.empty()) {
-    Result<TrafficReplay> replay = load_replay(plan.log_file, scenario.world);
+    Result<TrafficReplay> replay = load_traffic_replay(plan.log_file, scenario.world);
     if (!replay) return Failure(replay.error());
-    use_replay(*std::move(replay), result);
+    apply_replay(*std::move(replay), result);
   }
   if (scenario.world.is_https) {
-    if (const Result<void> done = use_https(scenario.world, load.servers); !done)
+    if (const Result<void> done = enable_https(scenario.world, load.servers); !done)
       return Failure(done.error());
   }
   for (http::ServerEndpoint& server : load.servers) {

@@ -10,7 +10,7 @@ namespace meridian::drill {
 
 struct ScenarioTraffic {
   TrafficSettings load;  // `began_ns` is not set yet
-  std::vector<Client> clients;
+  std::vector<SimulatedClient> clients;
   std::vector<std::string> notes;  // notes for the report
 };
 

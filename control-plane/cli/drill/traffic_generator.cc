@@ -17,7 +17,7 @@ constexpr std::int64_t kSecondNs = 1'000'000'000;
 
 timespec to_timespec(std::int64_t ns) { return {ns / kSecondNs, ns % kSecondNs}; }
 
-std::vector<SocketAddress> servers_of(const ClientResolver& resolver) {
+std::vector<SocketAddress> resolver_addresses(const ClientResolver& resolver) {
   if (!resolver.address.empty()) return {SocketAddress::parse(resolver.address).value()};
   constexpr std::size_t kMaxBytes = std::size_t{1024} * 1024;
   const Result<std::string> text = read_bounded_file("/etc/resolv.conf", kMaxBytes);
@@ -27,36 +27,37 @@ std::vector<SocketAddress> servers_of(const ClientResolver& resolver) {
 }  // namespace
 
 TrafficGenerator::TrafficGenerator(EventLoop& loop, const TrafficSettings& load,
-                                   const std::vector<Client>& clients, std::size_t place, Handlers handlers)
+                                   const std::vector<SimulatedClient>& clients, std::size_t place,
+                                   Handlers handlers)
     : load_(load),
       handlers_(std::move(handlers)),
       flush_timer_(loop, [this] { flush_samples(); }),
       timer_fd_(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)),
       watch_(loop, timer_fd_.get(), *this) {
   CHECK(timer_fd_.get() >= 0);
-  const ClientLocation& home = load.world->places[place];
+  const ClientLocation& home = load.topology->places[place];
   std::map<std::tuple<const ClientResolver*, bool, ClientKind>, ClientGroup*> groups;
   for (std::size_t number = 0; number < clients.size(); ++number) {
-    const Client& client = clients[number];
+    const SimulatedClient& client = clients[number];
     if (client.place != place) continue;
     const auto named = std::find_if(home.resolvers.begin(), home.resolvers.end(),
                                     [&](const ClientResolver& each) { return each.kind == client.resolver; });
-    const ClientResolver* const resolver = load.world->name_servers.empty() ? &*named : nullptr;
+    const ClientResolver* const resolver = load.topology->name_servers.empty() ? &*named : nullptr;
     ClientGroup*& caller = groups[{resolver, client.is_ipv6, client.kind}];
     if (caller == nullptr) {
       std::vector<const DnsAnswerHistory*> histories(load.servers.size());
       for (std::size_t site = 0; site < histories.size(); ++site)
         histories[site] = &dns_history_for(loop, resolver, client.is_ipv6, site);
-      callers_.push_back(
+      client_groups_.push_back(
           std::make_unique<ClientGroup>(loop, load, std::move(histories),
                                         [this](const RequestSample& sample) { samples_.push_back(sample); }));
-      caller = callers_.back().get();
+      caller = client_groups_.back().get();
     }
     caller->add_client(static_cast<std::uint32_t>(number), client);
   }
   // Stagger the locations' start times, so that their requests interleave.
-  const auto places = static_cast<std::int64_t>(load.world->places.size());
-  const std::int64_t step_us = load.interval_us / static_cast<std::int64_t>(callers_.size());
+  const auto places = static_cast<std::int64_t>(load.topology->places.size());
+  const std::int64_t step_us = load.interval_us / static_cast<std::int64_t>(client_groups_.size());
   first_us_ = step_us * static_cast<std::int64_t>(place) / places;
   itimerspec times{};
   times.it_value = to_timespec(load.began_ns + first_us_ * 1000);
@@ -73,9 +74,9 @@ const DnsAnswerHistory& TrafficGenerator::dns_history_for(EventLoop& loop, const
     channels.push_back(std::make_unique<DnsChannel>(
         loop, DnsChannel::Options{std::move(servers), load_.timeout_ms * 3 / 4}));
   };
-  if (channels.empty() && resolver != nullptr) open(servers_of(*resolver));
+  if (channels.empty() && resolver != nullptr) open(resolver_addresses(*resolver));
   if (channels.empty()) {
-    for (const SocketAddress& server : load_.world->name_servers) open({server});
+    for (const SocketAddress& server : load_.topology->name_servers) open({server});
   }
   const DnsType type = is_ipv6 ? DnsType::kAaaa : DnsType::kA;
   const std::string& name = load_.servers[site].host;
@@ -94,22 +95,22 @@ void TrafficGenerator::on_fd_ready(bool, bool) {
     calls_ += due;
     return;
   }
-  const auto callers = static_cast<std::int64_t>(callers_.size());
+  const auto callers = static_cast<std::int64_t>(client_groups_.size());
   for (; due > 0; --due) {
     const auto call = static_cast<std::int64_t>(calls_++);
     const std::int64_t planned_us = first_us_ + call * (load_.interval_us / callers);
-    callers_[static_cast<std::size_t>(call % callers)]->send_request(
+    client_groups_[static_cast<std::size_t>(call % callers)]->send_request(
         static_cast<std::uint64_t>(call / callers), planned_us);
   }
 }
 
-void TrafficGenerator::finish() { is_ending_ = true; }
+void TrafficGenerator::stop_sending() { is_ending_ = true; }
 
 void TrafficGenerator::flush_samples() {
-  const bool is_over = is_ending_ && std::all_of(callers_.begin(), callers_.end(),
-                                                 [](const auto& caller) { return caller->is_idle(); });
+  const bool is_finished = is_ending_ && std::all_of(client_groups_.begin(), client_groups_.end(),
+                                                     [](const auto& caller) { return caller->is_idle(); });
   if (!samples_.empty()) handlers_.on_samples(std::exchange(samples_, {}));
-  if (is_over) return handlers_.on_end();
+  if (is_finished) return handlers_.on_end();
   flush_timer_.arm(kFlushIntervalMs);
 }
 

@@ -27,11 +27,11 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
   };
   // `clients` lists all clients of the drill; only those at `place` are used. Arguments passed by reference
   // must outlive this object.
-  TrafficGenerator(EventLoop& loop, const TrafficSettings& load, const std::vector<Client>& clients,
+  TrafficGenerator(EventLoop& loop, const TrafficSettings& load, const std::vector<SimulatedClient>& clients,
                    std::size_t place, Handlers handlers);
 
   // Stops sending new requests.
-  void finish();
+  void stop_sending();
 
  private:
   static constexpr std::int64_t kFlushIntervalMs = 200;
@@ -47,13 +47,13 @@ class TrafficGenerator final : public NetnsThread::HostedObject, private FdHandl
   std::map<const ClientResolver*, DnsAnswerPoller::Channels> channels_;
   std::map<std::tuple<const ClientResolver*, bool, std::string>, DnsAnswerPoller>
       pollers_;  // keyed by resolver, IPv6 flag and host name
-  std::vector<std::unique_ptr<ClientGroup>> callers_;
+  std::vector<std::unique_ptr<ClientGroup>> client_groups_;
   std::vector<RequestSample> samples_;
   Timer flush_timer_;
   std::int64_t first_us_ = 0;  // scheduled time of the first request
   std::uint64_t calls_ = 0;
   bool is_ending_ = false;
-  const Descriptor timer_fd_;
+  const OwnedDescriptor timer_fd_;
   FdWatch watch_;
 };
 

@@ -19,19 +19,19 @@ double sum_of(const std::vector<double>& values) {
 
 }  // namespace
 
-TrafficMix::TrafficMix(const DrillTopology& world)
+TrafficReplayBuilder::TrafficReplayBuilder(const DrillTopology& world)
     : world_(world),
       has_app_(world.origins.empty() ||
                std::any_of(world.origins.begin(), world.origins.end(), std::mem_fn(&Origin::is_app))) {}
 
-std::size_t TrafficMix::find_site_index(const LoggedRequest& request) const {
+std::size_t TrafficReplayBuilder::find_site_index(const LoggedRequest& request) const {
   const auto found = std::find_if(world_.sites.begin(), world_.sites.end(), [&](const Site& site) {
     return site.host == request.host || (!request.site.empty() && site.site == request.site);
   });
   return found == world_.sites.end() ? kUnknownSite : static_cast<std::size_t>(found - world_.sites.begin());
 }
 
-void TrafficMix::add(const LoggedRequest& request, const std::vector<std::size_t>& places) {
+void TrafficReplayBuilder::add(const LoggedRequest& request, const std::vector<std::size_t>& places) {
   requests_ += request.weight;
   Key key{find_site_index(request), request.host, request.path, request.method};
   if (objects_.size() >= kMaxObjects && !objects_.contains(key)) return;
@@ -54,7 +54,7 @@ void TrafficMix::add(const LoggedRequest& request, const std::vector<std::size_t
 
 // Returns the most requested hosts. Hosts that match no lab site are included only if the log has no other
 // hosts.
-std::vector<TrafficMix::Host> TrafficMix::popular_hosts() const {
+std::vector<TrafficReplayBuilder::Host> TrafficReplayBuilder::popular_hosts() const {
   std::map<Host, double> requests;
   for (const auto& [key, object] : objects_) {
     if (object.has_worked) requests[{std::get<0>(key), std::get<1>(key)}] += sum_of(object.requests);
@@ -69,7 +69,8 @@ std::vector<TrafficMix::Host> TrafficMix::popular_hosts() const {
   return hosts;
 }
 
-RequestTarget TrafficMix::make_target(const Key& key, const Object& object, std::size_t number) const {
+RequestTarget TrafficReplayBuilder::make_request_target(const Key& key, const Object& object,
+                                                        std::size_t number) const {
   RequestTarget target{std::get<2>(key), 0, std::get<3>(key)};
   if (!has_app_) {
     target.path = "/_bytes/" + std::to_string(std::min(object.bytes, kMaxBodyBytes)) +
@@ -87,8 +88,8 @@ RequestTarget TrafficMix::make_target(const Key& key, const Object& object, std:
 
 // Samples the cumulative distribution in golden-ratio steps. Every subrange of the result then approximates
 // the whole distribution, so the timing of the fault does not bias the outcome.
-std::vector<RequestTarget> TrafficMix::sample_targets(const std::vector<Choice>& choices,
-                                                      const std::vector<double>& weights) {
+std::vector<RequestTarget> TrafficReplayBuilder::sample_request_targets(const std::vector<Choice>& choices,
+                                                                        const std::vector<double>& weights) {
   std::vector<double> cumulative(weights.size());
   std::partial_sum(weights.begin(), weights.end(), cumulative.begin());
   std::vector<RequestTarget> targets;
@@ -101,7 +102,7 @@ std::vector<RequestTarget> TrafficMix::sample_targets(const std::vector<Choice>&
   return targets;
 }
 
-Result<TrafficReplay> TrafficMix::build_replay() const {
+Result<TrafficReplay> TrafficReplayBuilder::build_replay() const {
   const std::vector<Host> hosts = popular_hosts();
   if (hosts.empty())
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
@@ -114,7 +115,7 @@ Result<TrafficReplay> TrafficMix::build_replay() const {
   for (const auto& [key, object] : objects_) {
     const auto host = std::find(hosts.begin(), hosts.end(), Host(std::get<0>(key), std::get<1>(key)));
     if (host == hosts.end() || !object.has_worked) continue;
-    choices.push_back({make_target(key, object, choices.size()), &object});
+    choices.push_back({make_request_target(key, object, choices.size()), &object});
     choices.back().target.site = static_cast<std::size_t>(host - hosts.begin());
     totals.push_back(sum_of(object.requests));
   }
@@ -125,17 +126,17 @@ Result<TrafficReplay> TrafficMix::build_replay() const {
     weights.reserve(choices.size());
     for (const Choice& choice : choices) weights.push_back(choice.object->requests[place]);
     const double share = sum_of(weights) / total;
-    replay.targets.push_back(sample_targets(choices, share > 0 ? weights : totals));
+    replay.targets.push_back(sample_request_targets(choices, share > 0 ? weights : totals));
     replay.shares.push_back(static_cast<std::uint64_t>(std::ceil(share * 1e6)));
     shares.append(place == 0 ? "" : ", ").append(world_.places[place].name + " " + format_percent(share));
   }
   const auto replayed = static_cast<std::uint64_t>(std::llround(total));
-  replay.notes.push_back("The clients follow " + pluralize(replayed, "request") + " of the log, for " +
-                         pluralize(choices.size(), "object") + " on " + pluralize(hosts.size(), "host") +
-                         ": " + shares + ".");
+  replay.notes.push_back("The clients follow " + format_count_with_noun(replayed, "request") +
+                         " of the log, for " + format_count_with_noun(choices.size(), "object") + " on " +
+                         format_count_with_noun(hosts.size(), "host") + ": " + shares + ".");
   if (replayed < requests_) {
     replay.notes.push_back(
-        "Left out: " + pluralize(requests_ - replayed, "request") +
+        "Left out: " + format_count_with_noun(requests_ - replayed, "request") +
         " for other sites, for rare hosts or objects, or for objects that always gave 5xx.");
   }
   if (hosts.front().first == kUnknownSite)

@@ -22,14 +22,14 @@ struct TrafficReplay {
 
 // Counts the requests of an access log by object and client location, and derives a replay with the same
 // popularity distribution. Does no I/O. The DrillTopology must outlive this object.
-class TrafficMix {
+class TrafficReplayBuilder {
  public:
   static constexpr std::size_t kMaxHosts = 16;         // only the most requested hosts are replayed
   static constexpr std::size_t kMaxObjects = 200'000;  // objects beyond this limit are ignored
   static constexpr std::size_t kTargetsPerPlace = 4096;
   static constexpr std::uint64_t kMaxBodyBytes = std::uint64_t{256} * 1024;
 
-  explicit TrafficMix(const DrillTopology& world);
+  explicit TrafficReplayBuilder(const DrillTopology& world);
 
   // Counts a request, divided among the client locations `places` by their traffic weights. An empty `places`
   // means all locations.
@@ -55,9 +55,9 @@ class TrafficMix {
 
   std::size_t find_site_index(const LoggedRequest& request) const;
   std::vector<Host> popular_hosts() const;
-  RequestTarget make_target(const Key& key, const Object& object, std::size_t number) const;
-  static std::vector<RequestTarget> sample_targets(const std::vector<Choice>& choices,
-                                                   const std::vector<double>& weights);
+  RequestTarget make_request_target(const Key& key, const Object& object, std::size_t number) const;
+  static std::vector<RequestTarget> sample_request_targets(const std::vector<Choice>& choices,
+                                                           const std::vector<double>& weights);
 
   const DrillTopology& world_;
   const bool has_app_;  // true if an origin runs the user's application and so serves the logged paths

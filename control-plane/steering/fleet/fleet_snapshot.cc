@@ -12,7 +12,7 @@ static_assert(config::kMaxRegionConstraints <= meridian::steering::kMaxClasses);
 
 std::vector<geo::AreaId> areas_named(const std::vector<std::string>& names) {
   std::vector<geo::AreaId> ids;
-  const std::span<const geo::Area> areas = geo::areas();
+  const std::span<const geo::Area> areas = geo::all_areas();
   for (const std::string& name : names) {
     const geo::Country country = geo::Country::parse(name);
     for (std::size_t i = 0; i < areas.size(); ++i) {
@@ -23,21 +23,21 @@ std::vector<geo::AreaId> areas_named(const std::vector<std::string>& names) {
   return ids;
 }
 
-Region region_of(const config::FleetRegionConfig& from) {
+Region make_steering_region(const config::FleetRegionConfig& from) {
   Region region;
   region.name = from.name;
   region.country = from.country;
   region.location = from.location;
   region.capacity = from.capacity;
   region.weight = from.weight;
-  region.first_for = areas_named(from.first_for);
+  region.preferred_for_areas = areas_named(from.first_for);
   region.addresses = from.addresses;
   return region;
 }
 
 // Returns the total requests/s of all clients. If neither load nor capacities are configured, only
 // proportions are meaningful.
-double load_of(const config::FleetConfig& fleet) {
+double total_client_load(const config::FleetConfig& fleet) {
   constexpr double kUsualUse = 0.6;
   constexpr double kOfNoCapacity = 100;
   if (fleet.steering && fleet.steering->load > 0) return fleet.steering->load;
@@ -49,25 +49,27 @@ double load_of(const config::FleetConfig& fleet) {
 }  // namespace
 
 RegionConstraint site_region_constraint(const config::SiteConfig& site) {
-  RegionConstraint fence;
-  if (site.serve_from) fence = {site.serve_from->regions, site.serve_from->countries};
-  fence.normalize();
-  return fence;
+  RegionConstraint constraint;
+  if (site.serve_from) constraint = {site.serve_from->regions, site.serve_from->countries};
+  constraint.normalize();
+  return constraint;
 }
 
 SteeringSnapshot make_steering_snapshot(const config::FleetConfig& fleet) {
   SteeringSnapshot snapshot;
-  for (const config::FleetRegionConfig& region : fleet.regions) snapshot.regions.push_back(region_of(region));
+  for (const config::FleetRegionConfig& region : fleet.regions)
+    snapshot.regions.push_back(make_steering_region(region));
   if (fleet.steering) snapshot.ttl_ms = std::int64_t{fleet.steering->ttl_s} * 1000;
   std::map<RegionConstraint, double> sites;
   for (const config::SiteConfig& site : fleet.sites) sites[site_region_constraint(site)] += 1;
   double people = 0;
-  for (const geo::Area& area : geo::areas()) people += area.users_thousands;
-  for (const auto& [fence, count] : sites) {
+  for (const geo::Area& area : geo::all_areas()) people += area.users_thousands;
+  for (const auto& [constraint, count] : sites) {
     SiteClass& each = snapshot.classes.emplace_back();
-    each.fence = fence;
-    const double share = load_of(fleet) * count / static_cast<double>(fleet.sites.size());
-    for (const geo::Area& area : geo::areas()) each.demand.push_back(share * area.users_thousands / people);
+    each.region_constraint = constraint;
+    const double share = total_client_load(fleet) * count / static_cast<double>(fleet.sites.size());
+    for (const geo::Area& area : geo::all_areas())
+      each.demand.push_back(share * area.users_thousands / people);
   }
   return snapshot;
 }

@@ -34,8 +34,8 @@ bool protects_variant(const config::RuleConfig* rule) {
 }
 
 // Keeps the token in the request, even if a broader requirement has marked it for removal.
-void leave_token(const config::RequireJwtConfig& jwt, const http::FieldList& fields,
-                 AdmittedRequest& admission) {
+void keep_token_in_request(const config::RequireJwtConfig& jwt, const http::FieldList& fields,
+                           AdmittedRequest& admission) {
   if (!http::bearer_token(fields.value(http::FieldId::kAuthorization)).empty())
     admission.has_authorization = false;
   std::erase(admission.parameters, jwt.query);
@@ -44,7 +44,7 @@ void leave_token(const config::RequireJwtConfig& jwt, const http::FieldList& fie
 
 // Hashes an IPv6 client by its /64, because one machine has many addresses in that network.
 std::uint64_t client_network_hash(const SocketAddress& client) {
-  const SocketAddress address = embedded_v4(client);
+  const SocketAddress address = extract_embedded_ipv4(client);
   return address.valid()
              ? hash_bytes(Cidr::containing(address, address.family() == AF_INET ? 32 : 64).to_string())
              : 0;
@@ -52,9 +52,9 @@ std::uint64_t client_network_hash(const SocketAddress& client) {
 
 // Returns the WWW-Authenticate challenge of RFC 6750 section 3, or an empty view if the denial is not about a
 // token.
-std::string_view bearer_challenge(AccessRefusal refusal) {
-  if (refusal == AccessRefusal::kTokenMissing) return "Bearer";
-  if (refusal == AccessRefusal::kTokenClaim) return "Bearer error=\"insufficient_scope\"";
+std::string_view bearer_challenge(AccessDenialReason refusal) {
+  if (refusal == AccessDenialReason::kTokenMissing) return "Bearer";
+  if (refusal == AccessDenialReason::kTokenClaim) return "Bearer error=\"insufficient_scope\"";
   return describe(refusal).token.starts_with("token-") ? "Bearer error=\"invalid_token\"" : "";
 }
 
@@ -62,22 +62,23 @@ std::string_view bearer_challenge(AccessRefusal refusal) {
 
 Step AccessCheck::begin() {
   const SiteAccessPolicy& access = *request_state_.site->access;
-  const bool is_clear = access.find(request_state_.head().path, readings_, entries_);
+  const bool is_clear = access.find_requirements(request_state_.head().path, readings_, entries_);
   // For a peer request, the client's edge has already checked and removed the credentials.
-  if (const wire::PeerRequestHeader* const edge = caller_.peer_edge()) {
-    if ((is_clear && entries_.empty()) || edge->access == access.digest()) return Step::kAdmit;
-    record_denial(AccessRefusal::kOtherEdge);
-    return peer_service_.refuse(wire::PeerRefusalReason::kUnable);
+  if (const wire::PeerRequestHeader* const edge = caller_.peer_request_header()) {
+    if ((is_clear && entries_.empty()) || edge->access == access.requirements_digest()) return Step::kAdmit;
+    record_denial(AccessDenialReason::kOtherEdge);
+    return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnable);
   }
-  if (!is_clear) return deny_access(AccessRefusal::kAmbiguousPath);
+  if (!is_clear) return deny_access(AccessDenialReason::kAmbiguousPath);
   if (access.has_identity_headers()) {
     const auto is_forged = [&](const http::Field& field) { return access.is_identity_header(field.name); };
     if (std::any_of(request_state_.head().fields.begin(), request_state_.head().fields.end(), is_forged))
-      request_state_.edit_head().fields.keep_if([&](const http::Field& field) { return !is_forged(field); });
+      request_state_.mutable_head().fields.keep_if(
+          [&](const http::Field& field) { return !is_forged(field); });
   }
   std::erase_if(entries_, [&](std::uint32_t entry) {
     const config::RuleConfig* const rule = access.at(entry).rule;
-    if (rule == nullptr || rules_.conditions_hold(*rule)) return false;
+    if (rule == nullptr || rules_.matches_rule_conditions(*rule)) return false;
     request_state_.is_private = request_state_.is_private || exempts_some_clients(*rule);
     return true;
   });
@@ -95,10 +96,10 @@ Step AccessCheck::begin() {
       return deny_access(*refusal);
   }
   next_login_ = 0;
-  return check_logins();
+  return check_password_logins();
 }
 
-AccessCheckInput AccessCheck::make_auth_input() {
+AccessCheckInput AccessCheck::make_access_check_input() {
   return {request_state_.head(), caller_.scheme(), caller_.authority(), context_.now_s(),
           request_state_.edge_config().access.remember_bytes};
 }
@@ -106,15 +107,15 @@ AccessCheckInput AccessCheck::make_auth_input() {
 CredentialChecker::Refusal AccessCheck::check_network_and_country(
     const config::RequireConfig& require) const {
   if (!require.networks.empty()) {
-    const SocketAddress client = caller_.client();
+    const SocketAddress client = caller_.client_socket_address();
     const auto has_client = [&](const Cidr& network) { return network.contains(client); };
     if (std::none_of(require.networks.begin(), require.networks.end(), has_client))
-      return AccessRefusal::kNetwork;
+      return AccessDenialReason::kNetwork;
   }
   const std::vector<geo::Country>& countries = require.countries;
   if (!countries.empty() &&
       std::find(countries.begin(), countries.end(), caller_.client_location().country) == countries.end())
-    return AccessRefusal::kCountry;
+    return AccessDenialReason::kCountry;
   return std::nullopt;
 }
 
@@ -122,43 +123,45 @@ CredentialChecker::Refusal AccessCheck::check_signature_and_token(const AccessRe
   if (requirement.signature_keys) {
     std::optional<Cidr> network;
     if (const CredentialChecker::Refusal refusal =
-            credentials_.check_signature(requirement, make_auth_input(), network))
+            credentials_.check_url_signature(requirement, make_access_check_input(), network))
       return refusal;
-    if (network && !network->contains(caller_.client())) return AccessRefusal::kSignatureOtherAddress;
+    if (network && !network->contains(caller_.client_socket_address()))
+      return AccessDenialReason::kSignatureOtherAddress;
   }
-  return requirement.token_keys ? credentials_.check_token(requirement, make_auth_input()) : std::nullopt;
+  return requirement.token_keys ? credentials_.check_jwt(requirement, make_access_check_input())
+                                : std::nullopt;
 }
 
-Step AccessCheck::check_logins() {
+Step AccessCheck::check_password_logins() {
   for (; next_login_ < entries_.size(); ++next_login_) {
     const AccessRequirement& required = requirement(entries_[next_login_]);
     if (!required.users) continue;
-    std::optional<PasswordChecker::CheckRequest> question;
+    std::optional<PasswordChecker::CheckRequest> check_request;
     if (const CredentialChecker::Refusal refusal =
-            credentials_.check_login(required, make_auth_input(), question))
+            credentials_.check_basic_auth(required, make_access_check_input(), check_request))
       return deny_access(*refusal);
-    if (!question) continue;
-    if (context_.passwords() == nullptr) return deny_access(AccessRefusal::kLoginBusy);
-    question->client = client_network_hash(caller_.client());
-    const PasswordChecker::SubmitResult answer = context_.passwords()->submit_check(
-        *std::move(question), request_state_.edge_config().access, context_.loop(),
+    if (!check_request) continue;
+    if (context_.password_checker() == nullptr) return deny_access(AccessDenialReason::kLoginBusy);
+    check_request->client = client_network_hash(caller_.client_socket_address());
+    const PasswordChecker::SubmitResult answer = context_.password_checker()->submit_check(
+        *std::move(check_request), request_state_.edge_config().access, context_.loop(),
         [this, wait = cancellation_.emplace().token()](bool is_right) {
           if (!wait.is_cancelled()) runner_.resume(on_password_checked(is_right));
         });
     if (answer == PasswordChecker::SubmitResult::kPending) return Step::kWait;
     if (answer == PasswordChecker::SubmitResult::kFull) {
       context_.counters().add(stats::kLimits, stats::Limit::kAccessHashQueue);
-      return deny_access(AccessRefusal::kLoginBusy);
+      return deny_access(AccessDenialReason::kLoginBusy);
     }
-    credentials_.accept_login(required, make_auth_input());
+    credentials_.accept_login(required, make_access_check_input());
   }
   return grant_access();
 }
 
 Step AccessCheck::on_password_checked(bool is_right) {
-  if (!is_right) return deny_access(AccessRefusal::kLoginWrong);
-  credentials_.accept_login(requirement(entries_[next_login_++]), make_auth_input());
-  return check_logins();
+  if (!is_right) return deny_access(AccessDenialReason::kLoginWrong);
+  credentials_.accept_login(requirement(entries_[next_login_++]), make_access_check_input());
+  return check_password_logins();
 }
 
 Step AccessCheck::grant_access() {
@@ -169,31 +172,31 @@ Step AccessCheck::grant_access() {
     const auto is_listed = [&](const auto& header) { return http::list_contains(field.value, header.first); };
     if (field.id == http::FieldId::kConnection &&
         std::any_of(admission.headers.begin(), admission.headers.end(), is_listed))
-      return deny_access(AccessRefusal::kIdentityHeader);
+      return deny_access(AccessDenialReason::kIdentityHeader);
   }
   for (const std::uint32_t entry : entries_) {
     const std::optional<config::RequireJwtConfig>& jwt = requirement(entry).config.jwt;
-    if (jwt && jwt->passes_token) leave_token(*jwt, request_state_.head().fields, admission);
+    if (jwt && jwt->passes_token) keep_token_in_request(*jwt, request_state_.head().fields, admission);
     admission.is_personal =
         admission.is_personal || protects_variant(request_state_.site->access->at(entry).rule);
   }
   if (!admission.parameters.empty()) {
-    write_without_parameters(request_state_.head().path, admission.parameters, target_);
-    request_state_.edit_head().path = target_;
+    copy_without_query_parameters(request_state_.head().path, admission.parameters, target_);
+    request_state_.mutable_head().path = target_;
     request_state_.is_key_made = false;
   }
   if (!admission.cookies.empty() && request_state_.head().fields.has(http::FieldId::kCookie))
-    remove_cookies();
-  if (admission.has_authorization) request_state_.edit_head().fields.remove(http::FieldId::kAuthorization);
-  for (const auto& [name, value] : admission.headers) request_state_.edit_head().fields.add(name, value);
+    remove_credential_cookies();
+  if (admission.has_authorization) request_state_.mutable_head().fields.remove(http::FieldId::kAuthorization);
+  for (const auto& [name, value] : admission.headers) request_state_.mutable_head().fields.add(name, value);
   request_state_.claims = std::move(admission.claims);
   request_state_.is_identified = admission.is_personal;
-  request_state_.fulfilled = &entries_;
+  request_state_.met_requirements = &entries_;
   request_state_.is_private = true;
   return Step::kAdmit;
 }
 
-void AccessCheck::remove_cookies() {
+void AccessCheck::remove_credential_cookies() {
   const AdmittedRequest& admission = credentials_.admitted_request();
   cookies_.clear();
   for_each_cookie(
@@ -203,26 +206,26 @@ void AccessCheck::remove_cookies() {
             std::find(admission.cookies.begin(), admission.cookies.end(), name) != admission.cookies.end();
         if (!is_consumed && !whole.empty()) cookies_.append(cookies_.empty() ? "" : "; ").append(whole);
       });
-  http::FieldList& fields = request_state_.edit_head().fields;
+  http::FieldList& fields = request_state_.mutable_head().fields;
   fields.remove(http::FieldId::kCookie);
   if (!cookies_.empty()) fields.add(http::FieldId::kCookie, cookies_);
 }
 
-void AccessCheck::record_denial(AccessRefusal refusal) {
+void AccessCheck::record_denial(AccessDenialReason refusal) {
   context_.counters().add(stats::kAccessRefused, stats::label<stats::AccessRefusal>(refusal));
   rejection_.set_reason(describe(refusal).token);
 }
 
-Step AccessCheck::deny_access(AccessRefusal refusal) {
+Step AccessCheck::deny_access(AccessDenialReason refusal) {
   record_denial(refusal);
-  if (refusal == AccessRefusal::kLoginMissing || refusal == AccessRefusal::kLoginWrong) {
+  if (refusal == AccessDenialReason::kLoginMissing || refusal == AccessDenialReason::kLoginWrong) {
     const std::string& realm = requirement(entries_[next_login_]).config.login->realm;
     http::append_field(rejection_.header_lines(), "WWW-Authenticate",
                        "Basic realm=\"" + realm + "\", charset=\"UTF-8\"");
   } else if (const std::string_view challenge = bearer_challenge(refusal); !challenge.empty()) {
     http::append_field(rejection_.header_lines(), "WWW-Authenticate", challenge);
   }
-  const AccessRefusalText& text = describe(refusal);
+  const AccessDenialText& text = describe(refusal);
   const bool is_ours = text.status == 503;
   // Drop the final period, because error pages add their own.
   return rejection_.reject(text.status,

@@ -44,15 +44,15 @@ class AccessCheck {
   const AccessRequirement& requirement(std::uint32_t entry) const {
     return request_state_.site->access->at(entry).requirement;
   }
-  AccessCheckInput make_auth_input();
+  AccessCheckInput make_access_check_input();
   CredentialChecker::Refusal check_network_and_country(const config::RequireConfig& require) const;
   CredentialChecker::Refusal check_signature_and_token(const AccessRequirement& requirement);
-  Step check_logins();
+  Step check_password_logins();
   Step on_password_checked(bool is_right);
   Step grant_access();
-  void remove_cookies();
-  void record_denial(AccessRefusal refusal);
-  Step deny_access(AccessRefusal refusal);
+  void remove_credential_cookies();
+  void record_denial(AccessDenialReason refusal);
+  Step deny_access(AccessDenialReason refusal);
 
   LoopContext& context_;
   RequestState& request_state_;
@@ -62,7 +62,7 @@ class AccessCheck {
   PeerRequestService& peer_service_;
   StepRunner& runner_;
   CredentialChecker credentials_;
-  PathInterpretations readings_;
+  UrlPathInterpretations readings_;
   std::vector<std::uint32_t> entries_;  // indexes of the site's requirements that apply to the request
   std::size_t next_login_ = 0;          // index in `entries_` of the next password requirement to check
   std::optional<CancellationSource> cancellation_;  // set while a password is being hashed

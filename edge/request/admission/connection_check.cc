@@ -30,7 +30,7 @@ bool claims_https(const http::FieldList& fields) {
 }
 
 // Returns true if a name in the certificate matches one of the patterns, or if there are no patterns.
-bool matches_any_name(const PresentedCertificate& shown, std::span<const std::string> patterns) {
+bool matches_any_name(const PresentedClientCertificate& shown, std::span<const std::string> patterns) {
   return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
            return std::any_of(shown.names().begin(), shown.names().end(),
                               [&](const std::string& name) { return http::matches_pattern(pattern, name); });
@@ -41,16 +41,16 @@ bool matches_any_name(const PresentedCertificate& shown, std::span<const std::st
 
 std::optional<Step> ConnectionCheck::run() {
   // Skip peer requests: the requesting edge has checked its client.
-  if (caller_.peer_edge() != nullptr) return std::nullopt;
+  if (caller_.peer_request_header() != nullptr) return std::nullopt;
   const Site& site = *request_state_.site;
   if (site.config.https.only && caller_.scheme() != "https" && !is_acme_challenge(request_state_.head().path))
     return redirect_to_https();
-  return site.client_authority == nullptr ? std::nullopt : check_certificate();
+  return site.client_ca == nullptr ? std::nullopt : check_client_certificate();
 }
 
 Step ConnectionCheck::redirect_to_https() {
   if (claims_https(request_state_.head().fields)) {
-    return refuse(http::BadMessage::kHttpsUntrustedProxy,
+    return refuse(http::BadMessageReason::kHttpsUntrustedProxy,
                   caller_.is_trusted()
                       ? "the site is only served over https; the proxy that ends TLS has to send "
                         "X-Forwarded-Proto with the one value https"
@@ -79,21 +79,21 @@ std::string ConnectionCheck::https_port(bool names_port) const {
   return port == 0 || port == kUsual ? std::string() : std::string(":").append(std::to_string(port));
 }
 
-std::optional<Step> ConnectionCheck::check_certificate() {
-  using http::BadMessage;
+std::optional<Step> ConnectionCheck::check_client_certificate() {
+  using http::BadMessageReason;
   const config::ClientCertificateConfig& wanted = request_state_.site->config.client_certificate;
   const TlsInfo* const tls = request_state_.exchange->tls();
   const std::optional<RuleSet::ClientCertRequirement> further = rules_.certificate_requirement();
   const bool is_optional = wanted.is_optional && !(further && further->is_required);
-  const std::optional<BadMessage> refusal =
+  const std::optional<BadMessageReason> refusal =
       verify_client_certificate(tls, is_optional, further ? further->names : std::span<const std::string>());
-  if (refusal == BadMessage::kClientCertificateElsewhere) {
+  if (refusal == BadMessageReason::kClientCertificateElsewhere) {
     // Close the connection, because an HTTP/1.1 client would otherwise retry on it.
     request_state_.exchange->close_after_response();
     return refuse(*refusal, "this host needs a TLS connection of its own, for the client's certificate");
   }
   if (refusal && !is_optional) {
-    return refuse(*refusal, refusal == BadMessage::kClientCertificateMissing
+    return refuse(*refusal, refusal == BadMessageReason::kClientCertificateMissing
                                 ? "the site requires a client certificate"
                                 : "the site does not accept this client certificate");
   }
@@ -114,41 +114,42 @@ std::optional<Step> ConnectionCheck::check_certificate() {
 }
 
 // Returns nullopt if the client presented a certificate that the site accepts.
-std::optional<http::BadMessage> ConnectionCheck::verify_client_certificate(
+std::optional<http::BadMessageReason> ConnectionCheck::verify_client_certificate(
     const TlsInfo* tls, bool is_optional, std::span<const std::string> further_names) const {
-  using http::BadMessage;
-  using Verdict = PresentedCertificate::VerifyResult;
-  if (tls == nullptr) return BadMessage::kClientCertificateMissing;
+  using http::BadMessageReason;
+  using Verdict = PresentedClientCertificate::VerifyResult;
+  if (tls == nullptr) return BadMessageReason::kClientCertificateMissing;
   Verdict verdict = tls->client_certificate == nullptr
-                        ? Verdict::kNotAsked
-                        : tls->client_certificate->check_against(*request_state_.site->client_authority,
-                                                                 context_.loop().wall_ms());
-  if (verdict == Verdict::kNotAsked) {
+                        ? Verdict::kNotRequested
+                        : tls->client_certificate->verify_against_cas(*request_state_.site->client_ca,
+                                                                      context_.loop().wall_ms());
+  if (verdict == Verdict::kNotRequested) {
     std::string host;
     http::extract_host(caller_.authority(), host);
     // If the connection's SNI is this host, a reload has changed the site. A client that sends no SNI would
     // not be asked for a certificate on a new connection either.
     const bool is_own = host == tls->server_name;
     const bool needs_new = tls->client_certificate == nullptr && !is_optional;
-    if (!tls->server_name.empty() && (!is_own || needs_new)) return BadMessage::kClientCertificateElsewhere;
-    verdict = is_own && tls->client_certificate != nullptr && tls->client_certificate->exists()
+    if (!tls->server_name.empty() && (!is_own || needs_new))
+      return BadMessageReason::kClientCertificateElsewhere;
+    verdict = is_own && tls->client_certificate != nullptr && tls->client_certificate->is_present()
                   ? Verdict::kInvalid
                   : Verdict::kMissing;
   }
-  if (verdict == Verdict::kMissing) return BadMessage::kClientCertificateMissing;
-  if (verdict == Verdict::kInvalid) return BadMessage::kClientCertificateInvalid;
-  if (verdict == Verdict::kRevoked) return BadMessage::kClientCertificateRevoked;
+  if (verdict == Verdict::kMissing) return BadMessageReason::kClientCertificateMissing;
+  if (verdict == Verdict::kInvalid) return BadMessageReason::kClientCertificateInvalid;
+  if (verdict == Verdict::kRevoked) return BadMessageReason::kClientCertificateRevoked;
   const std::vector<std::string>& names = request_state_.site->config.client_certificate.names;
   if (!matches_any_name(*tls->client_certificate, names) ||
       !matches_any_name(*tls->client_certificate, further_names))
-    return BadMessage::kClientCertificateName;
+    return BadMessageReason::kClientCertificateName;
   return std::nullopt;
 }
 
-Step ConnectionCheck::refuse(http::BadMessage reason, std::string sentence) {
+Step ConnectionCheck::refuse(http::BadMessageReason reason, std::string sentence) {
   context_.counters().add(stats::kBadRequests, stats::label<stats::BadRequestReason>(reason));
-  rejection_.set_reason(http::token_of(reason));
-  return rejection_.reject(http::status_of(reason),
+  rejection_.set_reason(http::bad_message_name(reason));
+  return rejection_.reject(http::bad_message_status(reason),
                            {ErrorCode::kRefused, ErrorSource::kClient, false, std::move(sentence)});
 }
 

@@ -35,10 +35,10 @@ class ConnectionCheck {
  private:
   Step redirect_to_https();
   std::string https_port(bool names_port) const;
-  std::optional<Step> check_certificate();
-  std::optional<http::BadMessage> verify_client_certificate(const TlsInfo* tls, bool is_optional,
-                                                            std::span<const std::string> further_names) const;
-  Step refuse(http::BadMessage reason, std::string sentence);
+  std::optional<Step> check_client_certificate();
+  std::optional<http::BadMessageReason> verify_client_certificate(
+      const TlsInfo* tls, bool is_optional, std::span<const std::string> further_names) const;
+  Step refuse(http::BadMessageReason reason, std::string sentence);
 
   LoopContext& context_;
   RequestState& request_state_;

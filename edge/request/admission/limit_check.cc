@@ -14,40 +14,40 @@ using Stage = limits::RateLimit::Stage;
 }  // namespace
 
 bool LimitCheck::check_request_limits() {
-  if (should_shed(context_.pressure().hits)) {
-    count_shed(stats::Shed::kAny);
-    refuse_for_overload();
+  if (should_shed(context_.shed_level().hits)) {
+    count_shed_request(stats::Shed::kAny);
+    reject_as_overloaded();
     return false;
   }
   if (check_limits_at_stage(Stage::kRequest)) return true;
-  refuse_for_limit();
+  reject_as_rate_limited();
   return false;
 }
 
 bool LimitCheck::check_claim_limits() {
   if (check_limits_at_stage(Stage::kVerified)) return true;
-  refuse_for_limit();
+  reject_as_rate_limited();
   return false;
 }
 
-bool LimitCheck::admit_fetch(bool has_stale) {
+bool LimitCheck::admit_origin_fetch(bool has_stale) {
   if (!has_fetch_limits()) return true;
-  const bool is_shed = should_shed(context_.pressure().misses);
+  const bool is_shed = should_shed(context_.shed_level().misses);
   if (!is_shed && check_limits_at_stage(Stage::kFetch)) return has_fetched_ = true;
   outcome_.cache.record_throttled(
-      limits::reason_token(is_shed ? context_.pressure().cause : limits::ShedReason::kRateLimit));
-  if (is_shed) count_shed(has_stale ? stats::Shed::kStale : stats::Shed::kMiss);
+      limits::reason_token(is_shed ? context_.shed_level().cause : limits::ShedReason::kRateLimit));
+  if (is_shed) count_shed_request(has_stale ? stats::Shed::kStale : stats::Shed::kMiss);
   if (has_stale) {
     if (!is_shed) context_.counters().add(stats::kRateLimited, stats::RateLimited::kStale);
   } else if (is_shed) {
-    refuse_for_overload();
+    reject_as_overloaded();
   } else {
-    refuse_for_limit();
+    reject_as_rate_limited();
   }
   return false;
 }
 
-void LimitCheck::refund_fetch() {
+void LimitCheck::refund_origin_fetch_quota() {
   if (applied_.empty()) return;
   for (AppliedLimit& applied : applied_) {
     if (applied.limit->stage() == Stage::kFetch) refund_limit(applied);
@@ -56,14 +56,14 @@ void LimitCheck::refund_fetch() {
 }
 
 // A rejected request consumes no quota, not even of limits that it has already passed.
-void LimitCheck::refund_all() {
+void LimitCheck::refund_all_limits() {
   for (AppliedLimit& applied : applied_) refund_limit(applied);
   build_header_lines();
 }
 
 void LimitCheck::refund_limit(AppliedLimit& applied) {
   if (!std::exchange(applied.is_counted, false)) return;
-  limits::RateLimitTable& table = context_.rates()->table();
+  limits::RateLimitTable& table = context_.rate_limit_counters()->table();
   table.refund(applied.query, context_.loop().now_ms());
   applied.decision = table.peek(applied.query, context_.loop().now_ms());
 }
@@ -74,17 +74,17 @@ bool LimitCheck::should_shed(double share) {
          static_cast<double>(context_.random() % kSteps) < share * kSteps;
 }
 
-void LimitCheck::count_shed(stats::Shed what) {
-  const limits::ShedReason cause = context_.pressure().cause;
+void LimitCheck::count_shed_request(stats::Shed what) {
+  const limits::ShedReason cause = context_.shed_level().cause;
   context_.counters().add(stats::kShed, what,
                           cause == limits::ShedReason::kLag      ? stats::OverloadCause::kLag
                           : cause == limits::ShedReason::kMemory ? stats::OverloadCause::kMemory
                                                                  : stats::OverloadCause::kDescriptors);
 }
 
-void LimitCheck::refuse_for_overload() {
-  refund_all();
-  const limits::ShedReason cause = context_.pressure().cause;
+void LimitCheck::reject_as_overloaded() {
+  refund_all_limits();
+  const limits::ShedReason cause = context_.shed_level().cause;
   rejection_.set_reason(limits::reason_token(cause));
   rejection_.reject(limits::http_status_for(cause), {ErrorCode::kUnavailable, ErrorSource::kEdge, true,
                                                      "the edge is overloaded; try again later"});
@@ -95,39 +95,39 @@ std::string_view LimitCheck::rate_limit_path(const limits::RateLimit& limit) {
   const std::string_view target = request_state_.head().path;
   if (!target.starts_with('/')) return {};
   const std::string_view path = target.substr(0, target.find('?'));
-  const bool is_clear = readings_.interpret(path) ||
-                        (dot_segments_are_unambiguous(path) &&
+  const bool is_clear = readings_.compute_for_path(path) ||
+                        (has_unambiguous_dot_segments(path) &&
                          http::make_cache_key("http", "host", path, {}, own_key_) == http::UriError::kNone &&
-                         readings_.interpret(own_key_.path()));
-  return is_clear ? without_path_info(readings_.shortest(), limit.paths()) : "/..";
+                         readings_.compute_for_path(own_key_.path()));
+  return is_clear ? strip_cgi_path_info(readings_.most_normalized_path(), limit.paths()) : "/..";
 }
 
-void LimitCheck::collect_limits(Stage stage) {
-  const limits::RateLimitCounters& rates = *context_.rates();
+void LimitCheck::collect_applicable_limits(Stage stage) {
+  const limits::RateLimitCounters& rates = *context_.rate_limit_counters();
   SocketAddress client;
   for (const limits::RateLimit& limit : request_state_.rate_limits()) {
     if (limit.stage() != stage) continue;
-    if (!client.valid()) client = caller_.client();
-    if (limit.exempts(client)) continue;
+    if (!client.valid()) client = caller_.client_socket_address();
+    if (limit.is_client_exempt(client)) continue;
     // Use the original headers, because access control may have removed some since.
     const limits::RateLimit::RequestAttributes subject{
         client, request_state_.exchange->request().fields,
         limit.needs_path() ? rate_limit_path(limit) : std::string_view(), request_state_.claims.get()};
     const bool is_shared = limit.is_regional() && rates.has_peers();
     applied_.push_back({&limit,
-                        {limit.compute_key(subject, context_.scratch()), limit.quota(),
+                        {limit.compute_key(subject, context_.scratch_buffer()), limit.quota(),
                          is_shared ? rates.quota_share() : 1, is_shared},
                         {}});
   }
 }
 
 bool LimitCheck::check_limits_at_stage(Stage stage) {
-  if (caller_.peer_edge() != nullptr || context_.rates() == nullptr) return true;
+  if (caller_.peer_request_header() != nullptr || context_.rate_limit_counters() == nullptr) return true;
   const std::size_t before = applied_.size();
-  collect_limits(stage);
+  collect_applicable_limits(stage);
   const std::span<AppliedLimit> now = std::span(applied_).subspan(before);
   if (now.empty()) return true;
-  limits::RateLimitTable& table = context_.rates()->table();
+  limits::RateLimitTable& table = context_.rate_limit_counters()->table();
   const std::int64_t now_ms = context_.loop().now_ms();
   const auto refuses = [](const AppliedLimit& applied) {
     return !applied.decision.is_allowed && applied.limit->is_enforced();
@@ -163,8 +163,8 @@ void LimitCheck::build_header_lines() {
 }
 
 // The client must wait for every limit that it has used up, not only for the one that refuses now.
-void LimitCheck::refuse_for_limit() {
-  refund_all();
+void LimitCheck::reject_as_rate_limited() {
+  refund_all_limits();
   std::int64_t wait_ms = 1;
   for (const AppliedLimit& applied : applied_) {
     if (applied.limit->is_enforced() && applied.decision.quota_status.remaining == 0)

@@ -30,20 +30,21 @@ class LimitCheck {
 
   // Checks the limits that apply before any work is spent on the request.
   bool admit_request() {
-    return (request_state_.rate_limits().empty() && context_.pressure().hits == 0) || check_request_limits();
+    return (request_state_.rate_limits().empty() && context_.shed_level().hits == 0) ||
+           check_request_limits();
   }
   // Checks the limits that are keyed by token claims, once those are verified.
-  bool admit_verified() { return request_state_.rate_limits().empty() || check_claim_limits(); }
+  bool admit_by_token_claims() { return request_state_.rate_limits().empty() || check_claim_limits(); }
 
   // Returns true if admit_fetch() has anything to check.
   bool has_fetch_limits() const {
-    return !has_fetched_ && (!request_state_.rate_limits().empty() || context_.pressure().misses > 0);
+    return !has_fetched_ && (!request_state_.rate_limits().empty() || context_.shed_level().misses > 0);
   }
   // Checks the limits that apply before an origin fetch. If `has_stale` is true, a failed check only records
   // the reason in the outcome, and the caller serves the stale response.
-  bool admit_fetch(bool has_stale);
+  bool admit_origin_fetch(bool has_stale);
   // Refunds the limits on misses, because the request caused no origin fetch after all.
-  void refund_fetch();
+  void refund_origin_fetch_quota();
 
   // Returns the RateLimit header lines for the response.
   const std::string& header_lines() const { return header_lines_; }
@@ -65,14 +66,14 @@ class LimitCheck {
   bool check_request_limits();
   bool check_claim_limits();
   bool should_shed(double share);
-  void count_shed(stats::Shed what);
-  void refuse_for_overload();
-  void collect_limits(limits::RateLimit::Stage stage);
+  void count_shed_request(stats::Shed what);
+  void reject_as_overloaded();
+  void collect_applicable_limits(limits::RateLimit::Stage stage);
   bool check_limits_at_stage(limits::RateLimit::Stage stage);
-  void refund_all();
+  void refund_all_limits();
   void refund_limit(AppliedLimit& applied);
   void build_header_lines();
-  void refuse_for_limit();
+  void reject_as_rate_limited();
   std::string_view rate_limit_path(const limits::RateLimit& limit);
 
   LoopContext& context_;
@@ -83,8 +84,8 @@ class LimitCheck {
   std::vector<AppliedLimit> applied_;  // the limits that have been checked for this request
   bool has_fetched_ = false;
   std::string header_lines_;
-  http::TargetKey own_key_;
-  PathInterpretations readings_;
+  http::UrlCacheKey own_key_;
+  UrlPathInterpretations readings_;
 };
 
 }  // namespace meridian::edge

@@ -20,7 +20,7 @@ struct SteeredClient {
 // Returns "" if this edge should serve the client: its region serves part of the client's area, the other
 // region accepts no clients, or the client's location is unknown. Pure; the result points into `now` or the
 // client's place.
-std::string_view redirect_target_region(const SteeredRegions& now, const config::EdgeConfig& edge,
+std::string_view redirect_target_region(const RegionSteeringState& now, const config::EdgeConfig& edge,
                                         const config::SiteConfig& site, const SteeredClient& client);
 
 }  // namespace meridian::edge

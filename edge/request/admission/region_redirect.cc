@@ -32,24 +32,24 @@ bool RegionRedirect::resolve_regional_host() {
 
 // Other requests come from clients that would not follow a redirect, or would get a different response there.
 bool RegionRedirect::is_redirectable() const {
-  constexpr http::FieldSet kOfOthers = {http::FieldId::kCdnLoop, http::FieldId::kMeridianHop,
-                                        http::FieldId::kUpgrade};
+  constexpr http::FieldIdSet kOfOthers = {http::FieldId::kCdnLoop, http::FieldId::kMeridianHop,
+                                          http::FieldId::kUpgrade};
   const http::RequestHead& head = request_state_.head();
-  return !request_state_.is_in_region && request_state_.fulfilled == nullptr &&
+  return !request_state_.is_in_region && request_state_.met_requirements == nullptr &&
          (head.method == http::Method::kGet || head.method == http::Method::kHead) &&
          head.version != http::Version::kHttp10 && !request_state_.exchange->has_request_body() &&
          head.path.starts_with('/') && !head.fields.present_ids().intersects(kOfOthers) &&
          is_exempt_from_cors(head.fields) && !request_state_.may_be_user_specific() &&
-         !http::request_directives(head.fields).only_if_cached;
+         !http::parse_request_directives(head.fields).only_if_cached;
 }
 
 bool RegionRedirect::should_redirect() {
   // Do not redirect without a control plane connection: this edge would not learn that a region has died.
-  const SteeredRegions* const regions = context_.regions();
+  const RegionSteeringState* const regions = context_.steering_state();
   if (regions == nullptr || context_.control() == nullptr || !context_.control()->is_caught_up() ||
       !is_redirectable())
     return false;
-  const SocketAddress client = caller_.client();
+  const SocketAddress client = caller_.client_socket_address();
   const SiteTable& table = *request_state_.view->table;
   const geo::AreaId area = context_.client_locations().area(client);
   const std::string_view region = redirect_target_region(

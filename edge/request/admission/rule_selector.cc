@@ -7,7 +7,7 @@
 
 namespace meridian::edge {
 
-Step RuleSelector::apply() {
+Step RuleSelector::apply_matching_rules() {
   std::string_view target = request_state_.head().path;
   // Ignore the query: it may hold a long signature that will not be part of the cache key.
   if (request_state_.site->access) target = target.substr(0, target.find('?'));
@@ -19,17 +19,17 @@ Step RuleSelector::apply() {
     const http::UriError error =
         http::make_cache_key(caller_.scheme(), caller_.authority(), target,
                              request_state_.site_state().uri_policy, request_state_.key);
-    if (error != http::UriError::kNone) return reject_invalid_target(http::token_of(error));
+    if (error != http::UriError::kNone) return reject_invalid_target(http::bad_message_name(error));
     path = request_state_.key.path();
     if (request_state_.key.has_query) path = path.substr(0, path.find('?'));
   }
-  if (const wire::PeerRequestHeader* const edge = caller_.peer_edge();
+  if (const wire::PeerRequestHeader* const edge = caller_.peer_request_header();
       edge != nullptr && !edge->rules.empty())
     request_state_.site->rules->match(path, edge->rules, match_);
   else
     request_state_.site->rules->match(path, *this, match_);
-  if (request_state_.site->rules->has_path_rate_limits() && caller_.peer_edge() == nullptr) {
-    if (const std::optional<Step> refusal = find_limits(path)) return *refusal;
+  if (request_state_.site->rules->has_path_rate_limits() && caller_.peer_request_header() == nullptr) {
+    if (const std::optional<Step> refusal = select_rate_limits(path)) return *refusal;
   }
   if (match_.rules.empty() && !match_.is_selective) {
     request_state_.is_key_made = makes_key;
@@ -52,21 +52,21 @@ Step RuleSelector::apply() {
 
 // Many origins treat "/LOGIN" or "/login/" as "/login". Such a path gets the rate limits of the rule for
 // "/login", but none of its other settings.
-std::optional<Step> RuleSelector::find_limits(std::string_view key_path) {
+std::optional<Step> RuleSelector::select_rate_limits(std::string_view key_path) {
   const RuleSet& rules = *request_state_.site->rules;
   const std::string_view target = request_state_.head().path;
   const std::string_view path = target.substr(0, target.find('?'));
-  const bool is_clear = readings_.interpret(path);
-  if (!is_clear && !(dot_segments_are_unambiguous(path) && readings_.interpret(key_path))) {
+  const bool is_clear = readings_.compute_for_path(path);
+  if (!is_clear && !(has_unambiguous_dot_segments(path) && readings_.compute_for_path(key_path))) {
     // PURGE requests are never rate limited.
     if (request_state_.head().method == http::Method::kPurge) return std::nullopt;
-    request_state_.clear_key();
+    request_state_.clear_cache_key();
     return refuse_ambiguous_path();
   }
   bool differs = rules.find_rate_limits(readings_.all(), *this, match_, limiting_, found_);
   if (!is_clear) {
     // An origin that does not resolve dot segments treats "/login/../x" as "/login" with path info.
-    readings_.interpret(path);
+    readings_.compute_for_path(path);
     differs = rules.add_rate_limits(readings_.all(), *this, limiting_, found_) || differs;
   }
   if (!differs) return std::nullopt;
@@ -79,8 +79,8 @@ std::optional<Step> RuleSelector::find_limits(std::string_view key_path) {
 
 Step RuleSelector::refuse_ambiguous_path() {
   context_.counters().add(stats::kAccessRefused,
-                          stats::label<stats::AccessRefusal>(AccessRefusal::kAmbiguousPath));
-  rejection_.set_reason(describe(AccessRefusal::kAmbiguousPath).token);
+                          stats::label<stats::AccessRefusal>(AccessDenialReason::kAmbiguousPath));
+  rejection_.set_reason(describe(AccessDenialReason::kAmbiguousPath).token);
   return rejection_.reject(
       400, {ErrorCode::kRefused, ErrorSource::kClient, false,
             "the path has a segment of one or two dots, and apps read such paths in different ways"});
@@ -91,12 +91,12 @@ std::optional<RuleSet::ClientCertRequirement> RuleSelector::certificate_requirem
                                                           : request_state_.site->applied_rule_set.get();
   if (rules == nullptr || !rules->has_client_cert_rules()) return RuleSet::ClientCertRequirement();
   const std::string_view target = request_state_.head().path;
-  if (!readings_.interpret(target.substr(0, target.find('?')))) return std::nullopt;
+  if (!readings_.compute_for_path(target.substr(0, target.find('?')))) return std::nullopt;
   return rules->client_cert_requirement(readings_.all(), *this, match_, found_);
 }
 
 Step RuleSelector::reject_invalid_target(std::string_view why) {
-  request_state_.clear_key();
+  request_state_.clear_cache_key();
   return rejection_.reject(400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
                                  "the request target is invalid: " + std::string(why)});
 }
@@ -107,7 +107,7 @@ std::string_view RuleSelector::host() const {
 }
 
 const SocketAddress& RuleSelector::client() const {
-  if (!client_.valid()) client_ = caller_.client();
+  if (!client_.valid()) client_ = caller_.client_socket_address();
   return client_;
 }
 

@@ -21,9 +21,11 @@ class RuleSelector final : private RuleMatchInput {
   RuleSelector(LoopContext& context, RequestState& request_state, Rejection& refusal, RequestSender& caller)
       : context_(context), request_state_(request_state), rejection_(refusal), caller_(caller) {}
 
-  Step apply();
+  Step apply_matching_rules();
   // Returns true if the rule's `when` and `unless` conditions hold for the request.
-  bool conditions_hold(const config::RuleConfig& rule) const { return rule_conditions_match(rule, *this); }
+  bool matches_rule_conditions(const config::RuleConfig& rule) const {
+    return rule_conditions_match(rule, *this);
+  }
   // Returns the client certificate requirements of the rules that match other spellings of the path. Returns
   // nullopt if the requirements depend on the path and the path is ambiguous.
   std::optional<RuleSet::ClientCertRequirement> certificate_requirement();
@@ -46,7 +48,7 @@ class RuleSelector final : private RuleMatchInput {
 
   // Selects the rate limits for the path. Returns the step that rejects the request, or nullopt if it may
   // proceed.
-  std::optional<Step> find_limits(std::string_view key_path);
+  std::optional<Step> select_rate_limits(std::string_view key_path);
   Step reject_invalid_target(std::string_view why);
 
   LoopContext& context_;
@@ -54,7 +56,7 @@ class RuleSelector final : private RuleMatchInput {
   Rejection& rejection_;
   RequestSender& caller_;
   RuleSet::Match match_;
-  PathInterpretations readings_;
+  UrlPathInterpretations readings_;
   RuleSet::Match limiting_;
   std::vector<std::uint32_t> found_;
   mutable std::string host_;  // `host_` and `client_` are computed lazily, when a rule needs them

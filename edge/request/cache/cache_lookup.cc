@@ -14,7 +14,7 @@ constexpr unsigned kVariant = 2;
 constexpr unsigned kPart = 4;
 
 // Returns the value of the first field with this name, or an empty view.
-std::string_view value_in(std::string_view lines, std::string_view name) {
+std::string_view find_header_value(std::string_view lines, std::string_view name) {
   while (!lines.empty()) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(lines.size(), line.size() + 1));
@@ -31,17 +31,19 @@ std::string_view value_in(std::string_view lines, std::string_view name) {
 // 4.4). Responses under other spellings are checked by their age. Removals before the edge's start are
 // unknown.
 bool CacheLookup::is_invalidated(const Object& object) const {
-  if (request_state_.key.spelled.empty()) return false;
+  if (request_state_.key.key_with_raw_target.empty()) return false;
   if (object.meta().response_time_s < context_.start_time_s()) return true;
-  return context_.fills().generation(request_state_.hash) != 0 && context_.store().was_invalidated(object);
+  return context_.fills().invalidation_count(request_state_.hash) != 0 &&
+         context_.store().was_invalidated(object);
 }
 
 // Returns true if the cached response suits a cross-origin request. A response cached for a same-origin
 // request may lack Access-Control-Allow-Origin, so one fetch per group of URLs learns whether the origin
 // sends that header.
 bool CacheLookup::is_valid_for_cors(const Object& object) const {
-  if (variant_.find("\norigin") != std::string::npos) return true;
-  const std::string_view permission = value_in(stored_header_lines(object.head()), kAllowOriginHeader);
+  if (variant_key_.find("\norigin") != std::string::npos) return true;
+  const std::string_view permission =
+      find_header_value(stored_header_lines(object.head()), kAllowOriginHeader);
   if (!permission.empty())
     return permission == "*" || permission == request_state_.head().fields.value(http::FieldId::kOrigin);
   const std::uint64_t kind = CacheabilityPredictor::prediction_key(
@@ -51,11 +53,11 @@ bool CacheLookup::is_valid_for_cors(const Object& object) const {
 }
 
 CacheLookupResult CacheLookup::find() {
-  variant_.clear();
-  if (!request_state_.key.spelled.empty()) variant_ = request_state_.key.spelled;
+  variant_key_.clear();
+  if (!request_state_.key.key_with_raw_target.empty()) variant_key_ = request_state_.key.key_with_raw_target;
   CacheLookupResult found = lookup_response(
       context_.store(), cold_objects_, request_state_.key.text, request_state_.hash,
-      request_state_.head().fields, request_state_.site_state().vary_policy, context_.now_s(), variant_);
+      request_state_.head().fields, request_state_.site_state().vary_policy, context_.now_s(), variant_key_);
   // A host may have moved here from another site, whose responses must not be served.
   if (found.object && (found.object->meta().site != request_state_.site->id || is_invalidated(*found.object)))
     found.object.reset();
@@ -65,7 +67,8 @@ CacheLookupResult CacheLookup::find() {
     found.hit_for_miss = true;
     found.may_use_partial = false;
   };
-  if (found.object && !request_state_.may_use_cached(found.object->meta())) reject(http::MissReason::kCookie);
+  if (found.object && !request_state_.may_use_cached_response(found.object->meta()))
+    reject(http::MissReason::kCookie);
   if (found.object && request_state_.head().fields.has(http::FieldId::kOrigin) &&
       !is_valid_for_cors(*found.object))
     reject(http::MissReason::kVaryMiss);
@@ -87,54 +90,54 @@ CacheLookupResult CacheLookup::find_partial_response() const {
     if (!is_dead(*found.object)) return found;
     context_.store().remove_purged(*found.object, found.purge_result);
   }
-  for (const Ref<const Object>& recalled : cold_objects_) {
-    if (recalled->key() != key || is_foreign(*recalled) || is_dead(*recalled)) continue;
-    found.object = recalled;
+  for (const Ref<const Object>& cold_object : cold_objects_) {
+    if (cold_object->key() != key || is_foreign(*cold_object) || is_dead(*cold_object)) continue;
+    found.object = cold_object;
     return found;
   }
   return {};
 }
 
-stats::Tier CacheLookup::tier_of(const Object& object) const {
+stats::Tier CacheLookup::tier_holding_body(const Object& object) const {
   if (object.detached_body() != nullptr)
-    return Store::detached_body_of(object).on_ssd() ? stats::Tier::kSsd : stats::Tier::kRam;
-  for (const Ref<const Object>& recalled : cold_objects_) {
-    if (recalled.get() == &object)
+    return Store::get_detached_body(object).on_ssd() ? stats::Tier::kSsd : stats::Tier::kRam;
+  for (const Ref<const Object>& cold_object : cold_objects_) {
+    if (cold_object.get() == &object)
       return object.has_cold_copy() ? stats::Tier::kSsd : stats::Tier::kMemcached;
   }
   return stats::Tier::kRam;
 }
 
-bool CacheLookup::claim_cold_lookup(unsigned kind, std::uint64_t hash) {
+bool CacheLookup::try_claim_cold_lookup(unsigned kind, std::uint64_t hash) {
   if ((tried_ & kind) != 0) return false;
   tried_ |= kind;
   return context_.store().may_be_in_cold_tier(hash);
 }
 
-bool CacheLookup::wants_cold_lookup(const CacheLookupResult& miss) {
+bool CacheLookup::should_query_cold_tiers(const CacheLookupResult& miss) {
   if (!context_.store().has_cold_tier()) return false;
   if (miss.absent) {
-    const bool is_primary = variant_ == request_state_.key.spelled;
+    const bool is_primary = variant_key_ == request_state_.key.key_with_raw_target;
     cold_key_.assign(key());
-    cold_hash_ = variant_.empty() ? request_state_.hash : hash_of_key(cold_key_);
-    if (claim_cold_lookup(is_primary ? kPrimary : kVariant, cold_hash_)) return true;
+    cold_hash_ = variant_key_.empty() ? request_state_.hash : hash_of_key(cold_key_);
+    if (try_claim_cold_lookup(is_primary ? kPrimary : kVariant, cold_hash_)) return true;
   }
-  if (!miss.may_use_partial || !request_state_.wants_range()) return false;
+  if (!miss.may_use_partial || !request_state_.is_range_request()) return false;
   partial_response_key(key(), cold_key_);
   cold_hash_ = hash_of_key(cold_key_);
-  return !context_.store().find(cold_hash_, cold_key_) && claim_cold_lookup(kPart, cold_hash_);
+  return !context_.store().find(cold_hash_, cold_key_) && try_claim_cold_lookup(kPart, cold_hash_);
 }
 
 bool CacheLookup::start_cold_lookup(Step next) {
-  const std::uint32_t generation = context_.fills().generation(request_state_.hash);
+  const std::uint32_t generation = context_.fills().invalidation_count(request_state_.hash);
   ColdTierLookup& own = context_.acquire_cold_lookup();
-  std::shared_ptr<Fill> shared =
-      context_.cold_lookups().join_or_begin(cold_hash_, generation, context_.fill_dispatcher(), &own);
+  std::shared_ptr<Fill> shared = context_.cold_lookups().join_or_register_lookup(
+      cold_hash_, generation, context_.fill_dispatcher(), &own);
   resume_step_ = Step::kWait;  // makes resume() a no-op if the lookup completes synchronously
   if (shared) {
     context_.release_cold_lookup(own);
     // The request subscribes as a leader, because the gauge of followers counts only origin fetches.
-    if (shared_lookup_.join_as_leader(std::move(shared))) consume_shared_lookup();
+    if (shared_lookup_.join_as_leader(std::move(shared))) try_consume_shared_lookup();
   } else {
     own_lookup_ = &own;
     own.start(*this, request_state_.site_state().store_policy, cold_hash_, cold_key_, request_state_.hash,
@@ -151,12 +154,12 @@ void CacheLookup::on_cold_lookup_done(Ref<const Object> object) {
 }
 
 void CacheLookup::on_fill_progress() {
-  if (consume_shared_lookup()) runner_.resume(resume_step_);
+  if (try_consume_shared_lookup()) runner_.resume(resume_step_);
 }
 
 // Returns false if the other request's lookup is still running.
-bool CacheLookup::consume_shared_lookup() {
-  const Fill::Result result = shared_lookup_.view().result;
+bool CacheLookup::try_consume_shared_lookup() {
+  const Fill::Result result = shared_lookup_.fill_status().result;
   if (result == Fill::Result::kPending) return false;
   if (result == Fill::Result::kRevalidated) cold_objects_.push_back(shared_lookup_.fill().object());
   shared_lookup_.leave();
@@ -166,7 +169,7 @@ bool CacheLookup::consume_shared_lookup() {
 void CacheLookup::reset() {
   shared_lookup_.leave();
   if (own_lookup_ != nullptr) std::exchange(own_lookup_, nullptr)->detach_requester();
-  variant_.clear();
+  variant_key_.clear();
   cold_objects_.clear();
   restarts_ = tried_ = 0;
 }

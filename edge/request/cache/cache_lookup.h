@@ -25,23 +25,23 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
   // Finds a cached 206 response that no hard purge matches.
   CacheLookupResult find_partial_response() const;
   // Returns the tier that holds the body of a found object.
-  stats::Tier tier_of(const Object& object) const;
+  stats::Tier tier_holding_body(const Object& object) const;
   // Returns the key of the Vary variant or URL spelling that the last find() selected; empty for the primary
   // key.
-  const std::string& variant() const { return variant_; }
+  const std::string& variant_key() const { return variant_key_; }
   std::string_view key() const {
-    return variant_.empty() ? std::string_view(request_state_.key.text) : variant_;
+    return variant_key_.empty() ? std::string_view(request_state_.key.text) : variant_key_;
   }
 
   // Returns true if a cold tier that has not been queried yet may have the response.
-  bool wants_cold_lookup(const CacheLookupResult& miss);
+  bool should_query_cold_tiers(const CacheLookupResult& miss);
   // Returns true if the request must wait; it is then resumed at `next`. Call find() again afterwards.
   bool start_cold_lookup(Step next);
   bool is_waiting() const { return own_lookup_ != nullptr || shared_lookup_.is_subscribed(); }
   // Allows every cold tier to be queried once more.
   void allow_cold_lookups() { tried_ = 0; }
   // Releases the objects that cold tiers have returned.
-  void release_objects() { cold_objects_.clear(); }
+  void release_cold_tier_objects() { cold_objects_.clear(); }
 
   // A request restarts its lookup a limited number of times; after that it fetches without collapsing.
   bool may_restart() const { return restarts_ < kMaxRestarts; }
@@ -56,8 +56,8 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
 
   bool is_valid_for_cors(const Object& object) const;
   bool is_invalidated(const Object& object) const;
-  bool claim_cold_lookup(unsigned kind, std::uint64_t hash);
-  bool consume_shared_lookup();
+  bool try_claim_cold_lookup(unsigned kind, std::uint64_t hash);
+  bool try_consume_shared_lookup();
   // FillReader
   void on_fill_progress() override;
   // ColdLookupRequester
@@ -66,7 +66,7 @@ class CacheLookup final : private FillReader, private ColdLookupRequester {
   LoopContext& context_;
   const RequestState& request_state_;
   StepRunner& runner_;
-  std::string variant_;
+  std::string variant_key_;
   // Objects returned by the cold tiers, which RAM may not have admitted.
   std::vector<Ref<const Object>> cold_objects_;
   unsigned restarts_ = 0;

@@ -16,16 +16,16 @@ void record_freshness(const StoredResponse& stored, CacheOutcome& outcome) {
   if (stored.purge_check.is_unpurged()) return outcome.record_miss(reason);
   if (stored.purge_check.status != PurgeStatus::kSoftPurged)
     return outcome.record_miss(reason == MissReason::kNoCache ? MissReason::kUnconfirmed : reason);
-  const bool is_served = stored.reuse.action == http::ReuseDecision::Action::kStaleWhileRevalidate;
+  const bool is_served = stored.reuse.action == http::CacheReuseDecision::Action::kStaleWhileRevalidate;
   outcome.record_miss(reason == MissReason::kStale ? MissReason::kSoftPurged : reason,
-                      is_served ? http::token_of(MissReason::kSoftPurged) : "");
+                      is_served ? http::bad_message_name(MissReason::kSoftPurged) : "");
 }
 
 void count_purged(stats::ThreadCounters& counters, PurgeStatus verdict) {
   counters.add(stats::kPurgeJudged, static_cast<stats::PurgeVerdict>(verdict));
 }
 
-ResponseSender::Head head_of_fill(const FillHead& fill, bool is_leader) {
+ResponseSender::Head response_head_from_fill(const FillHead& fill, bool is_leader) {
   ResponseSender::Head head;
   head.status = fill.status;
   head.phrase = fill.phrase;
@@ -56,97 +56,99 @@ CacheTransaction::CacheTransaction(LoopContext& context, const RequestState& req
       runner_(runner),
       fill_(context, *this),
       lookup_(context, request_state, runner),
-      finder_(context, request_state, caller, lookup_, stored_),
-      forwarding_({context, request_state, stored_, lookup_, caller, limits, peer_service, finder_, fill_,
-                   outcome, refusal, runner}),
-      slices_(context, request_state, peer_service, finder_, fill_),
+      collapser_(context, request_state, caller, lookup_, stored_),
+      forwarder_({context, request_state, stored_, lookup_, caller, limits, peer_service, collapser_, fill_,
+                  outcome, refusal, runner}),
+      slices_(context, request_state, peer_service, collapser_, fill_),
       slice_check_(context, request_state, caller, limits, peer_service, lookup_, slices_, fill_,
                    outcome.cache, refusal),
-      remainder_(request_state, caller, lookup_, finder_, fill_),
+      remainder_(request_state, caller, lookup_, collapser_, fill_),
       delivery_(context, request_state, response, fill_, slices_, remainder_, outcome, runner),
       encoding_(context, request_state, caller, response, delivery_, fill_, outcome, runner) {}
 
 // --- Cache lookup
 
-Step CacheTransaction::look_up() {
+Step CacheTransaction::look_up_in_cache() {
   CacheLookupResult found = lookup_.find();
   was_purged_ = was_purged_ || found.purged;
   stored_.object = std::move(found.object);
   if (stored_ && (stored_.object->detached_body() == nullptr || is_body_available())) {
     stored_.purge_check = found.purge_result;
-    stored_.tier = lookup_.tier_of(*stored_.object);
+    stored_.tier = lookup_.tier_holding_body(*stored_.object);
     if (!found.purge_result.is_unpurged()) count_purged(context_.counters(), found.purge_result.status);
-    context_.record_cache_access(lookup_.variant().empty() ? request_state_.hash : stored_.object->key_hash(),
-                                 *stored_.object);
+    context_.record_cache_access(
+        lookup_.variant_key().empty() ? request_state_.hash : stored_.object->key_hash(), *stored_.object);
     return Step::kFreshness;
   }
-  if (lookup_.wants_cold_lookup(found)) return Step::kColdLookup;
+  if (lookup_.should_query_cold_tiers(found)) return Step::kColdLookup;
   outcome_.record_miss(was_purged_ ? http::MissReason::kPurged : found.reason);
   if (was_purged_) count_purged(context_.counters(), PurgeStatus::kHardPurged);
-  if (found.hit_for_miss) forwarding_.expect_private();
-  return found.may_use_partial && request_state_.wants_range() ? Step::kPartLookup : on_miss();
+  if (found.hit_for_miss) forwarder_.mark_response_as_private();
+  return found.may_use_partial && request_state_.is_range_request() ? Step::kPartLookup : on_miss();
 }
 
 // A body on SSD is a miss if the disk hangs, or if parts are missing that cannot be fetched as slices.
 bool CacheTransaction::is_body_available() {
   Store& store = context_.store();
-  const bool is_complete = store.has_body(*stored_.object);
-  stored_.is_partial = !is_complete && slices_.can_fetch(*stored_.object);
+  const bool is_complete = store.has_whole_body_on_ssd(*stored_.object);
+  stored_.is_partial = !is_complete && slices_.can_fetch_missing_slices(*stored_.object);
   if (is_complete ? !store.is_disk_stalled() : stored_.is_partial) return true;
   if (!is_complete) store.remove_if_current(*stored_.object);
   release_cached_response();
   return false;
 }
 
-Step CacheTransaction::look_up_cold() {
+Step CacheTransaction::look_up_in_cold_tiers() {
   return lookup_.start_cold_lookup(Step::kLookup) ? Step::kWait : Step::kLookup;
 }
 
 Step CacheTransaction::on_miss() {
-  if (!http::wants_only_if_cached(request_state_.head().fields, caller_.reuse_policy())) return Step::kFetch;
+  if (!http::is_only_if_cached(request_state_.head().fields, caller_.reuse_policy())) return Step::kFetch;
   return rejection_.reject(504, {ErrorCode::kNotFound, ErrorSource::kClient, false,
                                  "no response is stored, and the request said only-if-cached"});
 }
 
 // A cached 206 serves only a single range that lies within it, and only if it needs no revalidation.
-Step CacheTransaction::look_up_partial() {
+Step CacheTransaction::look_up_partial_response() {
   CacheLookupResult part = lookup_.find_partial_response();
-  if (!part.object || !request_state_.may_use_cached(part.object->meta())) return on_miss();
+  if (!part.object || !request_state_.may_use_cached_response(part.object->meta())) return on_miss();
   const std::int64_t now_s = context_.now_s();
-  const http::ReuseDecision reuse =
-      http::decide_reuse(stored_times(part.object->meta(), part.purge_result, now_s),
-                         request_state_.head().fields, now_s, caller_.reuse_policy());
+  const http::CacheReuseDecision reuse =
+      http::decide_cache_reuse(stored_freshness(part.object->meta(), part.purge_result, now_s),
+                               request_state_.head().fields, now_s, caller_.reuse_policy());
   const std::optional<CachedRangeMatch> match =
       reuse.can_serve() ? match_cached_range(request_state_, *part.object, now_s) : std::nullopt;
   outcome_.record_miss(match ? http::MissReason::kNone : http::MissReason::kPartial);
   if (!match) return on_miss();
   // The refresh repeats the client's range, because there is no whole response to validate.
-  if (reuse.action == http::ReuseDecision::Action::kStaleWhileRevalidate) finder_.refresh_in_background();
-  stored_ = {part.object, part.purge_result, reuse, lookup_.tier_of(*part.object)};
+  if (reuse.action == http::CacheReuseDecision::Action::kStaleWhileRevalidate)
+    collapser_.refresh_in_background();
+  stored_ = {part.object, part.purge_result, reuse, lookup_.tier_holding_body(*part.object)};
   record_hit();
-  const Step next = delivery_.send_cached_range(response_.head_from_object(*part.object, part.purge_result),
-                                                *match, std::move(stored_.object));
+  const Step next = delivery_.send_cached_range(
+      response_.head_from_cached_object(*part.object, part.purge_result), *match, std::move(stored_.object));
   release_cached_response();
   return next;
 }
 
 Step CacheTransaction::check_freshness() {
   const std::int64_t now_s = context_.now_s();
-  stored_.reuse = http::decide_reuse(stored_times(stored_.object->meta(), stored_.purge_check, now_s),
-                                     request_state_.head().fields, now_s, caller_.reuse_policy());
+  stored_.reuse =
+      http::decide_cache_reuse(stored_freshness(stored_.object->meta(), stored_.purge_check, now_s),
+                               request_state_.head().fields, now_s, caller_.reuse_policy());
   record_freshness(stored_, outcome_);
-  if (stored_.reuse.action == http::ReuseDecision::Action::kStaleWhileRevalidate)
-    finder_.refresh_in_background();
+  if (stored_.reuse.action == http::CacheReuseDecision::Action::kStaleWhileRevalidate)
+    collapser_.refresh_in_background();
   if (stored_.reuse.can_serve()) return stored_.delivery_step();
-  if (stored_.reuse.action == http::ReuseDecision::Action::kValidate) return Step::kFetch;
+  if (stored_.reuse.action == http::CacheReuseDecision::Action::kValidate) return Step::kFetch;
   return rejection_.reject(504, {ErrorCode::kNotFound, ErrorSource::kClient, false,
                                  "the stored response is stale, and the request said only-if-cached"});
 }
 
 // --- Steps that replace the cached response
 
-Step CacheTransaction::use_revalidated_response() {
-  stored_.object = forwarding_.take_revalidated();
+Step CacheTransaction::adopt_revalidated_response() {
+  stored_.object = forwarder_.take_revalidated_object();
   stored_.purge_check =
       context_.store().check_purges(*stored_.object, request_state_.key.text, request_state_.hash);
   stored_.is_partial = stored_.is_partial && stored_.object->detached_body() != nullptr;
@@ -154,7 +156,7 @@ Step CacheTransaction::use_revalidated_response() {
 }
 
 Step CacheTransaction::restart() {
-  forwarding_.leave_fill();
+  forwarder_.leave_fill();
   release_cached_response();
   slices_.reset();
   slice_check_.reset();
@@ -175,13 +177,13 @@ Step CacheTransaction::discard_and_refetch() {
 void CacheTransaction::release_cached_response() {
   stored_.object.reset();
   stored_.is_partial = false;
-  lookup_.release_objects();
+  lookup_.release_cold_tier_objects();
 }
 
 // --- Sending the response
 
 void CacheTransaction::record_hit() {
-  outcome_.record_hit(stored_.tier, stored_.reuse.action == http::ReuseDecision::Action::kFresh,
+  outcome_.record_hit(stored_.tier, stored_.reuse.action == http::CacheReuseDecision::Action::kFresh,
                       stored_.reuse.ttl_s);
   if (stored_.object->detached_body() != nullptr) {
     if (!stored_.is_partial) context_.store().record_detached_hit(stored_.object);
@@ -192,36 +194,38 @@ void CacheTransaction::record_hit() {
 
 Step CacheTransaction::deliver_from_cache() {
   if (!outcome_.has_result()) record_hit();
-  const ResponseSender::Head head = response_.head_from_object(*stored_.object, stored_.purge_check);
-  const auto kind = stored_.is_partial ? ResumingSource::Kind::kPartial : ResumingSource::Kind::kComplete;
-  const Step next = request_state_.site->compresses || is_stored_compressed(stored_.object->meta())
-                        ? encoding_.set_cached_source(head, std::move(stored_.object), kind)
-                        : delivery_.send_object(head, std::move(stored_.object), kind);
+  const ResponseSender::Head head = response_.head_from_cached_object(*stored_.object, stored_.purge_check);
+  const auto kind =
+      stored_.is_partial ? ResumingBodySource::Kind::kPartial : ResumingBodySource::Kind::kComplete;
+  const Step next =
+      request_state_.site->is_compression_enabled || is_stored_compressed(stored_.object->meta())
+          ? encoding_.set_cached_source(head, std::move(stored_.object), kind)
+          : delivery_.send_cached_object(head, std::move(stored_.object), kind);
   release_cached_response();
   return next;
 }
 
 Step CacheTransaction::stream_from_fill() {
-  if (const std::optional<Step> instead = forwarding_.accept_head()) return *instead;
+  if (const std::optional<Step> instead = forwarder_.accept_response_head()) return *instead;
   release_cached_response();
   const Fill& fill = fill_.fill();
   const FillHead& fetched = fill.head();
   if (peer_service_.needs_metadata_headers())
     peer_service_.build_metadata_headers(fetched.meta, {},
-                                         {fetched.edge_fields.lines, fetched.edge_fields.tag_words(), 0},
+                                         {fetched.edge_fields.lines, fetched.edge_fields.tag_hashes(), 0},
                                          fetched.is_cacheable);
-  const ResponseSender::Head head = head_of_fill(fetched, fill_.is_leader());
-  if (request_state_.site->compresses) return encoding_.set_fill_source(head);
+  const ResponseSender::Head head = response_head_from_fill(fetched, fill_.is_leader());
+  if (request_state_.site->is_compression_enabled) return encoding_.set_fill_source(head);
   // The leader is notified of the head before any body byte exists, so it can wait: the first byte will wake
   // it.
   const bool has_no_bytes =
-      fill_.is_leader() && fill.view().body == BodyState::kStreaming && fill.body().size() == 0;
+      fill_.is_leader() && fill.current_status().body == BodyState::kStreaming && fill.body().size() == 0;
   fill_step_ = Step::kBody;
-  const Step next = delivery_.send_fill(head);
+  const Step next = delivery_.send_from_fill(head);
   return next == Step::kBody && has_no_bytes ? Step::kWait : next;
 }
 
-Step CacheTransaction::encode() {
+Step CacheTransaction::select_content_encoding() {
   fill_step_ = Step::kEncode;
   const Step next = encoding_.run();
   // Send heartbeats while waiting for an encoded variant; otherwise a requesting edge would time out and try
@@ -231,7 +235,7 @@ Step CacheTransaction::encode() {
 }
 
 Step CacheTransaction::finish() {
-  forwarding_.on_finished();
+  forwarder_.on_finished();
   delivery_.finish();
   return Step::kWait;
 }
@@ -240,8 +244,8 @@ void CacheTransaction::reset() {
   delivery_.reset();
   encoding_.reset();
   lookup_.reset();
-  finder_.reset();
-  forwarding_.reset();
+  collapser_.reset();
+  forwarder_.reset();
   slices_.reset();
   slice_check_.reset();
   stored_.object.reset();

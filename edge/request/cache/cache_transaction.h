@@ -24,18 +24,18 @@ class CacheTransaction final : private FillReader {
                    RequestOutcome& outcome, Rejection& refusal, StepRunner& runner);
 
   // One function for each step of steps.def.
-  Step look_up();
-  Step look_up_cold();
-  Step look_up_partial();
+  Step look_up_in_cache();
+  Step look_up_in_cold_tiers();
+  Step look_up_partial_response();
   Step check_freshness();
-  Step fetch() { return forwarding_.start(); }
-  Step await_head() {
+  Step fetch() { return forwarder_.start(); }
+  Step await_response_head() {
     fill_step_ = Step::kAwaitHead;
-    return forwarding_.await_head();
+    return forwarder_.await_response_head();
   }
-  Step use_revalidated_response();
+  Step adopt_revalidated_response();
   Step check_slices() { return slice_check_.start(stored_.object); }
-  Step await_slice() {
+  Step await_first_slice() {
     fill_step_ = Step::kAwaitSlice;
     return slice_check_.await_first_slice();
   }
@@ -43,14 +43,14 @@ class CacheTransaction final : private FillReader {
   Step discard_and_refetch();
   Step deliver_from_cache();
   Step stream_from_fill();
-  Step encode();
+  Step select_content_encoding();
   Step write_body() {
     fill_step_ = Step::kBody;
     return delivery_.write_body();
   }
   Step finish();
 
-  RequestForwarder& forwarding() { return forwarding_; }
+  RequestForwarder& forwarder() { return forwarder_; }
   ResponseDelivery& delivery() { return delivery_; }
   void reset();
 
@@ -78,8 +78,8 @@ class CacheTransaction final : private FillReader {
   Step fill_step_ = Step::kWait;  // the step at which progress of `fill_` resumes the request
 
   CacheLookup lookup_;
-  RequestCollapser finder_;
-  RequestForwarder forwarding_;
+  RequestCollapser collapser_;
+  RequestForwarder forwarder_;
   SliceFetcher slices_;
   FirstSliceCheck slice_check_;
   RemainderFetcher remainder_;

@@ -20,7 +20,7 @@ struct CachedRangeMatch {
 };
 
 // Returns nullopt if the cached part does not cover the requested range, or If-Range does not match.
-std::optional<CachedRangeMatch> match_cached_range(const RequestState& facts, const Object& part,
+std::optional<CachedRangeMatch> match_cached_range(const RequestState& request_state, const Object& part,
                                                    std::int64_t now_s);
 
 }  // namespace meridian::edge

@@ -19,12 +19,14 @@ namespace {
 bool has_access_to(std::string_view target, const RequestState& request_state) {
   const SiteAccessPolicy* const access = request_state.site->access.get();
   if (access == nullptr) return true;
-  PathInterpretations readings;
+  UrlPathInterpretations readings;
   std::vector<std::uint32_t> entries;
-  return access->find(target, readings, entries) &&
+  return access->find_requirements(target, readings, entries) &&
          std::all_of(entries.begin(), entries.end(), [&](std::uint32_t entry) {
-           return request_state.fulfilled != nullptr && !access->at(entry).requirement.signature_keys &&
-                  std::binary_search(request_state.fulfilled->begin(), request_state.fulfilled->end(), entry);
+           return request_state.met_requirements != nullptr &&
+                  !access->at(entry).requirement.signature_keys &&
+                  std::binary_search(request_state.met_requirements->begin(),
+                                     request_state.met_requirements->end(), entry);
          });
 }
 
@@ -46,17 +48,18 @@ bool DictionaryLookup::search(std::string_view target, std::function<void()> don
   done_ = std::move(done);
   const std::string& key = variant_.empty() ? key_.text : variant_;
   const std::uint64_t hash = hash_of_key(key);
-  if (!context_.store().may_be_in_cold_tier(hash)) return !fetch_from_owner();
+  if (!context_.store().may_be_in_cold_tier(hash)) return !try_fetch_from_owner_edge();
   const std::uint64_t primary_hash = hash_of_key(key_.text);
-  const std::uint32_t generation = context_.fills().generation(primary_hash);
-  ColdTierLookup& recall = context_.acquire_cold_lookup();
-  if (context_.cold_lookups().join_or_begin(hash, generation, context_.fill_dispatcher(), &recall)) {
+  const std::uint32_t generation = context_.fills().invalidation_count(primary_hash);
+  ColdTierLookup& lookup = context_.acquire_cold_lookup();
+  if (context_.cold_lookups().join_or_register_lookup(hash, generation, context_.fill_dispatcher(),
+                                                      &lookup)) {
     // Another request is already reading the object from a cold tier. Proceed without a dictionary.
-    context_.release_cold_lookup(recall);
+    context_.release_cold_lookup(lookup);
     return true;
   }
-  cold_lookup_ = &recall;
-  recall.start(*this, request_state_.site_state().store_policy, hash, key, primary_hash, generation);
+  cold_lookup_ = &lookup;
+  lookup.start(*this, request_state_.site_state().store_policy, hash, key, primary_hash, generation);
   return false;
 }
 
@@ -66,7 +69,7 @@ void DictionaryLookup::search_ram() {
   http::FieldList fields = request_state_.head().fields;
   fields.remove(http::FieldId::kAcceptEncoding);
   fields.remove(coding::kAvailableDictionary);
-  variant_ = key_.spelled;
+  variant_ = key_.key_with_raw_target;
   accept_if_usable(lookup_response(context_.store(), {}, key_.text, hash_of_key(key_.text), fields,
                                    request_state_.site_state().vary_policy, context_.now_s(), variant_)
                        .object);
@@ -85,13 +88,13 @@ void DictionaryLookup::accept_if_usable(Ref<const Object> object) {
 void DictionaryLookup::on_cold_lookup_done(Ref<const Object> object) {
   cold_lookup_ = nullptr;
   accept_if_usable(std::move(object));
-  if (found_ || !fetch_from_owner()) schedule_done();
+  if (found_ || !try_fetch_from_owner_edge()) schedule_done();
 }
 
 // Returns true if a fetch from the key's owner has started.
-bool DictionaryLookup::fetch_from_owner() {
+bool DictionaryLookup::try_fetch_from_owner_edge() {
   const RegionRing* const region =
-      request_state_.view->peers ? request_state_.view->peers->table().own_ring() : nullptr;
+      request_state_.view->peers ? request_state_.view->peers->table().own_region_ring() : nullptr;
   if (region == nullptr || region->edges.empty()) return false;
   const std::uint16_t owner =
       region->edges[region->ring.owner(wire::RendezvousHash::hash_key(key_.text), context_.loop().wall_ms())];
@@ -101,8 +104,8 @@ bool DictionaryLookup::fetch_from_owner() {
     schedule_done();
   });
   wire::HotObject wanted;
-  wanted.url.append(key_.scheme()).append("://").append(key_.authority()).append(key_.origin_target());
-  return fetch_->start(wanted, owner, PeerPrefetch::Keys::kAny) == PeerPrefetch::Outcome::kStarted;
+  wanted.url.append(key_.scheme()).append("://").append(key_.authority()).append(key_.target_for_origin());
+  return fetch_->start(wanted, owner, PeerPrefetch::KeyFilter::kAny) == PeerPrefetch::Outcome::kStarted;
 }
 
 // Defers `done` to the end of the event loop iteration, so that it does not run inside the responder's

@@ -29,21 +29,21 @@ class DictionaryLookup final : private ColdLookupRequester {
   // already finished. Otherwise `done` is called later and may destroy this object.
   bool search(std::string_view target, std::function<void()> done);
   // Returns the dictionary response, with its whole body in memory, or an empty Ref if none was found.
-  const Ref<const Object>& found() const { return found_; }
+  const Ref<const Object>& dictionary_response() const { return found_; }
 
  private:
   void search_ram();
   void accept_if_usable(Ref<const Object> object);
   // ColdLookupRequester
   void on_cold_lookup_done(Ref<const Object> object) override;
-  bool fetch_from_owner();
+  bool try_fetch_from_owner_edge();
   void schedule_done();
 
   LoopContext& context_;
   const RequestState& request_state_;
   CancellationSource cancellation_;
   std::function<void()> done_;
-  http::TargetKey key_;
+  http::UrlCacheKey key_;
   std::string variant_;
   // non-null while a cold-tier lookup runs; owned by the event loop's pool.
   ColdTierLookup* cold_lookup_ = nullptr;

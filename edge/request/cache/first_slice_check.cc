@@ -36,7 +36,7 @@ SliceCount count_slices(Store& store, const Object& object, const SliceGrid& gri
 }  // namespace
 
 Step FirstSliceCheck::start(const Ref<const Object>& object) {
-  const std::vector<ByteSpan> wanted = requested_spans(
+  const std::vector<ByteSpan> wanted = requested_byte_ranges(
       request_state_, *object, StoredFields(*object, context_.name()).get(), context_.now_s());
   if (wanted.empty()) return Step::kDeliver;
   const SliceGrid grid = slices_.slice_grid(*object);
@@ -46,25 +46,25 @@ Step FirstSliceCheck::start(const Ref<const Object>& object) {
     context_.counters().add_n(stats::kSliceLookups, count.needed - count.stored, stats::SliceLookup::kMiss);
   }
   if (count.stored == count.needed) return Step::kDeliver;
-  if (http::wants_only_if_cached(request_state_.head().fields, caller_.reuse_policy())) {
+  if (http::is_only_if_cached(request_state_.head().fields, caller_.reuse_policy())) {
     return rejection_.reject(504,
                              {ErrorCode::kNotFound, ErrorSource::kClient, false,
                               "only a part of the response is stored, and the request said only-if-cached"});
   }
-  if (!limits_.admit_fetch(/*has_stale=*/false)) return Step::kRefuse;
+  if (!limits_.admit_origin_fetch(/*has_stale=*/false)) return Step::kRefuse;
   detail_ = std::to_string(count.stored) + " of " + std::to_string(count.needed) + " slices held";
-  outcome_.record_partial_miss(slices_.will_store(*object), detail_);
+  outcome_.record_partial_miss(slices_.will_cache_fetched_slices(*object), detail_);
   const ByteSpan& first = wanted.front();
   const ByteSpan slice = grid.slice_containing(first.begin);
   if (context_.store().has_slice_range(*object, slice.begin, {first.begin, std::min(slice.end, first.end)}))
     return Step::kDeliver;
   peer_service_.start_heartbeats();
-  slices_.subscribe(object, first);
+  slices_.subscribe_to_fetch(object, first);
   return Step::kAwaitSlice;
 }
 
 Step FirstSliceCheck::await_first_slice() {
-  const Fill::Result result = fill_.view().result;
+  const Fill::Result result = fill_.fill_status().result;
   if (result == Fill::Result::kPending) return Step::kWait;
   if (result == Fill::Result::kFailed) {
     Error error = fill_.fill().error();
@@ -75,8 +75,8 @@ Step FirstSliceCheck::await_first_slice() {
     const int status = http_status_for_error(error);
     return rejection_.reject(status, std::move(error));
   }
-  if (needs_own_fetch(fill_)) {
-    slices_.leave_shared_fetch();
+  if (needs_unshared_fetch(fill_)) {
+    slices_.unsubscribe_from_shared_fetch();
     return Step::kSlices;
   }
   outcome_.record_first_slice_fetch(fill_.fill().head().tier, !fill_.is_leader());

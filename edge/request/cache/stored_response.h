@@ -10,9 +10,9 @@ namespace meridian::edge {
 
 // A cached response that a lookup has found: the candidate for delivery or revalidation.
 struct StoredResponse {
-  Ref<const Object> object;           // empty on a cache miss
-  PurgeCheckResult purge_check = {};  // result of checking the object against purges
-  http::ReuseDecision reuse = {};     // result of the freshness check
+  Ref<const Object> object;             // empty on a cache miss
+  PurgeCheckResult purge_check = {};    // result of checking the object against purges
+  http::CacheReuseDecision reuse = {};  // result of the freshness check
   stats::Tier tier = stats::Tier::kRam;
   bool is_partial = false;  // true if slices of the body may be missing
 

@@ -29,9 +29,9 @@ std::string client_geo_header_value(const geo::Place& place, bool is_for_others)
   append_member("continent", place.continent, value);
   if (is_for_others) return value;
   if (place.asn != 0) append_member("asn", std::to_string(place.asn), value);
-  if (place.at) {
-    append_member("latitude", degrees_text(place.at->latitude), value);
-    append_member("longitude", degrees_text(place.at->longitude), value);
+  if (place.coordinates) {
+    append_member("latitude", degrees_text(place.coordinates->latitude), value);
+    append_member("longitude", degrees_text(place.coordinates->longitude), value);
   }
   return value;
 }

@@ -20,14 +20,14 @@ bool is_request_id(std::string_view text) { return text.size() <= kMaxIdBytes &&
 
 }  // namespace
 
-void RequestSender::set_peer_edge(wire::PeerRequestHeader edge) {
-  peer_edge_ = std::move(edge);
-  if (is_request_id(peer_edge_->request_id)) request_id_ = peer_edge_->request_id;
+void RequestSender::set_peer_request_header(wire::PeerRequestHeader edge) {
+  peer_request_header_ = std::move(edge);
+  if (is_request_id(peer_request_header_->request_id)) request_id_ = peer_request_header_->request_id;
 }
 
-SocketAddress RequestSender::client() const {
-  if (peer_edge_) return client_behind_peer_edge();
-  const SocketAddress& peer = request_state_.exchange->peer();
+SocketAddress RequestSender::client_socket_address() const {
+  if (peer_request_header_) return client_behind_peer_edge();
+  const SocketAddress& peer = request_state_.exchange->peer_address();
   const TrustedNetworks trusted = trusted_networks();
   if (!trusted.contains_address(peer)) return peer;
   const ProxiedClient client = client_behind_proxy(request_state_.exchange->request().fields, peer, trusted);
@@ -36,9 +36,9 @@ SocketAddress RequestSender::client() const {
 }
 
 SocketAddress RequestSender::client_behind_peer_edge() const {
-  const bool is_resolved = !peer_edge_->proxied_client.empty();
-  const Result<SocketAddress> named =
-      SocketAddress::from_ip(is_resolved ? peer_edge_->proxied_client : peer_edge_->client, 0);
+  const bool is_resolved = !peer_request_header_->proxied_client.empty();
+  const Result<SocketAddress> named = SocketAddress::from_ip(
+      is_resolved ? peer_request_header_->proxied_client : peer_request_header_->client, 0);
   if (!named) return {};
   if (is_resolved) return *named;
   // Edges of earlier releases pass on the proxy's headers without resolving them.
@@ -48,29 +48,30 @@ SocketAddress RequestSender::client_behind_peer_edge() const {
              : *named;
 }
 
-std::string RequestSender::client_address() const {
-  const SocketAddress address = client();
+std::string RequestSender::client_ip_text() const {
+  const SocketAddress address = client_socket_address();
   if (address.valid()) return address.ip();
-  return peer_edge_ ? peer_edge_->client : request_state_.exchange->peer().ip();
+  return peer_request_header_ ? peer_request_header_->client : request_state_.exchange->peer_address().ip();
 }
 
-std::string RequestSender::direct_client() const {
-  return peer_edge_ && !peer_edge_->client.empty() ? peer_edge_->client
-                                                   : request_state_.exchange->peer().ip();
+std::string RequestSender::directly_connected_ip() const {
+  return peer_request_header_ && !peer_request_header_->client.empty()
+             ? peer_request_header_->client
+             : request_state_.exchange->peer_address().ip();
 }
 
 bool RequestSender::is_trusted() const {
-  return peer_edge_ || trusted_networks().contains_address(request_state_.exchange->peer());
+  return peer_request_header_ || trusted_networks().contains_address(request_state_.exchange->peer_address());
 }
 
 // Prefers a listener on the specific address to a wildcard listener, as the kernel does.
 const config::ListenConfig* RequestSender::listener() const {
-  const SocketAddress& local = request_state_.exchange->local();
+  const SocketAddress& local = request_state_.exchange->local_address();
   const config::ListenConfig* wildcard = nullptr;
   for (const config::ListenConfig& listen : request_state_.edge_config().listen) {
     if (listen.address.port() != local.port()) continue;
     if (listen.address == local) return &listen;
-    if (listen.address.is_any() && wildcard == nullptr) wildcard = &listen;
+    if (listen.address.is_unspecified() && wildcard == nullptr) wildcard = &listen;
   }
   return wildcard;
 }
@@ -97,14 +98,14 @@ TrustedNetworks RequestSender::trusted_networks() const {
 }
 
 void RequestSender::add_proxy_info(ClientRequest& request) const {
-  if (peer_edge_) {
+  if (peer_request_header_) {
     request.trusts_client = true;
-    request.proxied_client = peer_edge_->proxied_client;
+    request.proxied_client = peer_request_header_->proxied_client;
     return;
   }
   const TrustedNetworks trusted = trusted_networks();
   request.address_header = trusted.address_header;
-  const SocketAddress& proxy = request_state_.exchange->peer();
+  const SocketAddress& proxy = request_state_.exchange->peer_address();
   request.trusts_client = trusted.contains_address(proxy);
   if (!request.trusts_client) return;
   const ProxiedClient client = client_behind_proxy(request_state_.exchange->request().fields, proxy, trusted);
@@ -115,7 +116,7 @@ void RequestSender::add_proxy_info(ClientRequest& request) const {
 
 // Uses X-Forwarded-Proto from a trusted proxy, and otherwise the connection's TLS state.
 std::string_view RequestSender::scheme() const {
-  if (peer_edge_ && !peer_edge_->scheme.empty()) return peer_edge_->scheme;
+  if (peer_request_header_ && !peer_request_header_->scheme.empty()) return peer_request_header_->scheme;
   const http::FieldList& fields = request_state_.head().fields;
   if (fields.has(http::FieldId::kXForwardedProto) && is_trusted()) {
     const std::string_view proto = fields.value(http::FieldId::kXForwardedProto);
@@ -128,7 +129,7 @@ std::string_view RequestSender::scheme() const {
 // An HTTP/1.0 request may lack Host; the local address of its connection is then used.
 std::string_view RequestSender::authority() {
   if (!request_state_.head().authority.empty()) return request_state_.head().authority;
-  if (default_authority_.empty()) default_authority_ = request_state_.exchange->local().to_string();
+  if (default_authority_.empty()) default_authority_ = request_state_.exchange->local_address().to_string();
   return default_authority_;
 }
 
@@ -143,29 +144,31 @@ const std::string& RequestSender::ensure_request_id() {
     if (given != nullptr && is_request_id(given->value) && is_trusted())
       return request_id_.assign(given->value);
   }
-  std::array<char, 2 * QuickRandom::kDigits> id;
+  std::array<char, 2 * QuickRandom::kHexDigitCount> id;
   context_.id_generator().write_hex_digits(id.data());
-  context_.id_generator().write_hex_digits(id.data() + QuickRandom::kDigits);
+  context_.id_generator().write_hex_digits(id.data() + QuickRandom::kHexDigitCount);
   return request_id_.assign(id.data(), id.size());
 }
 
 bool RequestSender::has_trusted_traceparent() const {
   if (!request_state_.exchange->request().fields.has(http::FieldId::kTraceparent)) return false;
-  return peer_edge_ ? peer_edge_->traced : is_trusted();
+  return peer_request_header_ ? peer_request_header_->traced : is_trusted();
 }
 
-Trace& RequestSender::begin_trace(bool is_drawn) {
-  trace_ = context_.tracer()->begin_trace(*request_state_.exchange, has_trusted_traceparent(), is_drawn);
+Trace& RequestSender::begin_trace(bool is_sampled_randomly) {
+  trace_ = context_.tracer()->begin_trace(*request_state_.exchange, has_trusted_traceparent(),
+                                          is_sampled_randomly);
   if (request_state_.site != nullptr && request_state_.site->access)
     trace_->set_target(
-        request_state_.site->access->without_credentials(request_state_.exchange->request().path));
+        request_state_.site->access->url_without_credentials(request_state_.exchange->request().path));
   return *trace_;
 }
 
-http::ReusePolicy RequestSender::reuse_policy() const {
+http::CacheReusePolicy RequestSender::reuse_policy() const {
   const config::CachePolicyConfig& cache = request_state_.cache_config();
   // Always honour a peer edge's directives: it has removed any client directives that this site ignores.
-  return {cache.honour_client || peer_edge_, cache.stale_if_error_s, cache.stale_while_revalidate_s};
+  return {cache.honour_client || peer_request_header_, cache.stale_if_error_s,
+          cache.stale_while_revalidate_s};
 }
 
 ClientRequest RequestSender::make_client_request() {
@@ -173,34 +176,35 @@ ClientRequest RequestSender::make_client_request() {
   request.head = &request_state_.head();
   request.scheme = scheme();
   request.authority = authority();
-  request.direct_client = direct_client();
+  request.direct_client = directly_connected_ip();
   if (request_state_.head().version == http::Version::kHttp2)
-    request.client_connection = hash_bytes(request.direct_client, request_state_.exchange->peer().port());
+    request.client_connection =
+        hash_bytes(request.direct_client, request_state_.exchange->peer_address().port());
   if (!request_state_.identity_lines.empty()) request.identity_lines = request_state_.identity_lines;
   add_proxy_info(request);
   if (request_state_.view->peers || !request_state_.site->config.forwarding.request_id_header.empty())
     request.request_id = ensure_request_id();
   if (request_state_.bypasses_cache() &&
       uses_connection_auth(*request_state_.exchange, request_state_.site_state().group)) {
-    const std::string client = client_address();
-    request.pinned = pinned_pool_for(*request_state_.exchange, request_state_.site_state().group,
-                                     request.trusts_client ? &client : nullptr);
+    const std::string client = client_ip_text();
+    request.pinned = pinned_connection_pool_for(*request_state_.exchange, request_state_.site_state().group,
+                                                request.trusts_client ? &client : nullptr);
   }
   request.has_body = request_state_.exchange->has_request_body();
-  request.body_length = request_state_.exchange->request_length();
-  if (peer_edge_) {
-    request.peer_role = peer_edge_->role;
+  request.body_length = request_state_.exchange->request_content_length();
+  if (peer_request_header_) {
+    request.peer_role = peer_request_header_->role;
     request.is_relayed = is_relayed();
   }
   if (Tracer* const tracer = context_.tracer()) {
     if (!trace_) begin_trace(tracer->should_sample());
-    request.watcher = trace_;
+    request.attempt_tracer = trace_;
   }
   return request;
 }
 
 void RequestSender::reset() {
-  peer_edge_.reset();
+  peer_request_header_.reset();
   request_id_.clear();
   default_authority_.clear();
   trace_.reset();

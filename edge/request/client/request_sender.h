@@ -23,22 +23,28 @@ class RequestSender {
       : context_(context), request_state_(request_state) {}
 
   // Returns the requesting edge's Meridian-Hop data, or nullptr if the request comes from a client.
-  const wire::PeerRequestHeader* peer_edge() const { return peer_edge_ ? &*peer_edge_ : nullptr; }
+  const wire::PeerRequestHeader* peer_request_header() const {
+    return peer_request_header_ ? &*peer_request_header_ : nullptr;
+  }
   // Returns true if another edge sent the request because it cannot reach the origin.
-  bool is_relayed() const { return peer_edge_ && peer_edge_->relay != wire::PeerRelayMode::kNone; }
-  void set_peer_edge(wire::PeerRequestHeader edge);
+  bool is_relayed() const {
+    return peer_request_header_ && peer_request_header_->relay != wire::PeerRelayMode::kNone;
+  }
+  void set_peer_request_header(wire::PeerRequestHeader edge);
 
   // Returns the client's address: that of its connection, or the one that trusted proxies in front of this
   // CDN report. The result is invalid if the address is unknown, and then matches no network.
-  SocketAddress client() const;
+  SocketAddress client_socket_address() const;
   // Returns the client's address as text, for logs only. Falls back to the proxy's address if the client's is
   // unknown.
-  std::string client_address() const;
+  std::string client_ip_text() const;
   // Returns the client's geographic location.
-  const geo::Place& client_location() const { return context_.client_locations().find(client()); }
+  const geo::Place& client_location() const {
+    return context_.client_locations().find(client_socket_address());
+  }
   // Returns the address that connected to this CDN: to this edge, or to the requesting edge. It may be the
   // client's proxy.
-  std::string direct_client() const;
+  std::string directly_connected_ip() const;
   // Returns true if the sender is another edge or a trusted proxy, which may report its client's address.
   bool is_trusted() const;
   // Returns the scheme that the client used: "http" or "https".
@@ -54,14 +60,14 @@ class RequestSender {
   Trace* trace() { return trace_.get(); }
   // Starts the request's trace; requires a tracer. `is_drawn` is true if random sampling selected the
   // request.
-  Trace& begin_trace(bool is_drawn);
+  Trace& begin_trace(bool is_sampled_randomly);
   // Returns true if the request has a traceparent header from a trusted sender: another edge that traces, or
   // a trusted proxy. Untrusted clients cannot decide what is traced.
   bool has_trusted_traceparent() const;
 
   // Returns the policy for serving cached responses, including whether the request's cache directives are
   // honoured.
-  http::ReusePolicy reuse_policy() const;
+  http::CacheReusePolicy reuse_policy() const;
   // Builds the description of the client's request that is passed to a fetch.
   ClientRequest make_client_request();
   void reset();
@@ -74,7 +80,7 @@ class RequestSender {
 
   LoopContext& context_;
   const RequestState& request_state_;
-  std::optional<wire::PeerRequestHeader> peer_edge_;
+  std::optional<wire::PeerRequestHeader> peer_request_header_;
   std::string request_id_;
   std::string default_authority_;  // the local address, used as the authority of a request without Host
   std::shared_ptr<Trace> trace_;

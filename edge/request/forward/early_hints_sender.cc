@@ -23,7 +23,7 @@ std::uint64_t visitor_hash(const SocketAddress& client) {
 
 }  // namespace
 
-bool EarlyHintsSender::is_navigation() const {
+bool EarlyHintsSender::is_browser_navigation() const {
   const http::Field* const mode = request_state_.head().fields.find("Sec-Fetch-Mode");
   return mode != nullptr && mode->value == "navigate";
 }
@@ -32,12 +32,12 @@ bool EarlyHintsSender::is_navigation() const {
 // response.
 bool EarlyHintsSender::is_eligible_client(config::EarlyHintsAudience clients) const {
   if (clients != config::EarlyHintsAudience::kBrowsers) return clients == config::EarlyHintsAudience::kAll;
-  return request_state_.head().version == http::Version::kHttp2 && is_navigation();
+  return request_state_.head().version == http::Version::kHttp2 && is_browser_navigation();
 }
 
 // Excludes peer requests, because the requesting edge sends its own hints.
 bool EarlyHintsSender::is_page_request() const {
-  return request_state_.head().method == http::Method::kGet && caller_.peer_edge() == nullptr &&
+  return request_state_.head().method == http::Method::kGet && caller_.peer_request_header() == nullptr &&
          !request_state_.exchange->has_request_body() && request_state_.bypass != http::MissReason::kUpgrade;
 }
 
@@ -46,7 +46,7 @@ bool EarlyHintsSender::is_page_request() const {
 bool EarlyHintsSender::set_page_id(EarlyHintsLearner::PageVisit& to) {
   const std::string_view target = request_state_.head().path;
   // Build the key here, because a request that bypasses the cache has none.
-  http::TargetKey key;
+  http::UrlCacheKey key;
   if (!target.starts_with('/') ||
       http::make_cache_key(caller_.scheme(), caller_.authority(), target,
                            request_state_.site_state().uri_policy, key) != http::UriError::kNone)
@@ -61,22 +61,22 @@ bool EarlyHintsSender::set_page_id(EarlyHintsLearner::PageVisit& to) {
 std::optional<EarlyHintsLearner::PageVisit> EarlyHintsSender::make_page_visit() {
   const config::EarlyHintsAudience clients = request_state_.site->config.early_hints.make;
   if (clients == config::EarlyHintsAudience::kNone ||
-      (clients == config::EarlyHintsAudience::kBrowsers && !is_navigation()) || !is_page_request())
+      (clients == config::EarlyHintsAudience::kBrowsers && !is_browser_navigation()) || !is_page_request())
     return std::nullopt;
   EarlyHintsLearner::PageVisit visit;
   if (!set_page_id(visit)) return std::nullopt;
-  visit.visitor = visitor_hash(caller_.client());
+  visit.visitor = visitor_hash(caller_.client_socket_address());
   // A request that bypasses the cache sends all its cookies to the origin, including those that the cache
   // ignores.
   const http::FieldList& fields = request_state_.head().fields;
-  const bool is_known = request_state_.bypasses_cache() ? http::may_be_personal(fields, {})
+  const bool is_known = request_state_.bypasses_cache() ? http::may_be_personalized(fields, {})
                                                         : request_state_.may_be_user_specific();
   const TlsInfo* const tls = request_state_.exchange->tls();
   const bool shows_certificate =
       tls != nullptr &&
-      (tls->client_verified || (tls->client_certificate != nullptr && tls->client_certificate->exists()));
-  visit.is_anonymous =
-      !is_known && !request_state_.is_identified && !http::has_token_header(fields) && !shows_certificate;
+      (tls->client_verified || (tls->client_certificate != nullptr && tls->client_certificate->is_present()));
+  visit.is_anonymous = !is_known && !request_state_.is_identified &&
+                       !http::has_credential_like_header(fields) && !shows_certificate;
   return visit;
 }
 
@@ -86,7 +86,7 @@ void EarlyHintsSender::append_learned_links(std::string& block) {
   for (const config::HeaderValue& edit : request_state_.site->config.response_headers) {
     if (!http::equals_ignoring_case(edit.name, "Link")) continue;
     std::vector<std::string_view> links;
-    http::find_hint_links(edit.value, links);
+    http::find_early_hint_links(edit.value, links);
     for (const std::string_view link : links) http::append_field(block, "Link", link);
     return;
   }
@@ -105,7 +105,7 @@ void EarlyHintsSender::send_learned_hints() {
   append_learned_links(block);
   if (block.empty()) return;
   context_.counters().add(stats::kEarlyHints, stats::HintSource::kEdge);
-  request_state_.exchange->send_informational(kEarlyHintsStatus, block);
+  request_state_.exchange->send_1xx_response(kEarlyHintsStatus, block);
 }
 
 void EarlyHintsSender::forward_interim_response(const http::ResponseHead& interim) {
@@ -122,7 +122,7 @@ void EarlyHintsSender::forward_interim_response(const http::ResponseHead& interi
     http::write_end_to_end_fields(interim.fields, is_hidden, to);
   }
   // Only the client's edge decides whether a 103 is forwarded; peer requests always get it.
-  if (interim.status == kEarlyHintsStatus && caller_.peer_edge() == nullptr) {
+  if (interim.status == kEarlyHintsStatus && caller_.peer_request_header() == nullptr) {
     const config::SiteConfig& site = request_state_.site->config;
     if (!is_eligible_client(site.early_hints.pass)) return;
     context_.counters().add(stats::kEarlyHints, stats::HintSource::kOrigin);
@@ -130,7 +130,7 @@ void EarlyHintsSender::forward_interim_response(const http::ResponseHead& interi
     append_unedited_headers(block, site.response_headers, interim.status, edited);
     block = std::move(edited);
   }
-  request_state_.exchange->send_informational(interim.status, block);
+  request_state_.exchange->send_1xx_response(interim.status, block);
 }
 
 }  // namespace meridian::edge

@@ -29,7 +29,7 @@ class EarlyHintsSender {
   void reset() { has_checked_hints_ = false; }
 
  private:
-  bool is_navigation() const;
+  bool is_browser_navigation() const;
   bool is_eligible_client(config::EarlyHintsAudience clients) const;
   bool is_page_request() const;
   bool set_page_id(EarlyHintsLearner::PageVisit& to);

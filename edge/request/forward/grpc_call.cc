@@ -11,17 +11,17 @@ constexpr std::int64_t kLongestDeadlineMs = std::int64_t{365} * 86'400'000;
 
 }  // namespace
 
-std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& facts) {
-  if (!facts.site->config.grpc || !http::is_grpc_call(facts.head())) return std::nullopt;
+std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& request_state) {
+  if (!request_state.site->config.grpc || !http::is_grpc_call(request_state.head())) return std::nullopt;
   // Allow a longer pause than the idle timeout of the origin stream, which sees both directions and so should
   // end the call first.
-  const std::int64_t idle_ms = facts.site->config.upstream.grpc_idle_timeout_ms;
-  facts.exchange->set_body_timeout(idle_ms == 0 ? kLongestDeadlineMs : 2 * idle_ms);
+  const std::int64_t idle_ms = request_state.site->config.upstream.grpc_idle_timeout_ms;
+  request_state.exchange->set_body_timeout(idle_ms == 0 ? kLongestDeadlineMs : 2 * idle_ms);
   upstream::GrpcCall call;
-  const http::Field* const timeout = facts.head().fields.find(http::kGrpcTimeoutField);
+  const http::Field* const timeout = request_state.head().fields.find(http::kGrpcTimeoutField);
   const auto timeout_ms = timeout == nullptr ? std::nullopt : http::parse_grpc_timeout(timeout->value);
   if (timeout_ms && *timeout_ms <= kLongestDeadlineMs)
-    call.deadline_ms = facts.exchange->started_ms() + *timeout_ms;
+    call.deadline_ms = request_state.exchange->started_ms() + *timeout_ms;
   return call;
 }
 
@@ -35,7 +35,7 @@ void record_grpc_status(const FillHead& response, RequestOutcome& outcome, stats
   http::FieldList fields;
   http::parse_header_block(response.no_body ? response.block : response.trailer_block, fields);
   const http::GrpcCode otherwise =
-      response.status == 200 ? http::GrpcCode::kUnknown : http::grpc_code_for_status(response.status);
+      response.status == 200 ? http::GrpcCode::kUnknown : http::grpc_code_for_http_status(response.status);
   record_grpc_status(http::parse_grpc_status(fields).value_or(otherwise), outcome, counters);
 }
 
@@ -48,7 +48,7 @@ std::string fail_grpc_call(int status, const Error& error, RequestOutcome& outco
   // Map 429 to RESOURCE_EXHAUSTED, because clients retry UNAVAILABLE, which would defeat the rate limit.
   const http::GrpcCode code = is_late         ? http::GrpcCode::kDeadlineExceeded
                               : status == 429 ? http::GrpcCode::kResourceExhausted
-                                              : http::grpc_code_for_status(status);
+                                              : http::grpc_code_for_http_status(status);
   record_grpc_status(code, outcome, counters);
   const bool broke_off = outcome.has_response() && error.source == ErrorSource::kOrigin;
   std::string lines;

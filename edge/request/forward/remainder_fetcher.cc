@@ -6,11 +6,11 @@
 
 namespace meridian::edge {
 
-std::optional<Ref<const Object>> RemainderFetcher::find_stored() {
+std::optional<Ref<const Object>> RemainderFetcher::find_cached_response() {
   while (!lookup_.is_waiting()) {
     CacheLookupResult found = lookup_.find();
-    if (found.object || !lookup_.wants_cold_lookup(found)) {
-      lookup_.release_objects();
+    if (found.object || !lookup_.should_query_cold_tiers(found)) {
+      lookup_.release_cold_tier_objects();
       return std::move(found.object);
     }
     lookup_.start_cold_lookup(Step::kBody);
@@ -22,20 +22,21 @@ std::optional<Ref<const Object>> RemainderFetcher::find_stored() {
 // deadlock.
 bool RemainderFetcher::may_share_fetch() const {
   return request_state_.cache_config().collapse && !request_state_.has_no_store() &&
-         caller_.peer_edge() == nullptr && !request_state_.head().fields.has(http::FieldId::kAuthorization);
+         caller_.peer_request_header() == nullptr &&
+         !request_state_.head().fields.has(http::FieldId::kAuthorization);
 }
 
 // The fetch repeats the client's request, so that the origin selects the same representation.
-void RemainderFetcher::subscribe(const FetchParams& fetch) {
+void RemainderFetcher::subscribe_to_fetch(const FetchParams& fetch) {
   const std::string begin = std::to_string(fetch.begin);
   bool joined = false;
   std::shared_ptr<Fill> fill = fetch.is_shared
-                                   ? finder_.join_or_create_remainder_fill(
+                                   ? collapser_.join_or_create_remainder_fill(
                                          begin + " " + std::string(fetch.validator), fetch.skip, joined)
-                                   : finder_.create_unshared_fill();
+                                   : collapser_.create_unshared_fill();
   if (joined && fill_.join_as_follower(fill, fetch.skip)) return;
-  if (joined) fill = finder_.create_unshared_fill();
-  FetchPlan plan = finder_.make_fetch_plan();
+  if (joined) fill = collapser_.create_unshared_fill();
+  FetchPlan plan = collapser_.make_fetch_plan();
   plan.collapse_key = fill->key();
   plan.validate = true;
   plan.is_remainder = true;
@@ -45,7 +46,8 @@ void RemainderFetcher::subscribe(const FetchParams& fetch) {
     http::append_field(*plan.range_override, "If-Range", fetch.validator);
   }
   CHECK(fill_.join_as_leader(fill, fetch.skip));
-  finder_.make_fetch(std::move(plan), std::move(fill)).start(finder_.client_request(), nullptr);
+  collapser_.create_origin_fetch(std::move(plan), std::move(fill))
+      .start(collapser_.build_client_request(), nullptr);
 }
 
 }  // namespace meridian::edge

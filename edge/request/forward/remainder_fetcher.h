@@ -12,24 +12,24 @@
 namespace meridian::edge {
 
 // Repeats a request's lookup and fetch to get the remainder of a body whose source is no longer available.
-class RemainderFetcher final : public RemainderSupplier {
+class RemainderFetcher final : public RemainingBodySupplier {
  public:
   RemainderFetcher(const RequestState& request_state, const RequestSender& caller, CacheLookup& lookup,
-                   RequestCollapser& finder, FillSubscription& fill)
-      : request_state_(request_state), caller_(caller), lookup_(lookup), finder_(finder), fill_(fill) {}
+                   RequestCollapser& collapser, FillSubscription& fill)
+      : request_state_(request_state), caller_(caller), lookup_(lookup), collapser_(collapser), fill_(fill) {}
 
   const config::EdgeConfig& config() const override { return request_state_.edge_config(); }
-  std::string entry_key() const override { return request_state_.key.storage_key(); }
+  std::string primary_cache_key() const override { return request_state_.key.storage_key(); }
   void restart_lookup() override { lookup_.allow_cold_lookups(); }
-  std::optional<Ref<const Object>> find_stored() override;
+  std::optional<Ref<const Object>> find_cached_response() override;
   bool may_share_fetch() const override;
-  void subscribe(const FetchParams& fetch) override;
+  void subscribe_to_fetch(const FetchParams& fetch) override;
 
  private:
   const RequestState& request_state_;
   const RequestSender& caller_;
   CacheLookup& lookup_;
-  RequestCollapser& finder_;
+  RequestCollapser& collapser_;
   FillSubscription& fill_;
 };
 

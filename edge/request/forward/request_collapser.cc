@@ -11,7 +11,7 @@ std::string RequestCollapser::full_body_collapse_key() const {
   std::string key(lookup_.key());
   // The key of a variant already contains the selector.
   const std::optional<std::string>& selector = request_state_.site->selector;
-  if (selector && lookup_.variant() == request_state_.key.spelled)
+  if (selector && lookup_.variant_key() == request_state_.key.key_with_raw_target)
     key.append("\n\nselector ").append(*selector);
   key.append("\n\nsite ").append(std::to_string(request_state_.site->id));
   return key;
@@ -32,7 +32,7 @@ std::string RequestCollapser::make_collapse_key() const {
 // for JSON or event streams are often long polls, so they do not wait either.
 bool RequestCollapser::expects_shareable_response() const {
   if (stored_) return true;
-  const CacheabilityPredictor::ClientType requester = request_state_.requester_kind();
+  const CacheabilityPredictor::ClientType requester = request_state_.predictor_client_type();
   switch (context_.fills().cacheability_predictor().predict(
       CacheabilityPredictor::prediction_key(request_state_.key.text, requester))) {
     case CacheabilityPredictor::Prediction::kShared:
@@ -57,14 +57,14 @@ bool RequestCollapser::expects_private_response() const {
 void RequestCollapser::record_wait_timeout() {
   if (stored_) return;
   context_.fills().cacheability_predictor().record_outcome(
-      CacheabilityPredictor::prediction_key(request_state_.key.text, request_state_.requester_kind()),
+      CacheabilityPredictor::prediction_key(request_state_.key.text, request_state_.predictor_client_type()),
       CacheabilityPredictor::Prediction::kUnshared);
 }
 
 // A request that expects a shared response replaces a pending fill that is probably private.
 std::shared_ptr<Fill> RequestCollapser::join_or_create_fill(const std::string& key, bool expects_shared,
                                                             bool& joined) {
-  return context_.fills().join_or_start(
+  return context_.fills().join_or_create_fill(
       hash_of_key(key), key, request_state_.hash, joined,
       [&] {
         std::shared_ptr<Fill> fill = create_fill(key);
@@ -81,7 +81,7 @@ std::shared_ptr<Fill> RequestCollapser::join_or_create_remainder_fill(std::strin
                                                                       std::uint64_t from, bool& joined) {
   std::string key = full_body_collapse_key();
   key.append("\n\nrest ").append(name);
-  return context_.fills().join_or_start(
+  return context_.fills().join_or_create_fill(
       hash_of_key(key), key, request_state_.hash, joined, [&] { return create_fill(key); },
       [&](const Fill& running) {
         return !was_purged_meanwhile(running) && running.body().can_start_at(from);
@@ -102,10 +102,10 @@ bool RequestCollapser::was_purged_meanwhile(const Fill& fill) const {
   // This process may not know of a purge that another process has acknowledged.
   const ControlThread* const control = context_.control();
   if (control != nullptr ? control->is_journal_locked_elsewhere() : purges.has_missing_purges()) return true;
-  const bool is_known = fill.view().result == Fill::Result::kShared;
-  const TagHashes tags = is_known ? fill.head().edge_fields.tag_words() : TagHashes::unknown();
-  return purges.newest_match({request_state_.key.text, request_state_.hash, request_state_.site->id, tags},
-                             began) != 0;
+  const bool is_known = fill.current_status().result == Fill::Result::kShared;
+  const TagHashes tags = is_known ? fill.head().edge_fields.tag_hashes() : TagHashes::unknown();
+  return purges.newest_matching_purge_seq(
+             {request_state_.key.text, request_state_.hash, request_state_.site->id, tags}, began) != 0;
 }
 
 std::shared_ptr<Fill> RequestCollapser::find_shared_fill() {
@@ -120,15 +120,15 @@ std::shared_ptr<Fill> RequestCollapser::find_full_body_fill() {
   const std::string key = full_body_collapse_key();
   std::shared_ptr<Fill> fill = context_.fills().find(hash_of_key(key), key, request_state_.hash);
   if (!fill || was_purged_meanwhile(*fill)) return nullptr;
-  const Fill::Result result = fill->view().result;
+  const Fill::Result result = fill->current_status().result;
   const bool may =
-      result == Fill::Result::kPending || (result == Fill::Result::kShared && serves_range(*fill));
+      result == Fill::Result::kPending || (result == Fill::Result::kShared && will_reach_range_soon(*fill));
   return may ? fill : nullptr;
 }
 
 // A single range of a body of known length is worth waiting for if it starts at most `range_ahead` after the
 // received bytes. A response other than 200 serves any range.
-bool RequestCollapser::serves_range(const Fill& fill) const {
+bool RequestCollapser::will_reach_range_soon(const Fill& fill) const {
   const FillHead& fill_head = fill.head();
   if (fill_head.status != 200) return true;
   if (!fill_head.length) return false;
@@ -151,22 +151,23 @@ bool RequestCollapser::serves_range(const Fill& fill) const {
 FetchPlan RequestCollapser::make_fetch_plan() const {
   FetchPlan plan;
   plan.key = request_state_.key.text;
-  if (!request_state_.key.spelled.empty()) plan.spelled = request_state_.key.spelled;
+  if (!request_state_.key.key_with_raw_target.empty())
+    plan.unnormalized_key = request_state_.key.key_with_raw_target;
   plan.host_begin = request_state_.key.host_begin;
   plan.path_begin = request_state_.key.path_begin;
   plan.hash = request_state_.hash;
-  if (!lookup_.variant().empty()) plan.variant = lookup_.variant();
+  if (!lookup_.variant_key().empty()) plan.variant = lookup_.variant_key();
   return plan;
 }
 
 // Revalidating a sliced body requests only the client's range of a new version. A conditional request needs
 // the whole new version to evaluate its conditions.
-bool RequestCollapser::revalidates_with_range() const {
-  return stored_ && stored_.is_partial && request_state_.wants_range() &&
+bool RequestCollapser::should_revalidate_with_range() const {
+  return stored_ && stored_.is_partial && request_state_.is_range_request() &&
          !request_state_.head().fields.present_ids().intersects(http::kConditionalFields);
 }
 
-OriginFetch& RequestCollapser::make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill) {
+OriginFetch& RequestCollapser::create_origin_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill) {
   return context_.fetches().take_ownership(std::make_unique<OriginFetch>(
       context_, request_state_.view, request_state_.site_index, std::move(plan), std::move(fill)));
 }
@@ -181,12 +182,12 @@ void RequestCollapser::refresh_in_background() {
   plan.may_store = true;
   plan.validate = true;
   plan.stale = stored_.object;
-  plan.validate_range = revalidates_with_range();
+  plan.validate_range = should_revalidate_with_range();
   plan.stale_if_error = stored_.allows_stale_if_error();
-  make_fetch(std::move(plan), std::move(fill)).start(client_request(), nullptr);
+  create_origin_fetch(std::move(plan), std::move(fill)).start(build_client_request(), nullptr);
 }
 
-ClientRequest RequestCollapser::client_request() {
+ClientRequest RequestCollapser::build_client_request() {
   ClientRequest request = caller_.make_client_request();
   request.skips_peers = skips_peers_;
   return request;

@@ -22,7 +22,7 @@ class RequestCollapser {
       : context_(context), request_state_(request_state), caller_(caller), lookup_(lookup), stored_(stored) {}
 
   // Returns true for a range request that has no cached response.
-  bool is_uncached_range_request() const { return !stored_ && request_state_.wants_range(); }
+  bool is_uncached_range_request() const { return !stored_ && request_state_.is_range_request(); }
   // Returns the collapse key: the key under which requests find the fill that serves this request.
   std::string make_collapse_key() const;
   // Returns true if the response is probably shareable. Then this request may wait for the head of another
@@ -45,33 +45,33 @@ class RequestCollapser {
   // Returns a running fill of the whole response that will soon reach this request's range, or nullptr.
   std::shared_ptr<Fill> find_full_body_fill();
   // Returns true if the fill's response is known or expected to be shareable.
-  bool may_wait_for(const Fill& fill) const { return !is_pending(fill) || expects_shareable_response(); }
+  bool may_wait_for_fill(const Fill& fill) const { return !is_pending(fill) || expects_shareable_response(); }
   // Records that this request's wait has timed out, so that similar requests do not wait.
   void record_wait_timeout();
   // Returns true if waiting for this request's range is better than fetching it.
-  bool serves_range(const Fill& fill) const;
+  bool will_reach_range_soon(const Fill& fill) const;
 
   // Returns a fetch plan with the fields that follow from this request's cache key.
   FetchPlan make_fetch_plan() const;
   // Returns true if a revalidation should include the client's Range header.
-  bool revalidates_with_range() const;
+  bool should_revalidate_with_range() const;
   // Creates the fetch that produces `fill`. It does nothing before OriginFetch::start().
-  OriginFetch& make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill);
+  OriginFetch& create_origin_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill);
   // Revalidates the cached response in the background (stale-while-revalidate, RFC 5861 section 3), unless a
   // fetch for it is already running.
   void refresh_in_background();
 
   // Makes this request's fetches go directly to the origin. Called when the response is known to be private.
-  void skip_peers() { skips_peers_ = true; }
+  void bypass_peer_edges() { skips_peers_ = true; }
   // Returns the description of the client's request that is passed to its fetches.
-  ClientRequest client_request();
+  ClientRequest build_client_request();
   void reset() { skips_peers_ = false; }
 
  private:
   std::string full_body_collapse_key() const;
   std::shared_ptr<Fill> create_fill(std::string key);
   bool was_purged_meanwhile(const Fill& fill) const;
-  static bool is_pending(const Fill& fill) { return fill.view().result == Fill::Result::kPending; }
+  static bool is_pending(const Fill& fill) { return fill.current_status().result == Fill::Result::kPending; }
 
   LoopContext& context_;
   const RequestState& request_state_;

@@ -16,21 +16,22 @@ namespace {
 
 // Returns true if the fill has a response that no shared cache may store.
 bool has_private_head(const Fill& fill) {
-  return fill.view().result == Fill::Result::kPrivate && !fill.object() && fill.head().status != 0 &&
-         !fill.head().is_cacheable;
+  return fill.current_status().result == Fill::Result::kPrivate && !fill.object() &&
+         fill.head().status != 0 && !fill.head().is_cacheable;
 }
 
 // Returns true if the origin's socket lies in the last half of the reserved file descriptors, which must stay
 // free for other requests. An HTTP/2 WebSocket needs no new client connection, so no listener enforces the
 // reserve for it.
-bool is_deep_in_reserve(const Stream& origin, double reserve_share) {
+bool uses_reserved_descriptor(const Stream& origin, double reserve_share) {
   return origin.fd() >= (descriptor_limit() - kDescriptorsForOperators) * (1 - reserve_share / 2);
 }
 
 // Returns true if the response is only assumed to be public, and this request identifies its user.
 bool is_for_anonymous_only(const RequestState& request_state, const Fill& fill, Fill::Result result) {
-  if (result == Fill::Result::kRevalidated) return !request_state.may_use_cached(fill.object()->meta());
-  return result == Fill::Result::kShared && !request_state.may_use_cached(fill.head().meta);
+  if (result == Fill::Result::kRevalidated)
+    return !request_state.may_use_cached_response(fill.object()->meta());
+  return result == Fill::Result::kShared && !request_state.may_use_cached_response(fill.head().meta);
 }
 
 bool selects_variant(const RequestState& request_state, const FillHead& head) {
@@ -61,31 +62,32 @@ RequestForwarder::RequestForwarder(const Dependencies& deps)
       caller_(deps.caller),
       limits_(deps.limits),
       peer_service_(deps.peer_service),
-      finder_(deps.finder),
+      collapser_(deps.collapser),
       fill_(deps.fill),
       outcome_(deps.outcome),
       rejection_(deps.refusal),
       runner_(deps.runner),
       hints_(context_, request_state_, caller_, outcome_),
-      head_timer_(context_.loop(), [this] { runner_.resume(on_timeout()); }) {}
+      head_timer_(context_.loop(), [this] { runner_.resume(on_response_head_timeout()); }) {}
 
-void RequestForwarder::expect_private() {
+void RequestForwarder::mark_response_as_private() {
   is_hit_for_miss_ = true;
-  finder_.skip_peers();
+  collapser_.bypass_peer_edges();
 }
 
 // --- Starting the fetch
 
 Step RequestForwarder::start() {
-  if (request_state_.site->has_base_path && http::escapes_root(request_state_.head().path)) {
+  if (request_state_.site->has_base_path && http::has_traversal_above_root(request_state_.head().path)) {
     return rejection_.reject(400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
                                    "the path leads out of the site: it has more \"..\" than folders"});
   }
-  if (!peer_service_.admit_fetch()) return peer_service_.refuse(wire::PeerRefusalReason::kUnreachable);
+  if (!peer_service_.may_fetch_from_origin())
+    return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnreachable);
   peer_service_.start_heartbeats();
   hints_.send_learned_hints();
   if (request_state_.bypasses_cache()) return start_unshared_fetch(false);
-  if (!is_hit_for_miss_ && finder_.expects_private_response()) expect_private();
+  if (!is_hit_for_miss_ && collapser_.expects_private_response()) mark_response_as_private();
   return may_collapse() ? start_collapsed_fetch() : start_unshared_fetch(true);
 }
 
@@ -106,8 +108,8 @@ bool RequestForwarder::may_collapse() const {
 
 Step RequestForwarder::start_collapsed_fetch() {
   outcome_.cache.record_forwarded(stats::CacheResult::kMiss);
-  if (finder_.is_uncached_range_request() && !fetches_own_range_) {
-    std::shared_ptr<Fill> whole = finder_.find_full_body_fill();
+  if (collapser_.is_uncached_range_request() && !fetches_own_range_) {
+    std::shared_ptr<Fill> whole = collapser_.find_full_body_fill();
     if (whole && try_follow_fill(std::move(whole))) return Step::kAwaitHead;
   }
   const auto is_too_slow = [this](const Fill& fill) {
@@ -115,40 +117,40 @@ Step RequestForwarder::start_collapsed_fetch() {
   };
   if (limits_.has_fetch_limits()) {
     // Following a running fetch costs the origin nothing, so no limit applies.
-    if (std::shared_ptr<Fill> running = finder_.find_shared_fill()) {
+    if (std::shared_ptr<Fill> running = collapser_.find_shared_fill()) {
       if (is_too_slow(*running)) return serve_stale("origin-slow");
       if (try_follow_fill(std::move(running))) return Step::kAwaitHead;
     }
-    if (const std::optional<Step> instead = check_limits()) return *instead;
+    if (const std::optional<Step> instead = check_fetch_limits()) return *instead;
   }
   bool joined = false;
-  std::shared_ptr<Fill> fill =
-      finder_.join_or_create_fill(finder_.make_collapse_key(), finder_.expects_shareable_response(), joined);
+  std::shared_ptr<Fill> fill = collapser_.join_or_create_fill(
+      collapser_.make_collapse_key(), collapser_.expects_shareable_response(), joined);
   if (!joined) return start_fetch_as_leader(std::move(fill), true, true);
   if (is_too_slow(*fill)) return serve_stale("origin-slow");
   return try_follow_fill(std::move(fill)) ? Step::kAwaitHead : start_unshared_fetch(true);
 }
 
 Step RequestForwarder::start_unshared_fetch(bool may_store) {
-  if (const std::optional<Step> instead = check_limits()) return *instead;
+  if (const std::optional<Step> instead = check_fetch_limits()) return *instead;
   outcome_.cache.record_forwarded(!may_store         ? stats::CacheResult::kPass
                                   : is_hit_for_miss_ ? stats::CacheResult::kHitForMiss
                                                      : stats::CacheResult::kMiss);
-  return start_fetch_as_leader(finder_.create_unshared_fill(), false, may_store);
+  return start_fetch_as_leader(collapser_.create_unshared_fill(), false, may_store);
 }
 
 // Returns nullopt if the fetch is admitted. A peer edge gets no stale copy, because it can try another edge.
-std::optional<Step> RequestForwarder::check_limits() {
+std::optional<Step> RequestForwarder::check_fetch_limits() {
   const bool has_stale =
-      stored_.allows_stale_if_error() && !stored_.is_partial && caller_.peer_edge() == nullptr;
-  if (limits_.admit_fetch(has_stale)) return std::nullopt;
+      stored_.allows_stale_if_error() && !stored_.is_partial && caller_.peer_request_header() == nullptr;
+  if (limits_.admit_origin_fetch(has_stale)) return std::nullopt;
   if (!has_stale) return Step::kRefuse;
   outcome_.cache.record_throttled_stale(stored_.tier, stored_.reuse.ttl_s);
   return Step::kDeliver;
 }
 
 bool RequestForwarder::try_follow_fill(std::shared_ptr<Fill> fill) {
-  if (!finder_.may_wait_for(*fill) || !peer_service_.may_wait_for(*fill) ||
+  if (!collapser_.may_wait_for_fill(*fill) || !peer_service_.can_wait_without_deadlock(*fill) ||
       !fill_.join_as_follower(std::move(fill)))
     return false;
   const config::CachePolicyConfig& cache = request_state_.cache_config();
@@ -160,26 +162,26 @@ bool RequestForwarder::try_follow_fill(std::shared_ptr<Fill> fill) {
 
 Step RequestForwarder::start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is_shared, bool may_store) {
   const http::Method method = request_state_.head().method;
-  FetchPlan plan = finder_.make_fetch_plan();
+  FetchPlan plan = collapser_.make_fetch_plan();
   if (is_shared) plan.collapse_key = fill->key();
   plan.may_store = may_store && method == http::Method::kGet;
   plan.validate = may_store;
   plan.stale = may_store ? stored_.object : Ref<const Object>();
-  plan.validate_range = plan.stale && finder_.revalidates_with_range();
+  plan.validate_range = plan.stale && collapser_.should_revalidate_with_range();
   plan.stale_if_error = stored_.allows_stale_if_error();
-  ClientRequest request = finder_.client_request();
+  ClientRequest request = collapser_.build_client_request();
   const bool has_body = request.has_body;
   plan.client_validates = !stored_ && is_hit_for_miss_ && request.skips_peers;
   request.call = begin_grpc_call(request_state_);
   // A gRPC call invalidates nothing, so it is cancelled at the origin as soon as its client leaves.
-  plan.unsafe = !http::is_safe(method) && !request.call;
+  plan.unsafe = !http::is_safe_method(method) && !request.call;
   plan.tunnel = request_state_.bypass == http::MissReason::kUpgrade && request_state_.site->config.upgrade;
   CHECK(fill_.join_as_leader(fill));
   if (may_store && may_use_stale_when_slow(request_state_, stored_))
     head_timer_.arm(request_state_.cache_config().stale_wait_ms);
-  fetch_ = &finder_.make_fetch(std::move(plan), std::move(fill));
+  fetch_ = &collapser_.create_origin_fetch(std::move(plan), std::move(fill));
   if (std::optional<EarlyHintsLearner::PageVisit> visit = hints_.make_page_visit())
-    fetch_->learn_hints(*std::move(visit));
+    fetch_->enable_early_hints_learning(*std::move(visit));
   fetch_->start(std::move(request), this);
   if (has_body) request_state_.exchange->read_body();
   return Step::kAwaitHead;
@@ -187,15 +189,15 @@ Step RequestForwarder::start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is
 
 // --- Handling the result
 
-Step RequestForwarder::await_head() {
-  const Fill::Status view = fill_.view();
+Step RequestForwarder::await_response_head() {
+  const Fill::Status view = fill_.fill_status();
   if (view.result == Fill::Result::kPending) return Step::kWait;
   const Fill& fill = fill_.fill();
   // The response, the site or the request may allow stale-if-error (RFC 5861 section 4), so each reader of a
   // fill decides for itself.
   if (view.result == Fill::Result::kFailed) {
     if (caller_.is_relayed() && fill.hints().is_origin_unreachable())
-      return peer_service_.refuse(wire::PeerRefusalReason::kUnreachable);
+      return peer_service_.refuse_peer_request(wire::PeerRefusalReason::kUnreachable);
     if (caller_.is_relayed() && !http::is_idempotent(request_state_.head().method))
       peer_service_.forbid_retry();
     Error error = fill.error();
@@ -207,7 +209,7 @@ Step RequestForwarder::await_head() {
     return rejection_.reject(status, std::move(error));
   }
   if (stored_.allows_stale_if_error() && !fill.object() &&
-      http::may_serve_stale_for_status(fill.head().status, stored_times(stored_.object->meta())))
+      http::may_serve_stale_for_status(fill.head().status, stored_freshness(stored_.object->meta())))
     return serve_stale("origin-error", fill.head().status);
   if (!fill_.is_leader() && (view.result == Fill::Result::kPrivate || view.body == BodyState::kBroken ||
                              is_for_anonymous_only(request_state_, fill, view.result)))
@@ -219,9 +221,9 @@ Step RequestForwarder::await_head() {
 // if the fetch may have created or replaced a sliced object that they can use.
 Step RequestForwarder::refetch_unshared() {
   const Fill& fill = fill_.fill();
-  if (has_private_head(fill)) finder_.skip_peers();
+  if (has_private_head(fill)) collapser_.bypass_peer_edges();
   const bool has_begun_slices =
-      fill.view().result == Fill::Result::kPrivate && !fill.object() && fill.head().sliced;
+      fill.current_status().result == Fill::Result::kPrivate && !fill.object() && fill.head().sliced;
   leave_fill();
   if (lookup_.may_restart() && (stored_.is_partial || has_begun_slices)) return Step::kRestart;
   is_hit_for_miss_ = true;
@@ -236,12 +238,12 @@ Step RequestForwarder::serve_stale(std::string_view reason, int origin_status) {
 
 // No response head has arrived in time. Either the stale response is served while the fetch continues, or a
 // follower starts its own fetch.
-Step RequestForwarder::on_timeout() {
+Step RequestForwarder::on_response_head_timeout() {
   const config::CachePolicyConfig& cache = request_state_.cache_config();
   if (!may_use_stale_when_slow(request_state_, stored_) ||
       (!fill_.is_leader() && cache.collapse_wait_ms < cache.stale_wait_ms)) {
     context_.counters().add(stats::kLimits, stats::Limit::kCollapseWait);
-    finder_.record_wait_timeout();
+    collapser_.record_wait_timeout();
     return refetch_unshared();
   }
   context_.counters().add(stats::kLimits, stats::Limit::kStaleWait);
@@ -250,19 +252,19 @@ Step RequestForwarder::on_timeout() {
   return serve_stale("origin-slow");
 }
 
-Ref<const Object> RequestForwarder::take_revalidated() {
+Ref<const Object> RequestForwarder::take_revalidated_object() {
   const Fill& fill = fill_.fill();
-  if (!fill_.is_leader() || fill.is_from_cache()) limits_.refund_fetch();
+  if (!fill_.is_leader() || fill.is_from_cache()) limits_.refund_origin_fetch_quota();
   Ref<const Object> object = fill.object();
   // A 304 renews only the head. The body still comes from the tier that had the stale response.
   const bool has_own_tier = !stored_ || object->detached_body() != nullptr;
-  outcome_.cache.record_revalidated({fill.fwd_status(), !fill_.is_leader()},
-                                    has_own_tier ? lookup_.tier_of(*object) : stored_.tier);
+  outcome_.cache.record_revalidated({fill.upstream_status(), !fill_.is_leader()},
+                                    has_own_tier ? lookup_.tier_holding_body(*object) : stored_.tier);
   leave_fill();
   return object;
 }
 
-std::optional<Step> RequestForwarder::accept_head() {
+std::optional<Step> RequestForwarder::accept_response_head() {
   const Fill& fill = fill_.fill();
   const FillHead& head = fill.head();
   // In HTTP/2 every 2xx means that the WebSocket is open (RFC 8441 section 5).
@@ -274,7 +276,8 @@ std::optional<Step> RequestForwarder::accept_head() {
   const bool is_follower = !fill_.is_leader();
   if (is_follower) {
     if (!selects_variant(request_state_, head)) return Step::kRestart;
-    if (finder_.is_uncached_range_request() && !fetches_own_range_ && !finder_.serves_range(fill)) {
+    if (collapser_.is_uncached_range_request() && !fetches_own_range_ &&
+        !collapser_.will_reach_range_soon(fill)) {
       fetches_own_range_ = true;
       leave_fill();
       return Step::kFetch;
@@ -282,10 +285,10 @@ std::optional<Step> RequestForwarder::accept_head() {
     context_.counters().add(stats::kCollapsed);
   }
   head_timer_.cancel();
-  if (is_follower || fill.is_from_cache()) limits_.refund_fetch();
+  if (is_follower || fill.is_from_cache()) limits_.refund_origin_fetch_quota();
   const bool is_personal = request_state_.bypass == http::MissReason::kPersonalCookie ||
                            request_state_.bypass == http::MissReason::kIdentity;
-  const std::string_view detail = is_personal   ? http::token_of(request_state_.bypass)
+  const std::string_view detail = is_personal   ? http::bad_message_name(request_state_.bypass)
                                   : head.stored ? ""
                                                 : head.reason;
   outcome_.cache.record_fetched({head.status, is_follower}, head.tier, head.stored, detail);
@@ -321,7 +324,7 @@ void RequestForwarder::send_request_body(std::string_view bytes, bool last, cons
         http::append_field(block, field.name, field.value);
     }
     fetch_->finish_body(block);
-  } else if (fetch_->body_writable()) {
+  } else if (fetch_->is_request_body_writable()) {
     request_state_.exchange->read_body();
   }
 }
@@ -339,7 +342,7 @@ void RequestForwarder::on_upgraded(const http::ResponseHead& response, std::uniq
   fetch_ = nullptr;
   leave_fill();
   if (request_state_.head().version == http::Version::kHttp2 &&
-      is_deep_in_reserve(*origin, request_state_.edge_config().reserve_share)) {
+      uses_reserved_descriptor(*origin, request_state_.edge_config().reserve_share)) {
     context_.counters().add(stats::kLimits, stats::Limit::kReserve);
     return runner_.resume(
         rejection_.reject(503, {ErrorCode::kRefused, ErrorSource::kEdge, true,
@@ -348,7 +351,7 @@ void RequestForwarder::on_upgraded(const http::ResponseHead& response, std::uniq
   upgrade_.origin = std::move(origin);
   upgrade_.early = std::move(early);
   upgrade_.block.clear();
-  http::append_end_to_end(response.fields, {}, {}, upgrade_.block);
+  http::append_end_to_end_fields(response.fields, {}, {}, upgrade_.block);
   http::append_field(upgrade_.block, "Connection", "upgrade");
   http::append_field(upgrade_.block, "Upgrade", response.fields.value(http::FieldId::kUpgrade));
   runner_.resume(Step::kTunnel);
@@ -357,7 +360,7 @@ void RequestForwarder::on_upgraded(const http::ResponseHead& response, std::uniq
 // --- Completion
 
 void RequestForwarder::mark_fill_served() {
-  fill_.fill().set_served();
+  fill_.fill().mark_reader_served();
   if (http::is_grpc_call(request_state_.head()))
     record_grpc_status(fill_.fill().head(), outcome_, context_.counters());
 }

@@ -33,7 +33,7 @@ class RequestForwarder final : private FetchRequester {
     RequestSender& caller;
     LimitCheck& limits;
     PeerRequestService& peer_service;
-    RequestCollapser& finder;
+    RequestCollapser& collapser;
     FillSubscription& fill;
     RequestOutcome& outcome;
     Rejection& refusal;
@@ -43,25 +43,25 @@ class RequestForwarder final : private FetchRequester {
 
   // Disables request collapsing and peer requests for this request. Called when the lookup finds a
   // hit-for-miss marker.
-  void expect_private();
+  void mark_response_as_private();
   // Implements Step::kFetch.
   Step start();
   // Implements Step::kAwaitHead.
-  Step await_head();
+  Step await_response_head();
   // Part of Step::kStream. Returns nullopt if the fill's response can be sent to the client, and otherwise
   // the next step.
-  std::optional<Step> accept_head();
+  std::optional<Step> accept_response_head();
   // Part of Step::kRevalidated. Returns the revalidated object and leaves the fill.
-  Ref<const Object> take_revalidated();
+  Ref<const Object> take_revalidated_object();
 
   void send_request_body(std::string_view bytes, bool last, const http::FieldList& trailers);
   // The origin's side of a tunnel, after a 101.
-  struct Upgrade {
+  struct UpgradedConnection {
     std::unique_ptr<Stream> origin;
     SharedBytes early;  // bytes received after the origin's response head
     std::string block;  // serialized headers of the 101 response
   };
-  Upgrade take_upgrade() { return std::move(upgrade_); }
+  UpgradedConnection take_upgraded_connection() { return std::move(upgrade_); }
 
   // Call this when the whole response is queued.
   void on_finished() {
@@ -85,12 +85,12 @@ class RequestForwarder final : private FetchRequester {
   bool may_collapse() const;
   Step start_collapsed_fetch();
   Step start_unshared_fetch(bool may_store);
-  std::optional<Step> check_limits();
+  std::optional<Step> check_fetch_limits();
   bool try_follow_fill(std::shared_ptr<Fill> fill);
   Step start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is_shared, bool may_store);
   Step refetch_unshared();
   Step serve_stale(std::string_view reason, int origin_status = 0);
-  Step on_timeout();
+  Step on_response_head_timeout();
   void mark_fill_served();
 
   LoopContext& context_;
@@ -100,7 +100,7 @@ class RequestForwarder final : private FetchRequester {
   RequestSender& caller_;
   LimitCheck& limits_;
   PeerRequestService& peer_service_;
-  RequestCollapser& finder_;
+  RequestCollapser& collapser_;
   FillSubscription& fill_;
   RequestOutcome& outcome_;
   Rejection& rejection_;
@@ -113,7 +113,7 @@ class RequestForwarder final : private FetchRequester {
   bool is_hit_for_miss_ = false;  // if true, the request does not wait for other requests' fetches
   // True if the request fetches its range separately although the whole body is being fetched.
   bool fetches_own_range_ = false;
-  Upgrade upgrade_;
+  UpgradedConnection upgrade_;
 };
 
 }  // namespace meridian::edge

@@ -10,85 +10,88 @@
 
 namespace meridian::edge {
 
-bool SliceFetcher::can_fetch(const Object& object) const {
+bool SliceFetcher::can_fetch_missing_slices(const Object& object) const {
   if (request_state_.cache_config().slice_bytes == 0 || object.meta().status != 200) return false;
   if ((object.meta().flags & http::kStoredHasValidator) == 0) return false;
   // An object cached before the SSD tier was opened is fetched again, so that it is written to disk.
-  if (context_.store().belongs_on_ssd(object)) return false;
+  if (context_.store().should_move_to_ssd(object)) return false;
   return !strong_validator(StoredFields(object, context_.name()).get(), context_.now_s()).empty();
 }
 
 SliceGrid SliceFetcher::slice_grid(const Object& object) const {
   return {object.body_size(), request_state_.cache_config().slice_bytes,
-          Store::ssd_object_of(object).chunk_bytes};
+          Store::get_ssd_object(object).chunk_bytes};
 }
 
 // A request for the whole body stores no slices in RAM, because RAM could not hold them all.
 bool SliceFetcher::can_store_slices(const Object& object) const {
-  return Store::detached_body_of(object).on_ssd() || request_state_.head().fields.has(http::FieldId::kRange);
+  return Store::get_detached_body(object).on_ssd() || request_state_.head().fields.has(http::FieldId::kRange);
 }
 
 // See RFC 9111 sections 3.5 and 5.2.1.5.
-bool SliceFetcher::will_store(const Object& object) const {
+bool SliceFetcher::will_cache_fetched_slices(const Object& object) const {
   if (!can_store_slices(object) || request_state_.has_no_store()) return false;
   if (!request_state_.head().fields.has(http::FieldId::kAuthorization)) return true;
   const StoredFields stored(object, context_.name());
-  const http::CacheControl directives = http::response_directives(stored.get()).cache_control;
+  const http::CacheControl directives = http::parse_response_directives(stored.get()).cache_control;
   return directives.is_public || directives.must_revalidate || directives.s_maxage_s.has_value();
 }
 
-bool SliceFetcher::may_share(const Object& object, const ByteSpan& slice) const {
+bool SliceFetcher::may_share_slice_fetch(const Object& object, const ByteSpan& slice) const {
   return can_store_slices(object) && request_state_.cache_config().collapse &&
          !request_state_.head().fields.has(http::FieldId::kAuthorization) && !request_state_.has_no_store() &&
          slice.begin != unshared_offset_;
 }
 
-void SliceFetcher::subscribe(const Ref<const Object>& object, const ByteSpan& wanted) {
+void SliceFetcher::subscribe_to_fetch(const Ref<const Object>& object, const ByteSpan& wanted) {
   subscribed_ = slice_grid(*object).slice_containing(wanted.begin);
   // If the slice is not stored, fetch only the wanted bytes; otherwise each one-byte request would cost the
   // origin a whole slice.
-  if (!will_store(*object)) subscribed_ = {wanted.begin, std::min(subscribed_.end, wanted.end)};
+  if (!will_cache_fetched_slices(*object))
+    subscribed_ = {wanted.begin, std::min(subscribed_.end, wanted.end)};
   bool joined = false;
-  const std::shared_ptr<Fill> fill = find_or_start(object, subscribed_, joined);
-  if (joined ? peer_service_.may_wait_for(*fill) && fill_.join_as_follower(fill) : fill_.join_as_leader(fill))
+  const std::shared_ptr<Fill> fill = join_or_start_slice_fetch(object, subscribed_, joined);
+  if (joined ? peer_service_.can_wait_without_deadlock(*fill) && fill_.join_as_follower(fill)
+             : fill_.join_as_leader(fill))
     return;
   // The running fetch has already discarded bytes, or waiting for it could deadlock two edges.
   unshared_offset_ = subscribed_.begin;
-  CHECK(fill_.join_as_leader(find_or_start(object, subscribed_, joined)));
+  CHECK(fill_.join_as_leader(join_or_start_slice_fetch(object, subscribed_, joined)));
 }
 
-void SliceFetcher::leave_shared_fetch() {
+void SliceFetcher::unsubscribe_from_shared_fetch() {
   fill_.leave();
   unshared_offset_ = subscribed_.begin;
 }
 
 void SliceFetcher::prefetch(const Ref<const Object>& object, const ByteSpan& slice) {
   bool joined = false;
-  if (may_share(*object, slice)) find_or_start(object, slice, joined);
+  if (may_share_slice_fetch(*object, slice)) join_or_start_slice_fetch(object, slice, joined);
 }
 
-std::shared_ptr<Fill> SliceFetcher::find_or_start(const Ref<const Object>& object, const ByteSpan& slice,
-                                                  bool& joined) {
+std::shared_ptr<Fill> SliceFetcher::join_or_start_slice_fetch(const Ref<const Object>& object,
+                                                              const ByteSpan& slice, bool& joined) {
   std::string key;
   std::shared_ptr<Fill> fill;
   joined = false;
-  if (may_share(*object, slice)) {
-    slice_key(object->key(), Store::ssd_object_of(*object).fill_id, slice.begin, key);
+  if (may_share_slice_fetch(*object, slice)) {
+    make_slice_key(object->key(), Store::get_ssd_object(*object).fill_id, slice.begin, key);
     key.append(" ").append(std::to_string(slice.size()));
-    fill = finder_.join_or_create_fill(key, /*expects_shared=*/true, joined);
+    fill = collapser_.join_or_create_fill(key, /*expects_shared=*/true, joined);
   } else {
-    fill = finder_.create_unshared_fill();
+    fill = collapser_.create_unshared_fill();
   }
   if (joined) return fill;
-  FetchPlan plan = finder_.make_fetch_plan();
+  FetchPlan plan = collapser_.make_fetch_plan();
   plan.collapse_key = std::move(key);
   plan.may_store = true;
   plan.validate = true;
   plan.stale = object;
   context_.fetches()
       .take_ownership(std::make_unique<SliceFetch>(context_, request_state_.view, request_state_.site_index,
-                                                   std::move(plan), fill, slice, will_store(*object)))
-      .start(finder_.client_request());
+                                                   std::move(plan), fill, slice,
+                                                   will_cache_fetched_slices(*object)))
+      .start(collapser_.build_client_request());
   return fill;
 }
 

@@ -16,7 +16,7 @@ Step PeerQueryHandler::handle_query() {
   const std::string_view path = request_state_.head().path;
   const bool asks_for_hot_objects =
       path == wire::HotObject::kPath && request_state_.head().method == http::Method::kGet;
-  if (asks_for_hot_objects && context_.hot_list() != nullptr) return send_hot_list();
+  if (asks_for_hot_objects && context_.hot_object_lister() != nullptr) return send_hot_list();
   const std::size_t mark = path.find('?');
   const auto query = mark == std::string_view::npos ? std::string_view() : path.substr(mark + 1);
   constexpr std::string_view kAfter = "after=", kChain = "&chain=";
@@ -29,7 +29,7 @@ Step PeerQueryHandler::handle_query() {
   const auto chain = wire::parse_chain_checksum(is_whole ? query.substr(chain_at + kChain.size()) : "");
   if (!seq || !chain || context_.control() == nullptr)
     return response_.send_text(404, "text/plain", "this edge does not serve this path to other edges\n");
-  context_.control()->events_after(
+  context_.control()->fetch_events_after(
       {*seq, *chain}, context_.loop(),
       [this, wait = cancellation_.emplace().token()](const std::optional<std::string>& events) {
         if (wait.is_cancelled()) return;
@@ -42,7 +42,7 @@ Step PeerQueryHandler::handle_query() {
 }
 
 Step PeerQueryHandler::send_hot_list() {
-  context_.hot_list()->request_list(
+  context_.hot_object_lister()->request_hot_list(
       context_.loop(), [this, wait = cancellation_.emplace().token()](const HotObjectLister::Text& text) {
         if (wait.is_cancelled()) return;
         cancellation_.reset();

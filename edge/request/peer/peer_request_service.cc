@@ -19,10 +19,10 @@ constexpr std::int64_t kHeartbeatsPerTimeout = 2;
 bool PeerRequestService::has_valid_purge_verifier() const {
   const auto verifier =
       wire::parse_purge_verifier(request_state_.head().fields.value(http::FieldId::kMeridianHop));
-  return verifier && context_.purges().challenges().accepts_verifier(*verifier);
+  return verifier && context_.purges().challenges().is_valid_verifier(*verifier);
 }
 
-bool PeerRequestService::admit() {
+bool PeerRequestService::admit_peer_request() {
   shows_fill_seq_ = has_valid_purge_verifier();
   if (shows_fill_seq_ || !request_state_.view->peers) return true;
   const PeerTable& peers = request_state_.view->peers->table();
@@ -45,44 +45,44 @@ bool PeerRequestService::admit() {
         400, {ErrorCode::kInvalid, ErrorSource::kClient, false, "the Meridian-Hop field is malformed"});
     return false;
   }
-  caller_.set_peer_edge(*std::move(edge));
+  caller_.set_peer_request_header(*std::move(edge));
   const std::uint32_t serving = peers.counts().serving.fetch_add(1, std::memory_order_relaxed);
-  counters.change(stats::kHopsRunning, +1);
-  counters.add(stats::kHopsServed, static_cast<stats::HopRole>(caller_.peer_edge()->role));
+  counters.adjust_gauge(stats::kHopsRunning, +1);
+  counters.add(stats::kHopsServed, static_cast<stats::HopRole>(caller_.peer_request_header()->role));
   if (serving >= peers.config().served_at_once) {
     counters.add(stats::kLimits, stats::Limit::kServedAtOnce);
-    refuse(wire::PeerRefusalReason::kOverload);
+    refuse_peer_request(wire::PeerRefusalReason::kOverload);
     return false;
   }
   return true;
 }
 
-Step PeerRequestService::refuse(wire::PeerRefusalReason refusal) {
+Step PeerRequestService::refuse_peer_request(wire::PeerRefusalReason refusal) {
   peer_refusal_ = refusal;
   return rejection_.reject(503, {ErrorCode::kRefused, ErrorSource::kEdge, true,
                                  "this edge cannot answer this request now; ask another edge"});
 }
 
 bool PeerRequestService::may_reach_origin() const {
-  upstream::Reachability& reachability = request_state_.site->origins->reachability();
+  upstream::GroupReachability& reachability = request_state_.site->origins->reachability();
   if (reachability.fault() == upstream::NetworkPathFault::kNoConnection)
-    request_state_.site_state().group->probe();
-  return reachability.should_try_direct(http::is_safe(request_state_.head().method),
-                                        context_.loop().now_ms());
+    request_state_.site_state().group->probe_connectivity();
+  return reachability.should_bypass_relays(http::is_safe_method(request_state_.head().method),
+                                           context_.loop().now_ms());
 }
 
 // Sends a 102 while this edge waits for its upstream; otherwise the requesting edge would consider this edge
 // dead.
 void PeerRequestService::send_heartbeat() {
   if (outcome_.has_response() || (heartbeat_timer_ && heartbeat_timer_->armed())) return;
-  request_state_.exchange->send_informational(wire::kPeerProgressStatus, {});
+  request_state_.exchange->send_1xx_response(wire::kPeerProgressStatus, {});
   if (!heartbeat_timer_)
     heartbeat_timer_ = std::make_unique<Timer>(context_.loop(), [this] { start_heartbeats(); });
   const std::int64_t max_ms = request_state_.view->peers->table().config().first_byte_timeout_ms;
   heartbeat_timer_->arm(std::max<std::int64_t>(max_ms / kHeartbeatsPerTimeout, 1));
 }
 
-void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const PurgeCheckResult& judged,
+void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const PurgeCheckResult& purge_check,
                                                 const EdgeOnlyFieldsView& own, bool may_keep) {
   constexpr std::int64_t kMax = UINT32_MAX;
   const std::int64_t now_s = context_.now_s();
@@ -93,16 +93,16 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
   if (shows_fill_seq_ && context_.control() != nullptr)
     fill.fill_seq -= std::min(fill.fill_seq, context_.control()->status().era);
   // A soft-purged response has no lifetime left, so it is never passed on as fresh.
-  const http::StoredFreshness times = stored_times(meta, judged, now_s);
-  fill.age_s = static_cast<std::uint32_t>(std::min(times.age_at(now_s), kMax));
+  const http::StoredFreshness times = stored_freshness(meta, purge_check, now_s);
+  fill.age_s = static_cast<std::uint32_t>(std::min(times.current_age_s(now_s), kMax));
   fill.lifetime_s = times.lifetime_s;
   fill.stale_revalidate_s = meta.stale_revalidate_s;
   fill.stale_error_s = meta.stale_error_s;
   fill.may_store = may_keep;
   fill.key_hash = request_state_.hash;
   header_lines_.clear();
-  if (caller_.peer_edge() != nullptr) {
-    fill.rules = caller_.peer_edge()->rules;
+  if (caller_.peer_request_header() != nullptr) {
+    fill.rules = caller_.peer_request_header()->rules;
     header_lines_.append(own.lines);
     append_tag_hash_header(own.tags, header_lines_);
   }
@@ -112,7 +112,7 @@ void PeerRequestService::build_metadata_headers(const ObjectMeta& meta, const Pu
 // An upstream failure is final for the requesting edge too; a failure on this edge is a refusal, so that
 // another edge is tried.
 void PeerRequestService::append_refusal_header(std::string& block) {
-  if (caller_.peer_edge() == nullptr) return;
+  if (caller_.peer_request_header() == nullptr) return;
   const bool is_ours = rejection_.error().source == ErrorSource::kEdge && may_be_retried_;
   const bool is_shed = is_ours && !rejection_.reason().empty();
   // A relayed request may have no key, and must not be repeated after the origin has failed.
@@ -129,7 +129,7 @@ void PeerRequestService::append_refusal_header(std::string& block) {
     wire::PeerResponseHeader fill;
     fill.fill_seq = context_.purges().applied_seq();
     fill.key_hash = request_state_.hash;
-    fill.rules = caller_.peer_edge()->rules;
+    fill.rules = caller_.peer_request_header()->rules;
     value = wire::serialize(fill);
   }
   http::append_field(block, wire::PeerResponseHeader::kField, value);
@@ -138,9 +138,9 @@ void PeerRequestService::append_refusal_header(std::string& block) {
 // Call this before resetting RequestState and RequestSender: it reads both.
 void PeerRequestService::reset() {
   may_be_retried_ = true;
-  if (caller_.peer_edge() != nullptr) {
+  if (caller_.peer_request_header() != nullptr) {
     request_state_.view->peers->table().counts().serving.fetch_sub(1, std::memory_order_relaxed);
-    context_.counters().change(stats::kHopsRunning, -1);
+    context_.counters().adjust_gauge(stats::kHopsRunning, -1);
     if (heartbeat_timer_) heartbeat_timer_->cancel();
     peer_refusal_.reset();
   }

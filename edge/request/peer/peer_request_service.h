@@ -36,29 +36,29 @@ class PeerRequestService {
   }
   // Accepts the Meridian-Hop field from an edge, and ignores it from any other sender. Returns false if the
   // request is refused.
-  bool admit();
+  bool admit_peer_request();
   // Refuses the request with 503, so that the requesting edge tries another edge.
-  Step refuse(wire::PeerRefusalReason refusal);
+  Step refuse_peer_request(wire::PeerRefusalReason refusal);
   // Returns false if this edge is used as a relay and knows that it cannot reach the origin either.
-  bool admit_fetch() const { return !caller_.is_relayed() || may_reach_origin(); }
+  bool may_fetch_from_origin() const { return !caller_.is_relayed() || may_reach_origin(); }
   // Returns false if waiting could deadlock: the fill's upstream edge might be waiting for the requesting
   // edge. See CollapseHints.
-  bool may_wait_for(const Fill& fill) const {
-    return caller_.peer_edge() == nullptr ||
-           static_cast<std::uint8_t>(caller_.peer_edge()->role) < fill.hints().upstream_role();
+  bool can_wait_without_deadlock(const Fill& fill) const {
+    return caller_.peer_request_header() == nullptr ||
+           static_cast<std::uint8_t>(caller_.peer_request_header()->role) < fill.hints().upstream_role();
   }
 
   // For a peer request, starts sending periodic 102 heartbeats until the response begins.
   void start_heartbeats() {
-    if (caller_.peer_edge() != nullptr) send_heartbeat();
+    if (caller_.peer_request_header() != nullptr) send_heartbeat();
   }
   // Returns true if the response carries this edge's cache metadata: for another edge, or for a client that
   // verifies a purge.
-  bool needs_metadata_headers() const { return caller_.peer_edge() != nullptr || shows_fill_seq_; }
-  void build_metadata_headers(const ObjectMeta& meta, const PurgeCheckResult& judged,
+  bool needs_metadata_headers() const { return caller_.peer_request_header() != nullptr || shows_fill_seq_; }
+  void build_metadata_headers(const ObjectMeta& meta, const PurgeCheckResult& purge_check,
                               const EdgeOnlyFieldsView& own, bool may_keep);
   // Returns the header lines with the cache metadata that build_metadata_headers() has built.
-  const std::string& header_lines() const { return header_lines_; }
+  const std::string& metadata_header_lines() const { return header_lines_; }
   // Appends Meridian-Fill to an error response that this edge generates. Used instead of
   // build_metadata_headers().
   void append_refusal_header(std::string& block);

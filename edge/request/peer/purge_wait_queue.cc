@@ -18,7 +18,7 @@ PurgeWaitQueue::~PurgeWaitQueue() {
 
 // The purge writer stores the applied number and then reads `has_waiters_`; this function does the reverse.
 // So at least one side sees the other's store.
-void PurgeWaitQueue::wait(Request& request, std::uint64_t seq, std::int64_t max_ms) {
+void PurgeWaitQueue::wait_for_purge(Request& request, std::uint64_t seq, std::int64_t max_ms) {
   waiting_.push_back({&request, seq, loop_.now_ms() + max_ms});
   has_waiters_.store(true, std::memory_order_seq_cst);
   if (purges_.applied_seq() >= seq) {
@@ -34,7 +34,7 @@ void PurgeWaitQueue::remove_request(const Request& request) {
   std::erase_if(due_, is_it);
 }
 
-void PurgeWaitQueue::on_applied() {
+void PurgeWaitQueue::on_purges_applied() {
   if (!has_waiters_.exchange(false, std::memory_order_seq_cst)) return;
   loop_.post([this, token = cancellation_.token()] {
     if (!token.is_cancelled()) resume_due_requests();

@@ -24,7 +24,7 @@ class PurgeWaitQueue final : public PurgeIndex::Watcher {
 
   // Calls the request's on_purges_caught_up() when purge `seq` has been applied or `max_ms` has passed, but
   // never from inside this call.
-  void wait(Request& request, std::uint64_t seq, std::int64_t max_ms);
+  void wait_for_purge(Request& request, std::uint64_t seq, std::int64_t max_ms);
   // Removes a request that has ended.
   void remove_request(const Request& request);
 
@@ -34,7 +34,7 @@ class PurgeWaitQueue final : public PurgeIndex::Watcher {
     std::uint64_t seq;
     std::int64_t until_ms;
   };
-  void on_applied() override;
+  void on_purges_applied() override;
   void resume_due_requests();
 
   EventLoop& loop_;

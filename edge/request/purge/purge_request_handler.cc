@@ -33,7 +33,7 @@ struct PurgeOutcome {
   stats::ClientPurge result;
   std::string_view word;
 };
-PurgeOutcome outcome_of(PurgeForwarder::PurgeResult::Kind kind) {
+PurgeOutcome to_purge_outcome(PurgeForwarder::PurgeResult::Kind kind) {
   using Kind = PurgeForwarder::PurgeResult::Kind;
   switch (kind) {
     case Kind::kApplied:
@@ -54,10 +54,10 @@ PurgeOutcome outcome_of(PurgeForwarder::PurgeResult::Kind kind) {
 
 // Checks the client's address and token, each only if the site requires it. Tokens are compared as digests,
 // so that timing reveals nothing.
-bool PurgeRequestHandler::is_allowed(const std::string& token_digest) const {
+bool PurgeRequestHandler::is_client_authorized(const std::string& token_digest) const {
   const config::PurgeAccessConfig& access = *request_state_.site->config.purge;
   if (!access.networks.empty()) {
-    const SocketAddress client = caller_.client();
+    const SocketAddress client = caller_.client_socket_address();
     const bool is_in = std::any_of(access.networks.begin(), access.networks.end(),
                                    [&](const Cidr& network) { return network.contains(client); });
     if (!is_in) return false;
@@ -83,7 +83,7 @@ Result<wire::Purge> PurgeRequestHandler::parse_purge() {
 }
 
 Step PurgeRequestHandler::begin() {
-  if (!request_state_.site->config.purge || caller_.peer_edge() != nullptr) {
+  if (!request_state_.site->config.purge || caller_.peer_request_header() != nullptr) {
     return refuse(stats::ClientPurge::kForbidden, 405,
                   "the site does not accept " + std::string(request_state_.head().method_name) + " requests");
   }
@@ -91,7 +91,7 @@ Step PurgeRequestHandler::begin() {
   const std::string token = request_state_.site->config.purge->tokens.empty()
                                 ? std::string()
                                 : sha256_hex(http::bearer_token(fields.value(http::FieldId::kAuthorization)));
-  if (!is_allowed(token))
+  if (!is_client_authorized(token))
     return refuse(stats::ClientPurge::kForbidden, 403, "this client is not allowed to purge this site");
   std::string joined;
   const auto key = http::parse_idempotency_key(fields.combined_value("Idempotency-Key", joined));
@@ -100,34 +100,34 @@ Step PurgeRequestHandler::begin() {
   if (!purge) return refuse(stats::ClientPurge::kMalformed, 400, purge.error().context);
   if (context_.control() != nullptr) return forward_to_control_plane(*std::move(purge), *key, token);
   if (request_state_.edge_config().control) {
-    return send_result({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0,
-                        "restart this edge: the new setting `control` takes effect only at a start"});
+    return send_purge_result({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0,
+                              "restart this edge: the new setting `control` takes effect only at a start"});
   }
   const std::uint64_t seq = context_.local_purges().apply(*purge, context_.now_s());
-  if (seq != 0) return send_result({PurgeForwarder::PurgeResult::Kind::kApplied, seq, 0, {}});
-  return send_result(
+  if (seq != 0) return send_purge_result({PurgeForwarder::PurgeResult::Kind::kApplied, seq, 0, {}});
+  return send_purge_result(
       {PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, "this edge is being upgraded: try again"});
 }
 
 // The control plane responds once the purge is in its log and has been applied on this edge.
 Step PurgeRequestHandler::forward_to_control_plane(wire::Purge purge, const std::string& key,
                                                    const std::string& token) {
-  const std::string client = caller_.client_address();
+  const std::string client = caller_.client_ip_text();
   ForwardedPurge forwarded{
       std::move(purge),
       scoped_idempotency_key(key, token.empty() ? client : token, request_state_.site->config.name), client};
   if (!token.empty()) forwarded.client += " token " + token.substr(0, kDigestShown);
-  context_.control()->purge(
+  context_.control()->submit_purge(
       std::move(forwarded), context_.loop(),
       [this, wait = cancellation_.emplace().token()](const PurgeForwarder::PurgeResult& answer) {
-        if (!wait.is_cancelled()) runner_.resume(send_result(answer));
+        if (!wait.is_cancelled()) runner_.resume(send_purge_result(answer));
       });
   return Step::kWait;
 }
 
-Step PurgeRequestHandler::send_result(const PurgeForwarder::PurgeResult& answer) {
+Step PurgeRequestHandler::send_purge_result(const PurgeForwarder::PurgeResult& answer) {
   cancellation_.reset();
-  PurgeOutcome outcome = outcome_of(answer.kind);
+  PurgeOutcome outcome = to_purge_outcome(answer.kind);
   // 422 means that the client's Idempotency-Key was already used for a different purge.
   if (answer.status == 422) outcome.status = 422;
   context_.counters().add(stats::kClientPurges, outcome.result);

@@ -35,11 +35,11 @@ class PurgeRequestHandler {
   void reset() { cancellation_.reset(); }
 
  private:
-  bool is_allowed(const std::string& token_digest) const;
+  bool is_client_authorized(const std::string& token_digest) const;
   Result<wire::Purge> parse_purge();
   Step forward_to_control_plane(wire::Purge purge, const std::string& key, const std::string& token);
   Step refuse(stats::ClientPurge result, int status, std::string sentence);
-  Step send_result(const PurgeForwarder::PurgeResult& answer);
+  Step send_purge_result(const PurgeForwarder::PurgeResult& answer);
 
   LoopContext& context_;
   const RequestState& request_state_;

@@ -99,7 +99,7 @@ class PurgeRequestParser {
         return set_error(field.name, " is a selector that the edge does not support", kSendTags);
     }
     const std::optional<std::string> type = expression_of(kTypeExpressions);
-    const std::optional<SelectedNames> types = parse_host_expression(type.value_or(".*"));
+    const std::optional<PurgeNameSelection> types = parse_host_expression(type.value_or(".*"));
     return (types && types->all) || set_error("a purge cannot select by content type; send .* as the type");
   }
 
@@ -116,7 +116,7 @@ class PurgeRequestParser {
   }
 
   bool add_tag(std::string_view tag) {
-    if (!wire::is_purge_tag(tag))
+    if (!wire::is_valid_purge_tag(tag))
       return set_error("malformed tag: a tag is visible ASCII without spaces and commas");
     names_tags_ = true;
     purge_.targets.push_back({PurgeScope::kTag, std::string(tag), request_.site.name});
@@ -135,8 +135,8 @@ class PurgeRequestParser {
 
   bool read_tags() {
     std::string scratch;
-    http::for_each_member(fields_.combined_value("Cache-Tag", scratch),
-                          [&](std::string_view tag) { return add_tag(tag); });
+    http::for_each_list_member(fields_.combined_value("Cache-Tag", scratch),
+                               [&](std::string_view tag) { return add_tag(tag); });
     if (!problem_.empty()) return false;
     for (const std::string_view name : kTagLists) {
       if (!add_tag_list(fields_.combined_value(name, scratch))) return false;
@@ -159,7 +159,8 @@ class PurgeRequestParser {
 
   bool add_tag_expression(std::string_view name) {
     std::string scratch;
-    const std::optional<SelectedNames> tags = parse_tag_expression(fields_.combined_value(name, scratch));
+    const std::optional<PurgeNameSelection> tags =
+        parse_tag_expression(fields_.combined_value(name, scratch));
     if (!tags) return set_error(name, " selects something other than whole tags", kSendTags);
     whole_site_ = whole_site_ || tags->all;
     return std::all_of(tags->names.begin(), tags->names.end(),
@@ -182,8 +183,8 @@ class PurgeRequestParser {
            set_error("a purge selects by tags or by paths, not by both; send two purges");
   }
 
-  static bool is_everything(const std::vector<SelectedPath>& paths) {
-    return std::find(paths.begin(), paths.end(), SelectedPath{"/", true}) != paths.end();
+  static bool is_everything(const std::vector<PurgePathSelection>& paths) {
+    return std::find(paths.begin(), paths.end(), PurgePathSelection{"/", true}) != paths.end();
   }
 
   bool method_is(std::string_view method) const {
@@ -195,7 +196,7 @@ class PurgeRequestParser {
   }
 
   // Returns the paths that the request selects. An empty list means the request's own URL.
-  std::optional<std::vector<SelectedPath>> selected_paths() {
+  std::optional<std::vector<PurgePathSelection>> selected_paths() {
     std::string_view path = request_.head.path;
     if (const std::optional<std::string> expression = expression_of(kPathExpressions))
       return parse_path_expression(*expression);
@@ -203,9 +204,9 @@ class PurgeRequestParser {
     // one.
     const bool is_expression = method_is("regex") || method_is("ban-regex") || path.find('\\') != path.npos;
     if (is_ban_ || is_expression) return parse_path_expression(path);
-    if (!method_is("") || !path.ends_with('*')) return std::vector<SelectedPath>();
+    if (!method_is("") || !path.ends_with('*')) return std::vector<PurgePathSelection>();
     path.remove_suffix(path.ends_with(".*") ? 2 : 1);
-    return std::vector<SelectedPath>{{std::string(path), true}};
+    return std::vector<PurgePathSelection>{{std::string(path), true}};
   }
 
   bool read_paths() {
@@ -213,12 +214,12 @@ class PurgeRequestParser {
                                  method_is("regex") || method_is("ban-regex");
     if (!is_known_method && !expression_of(kPathExpressions))
       return set_error("X-Purge-Method must be default, exact or regex");
-    std::optional<std::vector<SelectedPath>> paths = selected_paths();
+    std::optional<std::vector<PurgePathSelection>> paths = selected_paths();
     if (!paths)
       return set_error("the expression selects something other than URLs and their beginnings", "",
                        kSendPaths);
     const std::optional<std::string> hosts = expression_of(kHostExpressions);
-    const std::optional<SelectedNames> names = parse_host_expression(hosts.value_or(".*"));
+    const std::optional<PurgeNameSelection> names = parse_host_expression(hosts.value_or(".*"));
     if (!names)
       return set_error("the expression for hosts selects something other than whole names; send host names");
     // A BAN without a host header purges all hosts, because it is often sent to the edge's own name.
@@ -229,7 +230,7 @@ class PurgeRequestParser {
     return names->all ? add_all_hosts(*paths) : add_hosts(names->names, *paths);
   }
 
-  bool add_all_hosts(const std::vector<SelectedPath>& paths) {
+  bool add_all_hosts(const std::vector<PurgePathSelection>& paths) {
     std::vector<std::string> names;
     for (const config::HostPattern& host : request_.site.hosts) {
       if (host.kind != config::HostPattern::Kind::kExact)
@@ -241,12 +242,12 @@ class PurgeRequestParser {
 
   // Also adds each host with this request's port, because clients may include the port while the purge omits
   // it.
-  bool add_hosts(const std::vector<std::string>& names, const std::vector<SelectedPath>& paths) {
+  bool add_hosts(const std::vector<std::string>& names, const std::vector<PurgePathSelection>& paths) {
     const std::size_t colon = request_.authority.rfind(':');
     const bool has_port =
         colon != std::string_view::npos && request_.authority.find(']', colon) == std::string_view::npos;
     for (const std::string& name : names) {
-      if (!request_.is_of_site(name))
+      if (!request_.is_host_of_site(name))
         return set_error(name, " does not belong to the site of the request's Host",
                          "; send the purge to that host");
       if (!add_paths(name, paths)) return false;
@@ -256,9 +257,9 @@ class PurgeRequestParser {
     return true;
   }
 
-  bool add_paths(std::string_view authority, const std::vector<SelectedPath>& paths) {
+  bool add_paths(std::string_view authority, const std::vector<PurgePathSelection>& paths) {
     if (paths.empty()) return add(PurgeScope::kUrl, authority, request_.head.path);
-    return std::all_of(paths.begin(), paths.end(), [&](const SelectedPath& path) {
+    return std::all_of(paths.begin(), paths.end(), [&](const PurgePathSelection& path) {
       return add(path.is_prefix ? PurgeScope::kPrefix : PurgeScope::kUrl, authority, path.text);
     });
   }
@@ -267,7 +268,7 @@ class PurgeRequestParser {
   // renamed the site.
   bool add(PurgeScope scope, std::string_view authority, std::string_view path) {
     for (const std::string_view scheme : {"http", "https"}) {
-      http::TargetKey key;
+      http::UrlCacheKey key;
       const http::UriError error = http::make_cache_key(scheme, authority, path, {}, key);
       if (error != http::UriError::kNone || key.text.size() > wire::kMaxPurgeUrlBytes)
         return set_error("the target is not a valid URL, or too long to be purged by URL");

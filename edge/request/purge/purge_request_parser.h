@@ -15,7 +15,7 @@ struct PurgeRequest {
   const http::RequestHead& head;
   std::string_view authority;
   const config::SiteConfig& site;
-  std::function<bool(std::string_view authority)> is_of_site;
+  std::function<bool(std::string_view authority)> is_host_of_site;
 };
 
 // Reads the purge that the sender means. Plugins of web applications speak to Varnish, nginx or Fastly, each

@@ -19,7 +19,7 @@ using coding::Coding;
 constexpr std::uint32_t kMinTtlForBestEffortS = 60;
 
 // Returns nullopt if the request has no If-Range, or one with a date.
-std::optional<coding::VariantEtag> tag_of_range(const http::FieldList& request) {
+std::optional<coding::VariantEtag> if_range_etag(const http::FieldList& request) {
   return coding::parse_variant_etag(request.value(http::FieldId::kIfRange));
 }
 
@@ -31,21 +31,22 @@ bool is_compressed_variant_etag(std::string_view etag) {
 // ETag and return a range of the uncompressed body.
 bool resumes_variant_by_if_match(const RequestState& request_state) {
   const http::FieldList& fields = request_state.head().fields;
-  if (!request_state.wants_range() || !fields.has(http::FieldId::kIfMatch)) return false;
-  bool is_form = false;
+  if (!request_state.is_range_request() || !fields.has(http::FieldId::kIfMatch)) return false;
+  bool is_variant = false;
   std::string joined;
-  http::for_each_member(fields.combined_value(http::FieldId::kIfMatch, joined), [&](std::string_view tag) {
-    is_form = is_compressed_variant_etag(tag);
-    return !is_form;
-  });
-  return is_form;
+  http::for_each_list_member(fields.combined_value(http::FieldId::kIfMatch, joined),
+                             [&](std::string_view tag) {
+                               is_variant = is_compressed_variant_etag(tag);
+                               return !is_variant;
+                             });
+  return is_variant;
 }
 
 bool needs_uncompressed_body(const RequestState& request_state) {
   const http::FieldList& fields = request_state.head().fields;
   if (http::list_contains(fields.value(http::FieldId::kCacheControl), "no-transform")) return true;
-  if (!request_state.wants_range()) return false;
-  const std::optional<coding::VariantEtag> tag = tag_of_range(fields);
+  if (!request_state.is_range_request()) return false;
+  const std::optional<coding::VariantEtag> tag = if_range_etag(fields);
   return tag ? tag->coding == Coding::kPlain : !fields.has(http::FieldId::kIfRange);
 }
 
@@ -68,17 +69,17 @@ bool is_keyed_by_credentials(const config::CachePolicyConfig& cache) {
 
 // The readers of a fill that is being stored share one streaming variant, if its length is known and fits the
 // memory budget. Returns nullptr if all encoders are in use.
-std::shared_ptr<StreamingVariant> get_streaming_variant(LoopContext& context,
-                                                        const config::EdgeConfig& config, const Fill& fill,
-                                                        Coding coding) {
-  SharedVariantMap& shared = context.shared_variants();
+std::shared_ptr<StreamingCompressor> get_streaming_variant(LoopContext& context,
+                                                           const config::EdgeConfig& config, const Fill& fill,
+                                                           Coding coding) {
+  SharedCompressorMap& shared = context.shared_variants();
   if (const auto found = shared.find({&fill, coding}); found != shared.end())
     return found->second->shared_from_this();
   EncoderPool::Encoder encoder = context.encoders().acquire(coding, config.compression.streams);
   if (!encoder) return nullptr;
-  auto variant = std::make_shared<StreamingVariant>(context.encoders(), coding, std::move(encoder));
+  auto variant = std::make_shared<StreamingCompressor>(context.encoders(), coding, std::move(encoder));
   if (fill.head().stored && fill.head().length) {
-    auto budget = std::make_unique<SlowReaderBudget>(context.fill_bytes(),
+    auto budget = std::make_unique<SlowReaderBudget>(context.buffered_fill_bytes(),
                                                      config.cache.fill_bytes / SlowReaderBudget::kShare);
     budget->set_held_bytes(*fill.head().length);
     if (!budget->is_exhausted()) variant->enable_sharing(shared, fill, std::move(budget));
@@ -95,7 +96,7 @@ void prepare_for_compression(RequestState& request_state) {
       needs_uncompressed_body(request_state))
     request_state.remove_field(http::field_name(http::FieldId::kAcceptEncoding));
   if (!request_state.site->config.deltas.empty() &&
-      !coding::may_serve_delta(request_state.head().fields, "*"))
+      !coding::is_delta_response_safe(request_state.head().fields, "*"))
     request_state.remove_field(coding::kAvailableDictionary);
 }
 
@@ -114,7 +115,7 @@ EncodingSelector::EncodingSelector(LoopContext& context, const RequestState& req
       timer_(context.loop(), [this] { runner_.resume(clear_unless_waiting(on_wait_timeout())); }) {}
 
 Step EncodingSelector::set_cached_source(const ResponseSender::Head& head, Ref<const Object> object,
-                                         ResumingSource::Kind kind) {
+                                         ResumingBodySource::Kind kind) {
   source_ = head;
   source_.length = original_body_size(*object);
   object_ = std::move(object);
@@ -126,7 +127,7 @@ Step EncodingSelector::set_cached_source(const ResponseSender::Head& head, Ref<c
 Step EncodingSelector::set_fill_source(const ResponseSender::Head& head) {
   source_ = head;
   fill_ = subscription_.fill().shared_from_this();
-  kind_ = ResumingSource::Kind::kComplete;
+  kind_ = ResumingBodySource::Kind::kComplete;
   phase_ = Phase::kStart;
   return Step::kEncode;
 }
@@ -153,27 +154,28 @@ Step EncodingSelector::begin() {
   head_.parse(source_.block);
   // Other regions and new owners of the key get the uncompressed body: they store it and create their own
   // variants.
-  const bool takes_part =
-      request_state_.site->compresses &&
-      (caller_.peer_edge() == nullptr || caller_.peer_edge()->role == wire::PeerRequestRole::kPeer);
+  const bool takes_part = request_state_.site->is_compression_enabled &&
+                          (caller_.peer_request_header() == nullptr ||
+                           caller_.peer_request_header()->role == wire::PeerRequestRole::kPeer);
   if (!takes_part) return object_ ? select_stored_variant() : send_uncompressed();
-  inspect_head();
+  inspect_headers();
 
   if (matches_if_none_match()) return response_.send_not_modified(head_.serialize(changes_), source_.age_s);
   variant_id_.coding = choose_coding();
   if (object_) return select_stored_variant();
   if (variant_id_.coding == Coding::kPlain) return send_uncompressed();
   if (!fill_->head().stored) return stream_compressed();
-  if (source_.length.value_or(0) > limits().max_body_bytes) {
+  if (source_.length.value_or(0) > compression_config().max_body_bytes) {
     record_skip_reason(stats::Limit::kCompressionMaxBody);
     return send_uncompressed();
   }
   phase_ = Phase::kBody;
-  timer_.arm(!source_.length && subscription_.is_leader() ? limits().flush_wait_ms : limits().wait_ms);
+  timer_.arm(!source_.length && subscription_.is_leader() ? compression_config().flush_wait_ms
+                                                          : compression_config().wait_ms);
   return await_body();
 }
 
-void EncodingSelector::inspect_head() {
+void EncodingSelector::inspect_headers() {
   const http::FieldList& request = request_state_.head().fields;
   const http::FieldList& fields = head_.fields();
   const int status = source_.status;
@@ -184,19 +186,19 @@ void EncodingSelector::inspect_head() {
   changes_.varies = status == 304 ? fields.has(http::FieldId::kVary)
                                   : status != 204 && status != 205 && is_large && head_.is_compressible();
   // An If-Range date does not identify the content coding of the bytes that the client already has.
-  source_.ignores_range = request.has(http::FieldId::kIfRange) && !tag_of_range(request) &&
+  source_.ignores_range = request.has(http::FieldId::kIfRange) && !if_range_etag(request) &&
                           accepted_.accepts_compression() &&
-                          source_.length.value_or(0) <= limits().max_body_bytes &&
+                          source_.length.value_or(0) <= compression_config().max_body_bytes &&
                           (changes_.varies || fields.has(http::FieldId::kContentEncoding));
   const std::string& pattern = request_state_.site->config.deltas;
-  if (pattern.empty() || !changes_.varies || status != 200 || !request_state_.has_key() ||
+  if (pattern.empty() || !changes_.varies || status != 200 || !request_state_.has_cache_key() ||
       request_state_.bypasses_cache() || (!object_ && !fill_->head().is_cacheable) ||
       head_.varies_by_credentials())
     return;
   const std::string_view path = request_state_.key.path();
   if (!http::matches_pattern(pattern, path.substr(0, path.find('?')))) return;
-  changes_.deltas = pattern;
-  changes_.target = request_state_.key.origin_target();
+  changes_.dictionary_pattern = pattern;
+  changes_.target = request_state_.key.target_for_origin();
 }
 
 // A 304 echoes the client's own ETag, whichever encoded variant it names, because that copy is as good as any
@@ -210,7 +212,7 @@ bool EncodingSelector::matches_if_none_match() {
   const std::string_view etag = head_.fields().value(http::FieldId::kEtag);
   const std::string_view tag =
       coding::find_matching_variant_etag(request.combined_value(http::FieldId::kIfNoneMatch, text_), etag,
-                                         accepted_, accepted_.best_for_storage());
+                                         accepted_, accepted_.preferred_by_size());
   if (tag.empty()) return false;
   // If neither ETag names a compressed variant, keep the response's ETag, weak or strong.
   if (is_compressed_variant_etag(tag) || is_compressed_variant_etag(etag)) {
@@ -229,30 +231,31 @@ Coding EncodingSelector::choose_coding() {
                            is_keyed_by_credentials(request_state_.cache_config());
   // Send a personal response to a peer uncompressed: the peer would serve a compressed copy even to
   // cross-site requests. It compresses the response itself.
-  if (is_personal && caller_.peer_edge() != nullptr) return Coding::kPlain;
+  if (is_personal && caller_.peer_request_header() != nullptr) return Coding::kPlain;
   if (is_personal && coding::is_cross_site_subrequest(request, caller_.authority())) {
     record_skip_reason(stats::Uncompressed::kCrossSite);
     return Coding::kPlain;
   }
-  if (request_state_.wants_range()) {
-    const std::optional<coding::VariantEtag> tag = tag_of_range(request);
+  if (request_state_.is_range_request()) {
+    const std::optional<coding::VariantEtag> tag = if_range_etag(request);
     if (tag && tag->coding != Coding::kDelta && accepted_.accepts(tag->coding)) return tag->coding;
   }
-  const bool takes_delta = !changes_.deltas.empty() && !is_personal && accepted_.accepts(Coding::kDelta) &&
-                           request.find(coding::kAvailableDictionary) != nullptr &&
-                           coding::may_serve_delta(request, allowed_origin(request_state_, head_.fields()));
-  return takes_delta ? Coding::kDelta : accepted_.best_for_storage();
+  const bool takes_delta =
+      !changes_.dictionary_pattern.empty() && !is_personal && accepted_.accepts(Coding::kDelta) &&
+      request.find(coding::kAvailableDictionary) != nullptr &&
+      coding::is_delta_response_safe(request, allowed_origin(request_state_, head_.fields()));
+  return takes_delta ? Coding::kDelta : accepted_.preferred_by_size();
 }
 
 // --- Responses from a fill
 
 // All requests that share a fill also share its encoded variants once the body is complete.
 Step EncodingSelector::await_body() {
-  const BodyState body = fill_->view().body;
-  if (body == BodyState::kStreaming && fill_->body().is_retaining() &&
-      fill_->body().size() <= limits().max_body_bytes)
+  const BodyState body = fill_->current_status().body;
+  if (body == BodyState::kStreaming && fill_->body().is_retaining_whole_body() &&
+      fill_->body().size() <= compression_config().max_body_bytes)
     return Step::kWait;
-  end_wait();
+  cancel_wait();
   Ref<const Object> object = body == BodyState::kComplete ? fill_->stored_object() : Ref<const Object>();
   if (!object || !fill_->head().trailer_block.empty()) return stream_compressed();
   subscription_.leave();
@@ -264,8 +267,8 @@ Step EncodingSelector::await_body() {
 }
 
 Step EncodingSelector::stream_compressed() {
-  const Coding coding = accepted_.best_for_streaming();
-  std::shared_ptr<StreamingVariant> variant;
+  const Coding coding = accepted_.preferred_by_speed();
+  std::shared_ptr<StreamingCompressor> variant;
   if (request_state_.head().method != http::Method::kHead) {
     if (source_.no_body) return send_uncompressed();
     variant = get_streaming_variant(context_, request_state_.edge_config(), *fill_, coding);
@@ -291,7 +294,7 @@ Step EncodingSelector::select_stored_variant() {
   if (!is_stored_compressed(object.meta())) {
     if (variant_id_.coding == Coding::kPlain || context_.variant_encoder() == nullptr)
       return send_uncompressed();
-    if (object.body_size() > limits().max_body_bytes) {
+    if (object.body_size() > compression_config().max_body_bytes) {
       record_skip_reason(stats::Limit::kCompressionMaxBody);
       return send_uncompressed();
     }
@@ -303,28 +306,28 @@ Step EncodingSelector::select_stored_variant() {
   }
   if (variant_id_.coding != Coding::kDelta) return find_or_request_variant();
   const std::optional<coding::OfferedDictionary> offered =
-      coding::offered_dictionary(request_state_.head().fields);
+      coding::parse_offered_dictionary(request_state_.head().fields);
   if (!offered) return fall_back_from_delta();
   variant_id_.dictionary = offered->digest;
   dictionary_ = std::make_unique<DictionaryLookup>(context_, request_state_);
   const auto on_found = [this] {
     if (phase_ != Phase::kDictionary) return;
-    end_wait();
+    cancel_wait();
     runner_.resume(clear_unless_waiting(find_or_request_variant()));
   };
   if (dictionary_->search(offered->target, on_found)) return find_or_request_variant();
   phase_ = Phase::kDictionary;
-  timer_.arm(limits().wait_ms);
+  timer_.arm(compression_config().wait_ms);
   return Step::kWait;
 }
 
 Step EncodingSelector::find_or_request_variant() {
   EncodingJob job{object_, variant_id_};
   if (variant_id_.coding == Coding::kDelta) {
-    job.dictionary_source = dictionary_->found();
-    const std::optional<BodyEncodingInfo> note =
+    job.dictionary_source = dictionary_->dictionary_response();
+    const std::optional<BodyEncodingInfo> info =
         job.dictionary_source ? body_encoding_info(*job.dictionary_source) : std::nullopt;
-    if (!job.dictionary_source || (note && note->digest != variant_id_.dictionary))
+    if (!job.dictionary_source || (info && info->digest != variant_id_.dictionary))
       return fall_back_from_delta();
   }
   if (Ref<const Object> variant = find_variant(variant_id_)) return send_variant(std::move(variant));
@@ -335,24 +338,24 @@ Step EncodingSelector::find_or_request_variant() {
   if (!context_.variant_encoder()->submit(std::move(job), request_state_.edge_config(), context_.loop(),
                                           on_made)) {
     record_skip_reason(stats::Limit::kCompressionQueue);
-    end_wait();
+    cancel_wait();
     return send_available_variant();
   }
   phase_ = Phase::kVariant;
-  if (variant_id_.coding != Coding::kPlain) timer_.arm(limits().wait_ms);
+  if (variant_id_.coding != Coding::kPlain) timer_.arm(compression_config().wait_ms);
   return Step::kWait;
 }
 
 Ref<const Object> EncodingSelector::find_variant(const EncodedVariantId& name) {
-  const std::optional<BodyEncodingInfo> note = body_encoding_info(*object_);
-  if (!note) return {};
-  if (note->coding == name.coding) return object_;
-  encoded_variant_key(*object_, note->digest, name, text_);
+  const std::optional<BodyEncodingInfo> info = body_encoding_info(*object_);
+  if (!info) return {};
+  if (info->coding == name.coding) return object_;
+  encoded_variant_key(*object_, info->digest, name, text_);
   return context_.store().find(hash_of_key(text_), text_);
 }
 
 Step EncodingSelector::on_variant_created(Ref<const Object> variant) {
-  end_wait();
+  cancel_wait();
   if (variant) return send_variant(std::move(variant));
   if (variant_id_.coding == Coding::kDelta) return fall_back_from_delta();
   if (variant_id_.coding != Coding::kPlain) return send_available_variant();
@@ -364,7 +367,7 @@ Step EncodingSelector::on_variant_created(Ref<const Object> variant) {
 
 Step EncodingSelector::fall_back_from_delta() {
   record_skip_reason(stats::Uncompressed::kNoDictionary);
-  variant_id_ = {accepted_.best_for_storage()};
+  variant_id_ = {accepted_.preferred_by_size()};
   return find_or_request_variant();
 }
 
@@ -383,23 +386,24 @@ Step EncodingSelector::send_available_variant() {
 
 // The coding is taken from the variant's own metadata, not from the request.
 Step EncodingSelector::send_variant(Ref<const Object> variant) {
-  const std::optional<BodyEncodingInfo> note = body_encoding_info(*variant);
-  CHECK(note.has_value());
-  changes_.coding = note->coding;
-  changes_.mark = note->stored_hash;
+  const std::optional<BodyEncodingInfo> info = body_encoding_info(*variant);
+  CHECK(info.has_value());
+  changes_.coding = info->coding;
+  changes_.content_hash = info->stored_hash;
   source_.block = head_.serialize(changes_);
   source_.length = variant->body_size();
-  const bool is_coded = note->coding != Coding::kPlain;
+  const bool is_coded = info->coding != Coding::kPlain;
   // Ignore multiple ranges, because Content-Encoding would apply to the multipart body as a whole.
   if (is_coded &&
       request_state_.head().fields.value(http::FieldId::kRange).find(',') != std::string_view::npos)
     source_.ignores_range = true;
   const std::uint64_t coded_bytes = variant->body_size();
-  const Step next = delivery_.send_object(source_, std::move(variant), ResumingSource::Kind::kEdgeMade);
-  if (is_coded && next == Step::kBody) count_hit(*note);
+  const Step next =
+      delivery_.send_cached_object(source_, std::move(variant), ResumingBodySource::Kind::kEdgeMade);
+  if (is_coded && next == Step::kBody) count_variant_hit(*info);
   if (is_coded && next == Step::kBody && outcome_.status != 206) {
     context_.counters().add_n(stats::kCompressionSaved,
-                              note->plain_bytes - std::min<std::uint64_t>(note->plain_bytes, coded_bytes));
+                              info->plain_bytes - std::min<std::uint64_t>(info->plain_bytes, coded_bytes));
   }
   return next;
 }
@@ -407,20 +411,22 @@ Step EncodingSelector::send_variant(Ref<const Object> variant) {
 Step EncodingSelector::send_uncompressed() {
   CHECK(!object_ || !is_stored_compressed(object_->meta()));
   if (changes_.varies) source_.block = head_.serialize(changes_);
-  return object_ ? delivery_.send_object(source_, std::move(object_), kind_) : delivery_.send_fill(source_);
+  return object_ ? delivery_.send_cached_object(source_, std::move(object_), kind_)
+                 : delivery_.send_from_fill(source_);
 }
 
-void EncodingSelector::count_hit(const BodyEncodingInfo& note) {
-  context_.counters().add(stats::kCompressed, static_cast<stats::Coding>(note.coding),
+void EncodingSelector::count_variant_hit(const BodyEncodingInfo& info) {
+  context_.counters().add(stats::kCompressed, static_cast<stats::Coding>(info.coding),
                           stats::FormKind::kStored);
   const ObjectMeta& meta = object_->meta();
   const bool lasts =
       meta.lifetime_s >= kMinTtlForBestEffortS || (meta.flags & http::kStoredHasValidator) != 0;
-  if (note.effort == coding::CompressionEffort::kBest || limits().hot_after == 0 || !lasts ||
-      !is_stored_compressed(meta) || !context_.hot_variants().count_hit(note.stored_hash, limits().hot_after))
+  if (info.effort == coding::CompressionEffort::kBest || compression_config().hot_after == 0 || !lasts ||
+      !is_stored_compressed(meta) ||
+      !context_.hot_variants().count_hit(info.stored_hash, compression_config().hot_after))
     return;
   EncodingJob job{object_, variant_id_, coding::CompressionEffort::kBest};
-  if (variant_id_.coding == Coding::kDelta) job.dictionary_source = dictionary_->found();
+  if (variant_id_.coding == Coding::kDelta) job.dictionary_source = dictionary_->dictionary_response();
   // If the queue is full, the job is submitted again after another `hot_after` hits.
   if (VariantEncoder* const maker = context_.variant_encoder())
     static_cast<void>(maker->submit(std::move(job), request_state_.edge_config(), context_.loop(), {}));
@@ -440,7 +446,7 @@ void EncodingSelector::record_skip_reason(stats::Limit limit) {
 
 Step EncodingSelector::on_wait_timeout() {
   const Phase phase = phase_;
-  end_wait();
+  cancel_wait();
   if (phase != Phase::kBody) {
     record_skip_reason(stats::Limit::kCompressionWait);
     return phase == Phase::kDictionary ? fall_back_from_delta() : send_available_variant();
@@ -451,14 +457,14 @@ Step EncodingSelector::on_wait_timeout() {
   return stream_compressed();
 }
 
-void EncodingSelector::end_wait() {
+void EncodingSelector::cancel_wait() {
   phase_ = Phase::kSelected;
   timer_.cancel();
   cancellation_.reset();
 }
 
 void EncodingSelector::clear() {
-  end_wait();
+  cancel_wait();
   phase_ = Phase::kIdle;
   object_.reset();
   fill_.reset();

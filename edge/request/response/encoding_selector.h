@@ -33,7 +33,7 @@ class EncodingSelector {
 
   // These functions set the response to encode and return Step::kEncode.
   Step set_cached_source(const ResponseSender::Head& head, Ref<const Object> object,
-                         ResumingSource::Kind kind);
+                         ResumingBodySource::Kind kind);
   Step set_fill_source(const ResponseSender::Head& head);
   // Implements Step::kEncode.
   Step run();
@@ -50,9 +50,11 @@ class EncodingSelector {
     kVariant,     // waiting for the encoder threads to create the variant
     kSelected,
   };
-  const config::CompressionConfig& limits() const { return request_state_.edge_config().compression; }
+  const config::CompressionConfig& compression_config() const {
+    return request_state_.edge_config().compression;
+  }
   Step begin();
-  void inspect_head();
+  void inspect_headers();
   bool matches_if_none_match();
   coding::Coding choose_coding();
   Step await_body();
@@ -65,12 +67,12 @@ class EncodingSelector {
   Step send_available_variant();
   Step send_variant(Ref<const Object> variant);
   Step send_uncompressed();
-  void count_hit(const BodyEncodingInfo& note);
+  void count_variant_hit(const BodyEncodingInfo& info);
   // Records why the client does not get the best coding that it accepts.
   void record_skip_reason(stats::Uncompressed reason);
   void record_skip_reason(stats::Limit limit);
   Step on_wait_timeout();
-  void end_wait();
+  void cancel_wait();
   void clear();
   Step clear_unless_waiting(Step next);
 
@@ -85,10 +87,10 @@ class EncodingSelector {
   Phase phase_ = Phase::kIdle;
   ResponseSender::Head source_;
   Ref<const Object> object_;  // the cached object with the body; empty while the body comes from the fill
-  ResumingSource::Kind kind_ = ResumingSource::Kind::kComplete;
+  ResumingBodySource::Kind kind_ = ResumingBodySource::Kind::kComplete;
   std::shared_ptr<Fill> fill_;  // keeps alive the response head that `source_` points into
   VariantHeaders head_;
-  VariantHeaders::Changes changes_;
+  VariantHeaders::HeaderChanges changes_;
   coding::AcceptedCodings accepted_;
   EncodedVariantId variant_id_;  // the wanted encoded variant
   std::unique_ptr<DictionaryLookup> dictionary_;

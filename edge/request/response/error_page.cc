@@ -22,7 +22,7 @@ constexpr std::string_view kText = "{status} {reason}\n{message} (side: {side}, 
 
 using Values = std::array<std::pair<std::string_view, std::string>, 5>;
 
-std::string filled(std::string_view page, const Values& values) {
+std::string substitute_placeholders(std::string_view page, const Values& values) {
   std::string out;
   while (!page.empty()) {
     const std::size_t open = page.find('{');
@@ -98,7 +98,7 @@ ErrorPage make_error_page(int status, const Error& error, const std::string& req
       page = any->second;
   }
   ErrorPage made;
-  if (site == nullptr || site->config.error_pages.enabled) made.body = filled(page, values);
+  if (site == nullptr || site->config.error_pages.enabled) made.body = substitute_placeholders(page, values);
   http::append_field(made.block, "Content-Type",
                      html ? "text/html; charset=utf-8" : "text/plain; charset=utf-8");
   http::append_field(made.block, "Cache-Control", "no-store");
@@ -107,7 +107,7 @@ ErrorPage make_error_page(int status, const Error& error, const std::string& req
   return made;
 }
 
-std::string allowed_methods(const Site* site) {
+std::string allow_header_value(const Site* site) {
   if (site == nullptr || site->config.methods.empty()) return "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
   std::string list;
   for (const std::string& method : site->config.methods) {
@@ -117,7 +117,7 @@ std::string allowed_methods(const Site* site) {
   return list;
 }
 
-stats::Side fault_side(ErrorSource source) {
+stats::Side side_for_error_source(ErrorSource source) {
   switch (source) {
     case ErrorSource::kClient:
       return stats::Side::kClient;

@@ -25,9 +25,9 @@ ErrorPage make_error_page(int status, const Error& error, const std::string& req
 std::string client_error_message(const Error& error);
 
 // Returns the value of the Allow header for a 405.
-std::string allowed_methods(const Site* site);
+std::string allow_header_value(const Site* site);
 
-stats::Side fault_side(ErrorSource source);
+stats::Side side_for_error_source(ErrorSource source);
 
 // Returns the HTTP status code that reports this error to a client.
 int http_status_for_error(const Error& error);

@@ -31,7 +31,7 @@ bool is_for_shared_caches(std::string_view name) {
 }
 
 void append_browser_directives(std::string_view value, std::string& to) {
-  http::for_each_member(value, [&](std::string_view directive) {
+  http::for_each_list_member(value, [&](std::string_view directive) {
     const std::string_view name = directive.substr(0, directive.find('='));
     if (!http::equals_ignoring_case(name, "public") && !http::equals_ignoring_case(name, "private") &&
         !http::equals_ignoring_case(name, "s-maxage"))

@@ -8,7 +8,7 @@
 
 namespace meridian::edge {
 
-std::string redirect_location(const Site& site, const http::TargetKey& request) {
+std::string redirect_location(const Site& site, const http::UrlCacheKey& request) {
   const std::string_view target = request.path();
   const std::string_view path = target.substr(0, target.find('?'));
   std::vector<std::string_view> stars;

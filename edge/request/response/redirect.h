@@ -8,6 +8,6 @@
 namespace meridian::edge {
 
 // Returns the Location value for the site's `redirect`. `request` is the request's full target.
-std::string redirect_location(const Site& site, const http::TargetKey& request);
+std::string redirect_location(const Site& site, const http::UrlCacheKey& request);
 
 }  // namespace meridian::edge

@@ -6,7 +6,7 @@ namespace meridian::edge {
 
 ResponseDelivery::ResponseDelivery(LoopContext& context, const RequestState& request_state,
                                    ResponseSender& response, FillSubscription& fill, SliceSupplier& slices,
-                                   RemainderSupplier& rest, RequestOutcome& outcome, StepRunner& runner)
+                                   RemainingBodySupplier& rest, RequestOutcome& outcome, StepRunner& runner)
     : context_(context),
       request_state_(request_state),
       response_(response),
@@ -15,25 +15,27 @@ ResponseDelivery::ResponseDelivery(LoopContext& context, const RequestState& req
       source_({context, *this, fill, slices, rest}),
       writer_(context.counters()) {}
 
-Step ResponseDelivery::send_object(const ResponseSender::Head& head, Ref<const Object>&& object,
-                                   ResumingSource::Kind kind) {
-  return start_object(response_.send_response_head(head, writer_.range_cursor()), std::move(object), kind);
+Step ResponseDelivery::send_cached_object(const ResponseSender::Head& head, Ref<const Object>&& object,
+                                          ResumingBodySource::Kind kind) {
+  return start_cached_body(response_.send_response_head(head, writer_.range_cursor()), std::move(object),
+                           kind);
 }
 
 Step ResponseDelivery::send_cached_range(const ResponseSender::Head& head, const CachedRangeMatch& match,
                                          Ref<const Object> part) {
-  return start_object(response_.send_cached_range_head(match, head.age_s, writer_.range_cursor()),
-                      std::move(part), ResumingSource::Kind::kComplete);
+  return start_cached_body(response_.send_cached_range_head(match, head.age_s, writer_.range_cursor()),
+                           std::move(part), ResumingBodySource::Kind::kComplete);
 }
 
-Step ResponseDelivery::start_object(Step next, Ref<const Object>&& object, ResumingSource::Kind kind) {
+Step ResponseDelivery::start_cached_body(Step next, Ref<const Object>&& object,
+                                         ResumingBodySource::Kind kind) {
   if (next != Step::kBody) return next;
   writer_.start(*request_state_.exchange, source_, object->body_size());
   source_.open(std::move(object), kind);
   return next;
 }
 
-Step ResponseDelivery::send_fill(const ResponseSender::Head& head) {
+Step ResponseDelivery::send_from_fill(const ResponseSender::Head& head) {
   const Step next = response_.send_response_head(head, writer_.range_cursor());
   if (next != Step::kBody) return next;
   source_.open_fill();
@@ -42,12 +44,12 @@ Step ResponseDelivery::send_fill(const ResponseSender::Head& head) {
 }
 
 Step ResponseDelivery::send_encoded_fill(const ResponseSender::Head& head,
-                                         std::shared_ptr<StreamingVariant> variant) {
+                                         std::shared_ptr<StreamingCompressor> variant) {
   const Step next = response_.send_response_head(head, writer_.range_cursor());
   if (next != Step::kBody) return next;
   source_.open_fill();
   BodyListener& listener = *this;
-  encoder_ = std::make_unique<EncodingSource>(context_, listener, source_, std::move(variant));
+  encoder_ = std::make_unique<CompressingBodySource>(context_, listener, source_, std::move(variant));
   writer_.start(*request_state_.exchange, *encoder_, std::nullopt);
   return next;
 }
@@ -75,7 +77,7 @@ void ResponseDelivery::on_drained() {
 }
 
 void ResponseDelivery::on_stalled(std::int64_t duration_ms) {
-  if (!writer_.on_stalled(duration_ms)) on_aborted();
+  if (!writer_.on_client_stalled(duration_ms)) on_aborted();
 }
 
 void ResponseDelivery::on_aborted() {

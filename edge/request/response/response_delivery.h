@@ -18,16 +18,17 @@ namespace meridian::edge {
 class ResponseDelivery final : private BodyListener {
  public:
   ResponseDelivery(LoopContext& context, const RequestState& request_state, ResponseSender& response,
-                   FillSubscription& fill, SliceSupplier& slices, RemainderSupplier& rest,
+                   FillSubscription& fill, SliceSupplier& slices, RemainingBodySupplier& rest,
                    RequestOutcome& outcome, StepRunner& runner);
 
   // These functions send the response head and return kBody, or kFinish if no body follows.
-  Step send_object(const ResponseSender::Head& head, Ref<const Object>&& object, ResumingSource::Kind kind);
+  Step send_cached_object(const ResponseSender::Head& head, Ref<const Object>&& object,
+                          ResumingBodySource::Kind kind);
   Step send_cached_range(const ResponseSender::Head& head, const CachedRangeMatch& match,
                          Ref<const Object> part);
   // Like send_object(), but the body comes from the subscribed fill.
-  Step send_fill(const ResponseSender::Head& head);
-  Step send_encoded_fill(const ResponseSender::Head& head, std::shared_ptr<StreamingVariant> variant);
+  Step send_from_fill(const ResponseSender::Head& head);
+  Step send_encoded_fill(const ResponseSender::Head& head, std::shared_ptr<StreamingCompressor> variant);
 
   // Implements Step::kBody.
   Step write_body();
@@ -41,7 +42,7 @@ class ResponseDelivery final : private BodyListener {
 
  private:
   void on_body_ready() override { runner_.resume(Step::kBody); }
-  Step start_object(Step next, Ref<const Object>&& object, ResumingSource::Kind kind);
+  Step start_cached_body(Step next, Ref<const Object>&& object, ResumingBodySource::Kind kind);
   void on_aborted();
 
   LoopContext& context_;
@@ -49,8 +50,8 @@ class ResponseDelivery final : private BodyListener {
   ResponseSender& response_;
   RequestOutcome& outcome_;
   StepRunner& runner_;
-  ResumingSource source_;
-  std::unique_ptr<EncodingSource> encoder_;  // compresses `source_` while it streams; may be nullptr
+  ResumingBodySource source_;
+  std::unique_ptr<CompressingBodySource> encoder_;  // compresses `source_` while it streams; may be nullptr
   BodyWriter writer_;
   std::string trailers_;
   bool is_finished_ = false;

@@ -23,8 +23,8 @@ namespace meridian::edge {
 namespace {
 
 // Request headers that can turn the response into a 304, 206 or 416.
-constexpr http::FieldSet kSelective = {http::FieldId::kIfNoneMatch, http::FieldId::kIfModifiedSince,
-                                       http::FieldId::kRange};
+constexpr http::FieldIdSet kConditionalOrRangeFields = {
+    http::FieldId::kIfNoneMatch, http::FieldId::kIfModifiedSince, http::FieldId::kRange};
 
 // Returns true for a cached header that does not apply to this kind of range response.
 bool is_replaced(http::FieldId id, http::RangeSelection::Kind kind) {
@@ -61,17 +61,18 @@ void append_status_field(const http::CacheStatus& status, std::string_view cache
 
 }  // namespace
 
-ResponseSender::Head ResponseSender::head_from_object(const Object& object, const PurgeCheckResult& judged) {
+ResponseSender::Head ResponseSender::head_from_cached_object(const Object& object,
+                                                             const PurgeCheckResult& purge_check) {
   const ObjectMeta& meta = object.meta();
   Head head;
   head.status = meta.status;
   head.block = restore_full_head(object, context_.name(), head_text_);
   head.response_time_s = meta.response_time_s;
-  head.age_s = stored_times(meta).age_at(context_.now_s());
+  head.age_s = stored_freshness(meta).current_age_s(context_.now_s());
   head.length = object.body_size();
   head.no_body = meta.status == 204 || meta.status == 304;
   if (peer_service_.needs_metadata_headers())
-    peer_service_.build_metadata_headers(meta, judged, parse_edge_only_fields(object), true);
+    peer_service_.build_metadata_headers(meta, purge_check, parse_edge_only_fields(object), true);
   return head;
 }
 
@@ -79,26 +80,27 @@ Step ResponseSender::send_response_head(const Head& head, BodyRangeCursor& plan)
   if (request_state_.may_redirect_to_region && head.status == 200 &&
       head.length.value_or(0) >= request_state_.site->config.region_redirect.min_body_bytes)
     return send_region_redirect();
-  if (request_state_.head().fields.present_ids().intersects(kSelective)) {
-    if (const std::optional<Step> next = try_conditional_or_range(head, plan)) return *next;
+  if (request_state_.head().fields.present_ids().intersects(kConditionalOrRangeFields)) {
+    if (const std::optional<Step> next = try_send_conditional_or_range(head, plan)) return *next;
   }
   const bool has_length = head.status != 204 && head.status != 304;
-  send(head.status, head.block, has_length ? head.length : std::nullopt, head.age_s, head.phrase);
+  send_head_with_edge_headers(head.status, head.block, has_length ? head.length : std::nullopt, head.age_s,
+                              head.phrase);
   return request_state_.head().method == http::Method::kHead || head.no_body ? Step::kFinish : Step::kBody;
 }
 
 // Sends a 304, 206 or 416. Returns nullopt if the whole body must be sent.
-std::optional<Step> ResponseSender::try_conditional_or_range(const Head& head, BodyRangeCursor& plan) {
+std::optional<Step> ResponseSender::try_send_conditional_or_range(const Head& head, BodyRangeCursor& plan) {
   if (head.status != 200) return std::nullopt;
   const std::int64_t now_s = context_.now_s();
   http::FieldList fields;
   http::parse_header_block(head.block, fields);
-  const http::Validators validators = http::validators_of(head.status, fields);
+  const http::Validators validators = http::response_validators(head.status, fields);
   const http::PreconditionResult precondition = http::evaluate_preconditions(
-      request_state_.head(), validators, http::EvaluationRole::kCache, now_s, head.response_time_s);
+      request_state_.head(), validators, http::PreconditionRole::kCache, now_s, head.response_time_s);
   if (precondition == http::PreconditionResult::kNotModified) return send_not_modified(fields, head.age_s);
-  if (!head.length || head.ignores_range || !request_state_.wants_range()) return std::nullopt;
-  if (!http::if_range_matches(request_state_.head().fields, validators, now_s)) return std::nullopt;
+  if (!head.length || head.ignores_range || !request_state_.is_range_request()) return std::nullopt;
+  if (!http::is_if_range_satisfied(request_state_.head().fields, validators, now_s)) return std::nullopt;
   return send_range_head(head, fields, plan);
 }
 
@@ -114,7 +116,7 @@ Step ResponseSender::send_not_modified(const http::FieldList& fields, std::int64
   for (const http::Field& field : fields) {
     if (http::is_kept_in_304(field.id, has_etag)) http::append_field(block, field.name, field.value);
   }
-  send(304, block, std::nullopt, age_s);
+  send_head_with_edge_headers(304, block, std::nullopt, age_s);
   return Step::kFinish;
 }
 
@@ -134,13 +136,13 @@ std::optional<Step> ResponseSender::send_range_head(const Head& head, const http
   }
   if (answer.kind == Kind::kUnsatisfiable) {
     http::append_field(block, "Content-Range", http::format_unsatisfied_range(length, buffer));
-    send(416, block, 0, head.age_s);
+    send_head_with_edge_headers(416, block, 0, head.age_s);
     return Step::kFinish;
   }
   if (answer.kind == Kind::kSingle) {
     http::append_field(block, "Content-Range", http::format_content_range(answer.single, length, buffer));
     plan.select_range(answer.single.first, answer.single.last + 1);
-    send(206, block, answer.single.size(), head.age_s);
+    send_head_with_edge_headers(206, block, answer.single.size(), head.age_s);
     return Step::kBody;
   }
   const std::string boundary = "meridian-" + std::to_string(context_.random());
@@ -152,7 +154,7 @@ std::optional<Step> ResponseSender::send_range_head(const Head& head, const http
   }
   plan.select_parts(std::move(selected), parts.closing_boundary());
   http::append_field(block, "Content-Type", parts.media_type());
-  send(206, block, parts.total_bytes(), head.age_s);
+  send_head_with_edge_headers(206, block, parts.total_bytes(), head.age_s);
   return Step::kBody;
 }
 
@@ -166,28 +168,29 @@ Step ResponseSender::send_cached_range_head(const CachedRangeMatch& part, std::i
   }
   http::append_field(block, "Content-Range", http::format_content_range(part.wanted, part.length, buffer));
   plan.select_range(part.wanted.first - part.held.first, part.wanted.last + 1 - part.held.first);
-  send(206, block, part.wanted.size(), age_s);
+  send_head_with_edge_headers(206, block, part.wanted.size(), age_s);
   return Step::kBody;
 }
 
-void ResponseSender::send(int status, std::string_view block, std::optional<std::uint64_t> length,
-                          std::int64_t age_s, std::string_view phrase) {
-  start_head(status);
+void ResponseSender::send_head_with_edge_headers(int status, std::string_view block,
+                                                 std::optional<std::uint64_t> length, std::int64_t age_s,
+                                                 std::string_view phrase) {
+  begin_response_head(status);
   std::array<char, 32> age;
   if (age_s > 0 || outcome_.cache.result() == stats::CacheResult::kHit)
-    lines_.append(http::write_age(age_s, age));
+    lines_.append(http::write_age_header(age_s, age));
   append_cache_status();
-  if (!peer_service_.header_lines().empty()) lines_.append(peer_service_.header_lines());
+  if (!peer_service_.metadata_header_lines().empty()) lines_.append(peer_service_.metadata_header_lines());
   const config::ForwardingConfig& forwarding = request_state_.site->config.forwarding;
   if (forwarding.request_id_response && !forwarding.request_id_header.empty())
     http::append_field(lines_, forwarding.request_id_header, caller_.ensure_request_id());
-  if (edits_headers()) {
+  if (should_edit_headers()) {
     const config::HeaderValues::Value& edits = header_edits();
     edited_.clear();
     append_unedited_headers(block, edits, status, edited_);
     append_unedited_headers(lines_, edits, status, edited_);
     append_configured_headers(edits, status, edited_);
-    if (request_state_.site->compresses) keep_encoding_vary(block, edits, edited_);
+    if (request_state_.site->is_compression_enabled) keep_encoding_vary(block, edits, edited_);
     block = edited_;
     lines_.clear();
   }
@@ -197,7 +200,7 @@ void ResponseSender::send(int status, std::string_view block, std::optional<std:
   }
   // The edge's lines come last, because Cache-Status lists the caches in order (RFC 9211 section 2).
   const std::string_view blocks[] = {block, lines_};
-  http::ResponseStart start;
+  http::OutgoingResponseHead start;
   start.status = status;
   start.reason = phrase;
   start.blocks = blocks;
@@ -208,9 +211,9 @@ void ResponseSender::send(int status, std::string_view block, std::optional<std:
 }
 
 // Header edits apply only to clients; other edges get responses as they are stored.
-bool ResponseSender::edits_headers() const {
+bool ResponseSender::should_edit_headers() const {
   return request_state_.site != nullptr && request_state_.site->edits_responses &&
-         caller_.peer_edge() == nullptr;
+         caller_.peer_request_header() == nullptr;
 }
 
 // Browsers must not get Strict-Transport-Security over plain HTTP (RFC 6797 section 7.2).
@@ -225,13 +228,13 @@ void ResponseSender::append_cache_status() {
   if (mode == config::CacheStatusMode::kOff) return;
   http::CacheStatus status = outcome_.cache.cache_status();
   if (mode == config::CacheStatusMode::kKey) status.key = request_state_.key.text;
-  append_status_field(status, context_.cache_name(), lines_);
+  append_status_field(status, context_.cache_status_name(), lines_);
 }
 
 Step ResponseSender::send_error() {
   const int status = rejection_.status();
   const Error& error = rejection_.error();
-  const stats::Side fault = fault_side(error.source);
+  const stats::Side fault = side_for_error_source(error.source);
   context_.counters().add(stats::kErrorAnswers, fault);
   outcome_.fault = fault;
   outcome_.error = error.context;
@@ -239,11 +242,11 @@ Step ResponseSender::send_error() {
   if (http::is_grpc_call(request_state_.head())) return send_grpc_error();
   const ErrorPage page = make_error_page(status, error, caller_.ensure_request_id(),
                                          request_state_.head().fields, request_state_.site);
-  start_head(status);
+  begin_response_head(status);
   http::append_field(lines_, "Date", context_.http_date());
   lines_.append(page.block);
   peer_service_.append_refusal_header(lines_);
-  if (status == 405) http::append_field(lines_, "Allow", allowed_methods(request_state_.site));
+  if (status == 405) http::append_field(lines_, "Allow", allow_header_value(request_state_.site));
   lines_.append(rejection_.header_lines());
   if (request_state_.site != nullptr) append_cache_status();
   send_generated_head(page.body.size());
@@ -257,13 +260,13 @@ Step ResponseSender::send_error() {
 Step ResponseSender::send_grpc_error() {
   const std::string status =
       fail_grpc_call(rejection_.status(), rejection_.error(), outcome_, context_.counters());
-  start_head(rejection_.status());
+  begin_response_head(rejection_.status());
   lines_.append(rejection_.header_lines());
   http::append_field(lines_, "Content-Type", http::kGrpcType);
   http::append_field(lines_, "X-Request-ID", caller_.ensure_request_id());
-  if (edits_headers()) edit_generated_headers(header_edits());
+  if (should_edit_headers()) edit_generated_headers(header_edits());
   const std::string_view blocks[] = {status, lines_};
-  http::ResponseStart start;
+  http::OutgoingResponseHead start;
   start.blocks = blocks;
   request_state_.exchange->send_head(start);
   return Step::kFinish;
@@ -271,12 +274,13 @@ Step ResponseSender::send_grpc_error() {
 
 Step ResponseSender::send_redirect() {
   // The path is normalized like a key, so that a browser cannot read "/\\host" as another host.
-  http::TargetKey key;
+  http::UrlCacheKey key;
   const http::UriError error =
       http::make_cache_key(caller_.scheme(), caller_.authority(), request_state_.head().path, {}, key);
   if (error != http::UriError::kNone) {
-    return rejection_.reject(400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
-                                   "the request target is invalid: " + std::string(http::token_of(error))});
+    return rejection_.reject(
+        400, {ErrorCode::kInvalid, ErrorSource::kClient, false,
+              "the request target is invalid: " + std::string(http::bad_message_name(error))});
   }
   const config::RedirectStatus status = request_state_.site->config.redirect->status;
   return send_redirect(std::stoi(show(config::Choice<config::RedirectStatus>{}, status)),
@@ -289,7 +293,7 @@ Step ResponseSender::send_redirect(int status, std::string_view location) {
                              {ErrorCode::kNotFound, ErrorSource::kClient, false,
                               "the site redirects this request, and a gRPC call cannot follow redirects"});
   }
-  start_head(status);
+  begin_response_head(status);
   http::append_field(lines_, "Date", context_.http_date());
   http::append_field(lines_, "Location", location);
   send_generated_head(0);
@@ -299,7 +303,7 @@ Step ResponseSender::send_redirect(int status, std::string_view location) {
 Step ResponseSender::send_region_redirect() {
   context_.counters().add(stats::kRegionRedirects, stats::RegionRedirect::kSent);
   outcome_.cache.record_redirect("other-region");
-  start_head(307);
+  begin_response_head(307);
   http::append_field(lines_, "Date", context_.http_date());
   http::append_field(lines_, "Location", request_state_.region_url);
   // The redirect must not be cached: it depends on the client and on the current steering map.
@@ -307,13 +311,13 @@ Step ResponseSender::send_region_redirect() {
   if (request_state_.cache_config().cache_status != config::CacheStatusMode::kOff) {
     http::CacheStatus status;
     status.detail = outcome_.cache.detail();
-    append_status_field(status, context_.cache_name(), lines_);
+    append_status_field(status, context_.cache_status_name(), lines_);
   }
-  if (edits_headers()) {
+  if (should_edit_headers()) {
     config::HeaderValues::Value edits = header_edits();
     std::erase_if(edits, [](const config::HeaderValue& edit) {
-      constexpr http::FieldSet kOfCaches = {http::FieldId::kCacheControl, http::FieldId::kCdnCacheControl,
-                                            http::FieldId::kExpires, http::FieldId::kSurrogateControl};
+      constexpr http::FieldIdSet kOfCaches = {http::FieldId::kCacheControl, http::FieldId::kCdnCacheControl,
+                                              http::FieldId::kExpires, http::FieldId::kSurrogateControl};
       const http::FieldId id = http::field_id(edit.name);
       return id != http::FieldId::kOther && kOfCaches.has(id);
     });
@@ -323,16 +327,16 @@ Step ResponseSender::send_region_redirect() {
   return Step::kFinish;
 }
 
-Step ResponseSender::send_options() {
-  start_head(204);
+Step ResponseSender::send_options_response() {
+  begin_response_head(204);
   http::append_field(lines_, "Date", context_.http_date());
-  http::append_field(lines_, "Allow", allowed_methods(request_state_.site));
+  http::append_field(lines_, "Allow", allow_header_value(request_state_.site));
   send_generated_head(std::nullopt);
   return Step::kFinish;
 }
 
 Step ResponseSender::send_text(int status, std::string_view type, std::string_view body) {
-  start_head(status);
+  begin_response_head(status);
   http::append_field(lines_, "Date", context_.http_date());
   http::append_field(lines_, "Content-Type", type);
   http::append_field(lines_, "Cache-Control", "no-store");
@@ -342,7 +346,7 @@ Step ResponseSender::send_text(int status, std::string_view type, std::string_vi
 }
 
 std::string ResponseSender::edit_upgrade_headers(std::string block) const {
-  if (!edits_headers()) return block;
+  if (!should_edit_headers()) return block;
   std::string edited;
   append_unedited_headers(block, header_edits(), 101, edited);
   append_configured_headers(header_edits(), 101, edited);
@@ -351,7 +355,7 @@ std::string ResponseSender::edit_upgrade_headers(std::string block) const {
 
 // Records the status and the time to first byte, and resets the added headers. Called for every response
 // head.
-void ResponseSender::start_head(int status) {
+void ResponseSender::begin_response_head(int status) {
   CHECK(!outcome_.has_response());
   outcome_.status = status;
   outcome_.first_byte_ms = context_.loop().now_ms() - request_state_.exchange->started_ms();
@@ -360,7 +364,7 @@ void ResponseSender::start_head(int status) {
 }
 
 void ResponseSender::send_generated_head(std::optional<std::uint64_t> length) {
-  if (edits_headers()) edit_generated_headers(header_edits());
+  if (should_edit_headers()) edit_generated_headers(header_edits());
   write_generated_head(length);
 }
 
@@ -373,7 +377,7 @@ void ResponseSender::edit_generated_headers(const config::HeaderValues::Value& e
 
 void ResponseSender::write_generated_head(std::optional<std::uint64_t> length) {
   const std::string_view blocks[] = {lines_};
-  http::ResponseStart start;
+  http::OutgoingResponseHead start;
   start.status = outcome_.status;
   start.blocks = blocks;
   start.has_length = length.has_value();
@@ -381,18 +385,18 @@ void ResponseSender::write_generated_head(std::optional<std::uint64_t> length) {
   request_state_.exchange->send_head(start);
 }
 
-std::vector<ByteSpan> requested_spans(const RequestState& request_state, const Object& object,
-                                      const http::FieldList& fields, std::int64_t now_s) {
+std::vector<ByteSpan> requested_byte_ranges(const RequestState& request_state, const Object& object,
+                                            const http::FieldList& fields, std::int64_t now_s) {
   const http::RequestHead& head = request_state.head();
   const std::uint64_t length = object.body_size();
   if (head.method == http::Method::kHead || length == 0) return {};
-  const http::Validators validators = http::validators_of(200, fields);
-  if (http::evaluate_preconditions(head, validators, http::EvaluationRole::kCache, now_s,
+  const http::Validators validators = http::response_validators(200, fields);
+  if (http::evaluate_preconditions(head, validators, http::PreconditionRole::kCache, now_s,
                                    object.meta().response_time_s) == http::PreconditionResult::kNotModified) {
     return {};
   }
   std::vector<ByteSpan> whole = {{0, length}};
-  if (!head.fields.has(http::FieldId::kRange) || !http::if_range_matches(head.fields, validators, now_s))
+  if (!head.fields.has(http::FieldId::kRange) || !http::is_if_range_satisfied(head.fields, validators, now_s))
     return whole;
   std::string joined;
   const http::RangeSelection answer = http::select_ranges(

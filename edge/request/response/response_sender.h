@@ -50,7 +50,7 @@ class ResponseSender {
   };
   // Builds the response head of a cached object. The result is valid until the next call, and only while the
   // object lives.
-  Head head_from_object(const Object& object, const PurgeCheckResult& judged);
+  Head head_from_cached_object(const Object& object, const PurgeCheckResult& purge_check);
   // These functions send the response head and select the requested byte ranges in `plan`.
   Step send_response_head(const Head& head, BodyRangeCursor& plan);
   Step send_cached_range_head(const CachedRangeMatch& part, std::int64_t age_s, BodyRangeCursor& plan);
@@ -64,24 +64,24 @@ class ResponseSender {
   // Redirects the client to its own region.
   Step send_region_redirect();
   // Answers an OPTIONS that must go no further than this edge (RFC 9110 section 7.6.2).
-  Step send_options();
+  Step send_options_response();
   Step send_text(int status, std::string_view type, std::string_view body);
   // Returns the header lines of a 101 with the site's `response_headers` and HSTS applied.
   std::string edit_upgrade_headers(std::string block) const;
 
  private:
-  std::optional<Step> try_conditional_or_range(const Head& head, BodyRangeCursor& plan);
+  std::optional<Step> try_send_conditional_or_range(const Head& head, BodyRangeCursor& plan);
   std::optional<Step> send_range_head(const Head& head, const http::FieldList& fields, BodyRangeCursor& plan);
   Step send_not_modified(const http::FieldList& fields, std::int64_t age_s);
-  void send(int status, std::string_view block, std::optional<std::uint64_t> length, std::int64_t age_s,
-            std::string_view phrase = {});
+  void send_head_with_edge_headers(int status, std::string_view block, std::optional<std::uint64_t> length,
+                                   std::int64_t age_s, std::string_view phrase = {});
   Step send_grpc_error();
-  void start_head(int status);
+  void begin_response_head(int status);
   void send_generated_head(std::optional<std::uint64_t> length);
   void edit_generated_headers(const config::HeaderValues::Value& edits);
   void write_generated_head(std::optional<std::uint64_t> length);
   void append_cache_status();
-  bool edits_headers() const;
+  bool should_edit_headers() const;
   const config::HeaderValues::Value& header_edits() const;
 
   LoopContext& context_;
@@ -99,7 +99,7 @@ class ResponseSender {
 
 // Returns the byte ranges of a cached body with these headers that ResponseSender::send_response_head() will
 // select.
-std::vector<ByteSpan> requested_spans(const RequestState& request_state, const Object& object,
-                                      const http::FieldList& fields, std::int64_t now_s);
+std::vector<ByteSpan> requested_byte_ranges(const RequestState& request_state, const Object& object,
+                                            const http::FieldList& fields, std::int64_t now_s);
 
 }  // namespace meridian::edge

@@ -11,7 +11,7 @@ OpenTunnels::OpenTunnels(EventLoop& loop, stats::ThreadCounters& counters,
 
 void OpenTunnels::add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> client, SharedBytes from_client,
                       std::unique_ptr<Stream> origin, SharedBytes to_client) {
-  counters_.change(stats::kTunnels, +1);
+  counters_.adjust_gauge(stats::kTunnels, +1);
   // An HTTP/2 stream has no socket of its own, and its connection is already counted.
   const std::uint64_t sockets = client->fd() >= 0 ? 1 : 0;
   connections_.fetch_add(sockets, std::memory_order_relaxed);
@@ -20,7 +20,7 @@ void OpenTunnels::add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> clie
   auto tunnel = std::make_unique<Tunnel>(
       loop_, options, std::move(client), std::move(from_client), std::move(origin), std::move(to_client),
       [this, sockets](Tunnel& ended, std::uint64_t up, std::uint64_t down) {
-        counters_.change(stats::kTunnels, -1);
+        counters_.adjust_gauge(stats::kTunnels, -1);
         connections_.fetch_sub(sockets, std::memory_order_relaxed);
         counters_.add_n(stats::kBytesIn, up);
         counters_.add_n(stats::kBytesOut, down);

@@ -18,8 +18,8 @@ constexpr std::int64_t kTunnelDrainTimeoutMs = 60'000;
 class Tunnel::Side final : public StreamHandler {
  public:
   explicit Side(Tunnel& tunnel) : tunnel_(tunnel) {}
-  void on_readable() override { tunnel_.pump(); }
-  void on_writable() override { tunnel_.pump(); }
+  void on_readable() override { tunnel_.forward_both_directions(); }
+  void on_writable() override { tunnel_.forward_both_directions(); }
 
  private:
   Tunnel& tunnel_;
@@ -34,13 +34,13 @@ Tunnel::Tunnel(EventLoop& loop, const Options& options, std::unique_ptr<Stream> 
       client_(std::move(client)),
       origin_(std::move(origin)),
       idle_(loop, [this] { abort(); }),
-      drain_poll_(loop, [this] { pump(); }),
+      drain_poll_(loop, [this] { forward_both_directions(); }),
       ended_(std::move(ended)) {
   up_ = {.from = client_.get(), .to = origin_.get(), .waiting = std::move(from_client)};
   down_ = {.from = origin_.get(), .to = client_.get(), .waiting = std::move(from_origin)};
   client_->set_handler(client_side_.get());
   origin_->set_handler(origin_side_.get());
-  pump();
+  forward_both_directions();
 }
 
 Tunnel::~Tunnel() { cancellation_.cancel(); }
@@ -52,15 +52,15 @@ void Tunnel::abort() {
   end();
 }
 
-void Tunnel::pump() {
+void Tunnel::forward_both_directions() {
   if (has_ended_) return;
   forward_data(up_);
   forward_data(down_);
   const bool client_failed = up_.read_failed || down_.write_failed;
   const bool origin_failed = down_.read_failed || up_.write_failed;
   if (client_failed && origin_failed) return abort();
-  if (client_failed) return drain(up_, down_);
-  if (origin_failed) return drain(down_, up_);
+  if (client_failed) return drain_after_failure(up_, down_);
+  if (origin_failed) return drain_after_failure(down_, up_);
   if (up_.shut && down_.shut) return end();
   update_poll_events(*client_, down_, up_);
   update_poll_events(*origin_, up_, down_);
@@ -75,16 +75,17 @@ void Tunnel::forward_data(Direction& direction) {
     return moved != WriteResult::kPart;
   };
   const SharedBytes held = std::exchange(direction.waiting, SharedBytes());
-  bool has_room = forward(held.view());
-  for (int i = 0; i < kTunnelReadsPerIteration && has_room && !direction.eof && !direction.read_failed; ++i) {
-    char* const buffer = loop_.scratch();
+  bool has_capacity = forward(held.view());
+  for (int i = 0; i < kTunnelReadsPerIteration && has_capacity && !direction.eof && !direction.read_failed;
+       ++i) {
+    char* const buffer = loop_.scratch_buffer();
     const IoResult in = direction.from->read(buffer, EventLoop::kScratchBytes);
     if (in.kind == IoResult::Kind::kWouldBlock) return;
     direction.read_failed = in.kind == IoResult::Kind::kError;
     direction.eof = in.kind == IoResult::Kind::kEof;
-    if (in.kind == IoResult::Kind::kOk) has_room = forward({buffer, in.bytes});
+    if (in.kind == IoResult::Kind::kOk) has_capacity = forward({buffer, in.bytes});
   }
-  if (has_room && direction.eof && !direction.shut && !direction.write_failed) {
+  if (has_capacity && direction.eof && !direction.shut && !direction.write_failed) {
     direction.to->shutdown_write();
     direction.shut = true;
   }
@@ -92,7 +93,7 @@ void Tunnel::forward_data(Direction& direction) {
 
 // Delivers the remaining data of `last`, whose source has failed, and then ends the tunnel. Waits until the
 // bytes are acknowledged, because a reset would discard those that the kernel has not sent yet.
-void Tunnel::drain(Direction& last, Direction& dead) {
+void Tunnel::drain_after_failure(Direction& last, Direction& dead) {
   dead.write_failed = true;
   dead.waiting = SharedBytes();
   const bool has_read_all = last.eof || last.read_failed;

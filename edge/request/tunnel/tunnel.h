@@ -45,10 +45,10 @@ class Tunnel {
     std::uint64_t bytes = 0;
   };
   class Side;
-  void pump();
+  void forward_both_directions();
   enum class WriteResult : std::uint8_t { kAll, kPart, kFailed };
   void forward_data(Direction& direction);
-  void drain(Direction& last, Direction& dead);
+  void drain_after_failure(Direction& last, Direction& dead);
   WriteResult send(Direction& direction, std::string_view bytes);
   void update_poll_events(Stream& stream, const Direction& out, const Direction& in);
   void end();

@@ -10,23 +10,23 @@ HotObjectTracker::HotObjectTracker(std::uint64_t max_object_bytes, unsigned afte
       cells_(std::make_unique<std::array<Cell, kSlots>>()) {}
 
 bool HotObjectTracker::on_store(std::uint64_t hash, std::uint64_t content_bytes) {
-  Cell& cell = cell_of(hash);
+  Cell& cell = cell_for_hash(hash);
   const Slot place = unpack(cell.load(std::memory_order_relaxed));
   // Restart the hit count of the newly stored object, but leave another object's count in this slot alone.
-  if (place.fingerprint == fingerprint_of(hash)) cell.store(pack({}), std::memory_order_relaxed);
+  if (place.fingerprint == make_fingerprint(hash)) cell.store(pack({}), std::memory_order_relaxed);
   return after_hits_ == 0 && content_bytes <= max_object_bytes_;
 }
 
 bool HotObjectTracker::on_hit(std::uint64_t hash, std::uint64_t content_bytes) {
   if (after_hits_ == 0 || content_bytes > max_object_bytes_) return false;
-  Cell& cell = cell_of(hash);
+  Cell& cell = cell_for_hash(hash);
   Slot place = unpack(cell.load(std::memory_order_relaxed));
-  if (place.fingerprint != fingerprint_of(hash) && place.hit_count > 0) {
+  if (place.fingerprint != make_fingerprint(hash) && place.hit_count > 0) {
     --place.hit_count;
     cell.store(pack(place), std::memory_order_relaxed);
     return false;
   }
-  if (place.fingerprint != fingerprint_of(hash)) place = {.fingerprint = fingerprint_of(hash)};
+  if (place.fingerprint != make_fingerprint(hash)) place = {.fingerprint = make_fingerprint(hash)};
   // Common case for a hot object: skip the store, so that other cores' cache lines stay valid.
   if (place.is_written && place.hit_count == kMaxHitCount) return false;
   if (place.hit_count < kMaxHitCount) ++place.hit_count;
@@ -38,13 +38,13 @@ bool HotObjectTracker::on_hit(std::uint64_t hash, std::uint64_t content_bytes) {
 
 bool HotObjectTracker::is_in_memcached(std::uint64_t hash, std::uint64_t content_bytes) const {
   if (content_bytes > max_object_bytes_) return false;
-  const Slot place = unpack(cell_of(hash).load(std::memory_order_relaxed));
-  return after_hits_ == 0 || (place.fingerprint == fingerprint_of(hash) && place.is_written);
+  const Slot place = unpack(cell_for_hash(hash).load(std::memory_order_relaxed));
+  return after_hits_ == 0 || (place.fingerprint == make_fingerprint(hash) && place.is_written);
 }
 
 void HotObjectTracker::on_memcached_hit(std::uint64_t hash) {
-  cell_of(hash).store(pack({.fingerprint = fingerprint_of(hash), .hit_count = 1, .is_written = true}),
-                      std::memory_order_relaxed);
+  cell_for_hash(hash).store(pack({.fingerprint = make_fingerprint(hash), .hit_count = 1, .is_written = true}),
+                            std::memory_order_relaxed);
 }
 
 }  // namespace meridian::memcached

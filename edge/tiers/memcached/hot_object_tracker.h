@@ -46,8 +46,10 @@ class HotObjectTracker {
     return std::uint32_t{place.fingerprint} << 16U | std::uint32_t{place.hit_count} << 8U |
            (place.is_written ? 1U : 0U);
   }
-  Cell& cell_of(std::uint64_t hash) const { return (*cells_)[hash & (kSlots - 1)]; }
-  static std::uint16_t fingerprint_of(std::uint64_t hash) { return static_cast<std::uint16_t>(hash >> 48U); }
+  Cell& cell_for_hash(std::uint64_t hash) const { return (*cells_)[hash & (kSlots - 1)]; }
+  static std::uint16_t make_fingerprint(std::uint64_t hash) {
+    return static_cast<std::uint16_t>(hash >> 48U);
+  }
 
   const std::uint64_t max_object_bytes_;
   const unsigned after_hits_;

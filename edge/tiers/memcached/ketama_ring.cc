@@ -30,7 +30,7 @@ KetamaRing::~KetamaRing() {
   if (handle_ != nullptr) memcached_free(handle_);
 }
 
-std::size_t KetamaRing::server_of(std::string_view wire_key) const {
+std::size_t KetamaRing::server_index_for_key(std::string_view wire_key) const {
   return memcached_generate_hash(handle_, wire_key.data(), wire_key.size());
 }
 

@@ -36,7 +36,7 @@ class KetamaRing {
   KetamaRing& operator=(const KetamaRing&) = delete;
 
   // Returns the index of the server that holds the key.
-  std::size_t server_of(std::string_view wire_key) const;
+  std::size_t server_index_for_key(std::string_view wire_key) const;
 
  private:
   explicit KetamaRing(memcached_st* handle) : handle_(handle) {}

@@ -19,9 +19,9 @@ MemcachedConnection::MemcachedConnection(EventLoop& loop, Resolver& resolver, Se
       pool_(pool),
       server_(server),
       reader_(pool.options().max_object_bytes + kFixedBytes),
-      deadline_(loop, [this] { fail_all(); }),
+      deadline_(loop, [this] { fail_pending_requests(); }),
       flush_soon_(loop, [this] { flush(); }),
-      fail_soon_(loop, [this] { fail_all(); }) {}
+      fail_soon_(loop, [this] { fail_pending_requests(); }) {}
 
 MemcachedConnection::~MemcachedConnection() {
   // Destroyed from a callback in fail_all(): detach the remaining lookups, which may be destroyed next.
@@ -38,21 +38,21 @@ MemcachedConnection::~MemcachedConnection() {
   server_.waiting_bytes.fetch_sub(write_bytes_, std::memory_order_relaxed);
 }
 
-PendingRequest& MemcachedConnection::enqueue_request(PendingRequest::Kind kind, const WireKey& key,
+PendingRequest& MemcachedConnection::enqueue_request(PendingRequest::Kind kind, const MemcachedKey& key,
                                                      CircuitBreaker::Admission pass) {
   server_.waiting.fetch_add(1, std::memory_order_relaxed);
   pending_.push_back({.kind = kind, .key = key, .pass = pass, .sent_ms = loop_.now_ms()});
-  if (pending_.size() == 1) set_deadline();
+  if (pending_.size() == 1) update_reply_deadline();
   if (state_ == State::kIdle) open();
   flush_soon_.schedule();
   return pending_.back();
 }
 
-std::unique_ptr<GetOperation> MemcachedConnection::get(const WireKey& wire_key, std::string_view key,
+std::unique_ptr<GetOperation> MemcachedConnection::get(const MemcachedKey& wire_key, std::string_view key,
                                                        GetOperation::Done done) {
-  if (is_full()) return server_.count(GetResult::kShed), nullptr;
-  const CircuitBreaker::Admission pass = check_breaker();
-  if (pass == CircuitBreaker::Admission::kRefused) return server_.count(GetResult::kRefused), nullptr;
+  if (is_queue_full()) return server_.count_result(GetResult::kShed), nullptr;
+  const CircuitBreaker::Admission pass = check_circuit_breaker();
+  if (pass == CircuitBreaker::Admission::kRefused) return server_.count_result(GetResult::kRefused), nullptr;
   auto lookup = std::make_unique<GetOperation>(loop_, *this, key, std::move(done));
   PendingRequest& request = enqueue_request(PendingRequest::Kind::kGet, wire_key, pass);
   request.lookup = lookup.get();
@@ -61,13 +61,13 @@ std::unique_ptr<GetOperation> MemcachedConnection::get(const WireKey& wire_key, 
   return lookup;
 }
 
-void MemcachedConnection::set(const WireKey& key, const Object& object, std::uint32_t keep_s) {
-  const std::uint64_t bytes = content_bytes(object) + kFixedBytes;
-  if (is_full() || write_bytes_ + bytes > pool_.options().write_queue_bytes)
-    return server_.count(WriteResult::kShed);
-  const CircuitBreaker::Admission pass = check_breaker();
-  if (pass == CircuitBreaker::Admission::kRefused) return server_.count(WriteResult::kRefused);
-  EncodedValue value = encode(object);
+void MemcachedConnection::set(const MemcachedKey& key, const Object& object, std::uint32_t keep_s) {
+  const std::uint64_t bytes = object_content_bytes(object) + kFixedBytes;
+  if (is_queue_full() || write_bytes_ + bytes > pool_.options().write_queue_bytes)
+    return server_.count_result(WriteResult::kShed);
+  const CircuitBreaker::Admission pass = check_circuit_breaker();
+  if (pass == CircuitBreaker::Admission::kRefused) return server_.count_result(WriteResult::kRefused);
+  EncodedValue value = encode_object(object);
   enqueue_request(PendingRequest::Kind::kSet, key, pass).write_bytes = bytes;
   write_bytes_ += bytes;
   server_.waiting_bytes.fetch_add(bytes, std::memory_order_relaxed);
@@ -77,22 +77,24 @@ void MemcachedConnection::set(const WireKey& key, const Object& object, std::uin
   send(std::string(value.checksum.data(), value.checksum.size()) + "\r\n");
 }
 
-void MemcachedConnection::remove(const WireKey& key) {
-  const CircuitBreaker::Admission pass = is_full() ? CircuitBreaker::Admission::kRefused : check_breaker();
-  if (pass == CircuitBreaker::Admission::kRefused) return server_.count(RemovalResult::kFailed);
+void MemcachedConnection::remove(const MemcachedKey& key) {
+  const CircuitBreaker::Admission pass =
+      is_queue_full() ? CircuitBreaker::Admission::kRefused : check_circuit_breaker();
+  if (pass == CircuitBreaker::Admission::kRefused) return server_.count_result(RemovalResult::kFailed);
   enqueue_request(PendingRequest::Kind::kDelete, key, pass);
   send(std::string("delete ").append(key.view()).append("\r\n"));
 }
 
 void MemcachedConnection::request_stats() {
-  const CircuitBreaker::Admission pass = is_full() ? CircuitBreaker::Admission::kRefused : check_breaker();
+  const CircuitBreaker::Admission pass =
+      is_queue_full() ? CircuitBreaker::Admission::kRefused : check_circuit_breaker();
   if (pass == CircuitBreaker::Admission::kRefused) return;
-  enqueue_request(PendingRequest::Kind::kStats, WireKey({}), pass);
+  enqueue_request(PendingRequest::Kind::kStats, MemcachedKey({}), pass);
   send("stats\r\n");
 }
 
 void MemcachedConnection::abandon_get(PendingRequest& request, GetResult why) {
-  server_.count(why);
+  server_.count_result(why);
   request.lookup = nullptr;
   request.abandon_reason = why;
   if (why == GetResult::kLate) report_to_breaker(request, false);
@@ -131,7 +133,7 @@ void MemcachedConnection::connect_to(const std::vector<SocketAddress>& addresses
 
 void MemcachedConnection::on_connected(Result<std::unique_ptr<Stream>> stream) {
   const std::unique_ptr<Operation> done = std::move(opening_);
-  if (!stream) return fail_all();
+  if (!stream) return fail_pending_requests();
   attempts_ = 0;
   stream_ = std::move(*stream);
   stream_->set_handler(this);
@@ -150,7 +152,7 @@ void MemcachedConnection::close() {
   fail_soon_.cancel();
 }
 
-void MemcachedConnection::fail_all() {
+void MemcachedConnection::fail_pending_requests() {
   close();
   server_.waiting.fetch_sub(pending_.size(), std::memory_order_relaxed);
   server_.waiting_bytes.fetch_sub(std::exchange(write_bytes_, 0), std::memory_order_relaxed);
@@ -167,7 +169,7 @@ void MemcachedConnection::fail_all() {
   failing_ = nullptr;
 }
 
-void MemcachedConnection::set_deadline() {
+void MemcachedConnection::update_reply_deadline() {
   if (pending_.empty()) return deadline_.cancel();
   const std::int64_t waited_ms = loop_.now_ms() - pending_.front().sent_ms;
   deadline_.arm(std::max<std::int64_t>(pool_.options().timeout_ms - waited_ms, 0));
@@ -181,7 +183,7 @@ void MemcachedConnection::flush() {
     for (std::size_t i = 0; i < count; ++i) parts[i] = {const_cast<char*>(unsent_[i].data), unsent_[i].size};
     const IoResult result = stream_->write(parts.data(), static_cast<int>(count));
     if (result.kind == IoResult::Kind::kWouldBlock) break;
-    if (result.kind != IoResult::Kind::kOk) return fail_all();
+    if (result.kind != IoResult::Kind::kOk) return fail_pending_requests();
     std::size_t sent = result.bytes;
     while (sent != 0 && sent >= unsent_.front().size) {
       sent -= unsent_.front().size;
@@ -194,12 +196,12 @@ void MemcachedConnection::flush() {
 
 void MemcachedConnection::on_readable() {
   for (;;) {
-    const std::span<char> room = reader_.receive_buffer();
-    const IoResult result = stream_->read(room.data(), room.size());
+    const std::span<char> buffer = reader_.receive_buffer();
+    const IoResult result = stream_->read(buffer.data(), buffer.size());
     if (result.kind == IoResult::Kind::kWouldBlock) return;
-    if (result.kind != IoResult::Kind::kOk) return fail_all();
-    reader_.commit(result.bytes);
-    if (!process_replies() || result.bytes < room.size()) return;
+    if (result.kind != IoResult::Kind::kOk) return fail_pending_requests();
+    reader_.commit_received_bytes(result.bytes);
+    if (!process_replies() || result.bytes < buffer.size()) return;
   }
 }
 
@@ -214,7 +216,7 @@ bool MemcachedConnection::process_replies() {
 }
 
 bool MemcachedConnection::abort_connection() {
-  fail_all();
+  fail_pending_requests();
   return false;
 }
 
@@ -258,7 +260,7 @@ bool MemcachedConnection::handle_get_reply(Reply reply) {
 bool MemcachedConnection::handle_stats_reply(const Reply& reply) {
   if (reply.kind == Reply::Kind::kEnd) return finish_oldest_request(Outcome::kDone);
   if (reply.kind != Reply::Kind::kStat) return abort_connection();
-  const std::array<std::pair<std::string_view, Count*>, 4> wanted = {
+  const std::array<std::pair<std::string_view, AtomicCounter*>, 4> wanted = {
       {{"curr_items", &server_.objects},
        {"bytes", &server_.bytes},
        {"limit_maxbytes", &server_.capacity_bytes},
@@ -275,7 +277,7 @@ bool MemcachedConnection::finish_oldest_request(Outcome outcome) {
   server_.waiting.fetch_sub(1, std::memory_order_relaxed);
   write_bytes_ -= request.write_bytes;
   server_.waiting_bytes.fetch_sub(request.write_bytes, std::memory_order_relaxed);
-  set_deadline();
+  update_reply_deadline();
   const DestructionGuard::Scope scope(lifeline_);
   complete_request(request, outcome);
   return scope.alive();
@@ -287,10 +289,10 @@ void MemcachedConnection::complete_request(PendingRequest& request, Outcome outc
     case PendingRequest::Kind::kGet:
       return complete_get(request, outcome);
     case PendingRequest::Kind::kSet:
-      server_.count(is_done ? WriteResult::kStored : WriteResult::kFailed);
+      server_.count_result(is_done ? WriteResult::kStored : WriteResult::kFailed);
       break;
     case PendingRequest::Kind::kDelete:
-      server_.count(is_done ? RemovalResult::kDone : RemovalResult::kFailed);
+      server_.count_result(is_done ? RemovalResult::kDone : RemovalResult::kFailed);
       break;
     case PendingRequest::Kind::kStats:
       break;
@@ -308,7 +310,7 @@ void MemcachedConnection::complete_get(PendingRequest& request, Outcome outcome)
   DecodeResult decoded{.object = {}, .reject = request.reject};
   GetResult how = GetResult::kFailed;
   if (outcome == Outcome::kDone) {
-    if (request.value.data != nullptr) decoded = decode(request.value, request.lookup->key());
+    if (request.value.data != nullptr) decoded = decode_object(request.value, request.lookup->key());
     how = decoded.object                          ? GetResult::kHit
           : decoded.reject == RejectReason::kNone ? GetResult::kMiss
                                                   : GetResult::kRejected;
@@ -316,10 +318,10 @@ void MemcachedConnection::complete_get(PendingRequest& request, Outcome outcome)
   if (how == GetResult::kRejected) {
     server_.rejects[static_cast<std::size_t>(decoded.reject)].fetch_add(1, std::memory_order_relaxed);
   }
-  server_.count(how);
+  server_.count_result(how);
   // A corrupt or foreign value counts as a server failure, like a timeout.
-  const bool is_lying = decoded.reject != RejectReason::kNone && decoded.reject != RejectReason::kTooLarge;
-  report_to_breaker(request, outcome != Outcome::kFailed && !is_lying);
+  const bool is_corrupt = decoded.reject != RejectReason::kNone && decoded.reject != RejectReason::kTooLarge;
+  report_to_breaker(request, outcome != Outcome::kFailed && !is_corrupt);
   // The callback may destroy both the lookup and this connection.
   std::exchange(request.lookup, nullptr)->complete(std::move(decoded.object));
 }

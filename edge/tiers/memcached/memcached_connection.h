@@ -19,7 +19,7 @@ namespace meridian::memcached {
 struct PendingRequest {
   enum class Kind : std::uint8_t { kGet, kSet, kDelete, kStats };
   Kind kind;
-  WireKey key;
+  MemcachedKey key;
   CircuitBreaker::Admission pass;
   std::int64_t sent_ms;
   std::uint64_t write_bytes = 0;   // value size of a set request
@@ -43,9 +43,10 @@ class MemcachedConnection final : private StreamHandler {
 
   // Sends a get. Returns nullptr, and does not call `done`, if the queue is full or the circuit breaker is
   // open.
-  std::unique_ptr<GetOperation> get(const WireKey& wire_key, std::string_view key, GetOperation::Done done);
-  void set(const WireKey& key, const Object& object, std::uint32_t keep_s);
-  void remove(const WireKey& key);
+  std::unique_ptr<GetOperation> get(const MemcachedKey& wire_key, std::string_view key,
+                                    GetOperation::Done done);
+  void set(const MemcachedKey& key, const Object& object, std::uint32_t keep_s);
+  void remove(const MemcachedKey& key);
   void request_stats();
   bool idle() const { return pending_.empty(); }
 
@@ -61,9 +62,9 @@ class MemcachedConnection final : private StreamHandler {
     kFailed,
   };
 
-  bool is_full() const { return pending_.size() >= pool_.options().queue; }
-  CircuitBreaker::Admission check_breaker() { return server_.breaker.try_admit(loop_.now_ms()); }
-  PendingRequest& enqueue_request(PendingRequest::Kind kind, const WireKey& key,
+  bool is_queue_full() const { return pending_.size() >= pool_.options().queue; }
+  CircuitBreaker::Admission check_circuit_breaker() { return server_.breaker.try_admit(loop_.now_ms()); }
+  PendingRequest& enqueue_request(PendingRequest::Kind kind, const MemcachedKey& key,
                                   CircuitBreaker::Admission pass);
   void send(std::string_view text) { unsent_.push_back(SharedBytes::copy_of(text)); }
 
@@ -72,8 +73,8 @@ class MemcachedConnection final : private StreamHandler {
   void on_connected(Result<std::unique_ptr<Stream>> stream);
   void close();
   // Closes the connection and fails all pending requests. The callbacks may destroy this object.
-  void fail_all();
-  void set_deadline();
+  void fail_pending_requests();
+  void update_reply_deadline();
   void flush();
   void on_readable() override;
   void on_writable() override { flush(); }

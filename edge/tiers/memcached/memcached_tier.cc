@@ -5,7 +5,7 @@
 
 namespace meridian {
 
-using memcached::WireKey;
+using memcached::MemcachedKey;
 
 MemcachedTier::MemcachedTier(EventLoop& loop, Resolver& resolver, memcached::ServerPool& pool)
     : loop_(loop), pool_(pool), stats_timer_(loop, [this] { on_stats_timer(); }) {
@@ -17,16 +17,17 @@ MemcachedTier::MemcachedTier(EventLoop& loop, Resolver& resolver, memcached::Ser
 }
 
 std::unique_ptr<Operation> MemcachedTier::find(std::string_view key, Done done) {
-  const WireKey wire_key(key);
+  const MemcachedKey wire_key(key);
   return connection_for(wire_key).get(wire_key, key, std::move(done));
 }
 
 bool MemcachedTier::idle() const {
-  return std::all_of(connections_.begin(), connections_.end(), [](const auto& line) { return line->idle(); });
+  return std::all_of(connections_.begin(), connections_.end(),
+                     [](const auto& connection) { return connection->idle(); });
 }
 
 void MemcachedTier::refresh_server_stats() {
-  for (const auto& line : connections_) line->request_stats();
+  for (const auto& connection : connections_) connection->request_stats();
 }
 
 void MemcachedTier::on_stats_timer() {
@@ -49,16 +50,16 @@ void MemcachedTier::get(std::string_view key, Done done) {
 void MemcachedTier::put(Ref<const Object> object) {
   const std::uint32_t keep_s =
       memcached::memcached_ttl_s(object->meta(), loop_.wall_ms() / 1000, pool_.options().keep_stale_s);
-  if (keep_s == 0 || memcached::content_bytes(*object) > pool_.options().max_object_bytes) {
+  if (keep_s == 0 || memcached::object_content_bytes(*object) > pool_.options().max_object_bytes) {
     pool_.count_refused_object();
     return remove(object->key());
   }
-  const WireKey key(object->key());
+  const MemcachedKey key(object->key());
   connection_for(key).set(key, *object, keep_s);
 }
 
 void MemcachedTier::remove(std::string_view key) {
-  const WireKey wire_key(key);
+  const MemcachedKey wire_key(key);
   connection_for(wire_key).remove(wire_key);
 }
 

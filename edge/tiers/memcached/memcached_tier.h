@@ -40,8 +40,8 @@ class MemcachedTier final : public Tier {
   TierStats stats() const override { return pool_.stats(); }
 
  private:
-  memcached::MemcachedConnection& connection_for(const memcached::WireKey& key) {
-    return *connections_[pool_.server_of(key)];
+  memcached::MemcachedConnection& connection_for(const memcached::MemcachedKey& key) {
+    return *connections_[pool_.server_index_for_key(key)];
   }
   void on_stats_timer();
 

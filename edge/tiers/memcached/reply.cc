@@ -11,7 +11,7 @@ namespace {
 constexpr std::string_view kLineEnd = "\r\n";
 
 // Removes and returns the next space-delimited word of `rest`.
-std::string_view take_word(std::string_view& rest) {
+std::string_view consume_word(std::string_view& rest) {
   const std::size_t space = std::min(rest.find(' '), rest.size());
   const std::string_view word = rest.substr(0, space);
   rest.remove_prefix(std::min(space + 1, rest.size()));
@@ -19,7 +19,7 @@ std::string_view take_word(std::string_view& rest) {
 }
 
 // Parses a decimal number. Returns nullopt unless the text consists entirely of digits.
-std::optional<std::uint64_t> number_of(std::string_view text) {
+std::optional<std::uint64_t> parse_decimal(std::string_view text) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
@@ -46,7 +46,9 @@ std::span<char> ReplyReader::receive_buffer() {
   return {buffer_.get() + end_, kBufferBytes - end_};
 }
 
-void ReplyReader::commit(std::size_t bytes) { (state_ == State::kValue ? value_filled_ : end_) += bytes; }
+void ReplyReader::commit_received_bytes(std::size_t bytes) {
+  (state_ == State::kValue ? value_filled_ : end_) += bytes;
+}
 
 void ReplyReader::reset() {
   state_ = State::kLine;
@@ -87,8 +89,8 @@ Reply ReplyReader::parse_line(std::string_view line) {
   if (begins(line, "VALUE")) return begin_value(line.substr(std::min<std::size_t>(6, line.size())));
   if (begins(line, "STAT")) {
     line.remove_prefix(std::min<std::size_t>(5, line.size()));
-    const std::string_view name = take_word(line);
-    return {.kind = Kind::kStat, .name = name, .number = number_of(line).value_or(0)};
+    const std::string_view name = consume_word(line);
+    return {.kind = Kind::kStat, .name = name, .number = parse_decimal(line).value_or(0)};
   }
   if (line == "END") return {.kind = Kind::kEnd};
   if (line == "STORED") return {.kind = Kind::kStored};
@@ -102,9 +104,9 @@ Reply ReplyReader::parse_line(std::string_view line) {
 
 // Parses "<key> <flags> <bytes>". The fourth word, sent only in reply to "gets", is not expected.
 Reply ReplyReader::begin_value(std::string_view rest) {
-  const std::string_view name = take_word(rest);
-  const auto flags = number_of(take_word(rest));
-  const auto size = number_of(rest);
+  const std::string_view name = consume_word(rest);
+  const auto flags = parse_decimal(consume_word(rest));
+  const auto size = parse_decimal(rest);
   if (name.empty() || name.size() > sizeof name_ || !flags || !size || *size > kMaxSkipped)
     return protocol_error();
   name_size_ = name.copy(name_, sizeof name_);

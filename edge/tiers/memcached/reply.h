@@ -41,7 +41,7 @@ class ReplyReader {
   // Returns the non-empty buffer to receive into. While a value is being read, this is the value's own
   // memory.
   std::span<char> receive_buffer();
-  void commit(std::size_t bytes);
+  void commit_received_bytes(std::size_t bytes);
   Reply next();
   // Resets the parser for another connection.
   void reset();

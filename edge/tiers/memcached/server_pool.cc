@@ -5,11 +5,11 @@ namespace {
 
 constexpr std::int64_t kWarningPeriodMs = 60'000;
 
-std::uint64_t get(const Count& count) { return count.load(std::memory_order_relaxed); }
+std::uint64_t get(const AtomicCounter& count) { return count.load(std::memory_order_relaxed); }
 
 template <class End, std::size_t kEnds>
-void report_ends(stats::MetricSink& scrape, stats::SourcedMetric metric, std::string_view server,
-                 const std::array<Count, kEnds>& counts) {
+void report_results(stats::MetricSink& scrape, stats::SourcedMetric metric, std::string_view server,
+                    const std::array<AtomicCounter, kEnds>& counts) {
   for (std::size_t i = 0; i < kEnds; ++i) {
     scrape.set(metric, static_cast<double>(get(counts[i])), {server, name_of(static_cast<End>(i))});
   }
@@ -25,7 +25,7 @@ void report_breaker(stats::MetricSink& scrape, const Server& server, std::int64_
   }
 }
 
-std::string sentence_about_connections(const Server& server) {
+std::string connection_limit_message(const Server& server) {
   return server.name +
          " refuses connections because it has reached its connection limit: raise its limit (memcached -c)";
 }
@@ -66,7 +66,7 @@ void ServerPool::record_refused_connection(Server& server, std::int64_t now_ms) 
   server.refused_connections.fetch_add(1, std::memory_order_relaxed);
   server.last_refused_ms.store(now_ms, std::memory_order_relaxed);
   if (server.pacer.should_log(now_ms))
-    options_.logger.warning("cache.memcached: " + sentence_about_connections(server));
+    options_.logger.warning("cache.memcached: " + connection_limit_message(server));
 }
 
 std::string ServerPool::connection_limit_warnings(std::int64_t now_ms) const {
@@ -74,7 +74,7 @@ std::string ServerPool::connection_limit_warnings(std::int64_t now_ms) const {
   for (const auto& server : servers_) {
     const std::int64_t last_ms = server->last_refused_ms.load(std::memory_order_relaxed);
     if (last_ms == 0 || now_ms - last_ms > kWarningPeriodMs) continue;
-    sentences += (sentences.empty() ? "" : "; ") + sentence_about_connections(*server);
+    sentences += (sentences.empty() ? "" : "; ") + connection_limit_message(*server);
   }
   return sentences;
 }
@@ -99,10 +99,10 @@ void ServerPool::report(stats::MetricSink& scrape, std::int64_t now_ms) const {
   using stats::SourcedMetric;
   for (const auto& server : servers_) {
     const std::string_view name = server->name;
-    report_ends<GetResult>(scrape, SourcedMetric::kMemcachedGets, name, server->gets);
-    report_ends<WriteResult>(scrape, SourcedMetric::kMemcachedWrites, name, server->writes);
-    report_ends<RemovalResult>(scrape, SourcedMetric::kMemcachedRemovals, name, server->removals);
-    for (std::size_t i = 1; i < kRejects; ++i) {
+    report_results<GetResult>(scrape, SourcedMetric::kMemcachedGets, name, server->gets);
+    report_results<WriteResult>(scrape, SourcedMetric::kMemcachedWrites, name, server->writes);
+    report_results<RemovalResult>(scrape, SourcedMetric::kMemcachedRemovals, name, server->removals);
+    for (std::size_t i = 1; i < kRejectReasonCount; ++i) {
       scrape.set(SourcedMetric::kMemcachedRejected, static_cast<double>(get(server->rejects[i])),
                  {name, name_of(static_cast<RejectReason>(i))});
     }

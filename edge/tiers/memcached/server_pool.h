@@ -52,7 +52,7 @@ std::string_view name_of(GetResult end);
 std::string_view name_of(WriteResult end);
 std::string_view name_of(RemovalResult end);
 
-using Count = std::atomic<std::uint64_t>;
+using AtomicCounter = std::atomic<std::uint64_t>;
 
 // The state of one server, shared by all workers.
 struct Server {
@@ -60,30 +60,32 @@ struct Server {
       : address(std::move(where)),
         name(address.name()),
         breaker(options.breaker_failures, 0, options.breaker_open_ms) {}
-  void count(GetResult end) { gets[static_cast<std::size_t>(end)].fetch_add(1, std::memory_order_relaxed); }
-  void count(WriteResult end) {
+  void count_result(GetResult end) {
+    gets[static_cast<std::size_t>(end)].fetch_add(1, std::memory_order_relaxed);
+  }
+  void count_result(WriteResult end) {
     writes[static_cast<std::size_t>(end)].fetch_add(1, std::memory_order_relaxed);
   }
-  void count(RemovalResult end) {
+  void count_result(RemovalResult end) {
     removals[static_cast<std::size_t>(end)].fetch_add(1, std::memory_order_relaxed);
   }
 
   const ServerAddress address;
   const std::string name;
   CircuitBreaker breaker;
-  std::array<Count, kGetResultCount> gets{};
-  std::array<Count, kWriteResultCount> writes{};
-  std::array<Count, kRemovalResultCount> removals{};
-  std::array<Count, kRejects> rejects{};
-  Count late_answers{0};  // replies dropped because the get had already timed out
-  Count connects{0};
-  Count refused_connections{0};  // connections that the server refused because it has too many
+  std::array<AtomicCounter, kGetResultCount> gets{};
+  std::array<AtomicCounter, kWriteResultCount> writes{};
+  std::array<AtomicCounter, kRemovalResultCount> removals{};
+  std::array<AtomicCounter, kRejectReasonCount> rejects{};
+  AtomicCounter late_answers{0};  // replies dropped because the get had already timed out
+  AtomicCounter connects{0};
+  AtomicCounter refused_connections{0};  // connections that the server refused because it has too many
   std::atomic<std::int64_t> last_refused_ms{0};  // time of the last refused connection; 0 if never
   LogRateLimiter pacer;                          // rate-limits log messages about refused connections
-  Count waiting{0};                              // requests waiting for a reply
-  Count waiting_bytes{0};                        // bytes of values in pending writes
+  AtomicCounter waiting{0};                      // requests waiting for a reply
+  AtomicCounter waiting_bytes{0};                // bytes of values in pending writes
   // The server's last statistics. They cover the whole region.
-  Count objects{0}, bytes{0}, capacity_bytes{0}, evictions{0};
+  AtomicCounter objects{0}, bytes{0}, capacity_bytes{0}, evictions{0};
 };
 
 // The memcached servers of the region, shared by all workers of the process: which server has a key, the
@@ -97,7 +99,9 @@ class ServerPool {
   std::size_t size() const { return servers_.size(); }
   Server& server(std::size_t index) { return *servers_[index]; }
   const Server& server(std::size_t index) const { return *servers_[index]; }
-  std::size_t server_of(const WireKey& key) const { return placement_->server_of(key.view()); }
+  std::size_t server_index_for_key(const MemcachedKey& key) const {
+    return placement_->server_index_for_key(key.view());
+  }
   // Returns true for exactly one worker per interval, which then requests the servers' statistics.
   bool try_claim_stats_poll(std::int64_t now_ms);
   void count_refused_object() { refused_objects_.fetch_add(1, std::memory_order_relaxed); }
@@ -116,7 +120,7 @@ class ServerPool {
   const Options options_;
   const std::unique_ptr<KetamaRing> placement_;
   std::vector<std::unique_ptr<Server>> servers_;
-  Count refused_objects_{0};
+  AtomicCounter refused_objects_{0};
   std::atomic<std::int64_t> next_stats_poll_ms_{0};
 };
 

@@ -80,11 +80,11 @@ std::uint64_t checksum_of(std::string_view front, std::string_view body) {
 
 // Returns the body as one contiguous buffer, copying only if it has several pieces.
 SharedBytes whole_body(const Object& object) {
-  if (object.piece_count() == 1) return object.piece(0);
+  if (object.body_piece_count() == 1) return object.body_piece(0);
   Ref<Block> block = Block::allocate(object.body_size());
   char* to = block->data();
-  for (std::size_t i = 0; i < object.piece_count(); ++i) {
-    const SharedBytes piece = object.piece(i);
+  for (std::size_t i = 0; i < object.body_piece_count(); ++i) {
+    const SharedBytes piece = object.body_piece(i);
     to = std::copy_n(piece.data, piece.size, to);
   }
   const char* data = block->data();
@@ -97,17 +97,17 @@ void write_hex(std::uint64_t number, char* to) {
 
 }  // namespace
 
-WireKey::WireKey(std::string_view key) {
+MemcachedKey::MemcachedKey(std::string_view key) {
   char* to = std::copy(kPrefix.begin(), kPrefix.end(), text_.data());
   write_hex(hash_of_key(key), to);
   write_hex(hash_bytes(key, kSecondKeySeed), to + 16);
 }
 
-std::uint64_t content_bytes(const Object& object) {
+std::uint64_t object_content_bytes(const Object& object) {
   return object.key().size() + object.head().size() + object.body_size();
 }
 
-EncodedValue encode(const Object& object) {
+EncodedValue encode_object(const Object& object) {
   Header header{.meta = object.meta(),
                 .key_size = static_cast<std::uint16_t>(object.key().size()),
                 .head_size = static_cast<std::uint32_t>(object.head().size()),
@@ -127,12 +127,12 @@ EncodedValue encode(const Object& object) {
 }
 
 std::string_view name_of(RejectReason reject) {
-  constexpr std::array<std::string_view, kRejects> kNames = {"none", "garbage", "checksum", "other-key",
-                                                             "too-large"};
+  constexpr std::array<std::string_view, kRejectReasonCount> kNames = {"none", "garbage", "checksum",
+                                                                       "other-key", "too-large"};
   return kNames[static_cast<std::size_t>(reject)];
 }
 
-DecodeResult decode(const SharedBytes& value, std::string_view key) {
+DecodeResult decode_object(const SharedBytes& value, std::string_view key) {
   const std::string_view bytes = value.view();
   if (bytes.size() < kFixedBytes || bytes.substr(0, kMagic.size()) != kMagic)
     return {{}, RejectReason::kGarbage};
@@ -151,7 +151,7 @@ DecodeResult decode(const SharedBytes& value, std::string_view key) {
   if (bytes.substr(kHeaderBytes, header.key_size) != key) return {{}, RejectReason::kOtherKey};
 
   const std::string_view head = bytes.substr(kHeaderBytes + header.key_size, header.head_size);
-  Ref<Object> object = Object::from_fill(key, header.meta, head, {&body, 1});
+  Ref<Object> object = Object::from_fetched_body(key, header.meta, head, {&body, 1});
   if (!object) return {{}, RejectReason::kGarbage};
   return {std::move(object), RejectReason::kNone};
 }

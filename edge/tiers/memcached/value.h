@@ -15,10 +15,10 @@ namespace meridian::memcached {
 // The memcached key of an object: "mrd1:" and a 128-bit hash in hex. The digit is the format version, so that
 // edges of different versions never read each other's values. Collisions are safe, because the value contains
 // the full cache key.
-class WireKey {
+class MemcachedKey {
  public:
   static constexpr std::size_t kBytes = 5 + 32;
-  explicit WireKey(std::string_view key);
+  explicit MemcachedKey(std::string_view key);
   std::string_view view() const { return {text_.data(), text_.size()}; }
 
  private:
@@ -35,8 +35,8 @@ struct EncodedValue {
 // The size of a value without key, head and body.
 inline constexpr std::size_t kFixedBytes = 58 + 8;
 // Returns the combined size of key, head and body, which `max_object` limits.
-std::uint64_t content_bytes(const Object& object);
-EncodedValue encode(const Object& object);
+std::uint64_t object_content_bytes(const Object& object);
+EncodedValue encode_object(const Object& object);
 
 enum class RejectReason : std::uint8_t {
   kNone,
@@ -45,7 +45,7 @@ enum class RejectReason : std::uint8_t {
   kOtherKey,  // complete, but for another key
   kTooLarge,  // longer than any value that an edge writes (found by ReplyReader)
 };
-inline constexpr std::size_t kRejects = 5;
+inline constexpr std::size_t kRejectReasonCount = 5;
 std::string_view name_of(RejectReason reject);
 
 struct DecodeResult {
@@ -54,7 +54,7 @@ struct DecodeResult {
 };
 // Validates and deserializes a memcached value. A large body shares the memory of `value`; a small one is
 // copied.
-DecodeResult decode(const SharedBytes& value, std::string_view key);
+DecodeResult decode_object(const SharedBytes& value, std::string_view key);
 
 // Returns the memcached TTL in seconds: the remaining freshness lifetime, plus the longer stale window, plus
 // `keep_stale_s` for revalidation. Returns 0 if that has passed. Capped at 30 days, because memcached

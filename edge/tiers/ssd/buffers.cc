@@ -11,7 +11,8 @@
 namespace meridian::ssd {
 
 AlignedBuffer::AlignedBuffer(std::size_t bytes)
-    : capacity_(round_up(bytes, kPage)), memory_(static_cast<char*>(std::aligned_alloc(kPage, capacity_))) {
+    : capacity_(round_up(bytes, kPageBytes)),
+      memory_(static_cast<char*>(std::aligned_alloc(kPageBytes, capacity_))) {
   CHECK(memory_ != nullptr);
 }
 
@@ -38,14 +39,14 @@ struct AlignedBuffer::Slab {
     (void)::madvise(memory, kBytes, MADV_DONTNEED);
     std::free(memory);
   }
-  std::size_t buffer_bytes() const { return PageClass::pages(page_class) * kPage; }
-  bool has_room() const { return !free.empty() || (made + 1) * buffer_bytes() <= kBytes; }
+  std::size_t buffer_bytes() const { return PageSizeClass::page_count(page_class) * kPageBytes; }
+  bool has_free_buffer() const { return !free.empty() || (made + 1) * buffer_bytes() <= kBytes; }
   void drop_buffers() {
     for (AlignedBuffer* buffer : free) delete buffer;
     free.clear();
     made = 0;
   }
-  AlignedBuffer* take() {
+  AlignedBuffer* allocate_buffer() {
     ++used;
     if (free.empty()) return new AlignedBuffer(*this, memory + made++ * buffer_bytes(), buffer_bytes());
     AlignedBuffer* const buffer = free.back();
@@ -89,10 +90,10 @@ BufferPool::~BufferPool() {
 }
 
 Ref<AlignedBuffer> BufferPool::acquire(std::uint64_t bytes) {
-  const std::uint64_t pages = round_up(bytes, kPage) / kPage;
-  CHECK(pages <= PageClass::kMaxPages);
-  const unsigned page_class = PageClass::for_pages(pages);
-  const std::uint64_t capacity = PageClass::pages(page_class) * kPage;
+  const std::uint64_t pages = round_up(bytes, kPageBytes) / kPageBytes;
+  CHECK(pages <= PageSizeClass::kMaxPages);
+  const unsigned page_class = PageSizeClass::class_for_page_count(pages);
+  const std::uint64_t capacity = PageSizeClass::page_count(page_class) * kPageBytes;
   AlignedBuffer* buffer = nullptr;
   {
     MutexLock lock(mutex_);
@@ -118,17 +119,17 @@ AlignedBuffer* BufferPool::pop_idle_buffer(unsigned page_class) {
 
 AlignedBuffer* BufferPool::allocate_from_slab(unsigned page_class) {
   auto& open = open_[page_class];
-  Slab* const slab = open.empty() ? open_slab(page_class) : open.back();
+  Slab* const slab = open.empty() ? acquire_slab(page_class) : open.back();
   if (slab == nullptr) return nullptr;
   if (slab->used == 0) min_idle_slabs_ = std::min(min_idle_slabs_, --idle_slabs_);
-  AlignedBuffer* const buffer = slab->take();
-  if (!slab->has_room()) open.pop_back();
+  AlignedBuffer* const buffer = slab->allocate_buffer();
+  if (!slab->has_free_buffer()) open.pop_back();
   return buffer;
 }
 
 // Returns a new slab, or reassigns an unused slab of another size class. Returns nullptr if neither is
 // possible.
-BufferPool::Slab* BufferPool::open_slab(unsigned page_class) {
+BufferPool::Slab* BufferPool::acquire_slab(unsigned page_class) {
   const auto is_unused = [](const std::unique_ptr<Slab>& slab) { return slab->used == 0; };
   Slab* slab = nullptr;
   if (idle_bytes_ + Slab::kBytes <= max_idle_bytes_) {
@@ -156,32 +157,35 @@ void BufferPool::release_buffer(AlignedBuffer* buffer) {
     for (const Waiter& waiter : waiters_) waiter.call();
     waiters_.clear();
     if (Slab* const slab = buffer->slab_) {
-      if (!slab->has_room()) open_[slab->page_class].push_back(slab);
+      if (!slab->has_free_buffer()) open_[slab->page_class].push_back(slab);
       if (--slab->used == 0) ++idle_slabs_;
       slab->free.push_back(buffer);
       buffer = nullptr;
     } else if (idle_bytes_ + capacity <= max_idle_bytes_) {
       idle_bytes_ += capacity;
-      idle_[PageClass::for_pages(capacity / kPage)].push_back(buffer);
+      idle_[PageSizeClass::class_for_page_count(capacity / kPageBytes)].push_back(buffer);
       buffer = nullptr;
     }
   }
   delete buffer;
 }
 
-bool BufferPool::notify_when_available(std::uint64_t bytes, const void* who, std::function<void()> call) {
-  const std::uint64_t capacity =
-      PageClass::pages(PageClass::for_pages(round_up(bytes, kPage) / kPage)) * kPage;
+bool BufferPool::notify_when_available(std::uint64_t bytes, const void* waiter_id,
+                                       std::function<void()> call) {
+  const std::uint64_t capacity = PageSizeClass::page_count(PageSizeClass::class_for_page_count(
+                                     round_up(bytes, kPageBytes) / kPageBytes)) *
+                                 kPageBytes;
   MutexLock lock(mutex_);
   if (used_bytes_ + capacity <= max_bytes_) return false;
-  const auto is_who = [who](const Waiter& waiter) { return waiter.who == who; };
-  if (std::none_of(waiters_.begin(), waiters_.end(), is_who)) waiters_.push_back({who, std::move(call)});
+  const auto is_who = [waiter_id](const Waiter& waiter) { return waiter.who == waiter_id; };
+  if (std::none_of(waiters_.begin(), waiters_.end(), is_who))
+    waiters_.push_back({waiter_id, std::move(call)});
   return true;
 }
 
-void BufferPool::cancel_waiter(const void* who) {
+void BufferPool::cancel_waiter(const void* waiter_id) {
   MutexLock lock(mutex_);
-  std::erase_if(waiters_, [who](const Waiter& waiter) { return waiter.who == who; });
+  std::erase_if(waiters_, [waiter_id](const Waiter& waiter) { return waiter.who == waiter_id; });
 }
 
 std::uint64_t BufferPool::free_idle_slabs() {

@@ -60,10 +60,10 @@ class BufferPool final : public std::enable_shared_from_this<BufferPool> {
   // Registers `call` to run once when a buffer is released. It runs on the releasing thread under the pool's
   // lock, so it must only post a task. `who` identifies the waiter, which has at most one registration and
   // must renew it after each call. Returns false, without registering, if `bytes` are available now.
-  [[nodiscard]] bool notify_when_available(std::uint64_t bytes, const void* who, std::function<void()> call)
-      EXCLUDES(mutex_);
+  [[nodiscard]] bool notify_when_available(std::uint64_t bytes, const void* waiter_id,
+                                           std::function<void()> call) EXCLUDES(mutex_);
   // Cancels the registration of `who`; its callback does not run after this returns.
-  void cancel_waiter(const void* who) EXCLUDES(mutex_);
+  void cancel_waiter(const void* waiter_id) EXCLUDES(mutex_);
   // Frees all but one of the slabs that were unused since the last call, and returns the bytes freed. Call
   // periodically.
   std::uint64_t free_idle_slabs() EXCLUDES(mutex_);
@@ -76,7 +76,7 @@ class BufferPool final : public std::enable_shared_from_this<BufferPool> {
   // Returns a free buffer or one from a slab; nullptr if there is none.
   AlignedBuffer* pop_idle_buffer(unsigned page_class) REQUIRES(mutex_);
   AlignedBuffer* allocate_from_slab(unsigned page_class) REQUIRES(mutex_);
-  Slab* open_slab(unsigned page_class) REQUIRES(mutex_);
+  Slab* acquire_slab(unsigned page_class) REQUIRES(mutex_);
 
   const std::uint64_t max_bytes_;
   const std::uint64_t max_idle_bytes_;
@@ -84,13 +84,13 @@ class BufferPool final : public std::enable_shared_from_this<BufferPool> {
   mutable Mutex mutex_;
   std::uint64_t used_bytes_ GUARDED_BY(mutex_) = 0;
   std::uint64_t idle_bytes_ GUARDED_BY(mutex_) = 0;
-  std::array<std::vector<AlignedBuffer*>, PageClass::kCount> idle_ GUARDED_BY(mutex_);
+  std::array<std::vector<AlignedBuffer*>, PageSizeClass::kCount> idle_ GUARDED_BY(mutex_);
   std::vector<std::unique_ptr<Slab>> slabs_ GUARDED_BY(mutex_);
   std::size_t idle_slabs_ GUARDED_BY(mutex_) = 0;  // number of slabs with no buffer in use
   // Minimum of `idle_slabs_` since the last free_idle_slabs().
   std::size_t min_idle_slabs_ GUARDED_BY(mutex_) = 0;
   // Slabs with free space, by size class.
-  std::array<std::vector<Slab*>, PageClass::kCount> open_ GUARDED_BY(mutex_);
+  std::array<std::vector<Slab*>, PageSizeClass::kCount> open_ GUARDED_BY(mutex_);
   struct Waiter {
     const void* who;
     std::function<void()> call;

@@ -4,7 +4,7 @@
 
 namespace meridian::ssd {
 
-bool DiskHealth::may_attempt(FailureStreak& streak, unsigned max_failures) {
+bool DiskHealth::may_attempt_io(FailureStreak& streak, unsigned max_failures) {
   if (streak.failures.load(std::memory_order_relaxed) < max_failures) return true;
   const std::int64_t now_ms = clock_.mono_ms();
   std::int64_t failed_ms = streak.failed_ms.load(std::memory_order_relaxed);
@@ -23,13 +23,13 @@ void DiskHealth::record_result(FailureStreak& streak, unsigned max_failures, int
   const unsigned failures = streak.failures.fetch_add(1, std::memory_order_relaxed) + 1;
   if (failures < max_failures) return;
   MutexLock lock(mutex_);
-  reason_ = std::string("the disk failed to ") + what + ": " + std::strerror(error);
+  failure_reason_ = std::string("the disk failed to ") + what + ": " + std::strerror(error);
 }
 
 void DiskHealth::forbid_writes(const std::string& reason) {
   never_write_.store(true, std::memory_order_relaxed);
   MutexLock lock(mutex_);
-  reason_ = reason;
+  failure_reason_ = reason;
 }
 
 bool DiskHealth::are_writes_failing() const {
@@ -47,13 +47,13 @@ DiskHealth::State DiskHealth::state() const {
   return are_writes_failing() || is_write_stalled() ? State::kReadOnly : State::kOk;
 }
 
-std::string DiskHealth::reason() const {
+std::string DiskHealth::failure_reason() const {
   const State now = state();
   if (now == State::kOk) return {};
   if (is_handed_over()) return "the new process writes to the file";
   if (now == State::kReadOnly && !are_writes_failing()) return "writes to the disk do not complete";
   MutexLock lock(mutex_);
-  return reason_;
+  return failure_reason_;
 }
 
 }  // namespace meridian::ssd

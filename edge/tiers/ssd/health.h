@@ -27,7 +27,7 @@ struct Counters {
   Count segments_cleaned{0}, segments_swept{0}, segments_distrusted{0};
 };
 
-inline void count(Counters::Count& counter, std::uint64_t by = 1) {
+inline void increment_counter(Counters::Count& counter, std::uint64_t by = 1) {
   counter.fetch_add(by, std::memory_order_relaxed);
 }
 
@@ -44,10 +44,10 @@ class DiskHealth {
   DiskHealth(const Clock& clock, std::int64_t stall_timeout_ms)
       : clock_(clock), stall_timeout_ms_(stall_timeout_ms) {}
   // Returns false while the disk counts as failed. After kRetryMs one attempt is allowed.
-  bool may_read() { return may_attempt(reads_, kMaxReadFailures); }
+  bool may_read() { return may_attempt_io(reads_, kMaxReadFailures); }
   bool may_write() {
     return !never_write_.load(std::memory_order_relaxed) && !is_handed_over() &&
-           may_attempt(writes_, kMaxWriteFailures);
+           may_attempt_io(writes_, kMaxWriteFailures);
   }
   void record_read_result(int error) { record_result(reads_, kMaxReadFailures, error, "read"); }
   void record_write_result(int error) { record_result(writes_, kMaxWriteFailures, error, "write"); }
@@ -64,14 +64,14 @@ class DiskHealth {
   // Returns true if writes are failing or disabled. A stalled write does not count, as it may still succeed.
   bool are_writes_failing() const;
   // Returns a description of the disk problem, or an empty string if the disk is healthy.
-  std::string reason() const EXCLUDES(mutex_);
+  std::string failure_reason() const EXCLUDES(mutex_);
 
  private:
   struct FailureStreak {
     std::atomic<unsigned> failures{0};
     std::atomic<std::int64_t> failed_ms{0};
   };
-  bool may_attempt(FailureStreak& streak, unsigned max_failures);
+  bool may_attempt_io(FailureStreak& streak, unsigned max_failures);
   void record_result(FailureStreak& streak, unsigned max_failures, int error, const char* what)
       EXCLUDES(mutex_);
 
@@ -87,7 +87,7 @@ class DiskHealth {
   std::atomic<bool> handed_over_{false};
   // Guards `reason_`. Held while it is copied.
   mutable Mutex mutex_;
-  std::string reason_ GUARDED_BY(mutex_);
+  std::string failure_reason_ GUARDED_BY(mutex_);
 };
 
 }  // namespace meridian::ssd

@@ -9,7 +9,7 @@ RecordIndex::RecordIndex(unsigned table_bits, std::uint64_t seed)
 
 RecordIndex::~RecordIndex() = default;
 
-RecordIndex::TableAndTag RecordIndex::table_and_tag(std::uint64_t hash) const {
+RecordIndex::TableAndTag RecordIndex::table_and_tag_for_hash(std::uint64_t hash) const {
   // Mix in a random seed to prevent hash flooding: clients choose the keys, and the key hash is public.
   const auto product = static_cast<unsigned __int128>(hash ^ seed_) * 0x9E3779B97F4A7C15ULL;
   const std::uint64_t spread =
@@ -18,26 +18,27 @@ RecordIndex::TableAndTag RecordIndex::table_and_tag(std::uint64_t hash) const {
 }
 
 void RecordIndex::adjust_entry_count(RecordLocation::Kind kind, std::uint64_t by) {
-  (kind == RecordLocation::Kind::kChunk ? chunks_ : objects_).fetch_add(by, std::memory_order_relaxed);
+  (kind == RecordLocation::Kind::kChunk ? chunk_count_ : object_count_)
+      .fetch_add(by, std::memory_order_relaxed);
 }
 
 std::optional<RecordLocation> RecordIndex::find(std::uint64_t hash) const {
-  const TableAndTag spot = table_and_tag(hash);
+  const TableAndTag spot = table_and_tag_for_hash(hash);
   MutexLock lock(spot.table.mutex());
   return spot.table.find(spot.tag);
 }
 
 std::optional<RecordLocation> RecordIndex::find_and_count_hit(std::uint64_t hash) {
-  const TableAndTag spot = table_and_tag(hash);
+  const TableAndTag spot = table_and_tag_for_hash(hash);
   MutexLock lock(spot.table.mutex());
   const std::optional<RecordLocation> place = spot.table.find(spot.tag);
-  if (place && place->frequency() < RecordLocation::kMaxFrequency)
-    spot.table.set(spot.tag, place->with_hit_counted());
+  if (place && place->hit_count() < RecordLocation::kMaxFrequency)
+    spot.table.set(spot.tag, place->with_incremented_hit_count());
   return place;
 }
 
 bool RecordIndex::put(std::uint64_t hash, RecordLocation place) {
-  const TableAndTag spot = table_and_tag(hash);
+  const TableAndTag spot = table_and_tag_for_hash(hash);
   MutexLock lock(spot.table.mutex());
   const std::optional<RecordLocation> old = spot.table.find(spot.tag);
   if (old) {
@@ -52,7 +53,7 @@ bool RecordIndex::put(std::uint64_t hash, RecordLocation place) {
 
 void RecordIndex::put_if_newer(std::uint64_t hash, RecordLocation place,
                                const std::function<bool(RecordLocation, RecordLocation)>& is_newer) {
-  const TableAndTag spot = table_and_tag(hash);
+  const TableAndTag spot = table_and_tag_for_hash(hash);
   MutexLock lock(spot.table.mutex());
   const std::optional<RecordLocation> old = spot.table.find(spot.tag);
   if (!old) {
@@ -67,7 +68,7 @@ void RecordIndex::put_if_newer(std::uint64_t hash, RecordLocation place,
 }
 
 std::optional<RecordLocation> RecordIndex::erase(std::uint64_t hash) {
-  const TableAndTag spot = table_and_tag(hash);
+  const TableAndTag spot = table_and_tag_for_hash(hash);
   MutexLock lock(spot.table.mutex());
   const std::optional<RecordLocation> old = spot.table.find(spot.tag);
   if (!old) return std::nullopt;
@@ -76,8 +77,8 @@ std::optional<RecordLocation> RecordIndex::erase(std::uint64_t hash) {
   return old;
 }
 
-bool RecordIndex::erase_at(std::uint64_t hash, std::uint64_t offset) {
-  const TableAndTag spot = table_and_tag(hash);
+bool RecordIndex::erase_if_at_offset(std::uint64_t hash, std::uint64_t offset) {
+  const TableAndTag spot = table_and_tag_for_hash(hash);
   MutexLock lock(spot.table.mutex());
   const std::optional<RecordLocation> old = spot.table.find(spot.tag);
   if (!old || old->offset() != offset) return false;
@@ -87,7 +88,7 @@ bool RecordIndex::erase_at(std::uint64_t hash, std::uint64_t offset) {
 }
 
 bool RecordIndex::relocate(std::uint64_t hash, std::uint64_t offset, RecordLocation to) {
-  const TableAndTag spot = table_and_tag(hash);
+  const TableAndTag spot = table_and_tag_for_hash(hash);
   MutexLock lock(spot.table.mutex());
   const std::optional<RecordLocation> old = spot.table.find(spot.tag);
   if (!old || old->offset() != offset) return false;
@@ -95,7 +96,7 @@ bool RecordIndex::relocate(std::uint64_t hash, std::uint64_t offset, RecordLocat
   return true;
 }
 
-std::uint64_t RecordIndex::erase_between(std::uint64_t first, std::uint64_t last) {
+std::uint64_t RecordIndex::erase_offset_range(std::uint64_t first, std::uint64_t last) {
   std::uint64_t objects = 0;
   for (std::uint64_t i = 0; i < 1ULL << table_bits_; ++i) {
     MutexLock lock(tables_[i].mutex());

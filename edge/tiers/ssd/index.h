@@ -39,14 +39,14 @@ class RecordIndex {
                     const std::function<bool(RecordLocation, RecordLocation)>& is_newer);
   std::optional<RecordLocation> erase(std::uint64_t hash);
   // These change the entry only if it refers to `offset`, and return whether it did.
-  bool erase_at(std::uint64_t hash, std::uint64_t offset);
+  bool erase_if_at_offset(std::uint64_t hash, std::uint64_t offset);
   bool relocate(std::uint64_t hash, std::uint64_t offset, RecordLocation to);
   // Removes all entries with offsets in [first, last). Checks every entry. Returns the number of removed
   // objects.
-  std::uint64_t erase_between(std::uint64_t first, std::uint64_t last);
+  std::uint64_t erase_offset_range(std::uint64_t first, std::uint64_t last);
 
-  std::uint64_t objects() const { return objects_.load(std::memory_order_relaxed); }
-  std::uint64_t chunks() const { return chunks_.load(std::memory_order_relaxed); }
+  std::uint64_t object_count() const { return object_count_.load(std::memory_order_relaxed); }
+  std::uint64_t chunk_count() const { return chunk_count_.load(std::memory_order_relaxed); }
   // Returns the index's total heap usage.
   std::size_t footprint_bytes() const;
 
@@ -56,14 +56,14 @@ class RecordIndex {
     Table& table;
     std::uint32_t tag;
   };
-  TableAndTag table_and_tag(std::uint64_t hash) const;
+  TableAndTag table_and_tag_for_hash(std::uint64_t hash) const;
   void adjust_entry_count(RecordLocation::Kind kind, std::uint64_t by);
 
   const std::uint64_t seed_;
   const unsigned table_bits_;
   const std::unique_ptr<Table[]> tables_;
-  std::atomic<std::uint64_t> objects_{0};
-  std::atomic<std::uint64_t> chunks_{0};
+  std::atomic<std::uint64_t> object_count_{0};
+  std::atomic<std::uint64_t> chunk_count_{0};
 };
 
 }  // namespace meridian::ssd

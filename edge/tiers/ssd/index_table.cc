@@ -30,13 +30,13 @@ RecordLocation RecordIndex::Table::location_at(std::uint32_t i) const {
   return RecordLocation(value);
 }
 
-void RecordIndex::Table::write(std::uint32_t i, std::uint32_t tag, RecordLocation place) {
+void RecordIndex::Table::write_cell(std::uint32_t i, std::uint32_t tag, RecordLocation place) {
   const std::uint64_t value = place.value();
   std::memcpy(&bytes_[i * kCellBytes], &tag, sizeof tag);
   std::memcpy(&bytes_[i * kCellBytes + 4], &value, 6);
 }
 
-std::uint32_t RecordIndex::Table::seek(std::uint32_t tag) const {
+std::uint32_t RecordIndex::Table::find_cell_index(std::uint32_t tag) const {
   std::uint32_t i = home_slot(tag);
   while (i < cells_ && location_at(i).value() != 0 && tag_at(i) < tag) ++i;
   return i;
@@ -44,36 +44,38 @@ std::uint32_t RecordIndex::Table::seek(std::uint32_t tag) const {
 
 std::optional<RecordLocation> RecordIndex::Table::find(std::uint32_t tag) const {
   if (count_ == 0) return std::nullopt;
-  const std::uint32_t i = seek(tag);
+  const std::uint32_t i = find_cell_index(tag);
   if (i == cells_ || tag_at(i) != tag) return std::nullopt;
   const RecordLocation place = location_at(i);
   return place.value() == 0 ? std::nullopt : std::optional(place);
 }
 
-void RecordIndex::Table::set(std::uint32_t tag, RecordLocation place) { write(seek(tag), tag, place); }
+void RecordIndex::Table::set(std::uint32_t tag, RecordLocation place) {
+  write_cell(find_cell_index(tag), tag, place);
+}
 
 void RecordIndex::Table::insert(std::uint32_t tag, RecordLocation place) {
   // Grow the table at a load factor of 7/8.
   if (count_ >= homes_ - homes_ / 8) rehash(std::max(kFewestHomes, homes_ + homes_ / 8));
-  std::uint32_t at = seek(tag);
+  std::uint32_t at = find_cell_index(tag);
   std::uint32_t gap = at;
   while (gap < cells_ && location_at(gap).value() != 0) ++gap;
   while (gap >= cells_) {
     rehash(homes_ + homes_ / 8 + 1);
-    at = gap = seek(tag);
+    at = gap = find_cell_index(tag);
     while (gap < cells_ && location_at(gap).value() != 0) ++gap;
   }
   std::memmove(&bytes_[(at + 1) * kCellBytes], &bytes_[at * kCellBytes], (gap - at) * kCellBytes);
-  write(at, tag, place);
+  write_cell(at, tag, place);
   ++count_;
 }
 
 void RecordIndex::Table::erase(std::uint32_t tag) {
-  const std::uint32_t at = seek(tag);
+  const std::uint32_t at = find_cell_index(tag);
   std::uint32_t end = at + 1;
   while (end < cells_ && location_at(end).value() != 0 && home_slot(tag_at(end)) < end) ++end;
   std::memmove(&bytes_[at * kCellBytes], &bytes_[(at + 1) * kCellBytes], (end - at - 1) * kCellBytes);
-  write(end - 1, 0, RecordLocation());
+  write_cell(end - 1, 0, RecordLocation());
   --count_;
   if (homes_ > kFewestHomes && count_ < homes_ / 2) rehash(slots_for_count(count_));
 }

@@ -30,8 +30,8 @@ class alignas(64) RecordIndex::Table {
       const RecordLocation place = location_at(i);
       if (place.value() == 0) continue;
       const std::uint32_t tag = tag_at(i);
-      write(i, 0, RecordLocation());
-      if (!drop(place)) write(kept++, tag, place);
+      write_cell(i, 0, RecordLocation());
+      if (!drop(place)) write_cell(kept++, tag, place);
     }
     const bool fewer = kept < count_;
     count_ = kept;
@@ -48,10 +48,10 @@ class alignas(64) RecordIndex::Table {
     return static_cast<std::uint32_t>(std::uint64_t{tag} * homes_ >> 32U);
   }
   // Returns the first cell, starting at the tag's home slot, that is empty or holds a tag >= `tag`.
-  std::uint32_t seek(std::uint32_t tag) const;
+  std::uint32_t find_cell_index(std::uint32_t tag) const;
   std::uint32_t tag_at(std::uint32_t i) const;
   RecordLocation location_at(std::uint32_t i) const;
-  void write(std::uint32_t i, std::uint32_t tag, RecordLocation place);
+  void write_cell(std::uint32_t i, std::uint32_t tag, RecordLocation place);
   // Resizes the table to `homes` home slots and rehashes all cells.
   void rehash(std::uint32_t homes);
 

@@ -65,8 +65,8 @@ Result<Keyring> Keyring::parse(std::string_view text, const std::string& name) {
   return ring;
 }
 
-Aes256Gcm Keyring::cipher(std::uint8_t id, std::uint64_t identity, std::uint64_t generation,
-                          std::uint64_t salt) const {
+Aes256Gcm Keyring::segment_cipher(std::uint8_t id, std::uint64_t identity, std::uint64_t generation,
+                                  std::uint64_t salt) const {
   const auto key = keys_.find(id);
   CHECK(key != keys_.end());
   const std::uint64_t context[] = {identity, generation, salt};

@@ -21,11 +21,11 @@ class Keyring {
 
   // Returns the id of the key for new segments, or 0 if they are not encrypted.
   std::uint8_t current_key_id() const { return current_; }
-  bool has(std::uint8_t id) const { return id == 0 || keys_.contains(id); }
+  bool has_key_id(std::uint8_t id) const { return id == 0 || keys_.contains(id); }
   // Returns the cipher for one segment of one file. Each new segment has a new salt, so segments never share
   // a key, and the offset suffices as a nonce.
-  Aes256Gcm cipher(std::uint8_t id, std::uint64_t identity, std::uint64_t generation,
-                   std::uint64_t salt) const;
+  Aes256Gcm segment_cipher(std::uint8_t id, std::uint64_t identity, std::uint64_t generation,
+                           std::uint64_t salt) const;
 
  private:
   std::uint8_t current_ = 0;

@@ -21,7 +21,7 @@ SegmentLog::SegmentLog(const TierContext& shared, const Limits& limits, Recovery
       segments_(shared.segments),
       limits_(limits),
       pool_(BufferPool::create(limits.buffer_bytes, limits.buffer_bytes)),
-      held_(limits.held) {
+      writes_deferred_(limits.defer_writes) {
   {
     MutexLock lock(mutex_);
     for (const std::uint32_t segment : recovered.to_erase)
@@ -35,7 +35,7 @@ SegmentLog::SegmentLog(const TierContext& shared, const Limits& limits, Recovery
 SegmentLog::~SegmentLog() {
   {
     MutexLock lock(mutex_);
-    if (held_) {
+    if (writes_deferred_) {
       jobs_.clear();
       tombstones_.clear();
       batch_.reset();
@@ -62,11 +62,11 @@ bool SegmentLog::fits_in_segment(std::uint64_t bytes) const {
   const std::uint64_t end = used_ + filled_ + bytes;
   const std::uint64_t toc_bytes = SegmentFooter::toc_bytes(toc_.size() + 1);
   return toc_bytes <= shared_.geometry.segment_bytes / kTocShare &&
-         round_up(end, kPage) + toc_bytes + kPage <= shared_.geometry.segment_bytes;
+         round_up(end, kPageBytes) + toc_bytes + kPageBytes <= shared_.geometry.segment_bytes;
 }
 
 // Starts a batch. The first batch of a segment begins with the segment's header page.
-bool SegmentLog::open_batch() {
+bool SegmentLog::try_open_batch() {
   batch_ = pool_->acquire(limits_.batch_bytes);
   if (!batch_) return false;
   filled_ = 0;
@@ -74,27 +74,27 @@ bool SegmentLog::open_batch() {
   batch_due_ = std::chrono::steady_clock::now() + std::chrono::milliseconds(limits_.write_after_ms);
   work_.notify_one();
   if (head_.generation != 0) return true;
-  head_ = *segments_.open();
+  head_ = *segments_.open_free_segment();
   used_ = 0;
-  write_segment_head(head_, shared_.geometry.identity, batch_->data());
-  filled_ = kPage;
-  victim_.notify_one();
+  write_segment_header(head_, shared_.geometry.identity, batch_->data());
+  filled_ = kPageBytes;
+  cleaner_wakeup_.notify_one();
   return true;
 }
 
-char* SegmentLog::reserve(std::uint64_t bytes, AppendPriority writer, std::uint64_t* offset) {
-  DCHECK(bytes + kPage <= limits_.batch_bytes);
+char* SegmentLog::reserve_record_space(std::uint64_t bytes, AppendPriority writer, std::uint64_t* offset) {
+  DCHECK(bytes + kPageBytes <= limits_.batch_bytes);
   if (head_.generation != 0 && !fits_in_segment(bytes)) close_segment();
   if (batch_ && filled_ + bytes > limits_.batch_bytes) {
     close_batch();
     if (!fits_in_segment(bytes)) close_segment();
   }
-  if (!has_segment(writer)) {
-    victim_.notify_one();
+  if (!has_writable_segment(writer)) {
+    cleaner_wakeup_.notify_one();
     return nullptr;
   }
-  if (!batch_ && !open_batch()) return nullptr;
-  *offset = shared_.geometry.offset_of(head_.segment) + used_ + filled_;
+  if (!batch_ && !try_open_batch()) return nullptr;
+  *offset = shared_.geometry.segment_offset(head_.segment) + used_ + filled_;
   char* to = batch_->data() + filled_;
   filled_ += bytes;
   return to;
@@ -102,9 +102,9 @@ char* SegmentLog::reserve(std::uint64_t bytes, AppendPriority writer, std::uint6
 
 void SegmentLog::close_batch() {
   if (!batch_) return;
-  const std::uint64_t bytes = round_up(filled_, kPage);
+  const std::uint64_t bytes = round_up(filled_, kPageBytes);
   std::memset(batch_->data() + filled_, 0, bytes - filled_);
-  const std::uint64_t offset = shared_.geometry.offset_of(head_.segment) + used_;
+  const std::uint64_t offset = shared_.geometry.segment_offset(head_.segment) + used_;
   enqueue_job({.kind = Job::Kind::kBatch,
                .head = head_,
                .memory = std::move(batch_),
@@ -122,7 +122,7 @@ void SegmentLog::close_segment() {
   enqueue_job({.kind = Job::Kind::kEnd, .head = head_, .entries = std::exchange(toc_, {})});
   segments_.seal(head_.segment);
   head_ = {};
-  victim_.notify_one();
+  cleaner_wakeup_.notify_one();
 }
 
 SegmentLog::AppendResult SegmentLog::append(const RecordSource& source, AppendPriority writer,
@@ -131,7 +131,7 @@ SegmentLog::AppendResult SegmentLog::append(const RecordSource& source, AppendPr
   if (!batch_ && !shared_.health.may_write()) return AppendResult::kOff;
   const std::uint64_t bytes = source.header.total_bytes();
   std::uint64_t offset = 0;
-  char* to = reserve(bytes, writer, &offset);
+  char* to = reserve_record_space(bytes, writer, &offset);
   if (to == nullptr) return AppendResult::kFull;
   const RecordAddress spot{shared_.geometry.identity, head_.generation, head_.salt, offset};
   if (!write_record(source, spot, shared_.keyring, to)) {
@@ -140,9 +140,9 @@ SegmentLog::AppendResult SegmentLog::append(const RecordSource& source, AppendPr
     return AppendResult::kOff;
   }
   const RecordKind kind = source.header.record_kind();
-  const std::uint64_t hash = index_hash_of(source.header);
-  toc_.emplace_back(hash, offset - shared_.geometry.offset_of(head_.segment), bytes, kind);
-  if (source.header.has_meta()) segments_.record_fill_seq(head_.segment, source.meta->fill_seq);
+  const std::uint64_t hash = record_index_hash(source.header);
+  toc_.emplace_back(hash, offset - shared_.geometry.segment_offset(head_.segment), bytes, kind);
+  if (source.header.has_meta()) segments_.update_min_fill_seq(head_.segment, source.meta->fill_seq);
   *place = RecordLocation(offset, bytes, to_index_kind(kind));
   return AppendResult::kDone;
 }
@@ -154,19 +154,19 @@ SegmentLog::AppendResult SegmentLog::put(const RecordSource& source, const Still
   append_tombstones();
   const AppendResult put = append(source, AppendPriority::kAnyone, &place);
   if (put != AppendResult::kDone) return put;
-  const std::uint64_t hash = index_hash_of(source.header);
+  const std::uint64_t hash = record_index_hash(source.header);
   shared_.index.put(hash, place);
   if (!still_valid || still_valid()) return put;
   // Another thread may have invalidated the object meanwhile, and looked in the index before the object was
   // there.
-  shared_.index.erase_at(hash, place.offset());
+  shared_.index.erase_if_at_offset(hash, place.offset());
   queue_tombstone(hash);
   append_tombstones();
   return AppendResult::kSuperseded;
 }
 
 SegmentLog::AppendResult SegmentLog::reinsert(const RecordSource& source, std::uint64_t from) {
-  const std::uint64_t hash = index_hash_of(source.header);
+  const std::uint64_t hash = record_index_hash(source.header);
   RecordLocation placed;
   MutexLock lock(mutex_);
   const std::optional<RecordLocation> now = shared_.index.find(hash);
@@ -183,9 +183,9 @@ void SegmentLog::remove(std::uint64_t hash) {
   append_tombstones();
 }
 
-void SegmentLog::remove_at(std::uint64_t hash, std::uint64_t offset) {
+void SegmentLog::remove_if_at_offset(std::uint64_t hash, std::uint64_t offset) {
   MutexLock lock(mutex_);
-  if (!shared_.index.erase_at(hash, offset)) return;
+  if (!shared_.index.erase_if_at_offset(hash, offset)) return;
   queue_tombstone(hash);
   append_tombstones();
 }
@@ -253,7 +253,7 @@ void SegmentLog::resume_writing() {
 
 void SegmentLog::begin_writing() {
   MutexLock lock(mutex_);
-  held_ = false;
+  writes_deferred_ = false;
   work_.notify_one();
 }
 
@@ -264,10 +264,10 @@ void SegmentLog::notify_when_writable(std::function<void()> call) {
   work_.notify_one();
 }
 
-std::optional<SegmentLog::BufferedBytes> SegmentLog::find_buffered(std::uint64_t offset) {
+std::optional<SegmentLog::BufferedBytes> SegmentLog::find_buffered_bytes(std::uint64_t offset) {
   MutexLock lock(mutex_);
   if (batch_) {
-    const std::uint64_t begin = shared_.geometry.offset_of(head_.segment) + used_;
+    const std::uint64_t begin = shared_.geometry.segment_offset(head_.segment) + used_;
     if (offset >= begin && offset < begin + filled_) {
       return BufferedBytes{batch_, batch_->data() + (offset - begin), filled_ - (offset - begin)};
     }
@@ -296,7 +296,7 @@ std::optional<SegmentLog::CleanerTask> SegmentLog::wait_for_cleaner_task() {
       return CleanerTask{segment, true};
     }
     if (std::chrono::steady_clock::now() < pause_until_) {
-      victim_.wait_until(mutex_, pause_until_);
+      cleaner_wakeup_.wait_until(mutex_, pause_until_);
       continue;
     }
     if (needs_free_segments()) {
@@ -305,7 +305,7 @@ std::optional<SegmentLog::CleanerTask> SegmentLog::wait_for_cleaner_task() {
         return CleanerTask{*victim, false};
       }
     }
-    victim_.wait(mutex_);
+    cleaner_wakeup_.wait(mutex_);
   }
 }
 
@@ -329,7 +329,7 @@ void SegmentLog::mark_segment_free(std::uint32_t segment) {
 void SegmentLog::stop_cleaning() {
   MutexLock lock(mutex_);
   cleaning_stops_ = true;
-  victim_.notify_all();
+  cleaner_wakeup_.notify_all();
 }
 
 }  // namespace meridian::ssd

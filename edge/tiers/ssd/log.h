@@ -39,7 +39,7 @@ struct TierContext {
   DiskHealth& health;
 
   RecordAddress record_address(std::uint64_t offset) const {
-    const std::uint32_t segment = geometry.segment_of(offset);
+    const std::uint32_t segment = geometry.segment_at_offset(offset);
     const std::uint64_t generation = segments.generation(segment);
     return {geometry.identity, generation, segments.salt(segment), offset};
   }
@@ -62,7 +62,7 @@ class SegmentLog {
     // Maximum delay before a partial batch is written or a removal is made durable.
     std::int64_t write_after_ms = 1000;
     std::size_t free_segments = 3;  // number of segments that the cleaner keeps free
-    bool held = false;              // nothing reaches the disk before begin_writing()
+    bool defer_writes = false;      // nothing reaches the disk before begin_writing()
   };
   enum class AppendResult : std::uint8_t {
     kDone,
@@ -90,7 +90,7 @@ class SegmentLog {
   // otherwise after `write_after_ms` plus the time to write the pending data.
   void remove(std::uint64_t hash) EXCLUDES(mutex_);
   // Like remove(), but only if the index entry still points to `offset`.
-  void remove_at(std::uint64_t hash, std::uint64_t offset) EXCLUDES(mutex_);
+  void remove_if_at_offset(std::uint64_t hash, std::uint64_t offset) EXCLUDES(mutex_);
   // Flushes the log and calls `done` on the log's thread. The argument is true if all earlier removals and
   // appends are durable, except for records that are no longer indexed or were affected by a failed sync.
   void flush(std::function<void(bool)> done) EXCLUDES(mutex_);
@@ -111,12 +111,12 @@ class SegmentLog {
     char* bytes = nullptr;
     std::uint64_t available = 0;
   };
-  std::optional<BufferedBytes> find_buffered(std::uint64_t offset) EXCLUDES(mutex_);
+  std::optional<BufferedBytes> find_buffered_bytes(std::uint64_t offset) EXCLUDES(mutex_);
 
   std::uint64_t used_bytes() const EXCLUDES(mutex_);
   // Returns the memory used by batches that are not written yet.
   std::uint64_t buffered_bytes() const { return pool_->used_bytes(); }
-  std::uint64_t generation() const EXCLUDES(mutex_) {
+  std::uint64_t open_segment_generation() const EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     return head_.generation;
   }
@@ -136,7 +136,7 @@ class SegmentLog {
   void mark_segment_free(std::uint32_t segment) EXCLUDES(mutex_);
   // Waits briefly for a batch to be written, after kFull. Returns false if there is no free segment, which
   // only the calling cleaner can provide.
-  bool wait_for_batch() EXCLUDES(mutex_);
+  bool wait_for_batch_write() EXCLUDES(mutex_);
   // Makes wait_for_cleaner_task() return.
   void stop_cleaning() EXCLUDES(mutex_);
   // Returns true if the cleaner has work to do.
@@ -157,7 +157,7 @@ class SegmentLog {
       kSync,             // makes written data durable
     };
     Kind kind = Kind::kSync;
-    SegmentHead head = {};  // the segment that the job applies to
+    SegmentHeader head = {};  // the segment that the job applies to
     Ref<AlignedBuffer> memory = {};
     std::uint64_t offset = 0;
     std::uint64_t bytes = 0;
@@ -176,13 +176,14 @@ class SegmentLog {
   // The number of waiting tombstones that are appended before the lock is released.
   static constexpr std::size_t kTombstonesAtOnce = 256;
   enum class AppendPriority : std::uint8_t { kAnyone, kReserved };
-  bool has_segment(AppendPriority writer) const REQUIRES(mutex_) {
+  bool has_writable_segment(AppendPriority writer) const REQUIRES(mutex_) {
     if (writer == AppendPriority::kReserved) return head_.generation != 0 || segments_.free_count() > 0;
     return segments_.free_count() >= kReservedSegments + (head_.generation == 0 ? 1 : 0);
   }
-  char* reserve(std::uint64_t bytes, AppendPriority writer, std::uint64_t* offset) REQUIRES(mutex_);
+  char* reserve_record_space(std::uint64_t bytes, AppendPriority writer, std::uint64_t* offset)
+      REQUIRES(mutex_);
   bool fits_in_segment(std::uint64_t bytes) const REQUIRES(mutex_);
-  bool open_batch() REQUIRES(mutex_);
+  bool try_open_batch() REQUIRES(mutex_);
   void close_batch() REQUIRES(mutex_);
   void close_segment() REQUIRES(mutex_);
   void enqueue_job(Job job) REQUIRES(mutex_);
@@ -202,18 +203,18 @@ class SegmentLog {
   void run();
   Job* next_job() EXCLUDES(mutex_);
   void wait_for_work() REQUIRES(mutex_);
-  void check_deadlines() REQUIRES(mutex_);
+  void check_flush_deadlines() REQUIRES(mutex_);
   void run_job(Job& job) EXCLUDES(mutex_);
   int write(std::uint64_t offset, const char* from, std::uint64_t bytes);
-  bool rewrite_segment_head(const SegmentHead& head);
+  bool rewrite_segment_head(const SegmentHeader& head);
   bool sync() EXCLUDES(mutex_);
   void write_batch(const Job& job) EXCLUDES(mutex_);
-  void write_segment_end(const Job& job) EXCLUDES(mutex_);
-  void write_progress_page(std::uint64_t generation);
+  void write_segment_trailer(const Job& job) EXCLUDES(mutex_);
+  void persist_sealed_generation(std::uint64_t generation);
   void erase_segment(const Job& job) EXCLUDES(mutex_);
-  bool erase_on_disk(const ErasedSegmentMarker& given_up);
+  bool erase_segment_on_disk(const ErasedSegmentMarker& marker);
   void run_sync_job(Job& job) EXCLUDES(mutex_);
-  bool requeue_after_tombstones(Job& job) EXCLUDES(mutex_);
+  bool requeue_sync_after_tombstones(Job& job) EXCLUDES(mutex_);
   void discard_failed_batch(const Job& job) EXCLUDES(mutex_);
   void queue_tombstones(const std::vector<std::uint64_t>& hashes) EXCLUDES(mutex_);
   void fail_pending_flushes() EXCLUDES(mutex_);
@@ -229,9 +230,9 @@ class SegmentLog {
   // are not on the disk yet.
   mutable Mutex mutex_;
   CondVar work_;
-  CondVar victim_;
+  CondVar cleaner_wakeup_;
   CondVar written_;
-  SegmentHead head_ GUARDED_BY(mutex_);           // header of the open segment; generation 0 if none is open
+  SegmentHeader head_ GUARDED_BY(mutex_);         // header of the open segment; generation 0 if none is open
   std::uint64_t used_ GUARDED_BY(mutex_) = 0;     // bytes of the open segment used by closed batches
   std::vector<TocEntry> toc_ GUARDED_BY(mutex_);  // table of contents of the open segment
   Ref<AlignedBuffer> batch_ GUARDED_BY(mutex_);   // the batch being filled
@@ -245,7 +246,7 @@ class SegmentLog {
   std::optional<TimePoint> removals_due_ GUARDED_BY(mutex_);
   std::vector<std::function<void()>> writable_callbacks_ GUARDED_BY(mutex_);
   bool lost_tombstones_ GUARDED_BY(mutex_) = false;
-  bool held_ GUARDED_BY(mutex_);
+  bool writes_deferred_ GUARDED_BY(mutex_);
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool cleaning_stops_ GUARDED_BY(mutex_) = false;
   bool cleaning_ GUARDED_BY(mutex_) = false;
@@ -255,7 +256,7 @@ class SegmentLog {
   TimePoint pause_until_ GUARDED_BY(mutex_);  // cleaning pauses until then after a failed write
   // The following members are used only by the writer thread.
   std::vector<std::uint64_t> unsynced_removals_;  // tombstones written since the last sync
-  std::uint64_t headless_ = 0;  // generation whose header page could not be written; 0 if none
+  std::uint64_t headerless_generation_ = 0;  // generation whose header page could not be written; 0 if none
   std::thread thread_;
 };
 

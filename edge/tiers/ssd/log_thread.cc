@@ -20,7 +20,7 @@ constexpr int kPauseMs = 1000;
 // is closed.
 bool SegmentLog::can_append() const {
   if (shared_.health.is_handed_over()) return true;
-  return has_segment(AppendPriority::kAnyone) &&
+  return has_writable_segment(AppendPriority::kAnyone) &&
          (batch_ || pool_->used_bytes() + limits_.batch_bytes <= limits_.buffer_bytes);
 }
 
@@ -37,8 +37,8 @@ SegmentLog::Job* SegmentLog::next_job() {
   for (;;) {
     {
       MutexLock lock(mutex_);
-      check_deadlines();
-      if (!jobs_.empty() && !held_) return &jobs_.front();
+      check_flush_deadlines();
+      if (!jobs_.empty() && !writes_deferred_) return &jobs_.front();
       if (stopping_) {
         if (head_.generation == 0) return nullptr;
         // A batch that failed during shutdown has opened a new segment for its tombstones; close that too.
@@ -71,7 +71,7 @@ void SegmentLog::wait_for_work() {
   }
 }
 
-void SegmentLog::check_deadlines() {
+void SegmentLog::check_flush_deadlines() {
   if (!batch_ && !removals_due_) return;
   const TimePoint now = std::chrono::steady_clock::now();
   if (removals_due_ && now >= *removals_due_) {
@@ -88,11 +88,11 @@ void SegmentLog::run_job(Job& job) {
     case Job::Kind::kBatch:
       return write_batch(job);
     case Job::Kind::kEnd:
-      return write_segment_end(job);
+      return write_segment_trailer(job);
     case Job::Kind::kEraseForCleaner:
       return erase_segment(job);
     case Job::Kind::kBlank:
-      erase_on_disk({job.head.generation, job.head.segment, true});
+      erase_segment_on_disk({job.head.generation, job.head.segment, true});
       return;
     case Job::Kind::kSync:
       return run_sync_job(job);
@@ -105,9 +105,9 @@ int SegmentLog::write(std::uint64_t offset, const char* from, std::uint64_t byte
   shared_.health.on_write_finished();
   shared_.health.record_write_result(error);
   if (error != 0) {
-    count(shared_.counters.write_errors);
+    increment_counter(shared_.counters.write_errors);
   } else {
-    count(shared_.counters.written_bytes, bytes);
+    increment_counter(shared_.counters.written_bytes, bytes);
   }
   return error;
 }
@@ -122,7 +122,7 @@ bool SegmentLog::sync() {
   }
   // From here on it is unknown which earlier writes are on disk. Reads verify what they find, and removals
   // are written again.
-  count(shared_.counters.sync_errors);
+  increment_counter(shared_.counters.sync_errors);
   shared_.health.record_write_result(error);
   queue_tombstones(std::exchange(unsynced_removals_, {}));
   fail_pending_flushes();
@@ -137,30 +137,31 @@ void SegmentLog::fail_pending_flushes() {
 }
 
 // Retries writing a segment's header page, without which recovery cannot find the segment's records.
-bool SegmentLog::rewrite_segment_head(const SegmentHead& head) {
+bool SegmentLog::rewrite_segment_head(const SegmentHeader& head) {
   const FileLayout& geometry = shared_.geometry;
-  const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPage);
-  write_segment_head(head, geometry.identity, page->data());
-  if (write(geometry.offset_of(head.segment), page->data(), kPage) != 0) return false;
-  headless_ = 0;
+  const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPageBytes);
+  write_segment_header(head, geometry.identity, page->data());
+  if (write(geometry.segment_offset(head.segment), page->data(), kPageBytes) != 0) return false;
+  headerless_generation_ = 0;
   return true;
 }
 
 void SegmentLog::write_batch(const Job& job) {
-  const bool has_head = job.head.generation != headless_ || rewrite_segment_head(job.head);
+  const bool has_head = job.head.generation != headerless_generation_ || rewrite_segment_head(job.head);
   if (!has_head || write(job.offset, job.memory->data(), job.bytes) != 0) {
-    if (job.offset == shared_.geometry.offset_of(job.head.segment)) headless_ = job.head.generation;
+    if (job.offset == shared_.geometry.segment_offset(job.head.segment))
+      headerless_generation_ = job.head.generation;
     discard_failed_batch(job);
   } else {
     for (const TocEntry& entry : job.entries) {
       if (entry.kind() == RecordKind::kTombstone) unsynced_removals_.push_back(entry.index_hash);
     }
   }
-  segments_.set_written(job.head.segment,
-                        job.offset + job.bytes - shared_.geometry.offset_of(job.head.segment));
+  segments_.set_written_bytes(job.head.segment,
+                              job.offset + job.bytes - shared_.geometry.segment_offset(job.head.segment));
 }
 
-void SegmentLog::write_segment_end(const Job& job) {
+void SegmentLog::write_segment_trailer(const Job& job) {
   const FileLayout& geometry = shared_.geometry;
   const std::string end = make_segment_trailer(job.head, job.entries, geometry.identity, shared_.keyring,
                                                shared_.keyring.current_key_id());
@@ -168,36 +169,37 @@ void SegmentLog::write_segment_end(const Job& job) {
   if (end.empty()) return;
   const Ref<AlignedBuffer> memory = AlignedBuffer::allocate(end.size());
   std::memcpy(memory->data(), end.data(), end.size());
-  const std::uint64_t offset = geometry.offset_of(job.head.segment) + geometry.segment_bytes - end.size();
+  const std::uint64_t offset =
+      geometry.segment_offset(job.head.segment) + geometry.segment_bytes - end.size();
   const bool written = write(offset, memory->data(), end.size()) == 0;
-  if (sync() && written) write_progress_page(job.head.generation);
+  if (sync() && written) persist_sealed_generation(job.head.generation);
 }
 
 // Records the newest sealed generation on disk. The next sync makes it durable.
-void SegmentLog::write_progress_page(std::uint64_t generation) {
-  const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPage);
+void SegmentLog::persist_sealed_generation(std::uint64_t generation) {
+  const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPageBytes);
   write_last_sealed_generation(generation, shared_.geometry.identity, page->data());
   shared_.health.on_write_started();
-  const int error = shared_.file.write(progress_offset(generation), page->data(), kPage);
+  const int error = shared_.file.write(sealed_generation_page_offset(generation), page->data(), kPageBytes);
   shared_.health.on_write_finished();
-  if (error != 0) count(shared_.counters.write_errors);
+  if (error != 0) increment_counter(shared_.counters.write_errors);
 }
 
-bool SegmentLog::erase_on_disk(const ErasedSegmentMarker& given_up) {
+bool SegmentLog::erase_segment_on_disk(const ErasedSegmentMarker& given_up) {
   const FileLayout& geometry = shared_.geometry;
-  const std::uint64_t begin = geometry.offset_of(given_up.segment);
-  const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPage);
+  const std::uint64_t begin = geometry.segment_offset(given_up.segment);
+  const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPageBytes);
   write_erased_marker(given_up, geometry.identity, page->data());
-  if (write(begin, page->data(), kPage) != 0) return false;
-  std::memset(page->data(), 0, kPage);
-  return write(begin + geometry.segment_bytes - kPage, page->data(), kPage) == 0;
+  if (write(begin, page->data(), kPageBytes) != 0) return false;
+  std::memset(page->data(), 0, kPageBytes);
+  return write(begin + geometry.segment_bytes - kPageBytes, page->data(), kPageBytes) == 0;
 }
 
 void SegmentLog::erase_segment(const Job& job) {
-  const bool is_given_up =
-      (!job.after_sync || sync()) && erase_on_disk({job.head.generation, job.head.segment});
+  const bool is_erased =
+      (!job.after_sync || sync()) && erase_segment_on_disk({job.head.generation, job.head.segment});
   MutexLock lock(mutex_);
-  if (is_given_up) {
+  if (is_erased) {
     erased_segments_.push_back(job.head.segment);
   } else {
     // The erase failed, so the segment's records stay indexed. Retry after a pause.
@@ -205,11 +207,11 @@ void SegmentLog::erase_segment(const Job& job) {
     segments_.requeue_sealed(job.head.segment);
     pause_until_ = std::chrono::steady_clock::now() + std::chrono::milliseconds(kPauseMs);
   }
-  victim_.notify_one();
+  cleaner_wakeup_.notify_one();
 }
 
 void SegmentLog::run_sync_job(Job& job) {
-  if (!job.has_all_removals && requeue_after_tombstones(job)) return;
+  if (!job.has_all_removals && requeue_sync_after_tombstones(job)) return;
   // Skip a timer-driven sync if another sync has already covered all removals.
   if (!job.durable && unsynced_removals_.empty()) return;
   const bool is_synced = sync();
@@ -223,7 +225,7 @@ void SegmentLog::run_sync_job(Job& job) {
 
 // Requeues a sync job behind the tombstones that did not fit before it. Returns false if they are making no
 // progress.
-bool SegmentLog::requeue_after_tombstones(Job& job) {
+bool SegmentLog::requeue_sync_after_tombstones(Job& job) {
   MutexLock lock(mutex_);
   append_tombstones();
   const bool moves =
@@ -243,11 +245,12 @@ bool SegmentLog::requeue_after_tombstones(Job& job) {
 // Drops the records of a batch that could not be written. Queues tombstones, so that the records they
 // replaced or removed do not reappear after a restart.
 void SegmentLog::discard_failed_batch(const Job& job) {
-  const std::uint64_t begin = shared_.geometry.offset_of(job.head.segment);
+  const std::uint64_t begin = shared_.geometry.segment_offset(job.head.segment);
   std::vector<std::uint64_t> gone;
   for (const TocEntry& entry : job.entries) {
     const bool is_tombstone = entry.kind() == RecordKind::kTombstone;
-    const bool was_found = !is_tombstone && shared_.index.erase_at(entry.index_hash, begin + entry.offset());
+    const bool was_found =
+        !is_tombstone && shared_.index.erase_if_at_offset(entry.index_hash, begin + entry.offset());
     if (is_tombstone || (was_found && entry.kind() != RecordKind::kChunk)) gone.push_back(entry.index_hash);
   }
   queue_tombstones(gone);
@@ -261,9 +264,9 @@ void SegmentLog::queue_tombstones(const std::vector<std::uint64_t>& hashes) {
   }
 }
 
-bool SegmentLog::wait_for_batch() {
+bool SegmentLog::wait_for_batch_write() {
   MutexLock lock(mutex_);
-  if (!has_segment(AppendPriority::kReserved)) return false;
+  if (!has_writable_segment(AppendPriority::kReserved)) return false;
   if (!batch_ && pool_->used_bytes() + limits_.batch_bytes > limits_.buffer_bytes)
     written_.wait_for(mutex_, std::chrono::milliseconds(kPollIntervalMs));
   return true;

@@ -17,12 +17,12 @@ class ReadThreadPool::Mailbox final : public std::enable_shared_from_this<Mailbo
   Mailbox(EventLoop& loop, ReadQueue::CompletionHandler& owner) : loop_(&loop), owner_(&owner) {}
 
   // Queues a read result. Called on a pool thread.
-  void leave(Answer answer) EXCLUDES(mutex_) {
+  void post_result(Answer answer) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     if (loop_ == nullptr) return;
     answers_.push_back(answer);
     if (answers_.size() > 1) return;
-    loop_->post([self = shared_from_this()] { self->hand_over(); });
+    loop_->post([self = shared_from_this()] { self->deliver_results(); });
   }
   void close() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
@@ -32,7 +32,7 @@ class ReadThreadPool::Mailbox final : public std::enable_shared_from_this<Mailbo
 
  private:
   // Delivers the queued results on the event loop's thread. Any of the callbacks may close the queue.
-  void hand_over() EXCLUDES(mutex_) {
+  void deliver_results() EXCLUDES(mutex_) {
     std::vector<Answer> answers;
     {
       MutexLock lock(mutex_);
@@ -45,7 +45,7 @@ class ReadThreadPool::Mailbox final : public std::enable_shared_from_this<Mailbo
         owner = owner_;
       }
       if (owner == nullptr) return;
-      owner->on_read(answer.slot, answer.result);
+      owner->on_read_complete(answer.slot, answer.result);
     }
   }
 
@@ -67,8 +67,8 @@ class ReadThreadPool::Queue final : public ReadQueue {
         {[&file = pool_.file_, mailbox = mailbox_, slot, offset, buffer = to, bytes]() mutable {
           const ReadResult result = file.read(offset, buffer->data(), bytes);
           buffer.reset();
-          mailbox->leave({slot, result.error != 0 ? -std::int64_t{result.error}
-                                                  : static_cast<std::int64_t>(result.bytes)});
+          mailbox->post_result({slot, result.error != 0 ? -std::int64_t{result.error}
+                                                        : static_cast<std::int64_t>(result.bytes)});
         }});
   }
 

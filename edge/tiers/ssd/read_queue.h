@@ -19,7 +19,7 @@ class ReadQueue {
   // read().
   class CompletionHandler {
    public:
-    virtual void on_read(std::uint32_t slot, std::int64_t result) = 0;
+    virtual void on_read_complete(std::uint32_t slot, std::int64_t result) = 0;
 
    protected:
     ~CompletionHandler() = default;

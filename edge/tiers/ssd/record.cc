@@ -23,14 +23,15 @@ std::string_view bytes_of(const T& value, std::size_t size = sizeof(T)) {
   return {reinterpret_cast<const char*>(&value), size};
 }
 
-std::uint64_t checksum_of(const RecordHeader& header, std::string_view payload, const RecordAddress& spot) {
-  const std::uint64_t place = hash_bytes(bytes_of(spot));
+std::uint64_t checksum_of(const RecordHeader& header, std::string_view payload,
+                          const RecordAddress& address) {
+  const std::uint64_t place = hash_bytes(bytes_of(address));
   return hash_bytes(bytes_of(header, kCheckedHeader), hash_bytes(payload, place));
 }
 
-Aes256Gcm::Nonce nonce_of(const RecordAddress& spot) {
+Aes256Gcm::Nonce nonce_of(const RecordAddress& address) {
   Aes256Gcm::Nonce nonce{};
-  std::memcpy(nonce.data(), &spot.offset, sizeof spot.offset);
+  std::memcpy(nonce.data(), &address.offset, sizeof address.offset);
   return nonce;
 }
 
@@ -46,14 +47,14 @@ std::uint64_t RecordHeader::payload_bytes() const {
          (key_id != 0 ? Aes256Gcm::kTagBytes : 0);
 }
 
-std::uint64_t hash_of_chunk(std::uint64_t key_hash, std::uint64_t fill_id, std::uint32_t chunk) {
+std::uint64_t chunk_index_hash(std::uint64_t key_hash, std::uint64_t fill_id, std::uint32_t chunk) {
   const std::uint64_t name[] = {fill_id, chunk};
   return hash_bytes(bytes_of(name), key_hash);
 }
 
-std::uint64_t index_hash_of(const RecordHeader& header) {
+std::uint64_t record_index_hash(const RecordHeader& header) {
   if (header.record_kind() != RecordKind::kChunk) return header.key_hash;
-  return hash_of_chunk(header.key_hash, header.fill_id, header.head_or_chunk);
+  return chunk_index_hash(header.key_hash, header.fill_id, header.head_or_chunk);
 }
 
 RecordLocation::Kind to_index_kind(RecordKind kind) {
@@ -70,9 +71,10 @@ RecordLocation::Kind to_index_kind(RecordKind kind) {
   return RecordLocation::Kind::kNone;
 }
 
-bool write_record(const RecordSource& source, const RecordAddress& spot, const Keyring& keyring, char* to) {
+bool write_record(const RecordSource& source, const RecordAddress& address, const Keyring& keyring,
+                  char* to) {
   RecordHeader header = source.header;
-  header.generation = spot.generation;
+  header.generation = address.generation;
   header.key_bytes = static_cast<std::uint16_t>(source.key.size());
   char* const payload = to + sizeof header;
   char* end = payload;
@@ -80,43 +82,45 @@ bool write_record(const RecordSource& source, const RecordAddress& spot, const K
   end = append(append(end, source.key), source.head);
   for (const SharedBytes& slice : source.body) end = append(end, slice.view());
   if (header.key_id != 0) {
-    const Aes256Gcm cipher = keyring.cipher(header.key_id, spot.identity, spot.generation, spot.salt);
-    if (!cipher.encrypt(nonce_of(spot), bytes_of(header, kCheckedHeader), payload,
+    const Aes256Gcm cipher =
+        keyring.segment_cipher(header.key_id, address.identity, address.generation, address.salt);
+    if (!cipher.encrypt(nonce_of(address), bytes_of(header, kCheckedHeader), payload,
                         static_cast<std::size_t>(end - payload), end)) {
       return false;
     }
     end += Aes256Gcm::kTagBytes;
   }
   const std::string_view checked(payload, header.payload_bytes());
-  header.checksum = checksum_of(header, checked, spot);
+  header.checksum = checksum_of(header, checked, address);
   std::memcpy(to, &header, sizeof header);
   std::memset(end, 0, static_cast<std::size_t>(to + header.total_bytes() - end));
   return true;
 }
 
-std::optional<RecordHeader> check_record(const char* bytes, std::uint64_t available,
-                                         const RecordAddress& spot) {
+std::optional<RecordHeader> validate_record(const char* bytes, std::uint64_t available,
+                                            const RecordAddress& address) {
   RecordHeader header;
   if (available < sizeof header) return std::nullopt;
   std::memcpy(&header, bytes, sizeof header);
-  if (header.magic != RecordHeader::kMagic || header.generation != spot.generation || !is_kind(header.kind) ||
-      available < sizeof header + header.payload_bytes()) {
+  if (header.magic != RecordHeader::kMagic || header.generation != address.generation ||
+      !is_kind(header.kind) || available < sizeof header + header.payload_bytes()) {
     return std::nullopt;
   }
   const std::string_view payload(bytes + sizeof header, header.payload_bytes());
-  if (checksum_of(header, payload, spot) != header.checksum) return std::nullopt;
+  if (checksum_of(header, payload, address) != header.checksum) return std::nullopt;
   return header;
 }
 
-std::optional<RecordView> decode_record(char* bytes, std::uint64_t available, const RecordAddress& spot,
+std::optional<RecordView> decode_record(char* bytes, std::uint64_t available, const RecordAddress& address,
                                         const Keyring& keyring) {
-  const std::optional<RecordHeader> header = check_record(bytes, available, spot);
-  if (!header || !keyring.has(header->key_id)) return std::nullopt;
+  const std::optional<RecordHeader> header = validate_record(bytes, available, address);
+  if (!header || !keyring.has_key_id(header->key_id)) return std::nullopt;
   char* from = bytes + sizeof(RecordHeader);
   if (header->key_id != 0) {
     const std::size_t size = header->payload_bytes() - Aes256Gcm::kTagBytes;
-    const Aes256Gcm cipher = keyring.cipher(header->key_id, spot.identity, spot.generation, spot.salt);
-    if (!cipher.decrypt(nonce_of(spot), bytes_of(*header, kCheckedHeader), from, size, from + size)) {
+    const Aes256Gcm cipher =
+        keyring.segment_cipher(header->key_id, address.identity, address.generation, address.salt);
+    if (!cipher.decrypt(nonce_of(address), bytes_of(*header, kCheckedHeader), from, size, from + size)) {
       return std::nullopt;
     }
   }

@@ -42,14 +42,16 @@ struct RecordHeader {
   std::uint64_t head_bytes() const { return has_meta() ? head_or_chunk : 0; }
   // Returns the size of the data after the header, excluding alignment padding.
   std::uint64_t payload_bytes() const;
-  std::uint64_t total_bytes() const { return round_up(sizeof(RecordHeader) + payload_bytes(), kUnit); }
+  std::uint64_t total_bytes() const {
+    return round_up(sizeof(RecordHeader) + payload_bytes(), kRecordAlignment);
+  }
 };
 static_assert(sizeof(RecordHeader) == 64);
 
 // Returns the index hash of a chunk. It includes the fill id, so that the old version of a body stays
 // readable while a new one is stored.
-std::uint64_t hash_of_chunk(std::uint64_t key_hash, std::uint64_t fill_id, std::uint32_t chunk);
-std::uint64_t index_hash_of(const RecordHeader& header);
+std::uint64_t chunk_index_hash(std::uint64_t key_hash, std::uint64_t fill_id, std::uint32_t chunk);
+std::uint64_t record_index_hash(const RecordHeader& header);
 RecordLocation::Kind to_index_kind(RecordKind kind);
 
 // The full address of a record. Its checksum is valid only at this address.
@@ -69,8 +71,8 @@ struct RecordSource {
   std::span<const SharedBytes> body;
 };
 // Writes header.total_bytes() to `to`, including padding. Returns false if encryption failed.
-[[nodiscard]] bool write_record(const RecordSource& source, const RecordAddress& spot, const Keyring& keyring,
-                                char* to);
+[[nodiscard]] bool write_record(const RecordSource& source, const RecordAddress& address,
+                                const Keyring& keyring, char* to);
 
 struct RecordView {
   RecordHeader header;
@@ -81,10 +83,10 @@ struct RecordView {
 };
 // Validates the record at `bytes` and decrypts it in place. Returns nullopt if it is not exactly what was
 // written at that address.
-std::optional<RecordView> decode_record(char* bytes, std::uint64_t available, const RecordAddress& spot,
+std::optional<RecordView> decode_record(char* bytes, std::uint64_t available, const RecordAddress& address,
                                         const Keyring& keyring);
 // Validates a record like decode_record() without decrypting it, and returns only the header.
-std::optional<RecordHeader> check_record(const char* bytes, std::uint64_t available,
-                                         const RecordAddress& spot);
+std::optional<RecordHeader> validate_record(const char* bytes, std::uint64_t available,
+                                            const RecordAddress& address);
 
 }  // namespace meridian::ssd

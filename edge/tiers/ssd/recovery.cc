@@ -38,21 +38,21 @@ class SegmentRecoverer {
 
   // Recovers one segment. Its generation is set before its records are indexed, because other threads need it
   // to order those records against their own.
-  void look_at(std::uint32_t segment) {
-    const Ref<AlignedBuffer> page = read_all(file_, geometry_.offset_of(segment), kPage);
+  void recover_segment(std::uint32_t segment) {
+    const Ref<AlignedBuffer> page = read_all(file_, geometry_.segment_offset(segment), kPageBytes);
     if (!page) return unreadable.push_back(segment);
-    const std::string_view first{page->data(), kPage};
+    const std::string_view first{page->data(), kPageBytes};
     std::optional<SegmentTrailer> end = read_segment_trailer(file_, segment, geometry_, keyring_);
-    const auto given_up = read_erased_marker(first, geometry_.identity);
-    if (given_up && given_up->segment == segment && (!end || end->foot.generation <= given_up->generation)) {
-      if (!given_up->distrusted) given_up_generations.push_back(given_up->generation);
+    const auto erased = read_erased_marker(first, geometry_.identity);
+    if (erased && erased->segment == segment && (!end || end->foot.generation <= erased->generation)) {
+      if (!erased->distrusted) given_up_generations.push_back(erased->generation);
       return;
     }
-    auto head = read_segment_head(first, geometry_.identity);
+    auto head = read_segment_header(first, geometry_.identity);
     if (head && head->segment != segment) head.reset();
     if (end && (!head || is_end_of(*end, *head))) {
       set_generation(segment, end->foot.generation, end->foot.salt);
-      put_in(segment, end->foot.generation, end->entries);
+      index_entries(segment, end->foot.generation, end->entries);
     } else if (head) {
       scan(segment, *head);
     }
@@ -65,22 +65,23 @@ class SegmentRecoverer {
   std::vector<std::uint32_t> unreadable;            // numbers of the segments that could not be read
 
  private:
-  void scan(std::uint32_t segment, const SegmentHead& head) {
-    const Ref<AlignedBuffer> bytes = read_all(file_, geometry_.offset_of(segment), geometry_.segment_bytes);
+  void scan(std::uint32_t segment, const SegmentHeader& head) {
+    const Ref<AlignedBuffer> bytes =
+        read_all(file_, geometry_.segment_offset(segment), geometry_.segment_bytes);
     if (!bytes) return unreadable.push_back(segment);
     SegmentScanResult found = scan_segment(bytes->data(), head, geometry_);
     set_generation(segment, head.generation, head.salt);
-    put_in(segment, head.generation, found.entries);
+    index_entries(segment, head.generation, found.entries);
     if (found.gaps) with_gaps.push_back(head.generation);
     without_end.push_back({head, std::move(found.entries)});
   }
   std::uint64_t generation_of(std::uint64_t offset) const {
-    return std::atomic_ref(recovered_.generations[geometry_.segment_of(offset)])
+    return std::atomic_ref(recovered_.generations[geometry_.segment_at_offset(offset)])
         .load(std::memory_order_relaxed);
   }
   // Returns true if the trailer belongs to this header, or to a later generation of the segment whose header
   // is lost.
-  static bool is_end_of(const SegmentTrailer& end, const SegmentHead& head) {
+  static bool is_end_of(const SegmentTrailer& end, const SegmentHeader& head) {
     return head.generation < end.foot.generation ||
            (head.generation == end.foot.generation && head.salt == end.foot.salt);
   }
@@ -88,8 +89,8 @@ class SegmentRecoverer {
     recovered_.salts[segment] = salt;
     std::atomic_ref(recovered_.generations[segment]).store(generation, std::memory_order_relaxed);
   }
-  void put_in(std::uint32_t segment, std::uint64_t generation, const std::vector<TocEntry>& entries) {
-    const std::uint64_t begin = geometry_.offset_of(segment);
+  void index_entries(std::uint32_t segment, std::uint64_t generation, const std::vector<TocEntry>& entries) {
+    const std::uint64_t begin = geometry_.segment_offset(segment);
     const std::function<bool(RecordLocation, RecordLocation)> is_newer = [this](RecordLocation a,
                                                                                 RecordLocation b) {
       return Position{generation_of(b.offset()), b.offset()} <
@@ -117,37 +118,38 @@ class SegmentRecoverer {
 
 std::optional<SegmentTrailer> read_segment_trailer(const DiskFile& file, std::uint32_t segment,
                                                    const FileLayout& geometry, const Keyring& keyring) {
-  const std::uint64_t foot_at = geometry.offset_of(segment) + geometry.segment_bytes - kPage;
-  const Ref<AlignedBuffer> page = read_all(file, foot_at, kPage);
+  const std::uint64_t foot_at = geometry.segment_offset(segment) + geometry.segment_bytes - kPageBytes;
+  const Ref<AlignedBuffer> page = read_all(file, foot_at, kPageBytes);
   if (!page) return std::nullopt;
-  const auto foot = read_segment_footer({page->data(), kPage}, geometry.identity);
+  const auto foot = read_segment_footer({page->data(), kPageBytes}, geometry.identity);
   if (!foot || foot->segment != segment) return std::nullopt;
   const std::uint64_t toc_bytes = SegmentFooter::toc_bytes(foot->entries);
-  if (toc_bytes + 2 * kPage > geometry.segment_bytes) return std::nullopt;
+  if (toc_bytes + 2 * kPageBytes > geometry.segment_bytes) return std::nullopt;
   const Ref<AlignedBuffer> toc = read_all(file, foot_at - toc_bytes, toc_bytes);
   if (!toc) return std::nullopt;
-  auto entries = read_toc(*foot, {toc->data(), toc_bytes}, geometry, keyring);
+  auto entries = parse_table_of_contents(*foot, {toc->data(), toc_bytes}, geometry, keyring);
   if (!entries) return std::nullopt;
   return SegmentTrailer{*foot, std::move(*entries)};
 }
 
-SegmentScanResult scan_segment(const char* bytes, const SegmentHead& head, const FileLayout& geometry) {
+SegmentScanResult scan_segment(const char* bytes, const SegmentHeader& head, const FileLayout& geometry) {
   SegmentScanResult scan;
-  const std::uint64_t begin = geometry.offset_of(head.segment);
-  const std::uint64_t end = geometry.segment_bytes - kPage;
+  const std::uint64_t begin = geometry.segment_offset(head.segment);
+  const std::uint64_t end = geometry.segment_bytes - kPageBytes;
   bool lost = false;
-  for (std::uint64_t at = kPage; at < end;) {
+  for (std::uint64_t at = kPageBytes; at < end;) {
     const RecordAddress spot{geometry.identity, head.generation, head.salt, begin + at};
-    const auto header = check_record(bytes + at, end - at, spot);
+    const auto header = validate_record(bytes + at, end - at, spot);
     if (header) {
-      scan.entries.emplace_back(index_hash_of(*header), at, header->total_bytes(), header->record_kind());
+      scan.entries.emplace_back(record_index_hash(*header), at, header->total_bytes(), header->record_kind());
       scan.gaps = scan.gaps || lost;
       at += header->total_bytes();
       continue;
     }
     // Skip to the next page: batches are page-aligned and zero-padded, so anything else is corruption.
-    const std::uint64_t page = round_up(at + 1, kPage);
-    lost = lost || at % kPage == 0 || std::any_of(bytes + at, bytes + page, [](char c) { return c != 0; });
+    const std::uint64_t page = round_up(at + 1, kPageBytes);
+    lost =
+        lost || at % kPageBytes == 0 || std::any_of(bytes + at, bytes + page, [](char c) { return c != 0; });
     at = page;
   }
   return scan;
@@ -157,11 +159,11 @@ namespace {
 
 std::uint64_t read_newest_ended(const DiskFile& file, const FileLayout& geometry) {
   std::uint64_t newest = 0;
-  for (const std::uint64_t offset : {progress_offset(0), progress_offset(1)}) {
-    const Ref<AlignedBuffer> page = read_all(file, offset, kPage);
+  for (const std::uint64_t offset : {sealed_generation_page_offset(0), sealed_generation_page_offset(1)}) {
+    const Ref<AlignedBuffer> page = read_all(file, offset, kPageBytes);
     if (!page) continue;
-    newest =
-        std::max(newest, read_last_sealed_generation({page->data(), kPage}, geometry.identity).value_or(0));
+    newest = std::max(newest,
+                      read_last_sealed_generation({page->data(), kPageBytes}, geometry.identity).value_or(0));
   }
   return newest;
 }
@@ -170,8 +172,8 @@ std::uint64_t read_newest_ended(const DiskFile& file, const FileLayout& geometry
 // gaps.
 std::uint64_t newest_untrusted_generation(const std::vector<std::uint64_t>& generations,
                                           const std::vector<std::uint64_t>& with_gaps,
-                                          std::vector<std::uint64_t> given_up, std::uint64_t newest_ended) {
-  std::vector<std::uint64_t> found = std::move(given_up);
+                                          std::vector<std::uint64_t> erased, std::uint64_t newest_ended) {
+  std::vector<std::uint64_t> found = std::move(erased);
   std::copy_if(generations.begin(), generations.end(), std::back_inserter(found),
                [](std::uint64_t generation) { return generation != 0; });
   if (found.empty()) return 0;
@@ -179,27 +181,27 @@ std::uint64_t newest_untrusted_generation(const std::vector<std::uint64_t>& gene
   const std::uint64_t newest = found.back();
   if (newest < newest_ended) return newest_ended;
   // A generation that is a full round or more behind the newest is stale.
-  std::uint64_t doubt = newest > generations.size() ? newest - generations.size() : 0;
+  std::uint64_t untrusted_generation = newest > generations.size() ? newest - generations.size() : 0;
   for (std::size_t i = 1; i < found.size(); ++i) {
-    if (found[i] != found[i - 1] + 1) doubt = std::max(doubt, found[i - 1]);
+    if (found[i] != found[i - 1] + 1) untrusted_generation = std::max(untrusted_generation, found[i - 1]);
   }
   for (const std::uint64_t generation : with_gaps) {
-    if (generation != newest) doubt = std::max(doubt, generation);
+    if (generation != newest) untrusted_generation = std::max(untrusted_generation, generation);
   }
-  return doubt;
+  return untrusted_generation;
 }
 
-void drop_up_to(std::uint64_t doubt, const FileLayout& geometry, RecordIndex& index,
+void drop_up_to(std::uint64_t untrusted_generation, const FileLayout& geometry, RecordIndex& index,
                 RecoveryResult& recovered) {
   for (std::uint32_t i = 0; i < geometry.segment_count; ++i) {
-    if (recovered.generations[i] == 0 || recovered.generations[i] > doubt) continue;
-    index.erase_between(geometry.offset_of(i), geometry.offset_of(i) + geometry.segment_bytes);
+    if (recovered.generations[i] == 0 || recovered.generations[i] > untrusted_generation) continue;
+    index.erase_offset_range(geometry.segment_offset(i), geometry.segment_offset(i) + geometry.segment_bytes);
     recovered.generations[i] = 0;
     recovered.to_erase.push_back(i);
     ++recovered.distrusted;
   }
   std::erase_if(recovered.unsealed,
-                [&](const UnsealedSegment& open) { return open.head.generation <= doubt; });
+                [&](const UnsealedSegment& open) { return open.head.generation <= untrusted_generation; });
 }
 
 }  // namespace
@@ -218,7 +220,7 @@ RecoveryResult recover_index(const DiskFile& file, const FileLayout& geometry, c
     running.emplace_back([&] {
       for (std::uint32_t i = next.fetch_add(1); i < geometry.segment_count && !is_stopped();
            i = next.fetch_add(1)) {
-        finder.look_at(i);
+        finder.recover_segment(i);
       }
     });
   }
@@ -228,28 +230,28 @@ RecoveryResult recover_index(const DiskFile& file, const FileLayout& geometry, c
     for (const Tombstone& tombstone : finder.tombstones) {
       const auto place = index.find(tombstone.hash);
       if (!place) continue;
-      const Position at{recovered.generations[geometry.segment_of(place->offset())], place->offset()};
-      if (at < tombstone.position) index.erase_at(tombstone.hash, place->offset());
+      const Position at{recovered.generations[geometry.segment_at_offset(place->offset())], place->offset()};
+      if (at < tombstone.position) index.erase_if_at_offset(tombstone.hash, place->offset());
     }
     std::move(finder.without_end.begin(), finder.without_end.end(), std::back_inserter(recovered.unsealed));
   }
   const auto append = [](auto& to, const auto& from) { to.insert(to.end(), from.begin(), from.end()); };
   std::vector<std::uint64_t> with_gaps;
-  std::vector<std::uint64_t> given_up;
+  std::vector<std::uint64_t> erased;
   for (const SegmentRecoverer& finder : finders) {
     append(with_gaps, finder.with_gaps);
-    append(given_up, finder.given_up_generations);
+    append(erased, finder.given_up_generations);
     append(recovered.to_erase, finder.unreadable);
   }
   const std::uint64_t newest_ended = read_newest_ended(file, geometry);
   recovered.next_generation = newest_ended + 1;
-  for (const auto& generations : {recovered.generations, given_up}) {
+  for (const auto& generations : {recovered.generations, erased}) {
     for (const std::uint64_t generation : generations)
       recovered.next_generation = std::max(recovered.next_generation, generation + 1);
   }
-  const std::uint64_t doubt =
-      newest_untrusted_generation(recovered.generations, with_gaps, std::move(given_up), newest_ended);
-  drop_up_to(doubt, geometry, index, recovered);
+  const std::uint64_t untrusted_generation =
+      newest_untrusted_generation(recovered.generations, with_gaps, std::move(erased), newest_ended);
+  drop_up_to(untrusted_generation, geometry, index, recovered);
   return recovered;
 }
 

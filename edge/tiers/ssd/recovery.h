@@ -31,7 +31,7 @@ struct SegmentScanResult {
   std::vector<TocEntry> entries;
   bool gaps = false;  // there were invalid bytes between records
 };
-SegmentScanResult scan_segment(const char* bytes, const SegmentHead& head, const FileLayout& geometry);
+SegmentScanResult scan_segment(const char* bytes, const SegmentHeader& head, const FileLayout& geometry);
 
 // The footer and table of contents of a sealed segment. read_segment_trailer() returns nullopt if they are
 // invalid.

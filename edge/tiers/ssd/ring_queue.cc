@@ -18,28 +18,28 @@ class RingQueue final : public ReadQueue, FdHandler {
         loop_(loop),
         watch_(loop, ring_->descriptor(), *this),
         submit_(loop, [this] { submit(); }),
-        refuse_(loop, [this] { tell_refused(); }) {
+        refuse_(loop, [this] { report_failed_reads(); }) {
     watch_.set_interest(true, false);
   }
   // Waits for all reads in flight, because the kernel writes into their buffers until they complete.
   ~RingQueue() override {
     watch_.set_interest(false, false);
-    while (ring_->pop_unsubmitted()) --under_way_;
+    while (ring_->pop_unsubmitted_operation()) --reads_in_flight_;
     IoRing::Completion answer;
-    while (under_way_ > refused_.size()) {
+    while (reads_in_flight_ > refused_.size()) {
       // If waiting in io_uring_enter fails, poll the ring's descriptor instead.
       pollfd ready{ring_->descriptor(), POLLIN, 0};
-      if (const int error = ring_->submit(1); error != 0 && !is_passing(error))
-        ::poll(&ready, 1, kLookAgainMs);
-      while (ring_->pop_completion(&answer)) --under_way_;
+      if (const int error = ring_->submit(1); error != 0 && !is_transient_error(error))
+        ::poll(&ready, 1, kPollTimeoutMs);
+      while (ring_->pop_completion(&answer)) --reads_in_flight_;
     }
   }
 
   void read(std::uint32_t slot, std::uint64_t offset, const Ref<AlignedBuffer>& to,
             std::uint32_t bytes) override {
-    ++under_way_;
+    ++reads_in_flight_;
     if (!ring_->read(offset, to->data(), bytes, slot)) {
-      hand_in();
+      submit_queued_reads();
       // The submission queue is still full, because the kernel is temporarily not accepting reads.
       if (!ring_->read(offset, to->data(), bytes, slot)) return refuse(slot, EBUSY);
     }
@@ -47,31 +47,32 @@ class RingQueue final : public ReadQueue, FdHandler {
   }
 
  private:
-  static bool is_passing(int error) { return error == EAGAIN || error == EBUSY; }
+  static bool is_transient_error(int error) { return error == EAGAIN || error == EBUSY; }
   void submit() {
     // Submit all reads of this event loop iteration together, because each submission may wake the disk
     // controller.
     if (handing_out_) return submit_.schedule();
-    hand_in();
+    submit_queued_reads();
   }
   // Submits the queued reads. After EAGAIN or EBUSY they stay queued until the next event loop iteration. Any
   // other error fails them like disk errors, so that the tier's health check decides whether to keep using
   // the disk.
-  void hand_in() {
+  void submit_queued_reads() {
     const int error = ring_->submit();
     if (error == 0) return;
-    if (is_passing(error)) return submit_.schedule();
-    while (const auto tag = ring_->pop_unsubmitted()) refuse(static_cast<std::uint32_t>(*tag), error);
+    if (is_transient_error(error)) return submit_.schedule();
+    while (const auto tag = ring_->pop_unsubmitted_operation())
+      refuse(static_cast<std::uint32_t>(*tag), error);
   }
   // Fails a read asynchronously, never from within read().
   void refuse(std::uint32_t slot, int error) {
     refused_.emplace_back(slot, error);
     refuse_.schedule();
   }
-  void tell_refused() {
+  void report_failed_reads() {
     for (const auto& [slot, error] : std::exchange(refused_, {})) {
-      --under_way_;
-      owner_.on_read(slot, -error);
+      --reads_in_flight_;
+      owner_.on_read_complete(slot, -error);
     }
   }
   void on_fd_ready(bool, bool) override {
@@ -79,17 +80,17 @@ class RingQueue final : public ReadQueue, FdHandler {
     unsigned handed_out = 0;
     handing_out_ = true;
     while (ring_->pop_completion(&answer)) {
-      --under_way_;
-      owner_.on_read(static_cast<std::uint32_t>(answer.tag), answer.result);
-      if (++handed_out % kAtOnce == 0) loop_.run_deferred_calls();
+      --reads_in_flight_;
+      owner_.on_read_complete(static_cast<std::uint32_t>(answer.tag), answer.result);
+      if (++handed_out % kCompletionsPerBatch == 0) loop_.run_deferred_calls();
     }
     handing_out_ = false;
   }
 
   // Completions handled before deferred work runs, so that their data is still in the CPU cache when it is
   // sent.
-  static constexpr unsigned kAtOnce = 2;
-  static constexpr int kLookAgainMs = 10;
+  static constexpr unsigned kCompletionsPerBatch = 2;
+  static constexpr int kPollTimeoutMs = 10;
 
   std::unique_ptr<IoRing> ring_;
   CompletionHandler& owner_;
@@ -98,7 +99,7 @@ class RingQueue final : public ReadQueue, FdHandler {
   DeferredCall submit_;
   DeferredCall refuse_;
   std::vector<std::pair<std::uint32_t, int>> refused_;  // (slot, errno) of failed submissions
-  unsigned under_way_ = 0;
+  unsigned reads_in_flight_ = 0;
   bool handing_out_ = false;
 };
 

@@ -14,12 +14,12 @@ constexpr double kFirstShare = 0.25;
 // Maximum number of batch writes that one record waits for while the log is full.
 constexpr int kMaxWaits = 4;
 // Above this write budget usage nothing is rewritten; the rest is reserved for new objects.
-constexpr double kTooScarce = 0.9;
+constexpr double kMaxBudgetUsage = 0.9;
 
 }  // namespace
 
 bool HitCountReinsertion::should_reinsert(unsigned uses, std::uint64_t, double share, double scarcity) {
-  if (uses == 0 || share >= kMaxShare || scarcity >= kTooScarce) return false;
+  if (uses == 0 || share >= kMaxShare || scarcity >= kMaxBudgetUsage) return false;
   const double pressure = std::max(scarcity, share);
   return uses >= (pressure < kFirstShare ? 1U : pressure < kMaxShare ? 2U : 3U);
 }
@@ -28,7 +28,7 @@ SegmentCleaner::SegmentCleaner(const TierContext& shared, SegmentLog& log, Optio
     : shared_(shared),
       log_(log),
       options_(std::move(options)),
-      pool_(BufferPool::create(PageClass::kMaxPages * kPage, PageClass::kMaxPages * kPage)),
+      pool_(BufferPool::create(PageSizeClass::kMaxPages * kPageBytes, PageSizeClass::kMaxPages * kPageBytes)),
       thread_([this] { run(); }) {}
 
 SegmentCleaner::~SegmentCleaner() {
@@ -37,18 +37,18 @@ SegmentCleaner::~SegmentCleaner() {
 }
 
 void SegmentCleaner::run() {
-  while (const auto chore = log_.wait_for_cleaner_task()) {
-    if (chore->is_erased) {
-      unindex_and_free(chore->segment);
+  while (const auto task = log_.wait_for_cleaner_task()) {
+    if (task->is_erased) {
+      unindex_and_free_segment(task->segment);
     } else {
-      evacuate_segment(chore->segment);
+      evacuate_segment(task->segment);
     }
   }
 }
 
 void SegmentCleaner::evacuate_segment(std::uint32_t segment) {
   const FileLayout& geometry = shared_.geometry;
-  const std::uint64_t begin = geometry.offset_of(segment);
+  const std::uint64_t begin = geometry.segment_offset(segment);
   auto end = read_segment_trailer(shared_.file, segment, geometry, shared_.keyring);
   std::uint64_t kept_bytes = 0;
   if (end && end->foot.generation == shared_.segments.generation(segment) &&
@@ -58,8 +58,8 @@ void SegmentCleaner::evacuate_segment(std::uint32_t segment) {
       const auto place = shared_.index.find(entry.index_hash);
       if (!place || place->offset() != begin + entry.offset()) continue;
       const double share = static_cast<double>(kept_bytes) / static_cast<double>(geometry.segment_bytes);
-      if (options_.policy.should_reinsert(place->frequency(), entry.bytes(), share, options_.scarcity()) &&
-          reinsert(*place, entry.index_hash)) {
+      if (options_.policy.should_reinsert(place->hit_count(), entry.bytes(), share, options_.scarcity()) &&
+          reinsert_record(*place, entry.index_hash)) {
         kept_bytes += entry.bytes();
       }
     }
@@ -69,40 +69,40 @@ void SegmentCleaner::evacuate_segment(std::uint32_t segment) {
   log_.erase_segment(segment, kept_bytes > 0);
 }
 
-void SegmentCleaner::unindex_and_free(std::uint32_t segment) {
-  const std::uint64_t begin = shared_.geometry.offset_of(segment);
+void SegmentCleaner::unindex_and_free_segment(std::uint32_t segment) {
+  const std::uint64_t begin = shared_.geometry.segment_offset(segment);
   if (const auto entries = entries_.extract(segment)) {
     for (const TocEntry& entry : entries.mapped()) {
       const bool is_object = entry.kind() == RecordKind::kObject || entry.kind() == RecordKind::kHead;
-      if (shared_.index.erase_at(entry.index_hash, begin + entry.offset()) && is_object) {
-        count(shared_.counters.evictions);
+      if (shared_.index.erase_if_at_offset(entry.index_hash, begin + entry.offset()) && is_object) {
+        increment_counter(shared_.counters.evictions);
       }
     }
   } else {
-    count(shared_.counters.segments_swept);
-    count(shared_.counters.evictions,
-          shared_.index.erase_between(begin, begin + shared_.geometry.segment_bytes));
+    increment_counter(shared_.counters.segments_swept);
+    increment_counter(shared_.counters.evictions,
+                      shared_.index.erase_offset_range(begin, begin + shared_.geometry.segment_bytes));
   }
   log_.mark_segment_free(segment);
-  count(shared_.counters.segments_cleaned);
+  increment_counter(shared_.counters.segments_cleaned);
 }
 
-bool SegmentCleaner::reinsert(const RecordLocation& place, std::uint64_t hash) {
-  const std::uint64_t page = place.offset() / kPage * kPage;
-  const Ref<AlignedBuffer> buffer = pool_->acquire(place.read_bytes());
-  const ReadResult read = shared_.file.read(page, buffer->data(), place.read_bytes());
+bool SegmentCleaner::reinsert_record(const RecordLocation& place, std::uint64_t hash) {
+  const std::uint64_t page = place.offset() / kPageBytes * kPageBytes;
+  const Ref<AlignedBuffer> buffer = pool_->acquire(place.read_size_bytes());
+  const ReadResult read = shared_.file.read(page, buffer->data(), place.read_size_bytes());
   shared_.health.record_read_result(read.error);
   const std::uint64_t skip = place.offset() - page;
   if (read.error != 0 || read.bytes <= skip) return false;
-  count(shared_.counters.read_bytes, read.bytes);
+  increment_counter(shared_.counters.read_bytes, read.bytes);
   const auto view = decode_record(buffer->data() + skip, read.bytes - skip,
                                   shared_.record_address(place.offset()), shared_.keyring);
-  if (!view || index_hash_of(view->header) != hash) {
-    count(shared_.counters.bad_records);
+  if (!view || record_index_hash(view->header) != hash) {
+    increment_counter(shared_.counters.bad_records);
     return false;
   }
   if (view->header.has_meta() && options_.is_dead && options_.is_dead(view->key, view->meta, view->head)) {
-    count(shared_.counters.dead_records);
+    increment_counter(shared_.counters.dead_records);
     return false;
   }
   return rewrite_record(*view, place.offset());
@@ -118,12 +118,13 @@ bool SegmentCleaner::rewrite_record(const RecordView& view, std::uint64_t from) 
   const SharedBytes body = SharedBytes::from_static(view.body);
   source.body = {&body, 1};
   SegmentLog::AppendResult put = log_.reinsert(source, from);
-  for (int i = 0; i < kMaxWaits && put == SegmentLog::AppendResult::kFull && log_.wait_for_batch(); ++i) {
+  for (int i = 0; i < kMaxWaits && put == SegmentLog::AppendResult::kFull && log_.wait_for_batch_write();
+       ++i) {
     put = log_.reinsert(source, from);
   }
   if (put != SegmentLog::AppendResult::kDone) return false;
-  count(shared_.counters.reinserted);
-  count(shared_.counters.reinserted_bytes, source.header.total_bytes());
+  increment_counter(shared_.counters.reinserted);
+  increment_counter(shared_.counters.reinserted_bytes, source.header.total_bytes());
   return true;
 }
 

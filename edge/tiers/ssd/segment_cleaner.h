@@ -50,9 +50,9 @@ class SegmentCleaner {
  private:
   void run();
   void evacuate_segment(std::uint32_t segment);
-  void unindex_and_free(std::uint32_t segment);
+  void unindex_and_free_segment(std::uint32_t segment);
   // Copies a record to the head of the log. Returns true on success.
-  bool reinsert(const RecordLocation& place, std::uint64_t hash);
+  bool reinsert_record(const RecordLocation& place, std::uint64_t hash);
   bool rewrite_record(const RecordView& view, std::uint64_t from);
 
   const TierContext& shared_;

@@ -24,17 +24,19 @@ struct FileLayout {
   std::uint64_t chunk_bytes = 0;
   std::uint32_t segment_count = 0;
 
-  std::uint64_t offset_of(std::uint32_t segment) const { return kFirstSegment + segment * segment_bytes; }
-  std::uint32_t segment_of(std::uint64_t offset) const {
+  std::uint64_t segment_offset(std::uint32_t segment) const {
+    return kFirstSegment + segment * segment_bytes;
+  }
+  std::uint32_t segment_at_offset(std::uint64_t offset) const {
     return static_cast<std::uint32_t>((offset - kFirstSegment) / segment_bytes);
   }
-  std::uint64_t file_bytes() const { return offset_of(segment_count); }
+  std::uint64_t file_bytes() const { return segment_offset(segment_count); }
 };
 void write_file_layout(const FileLayout& geometry, char* page);
 std::optional<FileLayout> read_file_layout(std::string_view page);
 
 // The first page of a segment. The segment's first record follows.
-struct SegmentHead {
+struct SegmentHeader {
   std::uint64_t generation = 0;  // sequence number of the segment in write order
   std::uint32_t segment = 0;
   // Random, new whenever a segment is opened: a crash may leave records of a segment without its head, and
@@ -42,8 +44,8 @@ struct SegmentHead {
   // belong to the segment.
   std::uint64_t salt = 0;
 };
-void write_segment_head(const SegmentHead& head, std::uint64_t identity, char* page);
-std::optional<SegmentHead> read_segment_head(std::string_view page, std::uint64_t identity);
+void write_segment_header(const SegmentHeader& head, std::uint64_t identity, char* page);
+std::optional<SegmentHeader> read_segment_header(std::string_view page, std::uint64_t identity);
 
 // Tombstone for a whole segment: replaces its first page when its records are dropped, and the last page is
 // zeroed. Keeps evicted records, most of which have no tombstone of their own, from reappearing after a
@@ -63,7 +65,9 @@ std::optional<ErasedSegmentMarker> read_erased_marker(std::string_view page, std
 // never had it.
 void write_last_sealed_generation(std::uint64_t generation, std::uint64_t identity, char* page);
 std::optional<std::uint64_t> read_last_sealed_generation(std::string_view page, std::uint64_t identity);
-constexpr std::uint64_t progress_offset(std::uint64_t generation) { return (2 + generation % 2) * kPage; }
+constexpr std::uint64_t sealed_generation_page_offset(std::uint64_t generation) {
+  return (2 + generation % 2) * kPageBytes;
+}
 
 // The entry of one record in the table of contents.
 struct TocEntry {
@@ -74,10 +78,11 @@ struct TocEntry {
   TocEntry() = default;
   TocEntry(std::uint64_t hash, std::uint64_t offset, std::uint64_t bytes, RecordKind kind)
       : index_hash(hash),
-        offset_units(static_cast<std::uint32_t>(offset / kUnit)),
-        units_and_kind(static_cast<std::uint32_t>(bytes / kUnit) << 3U | static_cast<std::uint8_t>(kind)) {}
-  std::uint64_t offset() const { return std::uint64_t{offset_units} * kUnit; }
-  std::uint64_t bytes() const { return std::uint64_t{units_and_kind >> 3U} * kUnit; }
+        offset_units(static_cast<std::uint32_t>(offset / kRecordAlignment)),
+        units_and_kind(static_cast<std::uint32_t>(bytes / kRecordAlignment) << 3U |
+                       static_cast<std::uint8_t>(kind)) {}
+  std::uint64_t offset() const { return std::uint64_t{offset_units} * kRecordAlignment; }
+  std::uint64_t bytes() const { return std::uint64_t{units_and_kind >> 3U} * kRecordAlignment; }
   RecordKind kind() const { return static_cast<RecordKind>(units_and_kind & 7U); }
 };
 static_assert(sizeof(TocEntry) == 16);
@@ -97,17 +102,18 @@ struct SegmentFooter {
 
   // Returns the size in bytes of a table of contents with this many entries, rounded up to whole pages.
   static constexpr std::uint64_t toc_bytes(std::uint64_t entries) {
-    return round_up(entries * sizeof(TocEntry), kPage);
+    return round_up(entries * sizeof(TocEntry), kPageBytes);
   }
 };
 // Serializes a segment's trailer: the table of contents, padded in front to whole pages, and the footer.
 // Returns an empty string if encryption fails.
-std::string make_segment_trailer(const SegmentHead& head, std::span<const TocEntry> entries,
+std::string make_segment_trailer(const SegmentHeader& head, std::span<const TocEntry> entries,
                                  std::uint64_t identity, const Keyring& keyring, std::uint8_t key_id);
 std::optional<SegmentFooter> read_segment_footer(std::string_view page, std::uint64_t identity);
 // Parses a table of contents. `bytes` are the toc_bytes() before the footer page and are decrypted in place.
 // Every returned entry lies inside the segment.
-std::optional<std::vector<TocEntry>> read_toc(const SegmentFooter& foot, std::span<char> bytes,
-                                              const FileLayout& geometry, const Keyring& keyring);
+std::optional<std::vector<TocEntry>> parse_table_of_contents(const SegmentFooter& foot, std::span<char> bytes,
+                                                             const FileLayout& geometry,
+                                                             const Keyring& keyring);
 
 }  // namespace meridian::ssd

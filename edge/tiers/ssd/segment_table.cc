@@ -20,12 +20,12 @@ SegmentTable::SegmentTable(const FileLayout& geometry, const RecoveryResult& rec
             [&](std::uint32_t a, std::uint32_t b) { return generation(a) < generation(b); });
 }
 
-std::optional<SegmentHead> SegmentTable::open() {
+std::optional<SegmentHeader> SegmentTable::open_free_segment() {
   if (free_.empty()) return std::nullopt;
   const std::uint32_t segment = free_.front();
   free_.pop_front();
-  const SegmentHead head{next_generation_++, segment, random_u64()};
-  set_written(segment, 0);
+  const SegmentHeader head{next_generation_++, segment, random_u64()};
+  set_written_bytes(segment, 0);
   table_[segment].min_seq.store(UINT64_MAX, std::memory_order_release);
   // A reader that has seen the new salt no longer finds an older generation, because it was set to 0 before.
   table_[segment].salt.store(head.salt, std::memory_order_release);
@@ -46,11 +46,11 @@ void SegmentTable::mark_free(std::uint32_t segment) {
 }
 
 std::uint64_t SegmentTable::min_fill_seq() const {
-  std::uint64_t least = UINT64_MAX;
+  std::uint64_t lowest = UINT64_MAX;
   for (std::uint32_t i = 0; i < geometry_.segment_count; ++i) {
-    if (generation(i) != 0) least = std::min(least, table_[i].min_seq.load(std::memory_order_acquire));
+    if (generation(i) != 0) lowest = std::min(lowest, table_[i].min_seq.load(std::memory_order_acquire));
   }
-  return least;
+  return lowest;
 }
 
 std::uint64_t SegmentTable::used_bytes() const {

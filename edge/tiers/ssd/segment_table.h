@@ -13,7 +13,7 @@ namespace meridian::ssd {
 
 // An unfinished segment that recovery has found.
 struct UnsealedSegment {
-  SegmentHead head;
+  SegmentHeader head;
   std::vector<TocEntry> entries;
 };
 struct RecoveryResult {
@@ -44,17 +44,17 @@ class SegmentTable {
     return table_[segment].salt.load(std::memory_order_acquire);
   }
   // Returns true if the data at this offset has been written to disk, rather than being in the log's buffers.
-  bool is_written(std::uint32_t segment, std::uint64_t offset_in_segment) const {
+  bool is_written_to_disk(std::uint32_t segment, std::uint64_t offset_in_segment) const {
     return offset_in_segment < table_[segment].written.load(std::memory_order_acquire);
   }
   // Returns the smallest fill_seq of all stored objects: 0 if segments from an earlier process remain,
   // UINT64_MAX if there are no objects.
   std::uint64_t min_fill_seq() const;
-  void record_fill_seq(std::uint32_t segment, std::uint64_t seq) {
-    std::atomic<std::uint64_t>& least = table_[segment].min_seq;
-    if (seq < least.load(std::memory_order_relaxed)) least.store(seq, std::memory_order_release);
+  void update_min_fill_seq(std::uint32_t segment, std::uint64_t seq) {
+    std::atomic<std::uint64_t>& lowest = table_[segment].min_seq;
+    if (seq < lowest.load(std::memory_order_relaxed)) lowest.store(seq, std::memory_order_release);
   }
-  void set_written(std::uint32_t segment, std::uint64_t bytes) {
+  void set_written_bytes(std::uint32_t segment, std::uint64_t bytes) {
     table_[segment].written.store(bytes, std::memory_order_release);
   }
 
@@ -62,7 +62,7 @@ class SegmentTable {
   std::size_t free_count() const { return free_.size(); }
   std::size_t sealed_count() const { return sealed_.size(); }
   // Opens the segment that has been free for the longest time, with a new generation and salt.
-  std::optional<SegmentHead> open();
+  std::optional<SegmentHeader> open_free_segment();
   void seal(std::uint32_t segment) { sealed_.push_back(segment); }
   // Removes the oldest sealed segment from the queue. The caller hands it back with mark_free() or
   // requeue_sealed().

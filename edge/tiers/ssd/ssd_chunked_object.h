@@ -23,8 +23,8 @@ struct SsdChunkedObject {
   std::uint64_t chunk_bytes = 0;
 
   // Returns the index hash of one of the object's chunks.
-  std::uint64_t hash_of_chunk(std::uint64_t chunk) const {
-    return ssd::hash_of_chunk(hash, fill_id, static_cast<std::uint32_t>(chunk));
+  std::uint64_t index_hash_for_chunk(std::uint64_t chunk) const {
+    return ssd::chunk_index_hash(hash, fill_id, static_cast<std::uint32_t>(chunk));
   }
   std::uint64_t chunk_count() const { return (length + chunk_bytes - 1) / chunk_bytes; }
   std::uint64_t chunk_size_at(std::uint64_t chunk) const {

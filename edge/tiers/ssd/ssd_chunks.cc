@@ -14,24 +14,25 @@ std::shared_ptr<const SsdChunkedObject> SsdTier::prepare_chunked_object(std::str
                                                                         std::string_view head,
                                                                         std::uint64_t length) {
   if (!is_within_size_limits(key, head, length)) {
-    ssd::count(counters_.refused_too_large);
+    ssd::increment_counter(counters_.refused_too_large);
     return nullptr;
   }
   if (health_.state() != ssd::DiskHealth::State::kOk) {
-    ssd::count(counters_.shed_writes);
+    ssd::increment_counter(counters_.shed_writes);
     return nullptr;
   }
-  return std::make_shared<const SsdChunkedObject>(SsdChunkedObject{
-      std::string(key), hash_of_key(key), next_fill_id(), meta, std::string(head), length, chunk_bytes()});
+  return std::make_shared<const SsdChunkedObject>(SsdChunkedObject{std::string(key), hash_of_key(key),
+                                                                   allocate_fill_id(), meta,
+                                                                   std::string(head), length, chunk_bytes()});
 }
 
 bool SsdTier::publish_chunked_object(const SsdChunkedObject& object, const StillValid& still_valid) {
-  const SegmentLog::AppendResult put = put_head(object, still_valid);
+  const SegmentLog::AppendResult put = put_head_record(object, still_valid);
   if (put != SegmentLog::AppendResult::kDone) {
-    if (put != SegmentLog::AppendResult::kSuperseded) ssd::count(counters_.shed_writes);
+    if (put != SegmentLog::AppendResult::kSuperseded) ssd::increment_counter(counters_.shed_writes);
     return false;
   }
-  ssd::count(counters_.inserts);
+  ssd::increment_counter(counters_.inserts);
   charge_write_budget(object.key.size() + object.head.size());
   return true;
 }
@@ -54,7 +55,7 @@ bool SsdTier::put_chunk(const SsdChunkedObject& object, std::uint64_t chunk,
     charge_write_budget(size);
     return true;
   }
-  ssd::count(counters_.shed_writes);
+  ssd::increment_counter(counters_.shed_writes);
   return false;
 }
 
@@ -67,8 +68,8 @@ bool has_whole_chunks(const SsdChunkedObject& object, std::uint64_t begin, std::
 }
 
 // Removes the first `bytes` from `body` and returns them.
-std::vector<SharedBytes> take_front(std::span<const SharedBytes>& body, std::uint64_t& taken_of_first,
-                                    std::uint64_t bytes) {
+std::vector<SharedBytes> consume_front(std::span<const SharedBytes>& body, std::uint64_t& taken_of_first,
+                                       std::uint64_t bytes) {
   std::vector<SharedBytes> front;
   while (bytes > 0) {
     const SharedBytes& piece = body.front();
@@ -85,12 +86,12 @@ std::vector<SharedBytes> take_front(std::span<const SharedBytes>& body, std::uin
 
 }  // namespace
 
-bool SsdTier::offer_chunks(const SsdChunkedObject& object, std::uint64_t begin,
-                           std::span<const SharedBytes> body, std::uint64_t unit, bool reused) {
+bool SsdTier::put_chunks_if_admitted(const SsdChunkedObject& object, std::uint64_t begin,
+                                     std::span<const SharedBytes> body, std::uint64_t unit, bool reused) {
   const std::uint64_t bytes = total_size(body);
   if (!has_whole_chunks(object, begin, bytes)) return false;
-  if (!admit(unit, bytes, reused)) {
-    ssd::count(counters_.refused_by_policy);
+  if (!admit_write(unit, bytes, reused)) {
+    ssd::increment_counter(counters_.refused_by_policy);
     return false;
   }
   return put_chunks(object, begin, body);
@@ -104,9 +105,9 @@ bool SsdTier::put_chunks(const SsdChunkedObject& object, std::uint64_t begin,
   std::uint64_t taken_of_first = 0;
   for (std::uint64_t chunk = begin / object.chunk_bytes; chunk * object.chunk_bytes < end; ++chunk) {
     const std::uint64_t size = object.chunk_size_at(chunk);
-    const std::vector<SharedBytes> pieces = take_front(body, taken_of_first, size);
+    const std::vector<SharedBytes> pieces = consume_front(body, taken_of_first, size);
     if (put_chunk_record(object, chunk, pieces, size) != SegmentLog::AppendResult::kDone) {
-      ssd::count(counters_.shed_writes);
+      ssd::increment_counter(counters_.shed_writes);
       return false;
     }
   }

@@ -19,10 +19,10 @@ class SsdFill::WritableNotifier final : public std::enable_shared_from_this<Writ
     call_ = std::move(call);
   }
   // Posts the callback to the event loop. Called on the log's thread.
-  void ring() EXCLUDES(mutex_) {
+  void post_callback() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     if (loop_ == nullptr) return;
-    loop_->post([self = shared_from_this()] { self->answer(); });
+    loop_->post([self = shared_from_this()] { self->run_callback(); });
   }
   void close() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
@@ -31,7 +31,7 @@ class SsdFill::WritableNotifier final : public std::enable_shared_from_this<Writ
   }
 
  private:
-  void answer() EXCLUDES(mutex_) {
+  void run_callback() EXCLUDES(mutex_) {
     std::function<void()> call;
     {
       MutexLock lock(mutex_);
@@ -48,7 +48,7 @@ class SsdFill::WritableNotifier final : public std::enable_shared_from_this<Writ
 
 SsdFill::SsdFill(SsdTier& tier, std::string_view key, const ObjectMeta& meta, std::string_view head,
                  std::uint64_t length)
-    : tier_(tier), object_{std::string(key),  hash_of_key(key), tier.next_fill_id(), meta,
+    : tier_(tier), object_{std::string(key),  hash_of_key(key), tier.allocate_fill_id(), meta,
                            std::string(head), length,           tier.chunk_bytes()} {}
 
 SsdFill::~SsdFill() {
@@ -56,11 +56,11 @@ SsdFill::~SsdFill() {
 }
 
 template <class Put>
-SegmentLog::AppendResult SsdFill::put(const Put& put) {
-  SsdTier& tier = tier_.tier_for_fills();
+SegmentLog::AppendResult SsdFill::write_to_active_tier(const Put& put) {
+  SsdTier& tier = tier_.active_write_tier();
   const SegmentLog::AppendResult done = put(tier);
   // Another process may have taken the tier over meanwhile.
-  SsdTier& now = tier_.tier_for_fills();
+  SsdTier& now = tier_.active_write_tier();
   return done == SegmentLog::AppendResult::kOff && &now != &tier ? put(now) : done;
 }
 
@@ -70,7 +70,7 @@ SsdFill::WriteResult SsdFill::mark_failed() {
   return WriteResult::kFailed;
 }
 
-SsdFill::WriteResult SsdFill::fail_and_remove_old() {
+SsdFill::WriteResult SsdFill::fail_and_remove_old_object() {
   tier_.remove_outdated_copy(object_.hash);
   return mark_failed();
 }
@@ -80,8 +80,8 @@ SsdFill::WriteResult SsdFill::append(SharedBytes piece) {
   total_bytes_ += piece.size;
   if (total_bytes_ > std::min(object_.length, tier_.max_object_bytes())) {
     if (object_.length != SsdChunkedObject::kUnknownLength) return mark_failed();
-    ssd::count(tier_.counters_.refused_too_large);
-    return fail_and_remove_old();
+    ssd::increment_counter(tier_.counters_.refused_too_large);
+    return fail_and_remove_old_object();
   }
   pending_bytes_ += piece.size;
   pending_.push_back(std::move(piece));
@@ -112,10 +112,10 @@ SsdFill::WriteResult SsdFill::write_next_chunk(std::uint64_t bytes) {
     if (part < piece.size) break;
     ++whole;
   }
-  const SegmentLog::AppendResult written =
-      put([&](SsdTier& tier) { return tier.put_chunk_record(object_, chunks_, chunk, bytes); });
+  const SegmentLog::AppendResult written = write_to_active_tier(
+      [&](SsdTier& tier) { return tier.put_chunk_record(object_, chunks_, chunk, bytes); });
   if (written == SegmentLog::AppendResult::kFull) return WriteResult::kFull;
-  if (written != SegmentLog::AppendResult::kDone) return fail_and_remove_old();
+  if (written != SegmentLog::AppendResult::kDone) return fail_and_remove_old_object();
   if (chunks_ > 0 && object_.length == SsdChunkedObject::kUnknownLength) tier_.charge_write_budget(bytes);
   const std::size_t rest = whole < pending_.size() && chunk.size() > whole ? chunk.back().size : 0;
   pending_.erase(pending_.begin(), pending_.begin() + static_cast<std::ptrdiff_t>(whole));
@@ -133,34 +133,35 @@ SsdFill::WriteResult SsdFill::commit(const SsdTier::StillValid& still_valid) {
   object_.length = total_bytes_;
   SegmentLog::AppendResult written = SegmentLog::AppendResult::kDone;
   if (!large_) {
-    written = put([&](SsdTier& tier) {
-      return tier.put_small(object_.key, object_.meta, object_.head, pending_, total_bytes_, still_valid);
+    written = write_to_active_tier([&](SsdTier& tier) {
+      return tier.put_small_object(object_.key, object_.meta, object_.head, pending_, total_bytes_,
+                                   still_valid);
     });
   } else if (!published_) {
-    written = put([&](SsdTier& tier) { return tier.put_head(object_, still_valid); });
+    written = write_to_active_tier([&](SsdTier& tier) { return tier.put_head_record(object_, still_valid); });
   }
   if (written == SegmentLog::AppendResult::kFull) return WriteResult::kFull;
   if (written != SegmentLog::AppendResult::kDone) {
     was_superseded_ = written == SegmentLog::AppendResult::kSuperseded;
-    return was_superseded_ ? mark_failed() : fail_and_remove_old();
+    return was_superseded_ ? mark_failed() : fail_and_remove_old_object();
   }
-  if (!published_) ssd::count(tier_.counters_.inserts);
+  if (!published_) ssd::increment_counter(tier_.counters_.inserts);
   return WriteResult::kDone;
 }
 
-bool SsdFill::publish() {
+bool SsdFill::publish_partial_object() {
   if (failed_ || published_ || chunks_ == 0 || object_.length == SsdChunkedObject::kUnknownLength)
     return published_;
-  published_ =
-      put([&](SsdTier& tier) { return tier.put_head(object_, {}); }) == SegmentLog::AppendResult::kDone;
-  if (published_) ssd::count(tier_.counters_.inserts);
+  published_ = write_to_active_tier([&](SsdTier& tier) { return tier.put_head_record(object_, {}); }) ==
+               SegmentLog::AppendResult::kDone;
+  if (published_) ssd::increment_counter(tier_.counters_.inserts);
   return published_;
 }
 
 void SsdFill::notify_when_writable(EventLoop& loop, std::function<void()> call) {
   if (!notifier_) notifier_ = std::make_shared<WritableNotifier>();
   notifier_->arm(loop, std::move(call));
-  tier_.tier_for_fills().log_->notify_when_writable([bell = notifier_] { bell->ring(); });
+  tier_.active_write_tier().log_->notify_when_writable([notifier = notifier_] { notifier->post_callback(); });
 }
 
 }  // namespace meridian

@@ -33,12 +33,12 @@ class SsdFill {
   // Makes the part stored so far visible to other requests, which fetch the rest; it remains even if the fill
   // is abandoned. Requires a known length and at least one written chunk. Returns false if that is not
   // possible now.
-  bool publish();
+  bool publish_partial_object();
   // Abandons the fill and removes the key's previous object from the tier.
-  void abandon() { fail_and_remove_old(); }
+  void abandon() { fail_and_remove_old_object(); }
   // For callers waiting in notify_when_writable(): whether the disk is unresponsive, the interval between
   // checks, and the maximum wait.
-  bool is_disk_stalled() const { return tier_.tier_for_fills().state() != ssd::DiskHealth::State::kOk; }
+  bool is_disk_stalled() const { return tier_.active_write_tier().state() != ssd::DiskHealth::State::kOk; }
   std::int64_t stall_check_interval_ms() const { return tier_.options_.read_timeout_ms; }
   std::int64_t max_stall_ms() const { return tier_.options_.stall_timeout_ms; }
   // Returns true if commit() failed because `still_valid` returned false.
@@ -55,12 +55,12 @@ class SsdFill {
  private:
   // Calls `put` with the tier that currently accepts writes, which may change during a process handover.
   template <class Put>
-  ssd::SegmentLog::AppendResult put(const Put& put);
+  ssd::SegmentLog::AppendResult write_to_active_tier(const Put& put);
   WriteResult write_chunks(bool all);
   WriteResult write_next_chunk(std::uint64_t bytes);
   WriteResult mark_failed();
   // Fails a fill that the tier has refused, and removes the key's previous object.
-  WriteResult fail_and_remove_old();
+  WriteResult fail_and_remove_old_object();
   class WritableNotifier;
 
   SsdTier& tier_;

@@ -11,10 +11,10 @@ bool SsdTier::update_head(const Object& fresh, const StillValid& still_valid) {
   if (fresh.body_size() > chunk_bytes() ||
       !is_within_size_limits(fresh.key(), fresh.head(), fresh.body_size()))
     return false;
-  if (!may_rewrite()) return false;
+  if (!has_budget_for_rewrite()) return false;
   std::vector<SharedBytes> body;
-  for (std::size_t i = 0; i < fresh.piece_count(); ++i) body.push_back(fresh.piece(i));
-  if (put_small(fresh.key(), fresh.meta(), fresh.head(), body, fresh.body_size(), still_valid) !=
+  for (std::size_t i = 0; i < fresh.body_piece_count(); ++i) body.push_back(fresh.body_piece(i));
+  if (put_small_object(fresh.key(), fresh.meta(), fresh.head(), body, fresh.body_size(), still_valid) !=
       SegmentLog::AppendResult::kDone) {
     return false;
   }
@@ -25,11 +25,11 @@ bool SsdTier::update_head(const Object& fresh, const StillValid& still_valid) {
 // Rewrites only the head record: chunks are tied to the fill id, so they stay valid.
 bool SsdTier::update_head(const SsdChunkedObject& large, const ObjectMeta& meta, std::string_view head,
                           const StillValid& still_valid) {
-  if (!is_within_size_limits(large.key, head, large.length) || !may_rewrite()) return false;
+  if (!is_within_size_limits(large.key, head, large.length) || !has_budget_for_rewrite()) return false;
   SsdChunkedObject fresh = large;
   fresh.meta = meta;
   fresh.head = head;
-  if (put_head(fresh, still_valid) != SegmentLog::AppendResult::kDone) return false;
+  if (put_head_record(fresh, still_valid) != SegmentLog::AppendResult::kDone) return false;
   charge_write_budget(fresh.key.size() + fresh.head.size());
   return true;
 }

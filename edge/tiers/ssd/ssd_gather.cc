@@ -16,13 +16,13 @@ class WholeObjectRead {
   static void advance(const std::shared_ptr<WholeObjectRead>& self) {
     if (self->advancing_ || !self->done_) return;
     self->advancing_ = true;
-    while (!self->missing_ && self->next_ < self->chunks_.size() && self->under_way_ < kAtOnce) {
+    while (!self->missing_ && self->next_ < self->chunks_.size() && self->reads_in_flight_ < kAtOnce) {
       const std::size_t chunk = self->next_++;
-      ++self->under_way_;
+      ++self->reads_in_flight_;
       self->reader_
           .read_chunk(*self->large_, chunk,
                       [self, chunk](SharedBytes bytes) {
-                        --self->under_way_;
+                        --self->reads_in_flight_;
                         self->missing_ = self->missing_ || bytes.data == nullptr;
                         self->chunks_[chunk] = std::move(bytes);
                         advance(self);
@@ -37,7 +37,7 @@ class WholeObjectRead {
   static constexpr unsigned kAtOnce = 8;
 
   void finish_if_complete() {
-    if (!missing_ && (next_ < chunks_.size() || under_way_ > 0)) return;
+    if (!missing_ && (next_ < chunks_.size() || reads_in_flight_ > 0)) return;
     const Done done = std::exchange(done_, nullptr);
     Ref<Object> object;
     if (!missing_) object = Object::make_large(large_->key, large_->meta, large_->head, chunks_);
@@ -49,7 +49,7 @@ class WholeObjectRead {
   std::shared_ptr<const SsdChunkedObject> large_;
   std::vector<SharedBytes> chunks_;
   std::size_t next_ = 0;
-  unsigned under_way_ = 0;
+  unsigned reads_in_flight_ = 0;
   bool missing_ = false;
   bool advancing_ = false;
   Done done_;

@@ -23,9 +23,9 @@ bool wait_for_result(const Ask& ask) {
 
 }  // namespace
 
-bool SsdTier::stop_writing() {
+bool SsdTier::stop_writing_for_handover() {
   // A tier that is still held cannot be handed on: the previous process may take it back.
-  if (is_held_.load(std::memory_order_acquire)) return false;
+  if (writes_deferred_.load(std::memory_order_acquire)) return false;
   open_overflow_tier();
   cleaner_.reset();
   // Flush first, so that most data is written while this process still accepts writes.
@@ -48,7 +48,7 @@ bool SsdTier::reclaim_after_handover() {
 void SsdTier::begin_writing() {
   log_->begin_writing();
   start_cleaner();
-  is_held_.store(false, std::memory_order_release);
+  writes_deferred_.store(false, std::memory_order_release);
 }
 
 // Opens a temporary tier for bodies that arrive during the handover. If that fails, as on a full disk, they

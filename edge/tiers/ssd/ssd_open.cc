@@ -11,15 +11,15 @@
 namespace meridian {
 namespace {
 
-using ssd::kPage;
+using ssd::kPageBytes;
 
 constexpr std::uint64_t kMinSegment = 1 << 20;
 constexpr std::uint64_t kMaxSegment = 256 << 20;
 constexpr std::uint64_t kUsualSegments = 4096;
 constexpr std::uint64_t kFewestSegments = 8;
-constexpr std::uint64_t kUsualLeastSegment = 16 << 20;
+constexpr std::uint64_t kDefaultMinSegment = 16 << 20;
 // Batch space beyond one chunk, so that a batch fits any record plus a segment's header page.
-constexpr std::uint64_t kBatchRoom = 112 << 10;
+constexpr std::uint64_t kBatchOverheadBytes = 112 << 10;
 constexpr std::uint64_t kMinBatch = 1 << 20;
 constexpr std::uint64_t kMaxBytesPerTable = 4 << 20;
 constexpr unsigned kFewestTableBits = 4;
@@ -30,50 +30,51 @@ Failure invalid(const std::string& what) { return fail(ErrorCode::kInvalid, Erro
 std::uint64_t segment_bytes_for(const SsdOptions& options) {
   if (options.segment_bytes != 0) return options.segment_bytes;
   const std::uint64_t usual = std::bit_ceil(options.size_bytes / kUsualSegments);
-  const std::uint64_t most =
+  const std::uint64_t max_bytes =
       std::bit_floor(std::max(options.size_bytes / (2 * kFewestSegments), kMinSegment));
-  return std::min(std::clamp(usual, kUsualLeastSegment, kMaxSegment), most);
+  return std::min(std::clamp(usual, kDefaultMinSegment, kMaxSegment), max_bytes);
 }
 
-Result<ssd::FileLayout> shape_of(const SsdOptions& options) {
-  ssd::FileLayout shape;
-  shape.segment_bytes = segment_bytes_for(options);
-  shape.chunk_bytes = options.chunk_bytes;
-  if (shape.segment_bytes % kPage != 0 || shape.segment_bytes < kMinSegment ||
-      shape.segment_bytes > kMaxSegment) {
+Result<ssd::FileLayout> layout_from_options(const SsdOptions& options) {
+  ssd::FileLayout layout;
+  layout.segment_bytes = segment_bytes_for(options);
+  layout.chunk_bytes = options.chunk_bytes;
+  if (layout.segment_bytes % kPageBytes != 0 || layout.segment_bytes < kMinSegment ||
+      layout.segment_bytes > kMaxSegment) {
     return invalid("a segment must have between 1MiB and 256MiB, in whole pages");
   }
-  if (shape.chunk_bytes % kPage != 0 || shape.chunk_bytes < kPage || shape.chunk_bytes > kMinBatch) {
+  if (layout.chunk_bytes % kPageBytes != 0 || layout.chunk_bytes < kPageBytes ||
+      layout.chunk_bytes > kMinBatch) {
     return invalid("a chunk must have between 4KiB and 1MiB, in whole pages");
   }
   const std::uint64_t count =
       options.size_bytes < ssd::FileLayout::kFirstSegment
           ? 0
-          : (options.size_bytes - ssd::FileLayout::kFirstSegment) / shape.segment_bytes;
+          : (options.size_bytes - ssd::FileLayout::kFirstSegment) / layout.segment_bytes;
   if (count < kFewestSegments)
     return invalid("the SSD tier is too small: it needs room for 8 segments, at least 9MiB");
   if (options.size_bytes > ssd::RecordLocation::kMaxBytes)
     return invalid("the SSD tier can have at most 16TiB");
-  shape.segment_count = static_cast<std::uint32_t>(count);
-  return shape;
+  layout.segment_count = static_cast<std::uint32_t>(count);
+  return layout;
 }
 
-std::optional<ssd::FileLayout> read_shape(const ssd::DiskFile& file) {
-  const Ref<ssd::AlignedBuffer> page = ssd::AlignedBuffer::allocate(kPage);
-  for (const std::uint64_t copy : {std::uint64_t{0}, kPage}) {
-    const ssd::ReadResult read = file.read(copy, page->data(), kPage);
-    if (read.error != 0 || read.bytes != kPage) continue;
-    if (const auto shape = ssd::read_file_layout({page->data(), kPage})) return shape;
+std::optional<ssd::FileLayout> load_layout(const ssd::DiskFile& file) {
+  const Ref<ssd::AlignedBuffer> page = ssd::AlignedBuffer::allocate(kPageBytes);
+  for (const std::uint64_t copy : {std::uint64_t{0}, kPageBytes}) {
+    const ssd::ReadResult read = file.read(copy, page->data(), kPageBytes);
+    if (read.error != 0 || read.bytes != kPageBytes) continue;
+    if (const auto layout = ssd::read_file_layout({page->data(), kPageBytes})) return layout;
   }
   return std::nullopt;
 }
 
-int write_shape(ssd::DiskFile& file, const ssd::FileLayout& shape) {
-  const Ref<ssd::AlignedBuffer> page = ssd::AlignedBuffer::allocate(kPage);
-  ssd::write_file_layout(shape, page->data());
-  for (const std::uint64_t copy : {std::uint64_t{0}, kPage}) {
+int store_layout(ssd::DiskFile& file, const ssd::FileLayout& layout) {
+  const Ref<ssd::AlignedBuffer> page = ssd::AlignedBuffer::allocate(kPageBytes);
+  ssd::write_file_layout(layout, page->data());
+  for (const std::uint64_t copy : {std::uint64_t{0}, kPageBytes}) {
     // Write and sync one copy at a time, so that a crash leaves at least one intact.
-    if (const int error = file.write(copy, page->data(), kPage)) return error;
+    if (const int error = file.write(copy, page->data(), kPageBytes)) return error;
     if (const int error = file.sync()) return error;
   }
   return 0;
@@ -81,8 +82,8 @@ int write_shape(ssd::DiskFile& file, const ssd::FileLayout& shape) {
 
 // Returns the layout to use, writing it to the file if it changed. If only the segment count differs, the
 // file keeps its identity and its content stays valid.
-Result<ssd::FileLayout> settle_shape(ssd::DiskFile& file, ssd::FileLayout wanted, bool start_empty) {
-  const auto found = start_empty ? std::nullopt : read_shape(file);
+Result<ssd::FileLayout> load_or_create_layout(ssd::DiskFile& file, ssd::FileLayout wanted, bool start_empty) {
+  const auto found = start_empty ? std::nullopt : load_layout(file);
   const bool same =
       found && found->segment_bytes == wanted.segment_bytes && found->chunk_bytes == wanted.chunk_bytes;
   wanted.identity = same ? found->identity : random_u64();
@@ -93,15 +94,15 @@ Result<ssd::FileLayout> settle_shape(ssd::DiskFile& file, ssd::FileLayout wanted
   if (!file.writable()) {
     return fail(ErrorCode::kUnavailable, ErrorSource::kEdge, "the disk is read-only and has no cache file");
   }
-  if (write_shape(file, wanted) != 0) {
+  if (store_layout(file, wanted) != 0) {
     return fail(ErrorCode::kIo, ErrorSource::kEdge, "cannot write to the cache file");
   }
   return wanted;
 }
 
 // Returns the file's layout if it matches `wanted`. Never modifies the file.
-Result<ssd::FileLayout> find_shape(const ssd::DiskFile& file, const ssd::FileLayout& wanted) {
-  const auto found = read_shape(file);
+Result<ssd::FileLayout> load_matching_layout(const ssd::DiskFile& file, const ssd::FileLayout& wanted) {
+  const auto found = load_layout(file);
   if (found && found->segment_bytes == wanted.segment_bytes && found->chunk_bytes == wanted.chunk_bytes &&
       found->segment_count == wanted.segment_count) {
     return *found;
@@ -127,7 +128,7 @@ unsigned recovery_threads(const SsdOptions& options) {
 }  // namespace
 
 Result<std::unique_ptr<SsdTier>> SsdTier::open(SsdOptions options) {
-  Result<ssd::FileLayout> wanted = shape_of(options);
+  Result<ssd::FileLayout> wanted = layout_from_options(options);
   if (!wanted) return Failure(std::move(wanted.error()));
   ssd::Keyring keyring;
   if (!options.key_file.empty()) {
@@ -137,14 +138,15 @@ Result<std::unique_ptr<SsdTier>> SsdTier::open(SsdOptions options) {
   }
   ssd::Disk& disk = options.disk != nullptr ? *options.disk : ssd::system_disk();
   auto file = disk.open(options.path + (options.temporary ? "/meridian.overflow" : "/meridian.cache"),
-                        {.allocate_bytes = options.held ? 0 : wanted->file_bytes(),
+                        {.allocate_bytes = options.defer_writes ? 0 : wanted->file_bytes(),
                          .direct = true,
                          .truncate = options.temporary,
                          .exclusive = !options.temporary,
                          .temporary = options.temporary});
   if (!file) return Failure(std::move(file.error()));
-  Result<ssd::FileLayout> geometry =
-      options.held ? find_shape(**file, *wanted) : settle_shape(**file, *wanted, options.start_empty);
+  Result<ssd::FileLayout> geometry = options.defer_writes
+                                         ? load_matching_layout(**file, *wanted)
+                                         : load_or_create_layout(**file, *wanted, options.start_empty);
   if (!geometry) return Failure(std::move(geometry.error()));
   SsdOpenProgress* const progress = std::exchange(options.progress, nullptr);
   if (progress != nullptr) progress->is_recovering.store(true, std::memory_order_relaxed);
@@ -171,7 +173,7 @@ SsdTier::SsdTier(SsdOptions options, std::unique_ptr<ssd::DiskFile> file, const 
       read_buffers_(ssd::BufferPool::create(options_.read_buffer_bytes, options_.read_buffer_bytes / 4)),
       health_(clock_, options_.read_timeout_ms),
       index_(std::move(index)),
-      is_held_(options_.held),
+      writes_deferred_(options_.defer_writes),
       admission_(options_.admission ? std::move(options_.admission) : std::make_unique<AdmitAll>(),
                  options_.write_budget_bytes, clock_.mono_ms()) {
   if (!options_.reinsertion) options_.reinsertion = std::make_unique<ssd::HitCountReinsertion>();
@@ -186,14 +188,15 @@ SsdTier::SsdTier(SsdOptions options, std::unique_ptr<ssd::DiskFile> file, const 
     recovered.to_erase.clear();
   }
   ssd::SegmentLog::Limits limits;
-  limits.batch_bytes = std::max(kMinBatch, geometry_.chunk_bytes + kBatchRoom);
-  if (geometry_.segment_bytes < 4 * kMinBatch) limits.batch_bytes = geometry_.chunk_bytes + kBatchRoom;
+  limits.batch_bytes = std::max(kMinBatch, geometry_.chunk_bytes + kBatchOverheadBytes);
+  if (geometry_.segment_bytes < 4 * kMinBatch)
+    limits.batch_bytes = geometry_.chunk_bytes + kBatchOverheadBytes;
   limits.buffer_bytes = std::max(options_.buffer_bytes, 4 * limits.batch_bytes);
   limits.write_after_ms = options_.write_after_ms;
   limits.free_segments = std::max<std::size_t>(3, geometry_.segment_count / 256);
-  limits.held = options_.held;
+  limits.defer_writes = options_.defer_writes;
   log_ = std::make_unique<ssd::SegmentLog>(*shared_, limits, std::move(recovered));
-  if (!is_held_) start_cleaner();
+  if (!writes_deferred_) start_cleaner();
   // Create the thread pool even with io_uring: the kernel may refuse a ring to an individual worker.
   read_pool_ = std::make_unique<ssd::ReadThreadPool>(*file_, std::max(1U, options_.read_threads));
 }
@@ -202,8 +205,8 @@ void SsdTier::start_cleaner() {
   cleaner_ = std::make_unique<ssd::SegmentCleaner>(
       *shared_, *log_,
       ssd::SegmentCleaner::Options{.policy = *options_.reinsertion,
-                                   .is_dead = options_.is_dead,
-                                   .scarcity = [this] { return budget_pressure(); },
+                                   .is_dead = options_.is_purged,
+                                   .scarcity = [this] { return used_budget_fraction(); },
                                    .charge = [this](std::uint64_t bytes) { charge_write_budget(bytes); }});
 }
 

@@ -10,7 +10,7 @@ struct SsdOpenOperation::SharedResult {
   Done done;  // used only on the event loop; empty after cancellation
   std::optional<Result<std::unique_ptr<SsdTier>>> opened;
 
-  static void tell(const std::shared_ptr<SharedResult>& self) {
+  static void deliver(const std::shared_ptr<SharedResult>& self) {
     const Done done = std::exchange(self->done, nullptr);
     if (done) done(std::move(*self->opened));
   }
@@ -21,7 +21,7 @@ SsdOpenOperation::SsdOpenOperation(EventLoop& loop, SsdOptions options, Done don
   options.progress = &progress_;
   thread_ = std::thread([&loop, answer = result_, options = std::move(options)]() mutable {
     answer->opened.emplace(SsdTier::open(std::move(options)));
-    loop.post([answer] { SharedResult::tell(answer); });
+    loop.post([answer] { SharedResult::deliver(answer); });
   });
 }
 

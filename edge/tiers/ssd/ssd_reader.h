@@ -27,7 +27,7 @@ struct SsdLookupResult {
 
 // The policy for a read that cannot start at once, because too many are running or too much memory is in
 // use.
-enum class BusyPolicy : std::uint8_t {
+enum class BusyReadPolicy : std::uint8_t {
   kMiss,  // report a miss; the caller has another source
   kWait,  // queue the read; SsdOptions::stall_timeout_ms limits the wait plus the I/O
 };
@@ -71,7 +71,7 @@ class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
   // Reads one chunk and calls `done` once, possibly synchronously. A missing chunk is reported with null
   // data.
   SsdReadHandle read_chunk(const SsdChunkedObject& object, std::uint64_t chunk, OnChunk done,
-                           BusyPolicy when_busy = BusyPolicy::kMiss);
+                           BusyReadPolicy when_busy = BusyReadPolicy::kMiss);
   // Returns true if a disk read has been outstanding for longer than the read timeout.
   bool is_disk_stalled() const { return is_disk_stalled_; }
   std::size_t reads_in_flight() const { return reads_in_flight_; }
@@ -91,11 +91,11 @@ class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
  private:
   friend class SsdReadHandle;
   // The state of one read, from the index lookup to the callback.
-  struct Read {
+  struct ReadState {
     std::uint64_t serial = 0;  // changes when the slot is reused
     bool busy = false;         // the disk I/O is in flight
     bool is_queued = false;    // queued until an I/O slot or a buffer is free
-    BusyPolicy when_busy = BusyPolicy::kMiss;
+    BusyReadPolicy when_busy = BusyReadPolicy::kMiss;
     unsigned moves = 0;  // retries because the cleaner moved the record
     std::string key;
     std::uint64_t index_hash = 0;
@@ -112,40 +112,40 @@ class SsdReader final : public Tier, ssd::ReadQueue::CompletionHandler {
   };
   enum class ReadStatus : std::uint8_t { kCompleted, kInFlight, kBusy };
   // Looks up the record's location in the index and stores it in `read`. Returns false on a miss.
-  bool locate_record(Read& read);
+  bool locate_record(ReadState& read);
   // Returns a reader for the temporary overflow tier if that tier has the chunk, else nullptr.
   SsdReader* overflow_reader_for(const SsdChunkedObject& object, std::uint64_t chunk);
   std::uint32_t allocate_slot();
-  SsdReadHandle start(std::uint64_t index_hash, std::string_view key, Read&& wanted);
+  SsdReadHandle start_read(std::uint64_t index_hash, std::string_view key, ReadState&& wanted);
   // Starts or queues the read. Returns false if it has already completed.
-  bool start_or_queue(std::uint32_t slot);
+  bool start_or_queue_read(std::uint32_t slot);
   ReadStatus try_read(std::uint32_t slot);
-  ReadStatus serve_from_memory(std::uint32_t slot, const ssd::SegmentLog::BufferedBytes& waiting);
+  ReadStatus serve_from_write_buffer(std::uint32_t slot, const ssd::SegmentLog::BufferedBytes& waiting);
   ReadStatus submit_disk_read(std::uint32_t slot);
   void enqueue_read(std::uint32_t slot);
   void dequeue_read(std::uint32_t slot);
-  void wait_for_capacity(const Read& read);
+  void wait_for_read_capacity(const ReadState& read);
   void start_queued_reads();
-  void on_read(std::uint32_t slot, std::int64_t result) override;
+  void on_read_complete(std::uint32_t slot, std::int64_t result) override;
   void handle_bad_record(std::uint32_t slot);
-  void verify_and_deliver(std::uint32_t slot, char* bytes, std::uint64_t available,
-                          const Ref<const RefCounted>& memory);
-  void discard_record(const Read& read);
-  void finish(std::uint32_t slot, SsdLookupResult found, SharedBytes chunk);
-  void finish_as_miss(std::uint32_t slot) { finish(slot, {}, {}); }
+  void verify_and_deliver_record(std::uint32_t slot, char* bytes, std::uint64_t available,
+                                 const Ref<const RefCounted>& memory);
+  void discard_record(const ReadState& read);
+  void finish_read(std::uint32_t slot, SsdLookupResult found, SharedBytes chunk);
+  void finish_as_miss(std::uint32_t slot) { finish_read(slot, {}, {}); }
   void free_slot(std::uint32_t slot);
   void check_read_timeouts();
   void cancel(std::uint32_t slot, std::uint64_t serial);
 
   SsdTier& tier_;
   EventLoop& loop_;
-  std::vector<std::unique_ptr<Read>> reads_;
+  std::vector<std::unique_ptr<ReadState>> reads_;
   std::vector<std::uint32_t> free_;
   std::size_t reads_in_flight_ = 0;
   std::deque<std::uint32_t> queued_reads_;
   DeferredCall start_queued_soon_;  // schedules start_queued_reads()
   std::uint64_t next_serial_ = 1;
-  Timer slow_;
+  Timer timeout_timer_;
   bool is_disk_stalled_ = false;
   bool uses_uring_ = false;
   std::unique_ptr<ssd::ReadQueue> queue_;

@@ -17,8 +17,8 @@ bool SsdTier::is_within_size_limits(std::string_view key, std::string_view head,
          (length == SsdChunkedObject::kUnknownLength || length <= max_object_bytes_);
 }
 
-ssd::RecordHeader SsdTier::header_for(RecordKind kind, std::uint64_t hash, std::uint64_t fill_id,
-                                      const ObjectMeta& meta) const {
+ssd::RecordHeader SsdTier::make_record_header(RecordKind kind, std::uint64_t hash, std::uint64_t fill_id,
+                                              const ObjectMeta& meta) const {
   ssd::RecordHeader header;
   header.kind = static_cast<std::uint8_t>(kind);
   header.key_id = keyring_.current_key_id();
@@ -28,11 +28,11 @@ ssd::RecordHeader SsdTier::header_for(RecordKind kind, std::uint64_t hash, std::
   return header;
 }
 
-SegmentLog::AppendResult SsdTier::put_small(std::string_view key, const ObjectMeta& meta,
-                                            std::string_view head, std::span<const SharedBytes> body,
-                                            std::uint64_t length, const StillValid& still_valid) {
+SegmentLog::AppendResult SsdTier::put_small_object(std::string_view key, const ObjectMeta& meta,
+                                                   std::string_view head, std::span<const SharedBytes> body,
+                                                   std::uint64_t length, const StillValid& still_valid) {
   ssd::RecordSource source;
-  source.header = header_for(RecordKind::kObject, hash_of_key(key), next_fill_id(), meta);
+  source.header = make_record_header(RecordKind::kObject, hash_of_key(key), allocate_fill_id(), meta);
   source.header.key_bytes = static_cast<std::uint16_t>(key.size());
   source.header.head_or_chunk = static_cast<std::uint32_t>(head.size());
   source.header.length = length;
@@ -43,13 +43,14 @@ SegmentLog::AppendResult SsdTier::put_small(std::string_view key, const ObjectMe
   source.body = body;
   const SegmentLog::AppendResult put = log_->put(source, still_valid);
   if (put == SegmentLog::AppendResult::kDone)
-    ssd::count(counters_.put_bytes, key.size() + head.size() + length);
+    ssd::increment_counter(counters_.put_bytes, key.size() + head.size() + length);
   return put;
 }
 
-SegmentLog::AppendResult SsdTier::put_head(const SsdChunkedObject& object, const StillValid& still_valid) {
+SegmentLog::AppendResult SsdTier::put_head_record(const SsdChunkedObject& object,
+                                                  const StillValid& still_valid) {
   ssd::RecordSource source;
-  source.header = header_for(RecordKind::kHead, object.hash, object.fill_id, object.meta);
+  source.header = make_record_header(RecordKind::kHead, object.hash, object.fill_id, object.meta);
   source.header.key_bytes = static_cast<std::uint16_t>(object.key.size());
   source.header.head_or_chunk = static_cast<std::uint32_t>(object.head.size());
   source.header.length = object.length;
@@ -58,14 +59,14 @@ SegmentLog::AppendResult SsdTier::put_head(const SsdChunkedObject& object, const
   source.head = object.head;
   const SegmentLog::AppendResult put = log_->put(source, still_valid);
   if (put == SegmentLog::AppendResult::kDone)
-    ssd::count(counters_.put_bytes, object.key.size() + object.head.size());
+    ssd::increment_counter(counters_.put_bytes, object.key.size() + object.head.size());
   return put;
 }
 
 SegmentLog::AppendResult SsdTier::put_chunk_record(const SsdChunkedObject& object, std::uint64_t chunk,
                                                    std::span<const SharedBytes> bytes, std::uint64_t size) {
   ssd::RecordSource source;
-  source.header = header_for(RecordKind::kChunk, object.hash, object.fill_id, object.meta);
+  source.header = make_record_header(RecordKind::kChunk, object.hash, object.fill_id, object.meta);
   source.header.key_bytes = static_cast<std::uint16_t>(object.key.size());
   source.header.head_or_chunk = static_cast<std::uint32_t>(chunk);
   source.header.length = object.length;
@@ -73,7 +74,7 @@ SegmentLog::AppendResult SsdTier::put_chunk_record(const SsdChunkedObject& objec
   source.key = object.key;
   source.body = bytes;
   const SegmentLog::AppendResult put = log_->put(source);
-  if (put == SegmentLog::AppendResult::kDone) ssd::count(counters_.put_bytes, size);
+  if (put == SegmentLog::AppendResult::kDone) ssd::increment_counter(counters_.put_bytes, size);
   return put;
 }
 
@@ -81,19 +82,19 @@ void SsdTier::remove_outdated_copy(std::uint64_t hash) {
   if (index_->find(hash)) log_->remove(hash);
 }
 
-bool SsdTier::admit(std::uint64_t hash, std::uint64_t bytes, bool reused) {
+bool SsdTier::admit_write(std::uint64_t hash, std::uint64_t bytes, bool reused) {
   MutexLock lock(admission_mutex_);
   return admission_.admit({hash, bytes, reused}, clock_.mono_ms());
 }
 
 void SsdTier::charge_write_budget(std::uint64_t bytes) {
   MutexLock lock(admission_mutex_);
-  admission_.charge(bytes, clock_.mono_ms());
+  admission_.charge_budget(bytes, clock_.mono_ms());
 }
 
-double SsdTier::budget_pressure() {
+double SsdTier::used_budget_fraction() {
   MutexLock lock(admission_mutex_);
-  return admission_.budget_pressure(clock_.mono_ms());
+  return admission_.used_budget_fraction(clock_.mono_ms());
 }
 
 void SsdTier::set_write_budget(std::uint64_t bytes_per_day) {
@@ -109,28 +110,29 @@ WriteAdmission::Counts SsdTier::admission_counts() const {
 bool SsdTier::put(const Ref<const Object>& object, const PutOptions& offer) {
   const StillValid& still_valid = offer.still_valid;
   if (!object) {
-    ssd::count(counters_.refused_too_large);
+    ssd::increment_counter(counters_.refused_too_large);
     return false;
   }
   if (!is_within_size_limits(object->key(), object->head(), object->body_size())) {
     if (still_valid && !still_valid()) return false;
-    ssd::count(counters_.refused_too_large);
+    ssd::increment_counter(counters_.refused_too_large);
     remove_outdated_copy(object->key_hash());
     return false;
   }
-  if (!admit(object->key_hash(), object->key().size() + object->head().size() + object->body_size(),
-             offer.reused)) {
+  if (!admit_write(object->key_hash(), object->key().size() + object->head().size() + object->body_size(),
+                   offer.reused)) {
     if (still_valid && !still_valid()) return false;
-    ssd::count(counters_.refused_by_policy);
+    ssd::increment_counter(counters_.refused_by_policy);
     remove_outdated_copy(object->key_hash());
     return false;
   }
-  if (object->body_size() > chunk_bytes()) return put_large(*object, still_valid);
+  if (object->body_size() > chunk_bytes()) return put_large_object(*object, still_valid);
   std::vector<SharedBytes> body;
-  for (std::size_t i = 0; i < object->piece_count(); ++i) body.push_back(object->piece(i));
-  switch (put_small(object->key(), object->meta(), object->head(), body, object->body_size(), still_valid)) {
+  for (std::size_t i = 0; i < object->body_piece_count(); ++i) body.push_back(object->body_piece(i));
+  switch (put_small_object(object->key(), object->meta(), object->head(), body, object->body_size(),
+                           still_valid)) {
     case SegmentLog::AppendResult::kDone:
-      ssd::count(counters_.inserts);
+      ssd::increment_counter(counters_.inserts);
       return true;
     case SegmentLog::AppendResult::kSuperseded:
       return false;
@@ -138,19 +140,19 @@ bool SsdTier::put(const Ref<const Object>& object, const PutOptions& offer) {
     case SegmentLog::AppendResult::kOff:
       break;
   }
-  ssd::count(counters_.shed_writes);
+  ssd::increment_counter(counters_.shed_writes);
   remove_outdated_copy(object->key_hash());
   return false;
 }
 
-bool SsdTier::put_large(const Object& object, const StillValid& still_valid) {
+bool SsdTier::put_large_object(const Object& object, const StillValid& still_valid) {
   SsdFill fill(*this, object.key(), object.meta(), object.head(), object.body_size());
-  for (std::size_t i = 0; i < object.piece_count(); ++i) {
-    if (fill.append(object.piece(i)) != SsdFill::WriteResult::kDone) break;
+  for (std::size_t i = 0; i < object.body_piece_count(); ++i) {
+    if (fill.append(object.body_piece(i)) != SsdFill::WriteResult::kDone) break;
   }
   if (fill.commit(still_valid) == SsdFill::WriteResult::kDone) return true;
   if (!fill.was_superseded()) {
-    ssd::count(counters_.shed_writes);
+    ssd::increment_counter(counters_.shed_writes);
     remove_outdated_copy(object.key_hash());
   }
   return false;
@@ -163,33 +165,33 @@ std::unique_ptr<SsdFill> SsdTier::begin_fill(std::string_view key, const ObjectM
                                              bool reused) {
   const std::uint64_t known = length.value_or(SsdChunkedObject::kUnknownLength);
   if (!is_within_size_limits(key, head, known)) {
-    ssd::count(counters_.refused_too_large);
+    ssd::increment_counter(counters_.refused_too_large);
     return nullptr;
   }
   if (health_.state() != ssd::DiskHealth::State::kOk) {
-    ssd::count(counters_.shed_writes);
+    ssd::increment_counter(counters_.shed_writes);
     return nullptr;
   }
   // A body of unknown length is admitted as one chunk; its fill charges the budget for the rest.
-  if (!admit(hash_of_key(key), key.size() + head.size() + length.value_or(chunk_bytes()), reused)) {
-    ssd::count(counters_.refused_by_policy);
+  if (!admit_write(hash_of_key(key), key.size() + head.size() + length.value_or(chunk_bytes()), reused)) {
+    ssd::increment_counter(counters_.refused_by_policy);
     return nullptr;
   }
   return std::make_unique<SsdFill>(*this, key, meta, head, known);
 }
 
-bool SsdTier::may_have(std::uint64_t hash) const { return index_->find(hash).has_value(); }
+bool SsdTier::may_contain(std::uint64_t hash) const { return index_->find(hash).has_value(); }
 
-bool SsdTier::may_have_chunk(const SsdChunkedObject& object, std::uint64_t chunk) const {
-  if (index_->find(object.hash_of_chunk(chunk))) return true;
+bool SsdTier::may_contain_chunk(const SsdChunkedObject& object, std::uint64_t chunk) const {
+  if (index_->find(object.index_hash_for_chunk(chunk))) return true;
   const SsdTier* const overflow = overflow_.load(std::memory_order_acquire);
-  return overflow != nullptr && overflow->may_have_chunk(object, chunk);
+  return overflow != nullptr && overflow->may_contain_chunk(object, chunk);
 }
 
 TierStats SsdTier::stats() const {
   const auto read = [](const ssd::Counters::Count& count) { return count.load(std::memory_order_relaxed); };
   TierStats stats;
-  stats.objects = index_->objects();
+  stats.objects = index_->object_count();
   stats.bytes = log_->used_bytes();
   stats.capacity_bytes = options_.size_bytes;
   stats.hits = read(counters_.hits);

@@ -55,14 +55,14 @@ struct SsdOptions {
   std::unique_ptr<AdmissionPolicy> admission = {};
   std::uint64_t write_budget_bytes = 0;
   // Returns true if a stored object was purged and must not be used. Called from any thread.
-  std::function<bool(std::string_view key, const ObjectMeta& meta, std::string_view head)> is_dead = {};
+  std::function<bool(std::string_view key, const ObjectMeta& meta, std::string_view head)> is_purged = {};
   std::unique_ptr<ssd::ReinsertionPolicy> reinsertion = {};  // nullptr selects ssd::HitCountReinsertion
   ssd::Disk* disk = nullptr;                                 // nullptr selects the real file system
   const Clock* clock = nullptr;                              // nullptr selects the system clock
   bool start_empty = false;                                  // discards the file's existing content
   // Open for a process handover: nothing is written before begin_writing(), so the previous process can still
   // take the file back. open() fails if the file's layout differs from the configured one.
-  bool held = false;
+  bool defer_writes = false;
   bool temporary = false;               // the file is deleted when the process exits
   SsdOpenProgress* progress = nullptr;  // used by open() only
 };
@@ -104,7 +104,7 @@ class SsdTier {
   void flush(std::function<void(bool)> done);
   // For writes that bypass the admission policy: budget_pressure() returns the used fraction of the write
   // budget, and charge_write_budget() deducts from the budget.
-  double budget_pressure() EXCLUDES(admission_mutex_);
+  double used_budget_fraction() EXCLUDES(admission_mutex_);
   void charge_write_budget(std::uint64_t bytes) EXCLUDES(admission_mutex_);
   // Sets the write budget; 0 means unlimited.
   void set_write_budget(std::uint64_t bytes_per_day) EXCLUDES(admission_mutex_);
@@ -129,22 +129,22 @@ class SsdTier {
   }
   // Stores whole chunks, starting at offset `begin`, if the admission policy accepts them. `unit` is the hash
   // that identifies this range to the policy. Returns true only if all chunks were stored.
-  bool offer_chunks(const SsdChunkedObject& object, std::uint64_t begin, std::span<const SharedBytes> body,
-                    std::uint64_t unit, bool reused);
+  bool put_chunks_if_admitted(const SsdChunkedObject& object, std::uint64_t begin,
+                              std::span<const SharedBytes> body, std::uint64_t unit, bool reused);
   // Like offer_chunks(), but bypasses the admission policy.
   bool put_chunks(const SsdChunkedObject& object, std::uint64_t begin, std::span<const SharedBytes> body);
   // These check only the in-memory index, and return false if the object or chunk is certainly not stored.
   // `hash` is hash_of_key() of the key.
-  bool may_have(std::uint64_t hash) const;
-  bool may_have_chunk(const SsdChunkedObject& object, std::uint64_t chunk) const;
+  bool may_contain(std::uint64_t hash) const;
+  bool may_contain_chunk(const SsdChunkedObject& object, std::uint64_t chunk) const;
 
   // Flushes everything and stops writing, to hand the tier over to another process. This process can still
   // read, and incoming bodies go to a temporary file. Blocks on the disk. Returns false, and continues as
   // before, if the flush fails or the tier is still held. The handover functions may be called on any thread,
   // one at a time.
-  bool stop_writing();
+  bool stop_writing_for_handover();
   // Releases the file lock for another process. Call after stop_writing().
-  void release_file() { file_->unlock(); }
+  void release_file_lock() { file_->unlock(); }
   // Reverses stop_writing(). The other process must not have written anything. Returns false while it still
   // holds the file lock.
   bool reclaim_after_handover();
@@ -153,13 +153,13 @@ class SsdTier {
 
   // The following state accessors are thread-safe.
   ssd::DiskHealth::State state() const { return health_.state(); }
-  std::string reason() const { return health_.reason(); }
+  std::string failure_reason() const { return health_.failure_reason(); }
   bool are_writes_failing() const { return health_.are_writes_failing(); }
   TierStats stats() const;
   const ssd::Counters& counters() const { return counters_; }
   WriteAdmission::Counts admission_counts() const EXCLUDES(admission_mutex_);
-  std::uint64_t index_bytes() const { return index_->footprint_bytes(); }
-  std::uint64_t chunk_count() const { return index_->chunks(); }
+  std::uint64_t index_memory_bytes() const { return index_->footprint_bytes(); }
+  std::uint64_t chunk_count() const { return index_->chunk_count(); }
   std::uint64_t capacity_bytes() const { return options_.size_bytes; }
   // Returns the memory used by data waiting to be written.
   std::uint64_t pending_write_bytes() const { return log_->buffered_bytes(); }
@@ -184,24 +184,27 @@ class SsdTier {
   void start_cleaner();
   void open_overflow_tier();
   // Returns the tier that incoming bodies are written to: this one, or the overflow tier after a handover.
-  SsdTier& tier_for_fills() {
+  SsdTier& active_write_tier() {
     SsdTier* const overflow = health_.is_handed_over() ? overflow_.load(std::memory_order_acquire) : nullptr;
     return overflow != nullptr ? *overflow : *this;
   }
   bool is_within_size_limits(std::string_view key, std::string_view head, std::uint64_t length) const;
-  std::uint64_t next_fill_id() { return next_fill_id_.fetch_add(1, std::memory_order_relaxed); }
-  ssd::RecordHeader header_for(ssd::RecordKind kind, std::uint64_t hash, std::uint64_t fill_id,
-                               const ObjectMeta& meta) const;
-  ssd::SegmentLog::AppendResult put_small(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                                          std::span<const SharedBytes> body, std::uint64_t length,
-                                          const StillValid& still_valid);
-  ssd::SegmentLog::AppendResult put_head(const SsdChunkedObject& object, const StillValid& still_valid);
+  std::uint64_t allocate_fill_id() { return next_fill_id_.fetch_add(1, std::memory_order_relaxed); }
+  ssd::RecordHeader make_record_header(ssd::RecordKind kind, std::uint64_t hash, std::uint64_t fill_id,
+                                       const ObjectMeta& meta) const;
+  ssd::SegmentLog::AppendResult put_small_object(std::string_view key, const ObjectMeta& meta,
+                                                 std::string_view head, std::span<const SharedBytes> body,
+                                                 std::uint64_t length, const StillValid& still_valid);
+  ssd::SegmentLog::AppendResult put_head_record(const SsdChunkedObject& object,
+                                                const StillValid& still_valid);
   ssd::SegmentLog::AppendResult put_chunk_record(const SsdChunkedObject& object, std::uint64_t chunk,
                                                  std::span<const SharedBytes> bytes, std::uint64_t size);
-  bool admit(std::uint64_t hash, std::uint64_t bytes, bool reused) EXCLUDES(admission_mutex_);
-  bool put_large(const Object& object, const StillValid& still_valid);
+  bool admit_write(std::uint64_t hash, std::uint64_t bytes, bool reused) EXCLUDES(admission_mutex_);
+  bool put_large_object(const Object& object, const StillValid& still_valid);
   // Returns true if the write budget allows rewriting objects that are already stored.
-  bool may_rewrite() EXCLUDES(admission_mutex_) { return budget_pressure() < kTooScarceToRewrite; }
+  bool has_budget_for_rewrite() EXCLUDES(admission_mutex_) {
+    return used_budget_fraction() < kTooScarceToRewrite;
+  }
   static constexpr double kTooScarceToRewrite = 0.9;
   void remove_outdated_copy(std::uint64_t hash);
 
@@ -220,7 +223,7 @@ class SsdTier {
   std::atomic<std::uint64_t> next_fill_id_{0};
   std::unique_ptr<ssd::SegmentLog> log_;
   std::unique_ptr<ssd::SegmentCleaner> cleaner_;
-  std::atomic<bool> is_held_;
+  std::atomic<bool> writes_deferred_;
   // Guards the admission policy and its budget. Held for one decision.
   mutable Mutex admission_mutex_;
   WriteAdmission admission_ GUARDED_BY(admission_mutex_);

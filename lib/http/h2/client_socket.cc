@@ -23,12 +23,12 @@ constexpr std::size_t kLingerBytes = std::size_t{16} << 20U;
 }  // namespace
 
 bool ClientSocket::write_frames() {
-  Session& session = link_.session;
+  Session& session = context_.session;
   const bool has_more = session.serialize_frames(has_high_rtt_ ? kFarWriteBytes : kNearWriteBytes);
   if (has_more) adapt_write_size_to_rtt();
   if (is_full_ || is_broken_) return false;
   const std::size_t before = session.pending_output_bytes();
-  const IoResult::Kind result = session.write(*link_.stream);
+  const IoResult::Kind result = session.write(*context_.stream);
   written_bytes_ += before - session.pending_output_bytes();
   is_full_ = result == IoResult::Kind::kWouldBlock;
   is_broken_ = result == IoResult::Kind::kError;
@@ -38,67 +38,67 @@ bool ClientSocket::write_frames() {
 // Switches to small writes if the RTT is high. Called only for connections with much to send, to save system
 // calls.
 void ClientSocket::adapt_write_size_to_rtt() {
-  const std::int64_t now_ms = link_.loop.now_ms();
+  const std::int64_t now_ms = context_.loop.now_ms();
   if (has_high_rtt_ || now_ms < next_rtt_check_ms_) return;
   next_rtt_check_ms_ = now_ms + kRttCheckIntervalMs;
-  has_high_rtt_ = round_trip_us(link_.stream->fd()) >= kFarRoundTripUs;
-  if (has_high_rtt_) limit_unsent_bytes(link_.stream->fd(), kFarWriteBytes);
+  has_high_rtt_ = tcp_rtt_us(context_.stream->fd()) >= kFarRoundTripUs;
+  if (has_high_rtt_) limit_unsent_bytes(context_.stream->fd(), kFarWriteBytes);
 }
 
-bool ClientSocket::may_read() const { return link_.session.pending_output_bytes() <= kMaxWaitingBytes; }
+bool ClientSocket::may_read() const { return context_.session.pending_output_bytes() <= kMaxWaitingBytes; }
 
 bool ClientSocket::is_send_window_closed() const {
-  return nghttp2_session_get_remote_window_size(link_.session.get()) <= 0;
+  return nghttp2_session_get_remote_window_size(context_.session.get()) <= 0;
 }
 
-void ClientSocket::update_after_writes(bool waits_for_window) {
-  const std::int64_t now_ms = link_.loop.now_ms();
-  const std::uint64_t body_bytes = link_.body_bytes - std::exchange(seen_body_bytes_, link_.body_bytes);
+void ClientSocket::update_progress_and_events(bool waits_for_window) {
+  const std::int64_t now_ms = context_.loop.now_ms();
+  const std::uint64_t body_bytes = context_.body_bytes - std::exchange(seen_body_bytes_, context_.body_bytes);
   // While the window is closed, only body bytes count as progress, so that reading PING replies cannot keep
   // the connection alive.
   progress_.record_transfer(waits_for_window ? body_bytes : written_bytes_, now_ms);
   written_bytes_ = 0;
-  link_.stream->set_interest(may_read(), is_full_);
+  context_.stream->set_interest(may_read(), is_full_);
   if (!is_full_ && !waits_for_window) return progress_.stop_waiting();
   progress_.start_waiting(now_ms);
-  link_.owner.schedule_check_at(now_ms + link_.limits.write_timeout_ms / 2 + 1);
+  context_.owner.schedule_deadline_check(now_ms + context_.limits.write_timeout_ms / 2 + 1);
 }
 
 // Returns the bytes that the client has acknowledged since the last call.
 std::size_t ClientSocket::newly_acknowledged_bytes() {
-  const std::size_t before = std::exchange(unconfirmed_bytes_, link_.stream->unacked_bytes());
-  return before - std::min(before, unconfirmed_bytes_);
+  const std::size_t before = std::exchange(unacked_bytes_sample_, context_.stream->unacked_bytes());
+  return before - std::min(before, unacked_bytes_sample_);
 }
 
-void ClientSocket::check_progress(std::uint64_t min_bytes) {
+void ClientSocket::enforce_write_timeout(std::uint64_t min_bytes) {
   if (!progress_.is_waiting()) return;
-  const std::int64_t now_ms = link_.loop.now_ms();
-  const std::int64_t timeout_ms = link_.limits.write_timeout_ms;
+  const std::int64_t now_ms = context_.loop.now_ms();
+  const std::int64_t timeout_ms = context_.limits.write_timeout_ms;
   // Count acknowledged bytes too, because the kernel reports writability only after much of its buffer
   // drains.
   progress_.record_transfer(newly_acknowledged_bytes(), now_ms);
   const auto broken = progress_.check_timeout(now_ms, timeout_ms, min_bytes);
-  if (!broken) return link_.owner.schedule_check_at(progress_.next_check_ms(timeout_ms));
-  link_.host.on_silent_timeout(*broken);
-  link_.report_bad_message(BadMessage::kH2NoProgress);
-  link_.stream->reset_on_close();
+  if (!broken) return context_.owner.schedule_deadline_check(progress_.next_timeout_check_ms(timeout_ms));
+  context_.host.on_timeout_without_response(*broken);
+  context_.report_bad_message(BadMessageReason::kH2NoProgress);
+  context_.stream->reset_on_close();
   is_broken_ = true;
 }
 
 bool ClientSocket::continue_lingering_close() {
-  const std::int64_t now_ms = link_.loop.now_ms();
+  const std::int64_t now_ms = context_.loop.now_ms();
   if (ended_ms_ == 0) {
-    link_.stream->shutdown_write();
+    context_.stream->shutdown_write();
     ended_ms_ = now_ms;
     linger_ms_ = now_ms + kLingerMs;
   } else if (now_ms >= linger_ms_) {
     // Keep lingering while data is unacknowledged: a client still reading the last response sends window
     // updates.
-    if (link_.stream->unacked_bytes() == 0 || now_ms - ended_ms_ >= link_.limits.write_timeout_ms)
+    if (context_.stream->unacked_bytes() == 0 || now_ms - ended_ms_ >= context_.limits.write_timeout_ms)
       return false;
     linger_ms_ = now_ms + kLingerMs;
   }
-  link_.owner.schedule_check_at(linger_ms_);
+  context_.owner.schedule_deadline_check(linger_ms_);
   return dropped_bytes_ <= kLingerBytes;
 }
 

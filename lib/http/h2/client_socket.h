@@ -13,7 +13,7 @@ namespace meridian::http::h2 {
 // performs the lingering close. Owned by its connection.
 class ClientSocket {
  public:
-  explicit ClientSocket(ConnectionContext& link) : link_(link) {}
+  explicit ClientSocket(ConnectionContext& context) : context_(context) {}
 
   // Serializes the session's pending frames and writes them. Returns true if the socket accepted everything
   // and more is ready.
@@ -27,9 +27,9 @@ class ClientSocket {
   bool is_send_window_closed() const;
   // Updates progress tracking and poll events after the writes of an event loop iteration. `waits_for_window`
   // is true if a response is blocked on the connection window.
-  void update_after_writes(bool waits_for_window);
+  void update_progress_and_events(bool waits_for_window);
   // Fails the connection if the client has stalled or reads less than `min_bytes` per second.
-  void check_progress(std::uint64_t min_bytes);
+  void enforce_write_timeout(std::uint64_t min_bytes);
 
   // Performs a lingering close after the last frame: sends FIN, then discards input for a while. An immediate
   // close would answer the client's next frame with RST, which may overtake the last response. Returns false
@@ -41,11 +41,11 @@ class ClientSocket {
   void adapt_write_size_to_rtt();
   std::size_t newly_acknowledged_bytes();
 
-  ConnectionContext& link_;
-  WriteProgress progress_;
+  ConnectionContext& context_;
+  WriteProgressTracker progress_;
   std::uint64_t written_bytes_ = 0;  // bytes written since the last update_after_writes()
   std::uint64_t seen_body_bytes_ = 0;
-  std::size_t unconfirmed_bytes_ = 0;
+  std::size_t unacked_bytes_sample_ = 0;
   std::size_t dropped_bytes_ = 0;
   std::int64_t next_rtt_check_ms_ = 0;  // earliest time of the next RTT check
   std::int64_t ended_ms_ = 0;           // when FIN was sent; 0 if not yet

@@ -7,8 +7,8 @@ namespace meridian::http::h2 {
 namespace {
 
 // Maximum reads and rounds per event loop iteration, so that one client cannot starve the others.
-constexpr int kReadsPerTurn = 8;
-constexpr int kRoundsPerTurn = 16;
+constexpr int kMaxReadsPerIteration = 8;
+constexpr int kMaxRoundsPerIteration = 16;
 // Reading pauses when more frames than this are queued, so that PING and SETTINGS replies are written before
 // nghttp2's queue limit is hit.
 constexpr std::size_t kQueuedFrames = 16;
@@ -16,40 +16,40 @@ constexpr std::size_t kFirstWindowBytes = std::size_t{1} << 20U;
 // How long the second GOAWAY waits for the PING reply.
 constexpr std::int64_t kPingMs = 2000;
 // Time reserved at the end of a drain for requests that share a connection with a WebSocket.
-constexpr std::int64_t kLastCallMs = 3000;
+constexpr std::int64_t kLateGoawayMarginMs = 3000;
 // An overloaded host advertises a quarter of the streams, but at least this many, enough to load a page.
-constexpr std::size_t kFewestStreams = 16;
+constexpr std::size_t kMinAdvertisedStreams = 16;
 constexpr std::int64_t kOverloadPollMs = 1000;
 
 }  // namespace
 
 Connection::Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
                        const Limits& h2_limits, ConnectionHost& host, std::string_view early)
-    : frames_(link_, *this, h2_limits, loop.now_ms()),
-      link_{loop,
-            host,
-            *this,
-            limits,
-            h2_limits,
-            std::move(stream),
-            Session(Session::Side::kServer, frames_, HeaderLimitCheck::hard_limit_bytes(limits)),
-            ReceiveWindow(std::min(kFirstWindowBytes, h2_limits.upload_window_bytes),
-                          h2_limits.upload_window_bytes)},
-      socket_(link_),
+    : frames_(context_, *this, h2_limits, loop.now_ms()),
+      context_{loop,
+               host,
+               *this,
+               limits,
+               h2_limits,
+               std::move(stream),
+               Session(Session::Side::kServer, frames_, HeaderLimitChecker::hard_limit_bytes(limits)),
+               ReceiveWindow(std::min(kFirstWindowBytes, h2_limits.upload_window_bytes),
+                             h2_limits.upload_window_bytes)},
+      socket_(context_),
       timer_(loop, [this] { on_timer(); }),
       soon_(loop, [this] { run_state_machine(); }),
       idle_since_ms_(loop.now_ms()) {
   const nghttp2_settings_entry settings[] = {
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, static_cast<std::uint32_t>(h2_limits.streams)},
-      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, static_cast<std::uint32_t>(link_.initial_upload_window())},
+      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, static_cast<std::uint32_t>(context_.initial_upload_window())},
       {NGHTTP2_SETTINGS_ENABLE_CONNECT_PROTOCOL, 1},
       {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}};
-  nghttp2_submit_settings(link_.session.get(), NGHTTP2_FLAG_NONE, settings, std::size(settings));
+  nghttp2_submit_settings(context_.session.get(), NGHTTP2_FLAG_NONE, settings, std::size(settings));
   // Serialize SETTINGS now: it must be the first frame, even if the client's first bytes cause a connection
   // error.
-  link_.session.serialize_frames(0);
-  link_.stream->set_handler(this);
-  link_.received_bytes = early.size();
+  context_.session.serialize_frames(0);
+  context_.stream->set_handler(this);
+  context_.received_bytes = early.size();
   frames_.receive(early);
   soon_.schedule();
 }
@@ -57,11 +57,11 @@ Connection::Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const Se
 Connection::~Connection() {
   // Send GOAWAY when the host evicts an idle connection, so that the client knows that an in-flight request
   // is safe to retry.
-  if (link_.stream != nullptr && idle() && !is_finished_) {
-    link_.session.terminate_with_goaway(NGHTTP2_NO_ERROR);
-    link_.session.write(*link_.stream);
+  if (context_.stream != nullptr && idle() && !is_finished_) {
+    context_.session.terminate_with_goaway(NGHTTP2_NO_ERROR);
+    context_.session.write(*context_.stream);
   }
-  abandon_exchanges();
+  abort_all_exchanges();
   for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) exchange->notify_closed();
 }
 
@@ -73,7 +73,7 @@ void Connection::drain() {
 // Firefox closes a connection's WebSockets at the first GOAWAY, so such connections receive it as late as
 // possible.
 void Connection::announce_shutdown(std::int64_t left_ms) {
-  schedule_goaway(link_.loop.now_ms() + left_ms - std::min(kLastCallMs, left_ms / 2));
+  schedule_goaway(context_.loop.now_ms() + left_ms - std::min(kLateGoawayMarginMs, left_ms / 2));
 }
 
 void Connection::schedule_goaway(std::int64_t deadline_ms) {
@@ -84,20 +84,20 @@ void Connection::schedule_goaway(std::int64_t deadline_ms) {
   soon_.schedule();
 }
 
-void Connection::advance_goaway() {
-  nghttp2_session* const session = link_.session.get();
-  const std::int64_t now_ms = link_.loop.now_ms();
+void Connection::advance_graceful_shutdown() {
+  nghttp2_session* const session = context_.session.get();
+  const std::int64_t now_ms = context_.loop.now_ms();
   const auto is_websocket = [](const auto& exchange) { return exchange->is_websocket(); };
   if (goaway_state_ == GoawayState::kWanted &&
       (now_ms >= goaway_deadline_ms_ || std::none_of(exchanges_.begin(), exchanges_.end(), is_websocket))) {
     nghttp2_submit_shutdown_notice(session);
     // Serialize the GOAWAY now, or nghttp2 would send the PING first.
-    link_.session.serialize_frames(0);
+    context_.session.serialize_frames(0);
     nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, nullptr);
     goaway_state_ = GoawayState::kAnnounced;
     goaway_deadline_ms_ = now_ms + kPingMs;
   }
-  if (now_ms < goaway_deadline_ms_) return schedule_check_at(goaway_deadline_ms_);
+  if (now_ms < goaway_deadline_ms_) return schedule_deadline_check(goaway_deadline_ms_);
   nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session),
                         NGHTTP2_NO_ERROR, nullptr, 0);
   goaway_state_ = GoawayState::kFinal;
@@ -108,11 +108,11 @@ void Connection::on_ping_answered() {
 }
 
 ServerExchange& Connection::open_exchange(std::int32_t stream_id) {
-  ServerExchange& exchange = *exchanges_.emplace_back(std::make_unique<ServerExchange>(link_, stream_id));
+  ServerExchange& exchange = *exchanges_.emplace_back(std::make_unique<ServerExchange>(context_, stream_id));
   exchange.index = exchanges_.size() - 1;
-  schedule_check_at(link_.loop.now_ms() + link_.limits.header_timeout_ms);
+  schedule_deadline_check(context_.loop.now_ms() + context_.limits.header_timeout_ms);
   // While draining, a new request triggers GOAWAY immediately, even if the connection has a WebSocket.
-  if (++requests_ == link_.limits.requests_per_connection || is_draining_) schedule_goaway(0);
+  if (++requests_ == context_.limits.requests_per_connection || is_draining_) schedule_goaway(0);
   return exchange;
 }
 
@@ -121,38 +121,39 @@ void Connection::remove_exchange(const ServerExchange& exchange) {
   exchanges_[index].swap(exchanges_.back());
   exchanges_[index]->index = index;
   exchanges_.pop_back();
-  idle_since_ms_ = link_.loop.now_ms();
+  idle_since_ms_ = context_.loop.now_ms();
 }
 
 void Connection::schedule_exchange(ServerExchange& exchange) {
   if (std::exchange(exchange.is_scheduled, true)) return;
-  awake_.push_back(&exchange);
+  scheduled_exchanges_.push_back(&exchange);
   soon_.schedule();
 }
 
-void Connection::schedule_check_at(std::int64_t deadline_ms) {
+void Connection::schedule_deadline_check(std::int64_t deadline_ms) {
   if (wake_ms_ != 0 && wake_ms_ <= deadline_ms) return;
   wake_ms_ = deadline_ms;
-  timer_.arm(deadline_ms - link_.loop.now_ms());
+  timer_.arm(deadline_ms - context_.loop.now_ms());
 }
 
 void Connection::on_readable() {
-  char* const buffer = link_.loop.scratch();
+  char* const buffer = context_.loop.scratch_buffer();
   // Stop reading once too many exchanges are pending, so that their number stays within the stream limit.
-  for (int i = 0; i < kReadsPerTurn && awake_.size() <= link_.h2_limits.streams; ++i) {
-    const IoResult result = link_.stream->read(buffer, EventLoop::kScratchBytes);
+  for (int i = 0; i < kMaxReadsPerIteration && scheduled_exchanges_.size() <= context_.h2_limits.streams;
+       ++i) {
+    const IoResult result = context_.stream->read(buffer, EventLoop::kScratchBytes);
     if (result.kind == IoResult::Kind::kWouldBlock) break;
     if (result.kind != IoResult::Kind::kOk) {
       socket_.mark_broken();
       break;
     }
-    link_.received_bytes += result.bytes;
+    context_.received_bytes += result.bytes;
     if (is_finished_)
       socket_.count_discarded_input(result.bytes);
     else
       frames_.receive({buffer, result.bytes});
     if (result.bytes < EventLoop::kScratchBytes ||
-        nghttp2_session_get_outbound_queue_size(link_.session.get()) > kQueuedFrames)
+        nghttp2_session_get_outbound_queue_size(context_.session.get()) > kQueuedFrames)
       break;
   }
   run_state_machine();
@@ -168,40 +169,40 @@ void Connection::on_timer() {
   bool may_be_slow = false;
   for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) {
     if (!exchange->check_deadlines())
-      frames_.set_connection_error(BadMessage::kHeaderTimeout, NGHTTP2_ENHANCE_YOUR_CALM);
-    may_be_slow = may_be_slow || exchange->download().is_event_stream();
+      frames_.set_connection_error(BadMessageReason::kHeaderTimeout, NGHTTP2_ENHANCE_YOUR_CALM);
+    may_be_slow = may_be_slow || exchange->response_sender().is_event_stream();
   }
-  socket_.check_progress(may_be_slow ? 0 : link_.limits.write_rate_bytes);
+  socket_.enforce_write_timeout(may_be_slow ? 0 : context_.limits.write_rate_bytes);
   if (exchanges_.empty() && !is_finished_ &&
-      link_.loop.now_ms() >= idle_since_ms_ + link_.limits.idle_timeout_ms) {
-    link_.host.on_silent_timeout(ConnectionHost::SilentTimeout::kIdle);
-    link_.session.terminate_with_goaway(NGHTTP2_NO_ERROR);
+      context_.loop.now_ms() >= idle_since_ms_ + context_.limits.idle_timeout_ms) {
+    context_.host.on_timeout_without_response(ConnectionHost::TimeoutKind::kIdle);
+    context_.session.terminate_with_goaway(NGHTTP2_NO_ERROR);
   }
   run_state_machine();
 }
 
 void Connection::run_state_machine() {
-  if (link_.stream == nullptr) return;
-  const DestructionGuard::Scope scope(lifeline_);
+  if (context_.stream == nullptr) return;
+  const DestructionGuard::Scope scope(destruction_guard_);
   bool has_more = true;
-  for (int round = 0; has_more && round < kRoundsPerTurn; ++round) {
+  for (int round = 0; has_more && round < kMaxRoundsPerIteration; ++round) {
     if (frames_.connection_error() || socket_.is_broken()) static_cast<void>(send_frames());
     if (!run_scheduled_exchanges(scope)) return;
-    has_more = send_frames() || !awake_.empty();
+    has_more = send_frames() || !scheduled_exchanges_.empty();
   }
   if (has_more)
     soon_.schedule();
   else
     soon_.cancel();
-  close_or_update_events();
+  close_or_update_poll_events();
 }
 
 // Runs the scheduled exchanges. Returns false if a callback destroyed the connection.
 bool Connection::run_scheduled_exchanges(const DestructionGuard::Scope& scope) {
   // A handler may schedule other exchanges, which then run in the same round.
-  for (std::size_t i = 0; i < awake_.size(); ++i) {
-    ServerExchange& exchange = *awake_[i];
-    while (exchange.run_one_step()) {
+  for (std::size_t i = 0; i < scheduled_exchanges_.size(); ++i) {
+    ServerExchange& exchange = *scheduled_exchanges_[i];
+    while (exchange.run_next_action()) {
       if (!scope.alive()) return false;
     }
     if (!exchange.is_finished()) {
@@ -213,77 +214,80 @@ bool Connection::run_scheduled_exchanges(const DestructionGuard::Scope& scope) {
     if (!scope.alive()) return false;
     remove_exchange(exchange);
   }
-  awake_.clear();
+  scheduled_exchanges_.clear();
   return true;
 }
 
 // Serializes and writes pending frames. Returns true if there is more to do immediately.
 bool Connection::send_frames() {
   if (is_finished_) return socket_.write_frames();
-  Session& session = link_.session;
-  const std::uint64_t body_bytes = link_.body_bytes;
+  Session& session = context_.session;
+  const std::uint64_t body_bytes = context_.body_bytes;
   bool has_more = false;
   if (!frames_.connection_error() && !socket_.is_broken()) {
-    if (goaway_state_ == GoawayState::kWanted || goaway_state_ == GoawayState::kAnnounced) advance_goaway();
+    if (goaway_state_ == GoawayState::kWanted || goaway_state_ == GoawayState::kAnnounced)
+      advance_graceful_shutdown();
     update_stream_limit();
-    link_.update_connection_window();
+    context_.update_connection_window();
     has_more = socket_.write_frames();
-    frames_.record_body_bytes_sent(link_.body_bytes - body_bytes);
+    frames_.record_body_bytes_sent(context_.body_bytes - body_bytes);
   }
   if (const auto& fault = frames_.connection_error()) {
-    link_.report_bad_message(fault->reason);
+    context_.report_bad_message(fault->reason);
     if (!session.is_finished()) session.terminate_with_goaway(fault->error_code);
   }
   if (!session.is_finished() && !socket_.is_broken()) return has_more;
   is_finished_ = true;
-  abandon_exchanges();
+  abort_all_exchanges();
   return true;
 }
 
 // Adjusts the advertised stream limit to the host's load; idle connections are not updated. Open streams
 // continue. nghttp2 refuses in-flight streams above the new limit, and the client retries them.
 void Connection::update_stream_limit() {
-  const bool is_overloaded = link_.host.is_overloaded();
+  const bool is_overloaded = context_.host.is_overloaded();
   // Poll for the end of the overload, because a client at its stream limit sends nothing that would trigger
   // an update.
-  if (is_overloaded && !exchanges_.empty()) schedule_check_at(link_.loop.now_ms() + kOverloadPollMs);
+  if (is_overloaded && !exchanges_.empty()) schedule_deadline_check(context_.loop.now_ms() + kOverloadPollMs);
   if (std::exchange(has_reduced_limit_, is_overloaded) == is_overloaded) return;
-  const std::size_t all = link_.h2_limits.streams;
-  const std::size_t streams = is_overloaded ? std::min(all, std::max(all / 4, kFewestStreams)) : all;
+  const std::size_t all = context_.h2_limits.streams;
+  const std::size_t streams = is_overloaded ? std::min(all, std::max(all / 4, kMinAdvertisedStreams)) : all;
   const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS,
                                        static_cast<std::uint32_t>(streams)};
-  nghttp2_submit_settings(link_.session.get(), NGHTTP2_FLAG_NONE, &setting, 1);
+  nghttp2_submit_settings(context_.session.get(), NGHTTP2_FLAG_NONE, &setting, 1);
 }
 
 std::size_t Connection::buffered_body_bytes() const {
-  std::size_t bytes = link_.window.buffered_bytes();
+  std::size_t bytes = context_.window.buffered_bytes();
   for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) {
     // Also count the start of an unfinished body, which the handler may be buffering.
-    bytes += exchange->queued_bytes() +
-             std::min<std::uint64_t>(exchange->upload().unfinished_bytes(), link_.initial_upload_window());
+    bytes +=
+        exchange->queued_bytes() + std::min<std::uint64_t>(exchange->request_body().incomplete_body_bytes(),
+                                                           context_.initial_upload_window());
   }
   return bytes;
 }
 
 // Stops using nghttp2, so that the exchanges can be closed and destroyed safely.
-void Connection::abandon_exchanges() {
-  link_.session.abandon();
+void Connection::abort_all_exchanges() {
+  context_.session.terminate_without_goaway();
   for (const std::unique_ptr<ServerExchange>& exchange : exchanges_) exchange->on_closed(false);
 }
 
-void Connection::close_or_update_events() {
+void Connection::close_or_update_poll_events() {
   const bool has_ended = is_finished_ && exchanges_.empty();
   if (has_ended && (socket_.is_broken() ||
-                    (link_.session.pending_output_bytes() == 0 && !socket_.continue_lingering_close()))) {
+                    (context_.session.pending_output_bytes() == 0 && !socket_.continue_lingering_close()))) {
     timer_.cancel();
     soon_.cancel();
-    link_.stream.reset();
-    return link_.host.on_connection_closed(*this);
+    context_.stream.reset();
+    return context_.host.on_connection_closed(*this);
   }
-  const auto owes = [](const auto& exchange) { return exchange->download().has_unsent_data(); };
-  socket_.update_after_writes(!exchanges_.empty() && socket_.is_send_window_closed() &&
-                              std::any_of(exchanges_.begin(), exchanges_.end(), owes));
-  if (exchanges_.empty() && !is_finished_) schedule_check_at(idle_since_ms_ + link_.limits.idle_timeout_ms);
+  const auto owes = [](const auto& exchange) { return exchange->response_sender().has_unsent_data(); };
+  socket_.update_progress_and_events(!exchanges_.empty() && socket_.is_send_window_closed() &&
+                                     std::any_of(exchanges_.begin(), exchanges_.end(), owes));
+  if (exchanges_.empty() && !is_finished_)
+    schedule_deadline_check(idle_since_ms_ + context_.limits.idle_timeout_ms);
 }
 
 }  // namespace meridian::http::h2

@@ -36,11 +36,11 @@ class Connection final : public ServerConnection,
   void drain() override;
   void announce_shutdown(std::int64_t left_ms) override;
   std::size_t buffered_body_bytes() const override;
-  bool idle() const override { return exchanges_.empty() && link_.session.pending_output_bytes() == 0; }
+  bool idle() const override { return exchanges_.empty() && context_.session.pending_output_bytes() == 0; }
   std::optional<std::int64_t> idle_since_ms() const override {
     return idle() ? std::optional(idle_since_ms_) : std::nullopt;
   }
-  std::uint64_t take_bytes_received() override { return std::exchange(link_.received_bytes, 0); }
+  std::uint64_t collect_received_byte_count() override { return std::exchange(context_.received_bytes, 0); }
 
  private:
   // Progress of a graceful shutdown. A first GOAWAY stops new requests. Once the client answers a PING, all
@@ -52,7 +52,7 @@ class Connection final : public ServerConnection,
   void on_writable() override;
   // Implementation of ConnectionContext::Owner.
   void schedule_exchange(ServerExchange& exchange) override;
-  void schedule_check_at(std::int64_t deadline_ms) override;
+  void schedule_deadline_check(std::int64_t deadline_ms) override;
   // Implementation of FrameDispatcher::Owner.
   ServerExchange& open_exchange(std::int32_t stream_id) override;
   void on_ping_answered() override;
@@ -63,19 +63,19 @@ class Connection final : public ServerConnection,
   void remove_exchange(const ServerExchange& exchange);
   bool send_frames();
   void update_stream_limit();
-  void close_or_update_events();
+  void close_or_update_poll_events();
   void schedule_goaway(std::int64_t deadline_ms);
-  void advance_goaway();
-  void abandon_exchanges();
+  void advance_graceful_shutdown();
+  void abort_all_exchanges();
 
   FrameDispatcher frames_;
-  ConnectionContext link_;
+  ConnectionContext context_;
   ClientSocket socket_;
   std::vector<std::unique_ptr<ServerExchange>> exchanges_;
-  std::vector<ServerExchange*> awake_;
+  std::vector<ServerExchange*> scheduled_exchanges_;
   Timer timer_;
   DeferredCall soon_;
-  DestructionGuard lifeline_;
+  DestructionGuard destruction_guard_;
   std::int64_t wake_ms_ = 0;  // time at which `timer_` fires
   std::int64_t idle_since_ms_;
   std::int64_t goaway_deadline_ms_ = 0;  // deadline for sending the next GOAWAY

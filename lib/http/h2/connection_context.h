@@ -22,7 +22,7 @@ struct ConnectionContext {
     // Schedules the exchange to run, because it has work or has submitted a frame.
     virtual void schedule_exchange(ServerExchange& exchange) = 0;
     // Requests a call of ServerExchange::check_deadlines() at `deadline_ms`.
-    virtual void schedule_check_at(std::int64_t deadline_ms) = 0;
+    virtual void schedule_deadline_check(std::int64_t deadline_ms) = 0;
 
    protected:
     ~Owner() = default;
@@ -38,12 +38,12 @@ struct ConnectionContext {
   // Updates the connection window. Bodies that wait for an origin must leave space for a body that is being
   // read, or no request could finish.
   void update_connection_window() {
-    if (readers > 0) window.grow_to(window.buffered_bytes() + initial_upload_window());
+    if (waiting_body_readers > 0) window.grow_to(window.buffered_bytes() + initial_upload_window());
     window.submit_window_update(session.get(), 0);
   }
-  void report_bad_message(BadMessage bad) { static_cast<void>(error_page_for(bad)); }
-  std::string_view error_page_for(BadMessage bad) {
-    return host.on_bad_request({status_of(bad), token_of(bad)}, stream->peer());
+  void report_bad_message(BadMessageReason bad) { static_cast<void>(error_page_for(bad)); }
+  std::string_view error_page_for(BadMessageReason bad) {
+    return host.on_bad_request({bad_message_status(bad), bad_message_name(bad)}, stream->peer());
   }
 
   EventLoop& loop;
@@ -54,11 +54,11 @@ struct ConnectionContext {
   std::unique_ptr<Stream> stream;
   Session session;
   ReceiveWindow window;
-  HeaderMemoryBudget heads = {};
+  HeaderMemoryBudget header_memory = {};
   std::unique_ptr<ConnectionData> data = {};
-  std::size_t readers = 0;           // number of handlers waiting for request body data
-  std::uint64_t received_bytes = 0;  // not yet reported by take_bytes_received()
-  std::uint64_t body_bytes = 0;      // body bytes of all responses that have been framed
+  std::size_t waiting_body_readers = 0;  // number of handlers waiting for request body data
+  std::uint64_t received_bytes = 0;      // not yet reported by take_bytes_received()
+  std::uint64_t body_bytes = 0;          // body bytes of all responses that have been framed
 };
 
 }  // namespace meridian::http::h2

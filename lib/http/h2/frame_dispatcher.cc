@@ -15,53 +15,53 @@ constexpr std::uint64_t kSavedBudgets = 100;
 
 }  // namespace
 
-FrameDispatcher::FrameDispatcher(ConnectionContext& link, Owner& owner, const Limits& limits,
+FrameDispatcher::FrameDispatcher(ConnectionContext& context, Owner& owner, const Limits& limits,
                                  std::int64_t now_ms)
-    : link_(link),
+    : context_(context),
       owner_(owner),
       resets_(limits.resets, limits.resets, now_ms),
       control_frames_(limits.control_frames, kSavedBudgets * limits.control_frames, now_ms) {}
 
-void FrameDispatcher::set_connection_error(BadMessage reason, std::uint32_t error_code) {
+void FrameDispatcher::set_connection_error(BadMessageReason reason, std::uint32_t error_code) {
   if (!connection_error_) connection_error_ = {reason, error_code};
 }
 
 void FrameDispatcher::receive(std::string_view bytes) {
   while (!bytes.empty() && !connection_error_) {
     const FrameSplitter::Segment cut = splitter_.next_segment(bytes);
-    if (cut.start) check_frame(*cut.start);
-    const int error = connection_error_ ? 0 : link_.session.receive(bytes.substr(0, cut.bytes));
+    if (cut.start) validate_frame(*cut.start);
+    const int error = connection_error_ ? 0 : context_.session.receive(bytes.substr(0, cut.bytes));
     if (error == NGHTTP2_ERR_BAD_CLIENT_MAGIC)
-      set_connection_error(BadMessage::kH2Protocol, NGHTTP2_PROTOCOL_ERROR);
+      set_connection_error(BadMessageReason::kH2Protocol, NGHTTP2_PROTOCOL_ERROR);
     else if (error == NGHTTP2_ERR_FLOODED)
-      set_connection_error(BadMessage::kH2ControlFrames, NGHTTP2_ENHANCE_YOUR_CALM);
+      set_connection_error(BadMessageReason::kH2ControlFrames, NGHTTP2_ENHANCE_YOUR_CALM);
     else if (error == NGHTTP2_ERR_TOO_MANY_CONTINUATIONS)
-      set_connection_error(BadMessage::kHeaderTooLarge, NGHTTP2_ENHANCE_YOUR_CALM);
+      set_connection_error(BadMessageReason::kHeaderTooLarge, NGHTTP2_ENHANCE_YOUR_CALM);
     else if (error != 0)
-      set_connection_error(BadMessage::kH2Protocol, NGHTTP2_INTERNAL_ERROR);
+      set_connection_error(BadMessageReason::kH2Protocol, NGHTTP2_INTERNAL_ERROR);
     bytes.remove_prefix(cut.bytes);
   }
 }
 
 // Enforces the rules of RFC 9113 sections 5.1 and 5.3 that nghttp2 omits.
-void FrameDispatcher::check_frame(const FrameStart& frame) {
+void FrameDispatcher::validate_frame(const FrameStart& frame) {
   const std::int32_t id = frame.stream_id;
   if (frame.type == NGHTTP2_DATA) {
     if (was_closed_by_client(id))
-      nghttp2_submit_rst_stream(link_.session.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_STREAM_CLOSED);
+      nghttp2_submit_rst_stream(context_.session.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_STREAM_CLOSED);
     else if (frame.length > 0)
       return;
   } else if (frame.type == NGHTTP2_HEADERS && was_closed_by_client(id)) {
-    set_connection_error(BadMessage::kH2Protocol,
+    set_connection_error(BadMessageReason::kH2Protocol,
                          id == last_opened_id_ ? NGHTTP2_STREAM_CLOSED : NGHTTP2_PROTOCOL_ERROR);
   } else if (frame.type == NGHTTP2_PRIORITY && frame.length == 5 &&
              (id == 0 || read_stream_id(frame.payload) == id)) {
-    set_connection_error(BadMessage::kH2Protocol, NGHTTP2_PROTOCOL_ERROR);
+    set_connection_error(BadMessageReason::kH2Protocol, NGHTTP2_PROTOCOL_ERROR);
   } else if (frame.type == NGHTTP2_PRIORITY_UPDATE) {
     update_priority(frame);
   }
-  if (!control_frames_.try_spend(link_.loop.now_ms()))
-    set_connection_error(BadMessage::kH2ControlFrames, NGHTTP2_ENHANCE_YOUR_CALM);
+  if (!control_frames_.try_spend(context_.loop.now_ms()))
+    set_connection_error(BadMessageReason::kH2ControlFrames, NGHTTP2_ENHANCE_YOUR_CALM);
 }
 
 // Excludes streams that the server may have reset, because frames for them may still be in flight.
@@ -73,10 +73,10 @@ bool FrameDispatcher::was_closed_by_client(std::int32_t stream_id) {
 // Handles PRIORITY_UPDATE (RFC 9218 section 7.1) here, because nghttp2 would allocate a stream for each one
 // that precedes its request.
 void FrameDispatcher::update_priority(const FrameStart& frame) {
-  if (frame.length < 4) return set_connection_error(BadMessage::kH2Protocol, NGHTTP2_FRAME_SIZE_ERROR);
+  if (frame.length < 4) return set_connection_error(BadMessageReason::kH2Protocol, NGHTTP2_FRAME_SIZE_ERROR);
   const std::int32_t id = read_stream_id(frame.payload);
   if (frame.stream_id != 0 || id == 0)
-    return set_connection_error(BadMessage::kH2Protocol, NGHTTP2_PROTOCOL_ERROR);
+    return set_connection_error(BadMessageReason::kH2Protocol, NGHTTP2_PROTOCOL_ERROR);
   const std::optional<Priority> priority = parse_priority(frame.payload.substr(4));
   if (!priority) return;
   if (ServerExchange* const exchange = find_exchange(id)) return exchange->on_priority(*priority);
@@ -86,7 +86,7 @@ void FrameDispatcher::update_priority(const FrameStart& frame) {
 }
 
 void FrameDispatcher::record_exchange_end(const ServerExchange& exchange) {
-  if (exchange.is_answered()) return resets_.add_credit(0.25);
+  if (exchange.has_sent_full_response()) return resets_.add_credit(0.25);
   charge_reset_budget();
 }
 
@@ -95,15 +95,15 @@ void FrameDispatcher::record_body_bytes_sent(std::uint64_t body_bytes) {
 }
 
 void FrameDispatcher::charge_reset_budget() {
-  if (!resets_.try_spend(link_.loop.now_ms()))
-    set_connection_error(BadMessage::kH2Resets, NGHTTP2_ENHANCE_YOUR_CALM);
+  if (!resets_.try_spend(context_.loop.now_ms()))
+    set_connection_error(BadMessageReason::kH2Resets, NGHTTP2_ENHANCE_YOUR_CALM);
 }
 
 ServerExchange* FrameDispatcher::find_exchange(std::int32_t stream_id) {
   if (stream_id != found_id_) {
     found_id_ = stream_id;
     found_ =
-        static_cast<ServerExchange*>(nghttp2_session_get_stream_user_data(link_.session.get(), stream_id));
+        static_cast<ServerExchange*>(nghttp2_session_get_stream_user_data(context_.session.get(), stream_id));
   }
   return found_;
 }
@@ -112,7 +112,7 @@ void FrameDispatcher::on_headers_begin(const nghttp2_frame& frame) {
   if (frame.hd.type != NGHTTP2_HEADERS || frame.headers.cat != NGHTTP2_HCAT_REQUEST) return;
   found_id_ = last_opened_id_ = frame.hd.stream_id;
   found_ = &owner_.open_exchange(found_id_);
-  nghttp2_session_set_stream_user_data(link_.session.get(), found_id_, found_);
+  nghttp2_session_set_stream_user_data(context_.session.get(), found_id_, found_);
   control_frames_.add_credit(kFramesForRequest);
   if (found_id_ == early_id_) found_->on_priority(early_priority_);
 }
@@ -144,16 +144,16 @@ void FrameDispatcher::on_frame_sent(const nghttp2_frame& frame) {
   } else if (frame.hd.type == NGHTTP2_RST_STREAM) {
     record_sent_reset(frame.rst_stream);
   } else if (frame.hd.type == NGHTTP2_GOAWAY && frame.goaway.error_code != NGHTTP2_NO_ERROR) {
-    set_connection_error(BadMessage::kH2Protocol, frame.goaway.error_code);
+    set_connection_error(BadMessageReason::kH2Protocol, frame.goaway.error_code);
   }
 }
 
 void FrameDispatcher::record_sent_reset(const nghttp2_rst_stream& frame) {
   last_reset_id_ = std::max(last_reset_id_, frame.hd.stream_id);
-  if (frame.error_code == NGHTTP2_PROTOCOL_ERROR) link_.report_bad_message(BadMessage::kH2Malformed);
-  if (frame.error_code == NGHTTP2_REFUSED_STREAM) link_.report_bad_message(BadMessage::kH2Streams);
+  if (frame.error_code == NGHTTP2_PROTOCOL_ERROR) context_.report_bad_message(BadMessageReason::kH2Malformed);
+  if (frame.error_code == NGHTTP2_REFUSED_STREAM) context_.report_bad_message(BadMessageReason::kH2Streams);
   if (frame.error_code == NGHTTP2_FLOW_CONTROL_ERROR || frame.error_code == NGHTTP2_STREAM_CLOSED)
-    link_.report_bad_message(BadMessage::kH2Protocol);
+    context_.report_bad_message(BadMessageReason::kH2Protocol);
   // A reset of a stream that has an exchange is counted later, in record_exchange_end().
   if (frame.error_code != NGHTTP2_NO_ERROR && find_exchange(frame.hd.stream_id) == nullptr)
     charge_reset_budget();

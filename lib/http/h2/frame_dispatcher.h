@@ -23,7 +23,7 @@ class FrameDispatcher final : public SessionListener {
     ~Owner() = default;
   };
   // `link` is not accessed until receive(), so it may still be under construction.
-  FrameDispatcher(ConnectionContext& link, Owner& owner, const Limits& limits, std::int64_t now_ms);
+  FrameDispatcher(ConnectionContext& context, Owner& owner, const Limits& limits, std::int64_t now_ms);
 
   void receive(std::string_view bytes);
   void record_exchange_end(const ServerExchange& exchange);
@@ -31,11 +31,11 @@ class FrameDispatcher final : public SessionListener {
 
   // A connection error, which ends the connection immediately.
   struct ConnectionError {
-    BadMessage reason;
+    BadMessageReason reason;
     std::uint32_t error_code;
   };
   const std::optional<ConnectionError>& connection_error() const { return connection_error_; }
-  void set_connection_error(BadMessage reason, std::uint32_t error_code);
+  void set_connection_error(BadMessageReason reason, std::uint32_t error_code);
 
  private:
   // Implementation of SessionListener.
@@ -48,13 +48,13 @@ class FrameDispatcher final : public SessionListener {
   void on_stream_closed(std::int32_t stream_id, std::uint32_t error_code) override;
 
   ServerExchange* find_exchange(std::int32_t stream_id);
-  void check_frame(const FrameStart& frame);
+  void validate_frame(const FrameStart& frame);
   bool was_closed_by_client(std::int32_t stream_id);
   void update_priority(const FrameStart& frame);
   void record_sent_reset(const nghttp2_rst_stream& frame);
   void charge_reset_budget();
 
-  ConnectionContext& link_;
+  ConnectionContext& context_;
   Owner& owner_;
   FrameSplitter splitter_;
   AbuseBudget resets_;

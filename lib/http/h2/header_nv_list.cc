@@ -14,9 +14,9 @@ void HeaderNvList::add(std::string_view name, std::string_view value) {
   fields_.push_back({bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE});
 }
 
-std::string_view HeaderNvList::add_block(std::string_view block) {
-  constexpr FieldSet kOfConnection = {FieldId::kConnection, FieldId::kKeepAlive, FieldId::kProxyConnection,
-                                      FieldId::kTransferEncoding, FieldId::kUpgrade};
+std::string_view HeaderNvList::add_header_block(std::string_view block) {
+  constexpr FieldIdSet kOfConnection = {FieldId::kConnection, FieldId::kKeepAlive, FieldId::kProxyConnection,
+                                        FieldId::kTransferEncoding, FieldId::kUpgrade};
   std::string_view content_type;
   for (std::size_t colon = block.find(':'); colon != std::string_view::npos; colon = block.find(':')) {
     const std::size_t end = std::min(block.find('\r', colon), block.size());

@@ -16,7 +16,7 @@ class HeaderNvList {
   void add(std::string_view name, std::string_view value);
   // Adds a header block (see append_field()), omitting the fields that HTTP/2 forbids (RFC 9113 section
   // 8.2.2). Returns the Content-Type value, or "".
-  std::string_view add_block(std::string_view block);
+  std::string_view add_header_block(std::string_view block);
 
   const nghttp2_nv* data() const { return fields_.data(); }
   std::size_t size() const { return fields_.size(); }

@@ -64,42 +64,43 @@ MessageValidator::FieldResult MessageValidator::on_field(std::string_view name, 
   return status_ == 204 && name == "content-length" ? FieldResult::kDrop : FieldResult::kValid;
 }
 
-bool MessageValidator::mark_seen(unsigned field, std::string_view value) {
-  if (has_seen(field) || value.empty()) return false;
+bool MessageValidator::record_unique_field(unsigned field, std::string_view value) {
+  if (has_seen_fields(field) || value.empty()) return false;
   seen_ |= field;
   return true;
 }
 
 bool MessageValidator::accept_pseudo_field(std::string_view name, std::string_view value) {
-  if (has_head_ || has_seen(kSeenRegularField)) return false;
+  if (has_head_ || has_seen_fields(kSeenRegularField)) return false;
   if (kind_ != Kind::kRequest) {
     status_ = parse_numeric_field(value).value_or(0);
-    return name == ":status" && mark_seen(kSeenStatus, value) && value.size() == 3 && status_ >= 100 &&
-           status_ != 101;
+    return name == ":status" && record_unique_field(kSeenStatus, value) && value.size() == 3 &&
+           status_ >= 100 && status_ != 101;
   }
   if (name == ":method") {
     is_connect_ = value == "CONNECT";
     is_options_ = value == "OPTIONS";
-    return mark_seen(kSeenMethod, value) && passes_check(nghttp2_check_method, value);
+    return record_unique_field(kSeenMethod, value) && passes_check(nghttp2_check_method, value);
   }
   if (name == ":scheme") {
     has_http_scheme_ = equals_ignoring_case(value, "http") || equals_ignoring_case(value, "https");
-    return mark_seen(kSeenScheme, value) && is_valid_scheme_field(value);
+    return record_unique_field(kSeenScheme, value) && is_valid_scheme_field(value);
   }
   if (name == ":path") {
     has_absolute_path_ = value.starts_with('/');
     has_asterisk_path_ = value == "*";
-    return mark_seen(kSeenPath, value) && passes_check(nghttp2_check_path, value);
+    return record_unique_field(kSeenPath, value) && passes_check(nghttp2_check_path, value);
   }
-  if (name == ":authority") return mark_seen(kSeenAuthority, value) && is_valid_authority_field(value);
+  if (name == ":authority")
+    return record_unique_field(kSeenAuthority, value) && is_valid_authority_field(value);
   // The server always enables extended CONNECT (RFC 8441).
-  return name == ":protocol" && mark_seen(kSeenProtocol, trim(value));
+  return name == ":protocol" && record_unique_field(kSeenProtocol, trim(value));
 }
 
 bool MessageValidator::accept_regular_field(std::string_view name, std::string_view value) {
   seen_ |= kSeenRegularField;
   if (name == "host" && kind_ == Kind::kRequest)
-    return mark_seen(kSeenHost, value) && is_valid_authority_field(value);
+    return record_unique_field(kSeenHost, value) && is_valid_authority_field(value);
   if (name != "content-length") return !is_connection_specific_field(name, value);
   if (content_length_ || status_ / 100 == 1 || (status_ == 204 && value != "0")) return false;
   content_length_ = parse_numeric_field(value);
@@ -107,11 +108,11 @@ bool MessageValidator::accept_regular_field(std::string_view name, std::string_v
 }
 
 bool MessageValidator::is_valid_request() const {
-  if (is_connect_ && !has_seen(kSeenProtocol))
-    return has_seen(kSeenAuthority) && !has_seen(kSeenScheme) && !has_seen(kSeenPath);
-  if (!has_seen(kSeenMethod | kSeenScheme | kSeenPath)) return false;
-  if (!has_seen(kSeenAuthority) && !has_seen(kSeenHost)) return false;
-  if (has_seen(kSeenProtocol) && !(is_connect_ && has_seen(kSeenAuthority))) return false;
+  if (is_connect_ && !has_seen_fields(kSeenProtocol))
+    return has_seen_fields(kSeenAuthority) && !has_seen_fields(kSeenScheme) && !has_seen_fields(kSeenPath);
+  if (!has_seen_fields(kSeenMethod | kSeenScheme | kSeenPath)) return false;
+  if (!has_seen_fields(kSeenAuthority) && !has_seen_fields(kSeenHost)) return false;
+  if (has_seen_fields(kSeenProtocol) && !(is_connect_ && has_seen_fields(kSeenAuthority))) return false;
   return !has_http_scheme_ || has_absolute_path_ || (is_options_ && has_asterisk_path_);
 }
 
@@ -119,11 +120,11 @@ bool MessageValidator::on_fields_end(bool ends_stream) {
   // A second field block holds trailers.
   if (has_head_) return ends_stream;
   if (kind_ == Kind::kRequest) {
-    if (is_connect_ && !has_seen(kSeenProtocol)) content_length_.reset();
+    if (is_connect_ && !has_seen_fields(kSeenProtocol)) content_length_.reset();
     has_head_ = true;
     return is_valid_request();
   }
-  if (!has_seen(kSeenStatus)) return false;
+  if (!has_seen_fields(kSeenStatus)) return false;
   if (status_ / 100 == 1) {
     *this = MessageValidator(kind_);
     return true;

@@ -26,8 +26,8 @@ class MessageValidator {
   bool accept_pseudo_field(std::string_view name, std::string_view value);
   bool accept_regular_field(std::string_view name, std::string_view value);
   // Returns false if the field is repeated or empty.
-  bool mark_seen(unsigned field, std::string_view value);
-  bool has_seen(unsigned fields) const { return (seen_ & fields) == fields; }
+  bool record_unique_field(unsigned field, std::string_view value);
+  bool has_seen_fields(unsigned fields) const { return (seen_ & fields) == fields; }
   bool is_valid_request() const;
 
   Kind kind_;

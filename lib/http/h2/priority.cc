@@ -20,7 +20,7 @@ std::optional<Priority> parse_priority(std::string_view text) {
 }
 
 // All other types share one incremental urgency, so that a large download cannot block a page's images.
-Priority default_priority_for_type(std::string_view content_type) {
+Priority priority_for_content_type(std::string_view content_type) {
   const std::string_view type = trim(content_type.substr(0, content_type.find(';')));
   const auto is = [type](std::string_view name) { return equals_ignoring_case(type, name); };
   if (is("text/css")) return {1, false};

@@ -18,6 +18,6 @@ std::optional<Priority> parse_priority(std::string_view text);
 
 // Returns the default priority for a content type, used if the client sets none. Render-blocking resources go
 // first.
-Priority default_priority_for_type(std::string_view content_type);
+Priority priority_for_content_type(std::string_view content_type);
 
 }  // namespace meridian::http::h2

@@ -7,9 +7,9 @@
 namespace meridian::http::h2 {
 
 RequestBodyBuffer::~RequestBodyBuffer() {
-  if (is_wanted_) --link_.readers;
-  link_.window.on_bytes_discarded(window_.buffered_bytes());
-  link_.heads.remove(trailers_.size());
+  if (is_wanted_) --context_.waiting_body_readers;
+  context_.window.on_bytes_discarded(window_.buffered_bytes());
+  context_.header_memory.remove(trailers_.size());
 }
 
 void RequestBodyBuffer::append_data(std::string_view bytes) {
@@ -22,45 +22,47 @@ void RequestBodyBuffer::append_data(std::string_view bytes) {
   pieces_.back().append(bytes);
   bytes_ += bytes.size();
   window_.on_bytes_received(bytes.size());
-  link_.window.on_bytes_received(bytes.size());
+  context_.window.on_bytes_received(bytes.size());
 }
 
 bool RequestBodyBuffer::add_trailer(std::string_view name, std::string_view value) {
-  if (!trailer_count_.add(name, value, link_.limits)) return !trailer_count_.exceeds_hard_limit(link_.limits);
+  if (!trailer_count_.add(name, value, context_.limits))
+    return !trailer_count_.exceeds_hard_limit(context_.limits);
   const std::size_t before = trailers_.size();
   append_field(trailers_, name, value);
-  link_.heads.add(trailers_.size() - before);
+  context_.header_memory.add(trailers_.size() - before);
   // Always allow small trailers, because request headers may have used up the connection's budget.
-  return trailers_.size() <= 1024 || !link_.heads.is_full();
+  return trailers_.size() <= 1024 || !context_.header_memory.is_full();
 }
 
 void RequestBodyBuffer::update_stream_window() const {
-  if (!has_ended_) window_.submit_window_update(link_.session.get(), stream_id_);
+  if (!has_ended_) window_.submit_window_update(context_.session.get(), stream_id_);
 }
 
-std::optional<BadMessage> RequestBodyBuffer::exceeded_limit() const {
-  if (link_.limits.body_bytes != 0 && bytes_ > link_.limits.body_bytes) return BadMessage::kBodyTooLarge;
+std::optional<BadMessageReason> RequestBodyBuffer::exceeded_limit() const {
+  if (context_.limits.body_bytes != 0 && bytes_ > context_.limits.body_bytes)
+    return BadMessageReason::kBodyTooLarge;
   return trailer_count_.exceeded_limit();
 }
 
 void RequestBodyBuffer::request_next_piece() {
-  if (!std::exchange(is_wanted_, true)) ++link_.readers;
+  if (!std::exchange(is_wanted_, true)) ++context_.waiting_body_readers;
 }
 
 RequestBodyBuffer::Piece RequestBodyBuffer::pop_piece() {
-  const std::int64_t now_ms = link_.loop.now_ms();
+  const std::int64_t now_ms = context_.loop.now_ms();
   Piece piece;
   if (!pieces_.empty()) {
     piece.bytes = std::move(pieces_.front());
     pieces_.pop_front();
   }
   is_wanted_ = false;
-  --link_.readers;
+  --context_.waiting_body_readers;
   deadline_ms_ = 0;
   rate_meter_.stop_waiting(now_ms);
   unmetered_bytes_ += piece.bytes.size();
   window_.on_bytes_consumed(piece.bytes.size(), now_ms);
-  link_.window.on_bytes_consumed(piece.bytes.size(), now_ms);
+  context_.window.on_bytes_consumed(piece.bytes.size(), now_ms);
   update_stream_window();
   is_delivered_ = piece.is_last = has_ended_ && pieces_.empty();
   if (piece.is_last) {
@@ -70,24 +72,26 @@ RequestBodyBuffer::Piece RequestBodyBuffer::pop_piece() {
   return piece;
 }
 
-std::optional<BadMessage> RequestBodyBuffer::check_timeouts(bool has_length) {
+std::optional<BadMessageReason> RequestBodyBuffer::check_timeouts(bool has_length) {
   if (!is_wanted_ || has_ended_ || !pieces_.empty()) return std::nullopt;
-  const std::int64_t now_ms = link_.loop.now_ms();
-  const ServerLimits& limits = link_.limits;
+  const std::int64_t now_ms = context_.loop.now_ms();
+  const ServerLimits& limits = context_.limits;
   // Restart the timeout while other bodies fill the connection window, because the client cannot send.
-  if (link_.window.buffered_bytes() >= link_.window.size()) {
+  if (context_.window.buffered_bytes() >= context_.window.size()) {
     rate_meter_ = {};
     deadline_ms_ = 0;
   }
-  if (deadline_ms_ == 0) deadline_ms_ = now_ms + (pause_ms_ != 0 ? pause_ms_ : limits.body_timeout_ms);
-  if (now_ms >= deadline_ms_) return BadMessage::kBodyTimeout;
+  if (deadline_ms_ == 0)
+    deadline_ms_ =
+        now_ms + (body_timeout_override_ms_ != 0 ? body_timeout_override_ms_ : limits.body_timeout_ms);
+  if (now_ms >= deadline_ms_) return BadMessageReason::kBodyTimeout;
   // A body of unknown length has no minimum rate, because it may be generated as it is sent.
   if (unmetered_bytes_ != 0 &&
       !rate_meter_.record_transfer(std::exchange(unmetered_bytes_, 0), now_ms,
                                    has_length ? limits.body_rate_bytes : 0, limits.body_timeout_ms))
-    return BadMessage::kBodyRate;
+    return BadMessageReason::kBodyRate;
   rate_meter_.start_waiting(now_ms);
-  link_.owner.schedule_check_at(deadline_ms_);
+  context_.owner.schedule_deadline_check(deadline_ms_);
   return std::nullopt;
 }
 

@@ -15,8 +15,10 @@ namespace meridian::http::h2 {
 // bounds the buffered bytes.
 class RequestBodyBuffer {
  public:
-  RequestBodyBuffer(ConnectionContext& link, std::int32_t stream_id)
-      : link_(link), stream_id_(stream_id), window_(link.initial_upload_window(), link.max_upload_window()) {}
+  RequestBodyBuffer(ConnectionContext& context, std::int32_t stream_id)
+      : context_(context),
+        stream_id_(stream_id),
+        window_(context.initial_upload_window(), context.max_upload_window()) {}
   ~RequestBodyBuffer();
   RequestBodyBuffer(const RequestBodyBuffer&) = delete;
   RequestBodyBuffer& operator=(const RequestBodyBuffer&) = delete;
@@ -30,19 +32,21 @@ class RequestBodyBuffer {
   // window.
   void update_stream_window() const;
   bool has_ended() const { return has_ended_; }
-  std::uint64_t unfinished_bytes() const { return has_ended_ ? 0 : bytes_; }
+  std::uint64_t incomplete_body_bytes() const { return has_ended_ ? 0 : bytes_; }
   // Returns the total body size, or nullopt if more data may arrive or the body has trailers.
-  std::optional<std::uint64_t> complete_size() const {
+  std::optional<std::uint64_t> complete_body_size() const {
     return has_ended_ && trailers_.empty() ? std::optional(bytes_) : std::nullopt;
   }
   bool has_received_data() const { return bytes_ != 0 || !trailers_.empty(); }
-  std::optional<BadMessage> exceeded_limit() const;
+  std::optional<BadMessageReason> exceeded_limit() const;
 
   // Marks the reader as waiting for the next piece of the body.
   void request_next_piece();
-  void set_body_timeout(std::int64_t ms) { pause_ms_ = ms; }
-  bool is_ready() const { return is_wanted_ && !is_delivered_ && (has_ended_ || !pieces_.empty()); }
-  bool is_delivered() const { return is_delivered_; }
+  void set_body_timeout(std::int64_t ms) { body_timeout_override_ms_ = ms; }
+  bool has_deliverable_data() const {
+    return is_wanted_ && !is_delivered_ && (has_ended_ || !pieces_.empty());
+  }
+  bool is_fully_delivered() const { return is_delivered_; }
   struct Piece {
     std::string bytes;
     bool is_last = false;
@@ -52,18 +56,18 @@ class RequestBodyBuffer {
 
   // Checks the body timeout and minimum rate while the reader is waiting, and schedules the next check.
   // Returns the violated limit, if any.
-  std::optional<BadMessage> check_timeouts(bool has_length);
+  std::optional<BadMessageReason> check_timeouts(bool has_length);
 
  private:
-  ConnectionContext& link_;
+  ConnectionContext& context_;
   const std::int32_t stream_id_;
   ReceiveWindow window_;
   std::list<std::string> pieces_;
   std::string trailers_;
-  HeaderLimitCheck trailer_count_;
+  HeaderLimitChecker trailer_count_;
   std::uint64_t bytes_ = 0;
-  std::int64_t deadline_ms_ = 0;  // 0 while the reader is not waiting
-  std::int64_t pause_ms_ = 0;     // body timeout override; 0 means `body_timeout_ms`
+  std::int64_t deadline_ms_ = 0;               // 0 while the reader is not waiting
+  std::int64_t body_timeout_override_ms_ = 0;  // body timeout override; 0 means `body_timeout_ms`
   std::size_t unmetered_bytes_ = 0;
   TransferRateMeter rate_meter_;
   bool has_ended_ = false;

@@ -34,7 +34,7 @@ std::shared_ptr<const std::string> HeaderMemoryBudget::intern_value(SharedHeader
   return last;
 }
 
-bool HeaderLimitCheck::add(std::string_view name, std::string_view value, const ServerLimits& limits) {
+bool HeaderLimitChecker::add(std::string_view name, std::string_view value, const ServerLimits& limits) {
   constexpr std::size_t kOverheadBytes = 32;  // per-field overhead (RFC 9113 section 6.5.2)
   read_bytes_ += name.size() + value.size() + kOverheadBytes;
   if (excess_) return false;
@@ -47,19 +47,19 @@ bool HeaderLimitCheck::add(std::string_view name, std::string_view value, const 
     bytes_ += name.size() + value.size() + 4;
     ++count_;
   }
-  if (line_bytes_ > limits.request_line_bytes) excess_ = BadMessage::kLineTooLong;
-  if (bytes_ > limits.header_bytes) excess_ = BadMessage::kHeaderTooLarge;
-  if (count_ > limits.header_count) excess_ = BadMessage::kTooManyFields;
+  if (line_bytes_ > limits.request_line_bytes) excess_ = BadMessageReason::kLineTooLong;
+  if (bytes_ > limits.header_bytes) excess_ = BadMessageReason::kHeaderTooLarge;
+  if (count_ > limits.header_count) excess_ = BadMessageReason::kTooManyFields;
   return !excess_;
 }
 
-std::vector<RequestHeadBuilder::Buffers>& RequestHeadBuilder::spare_buffers() {
+std::vector<RequestHeadBuilder::Buffers>& RequestHeadBuilder::buffer_pool() {
   thread_local std::vector<Buffers> pool;
   return pool;
 }
 
 RequestHeadBuilder::RequestHeadBuilder(HeaderMemoryBudget& memory) : memory_(memory) {
-  std::vector<Buffers>& spare = spare_buffers();
+  std::vector<Buffers>& spare = buffer_pool();
   if (spare.empty()) return;
   buffers_ = std::move(spare.back());
   spare.pop_back();
@@ -67,7 +67,7 @@ RequestHeadBuilder::RequestHeadBuilder(HeaderMemoryBudget& memory) : memory_(mem
 
 RequestHeadBuilder::~RequestHeadBuilder() {
   memory_.remove(counted_bytes_);
-  std::vector<Buffers>& spare = spare_buffers();
+  std::vector<Buffers>& spare = buffer_pool();
   if (spare.size() == kMaxSpareBuffers || buffers_.text.capacity() > kSpareTextBytes ||
       buffers_.placed.capacity() > kSpareFields)
     return;
@@ -102,7 +102,7 @@ bool RequestHeadBuilder::add(std::string_view name, std::string_view value, cons
     crumbs_.append(value);
     return true;
   }
-  if (id == FieldId::kContentType) has_grpc_type_ = is_grpc_type(value);
+  if (id == FieldId::kContentType) has_grpc_content_type_ = is_grpc_content_type(value);
   if (id == FieldId::kAuthorization && !credentials_) {
     credentials_ = memory_.intern_value(HeaderMemoryBudget::kCredentials, value);
     value = {};
@@ -113,12 +113,13 @@ bool RequestHeadBuilder::add(std::string_view name, std::string_view value, cons
   return true;
 }
 
-std::optional<BadMessage> RequestHeadBuilder::finish(std::string_view scheme, const ServerLimits& limits) {
-  std::optional<BadMessage> bad = count_.exceeded_limit();
-  if (!bad && memory_.is_full()) bad = BadMessage::kH2Streams;
+std::optional<BadMessageReason> RequestHeadBuilder::finish(std::string_view scheme,
+                                                           const ServerLimits& limits) {
+  std::optional<BadMessageReason> bad = count_.exceeded_limit();
+  if (!bad && memory_.is_full()) bad = BadMessageReason::kH2Streams;
   if (!bad) bad = make_head(scheme);
   if (!bad) bad = check_target();
-  if (!bad) bad = check_body(limits);
+  if (!bad) bad = check_body_headers(limits);
   if (bad) {
     // Preserve a HEAD method, so that the error response has no body.
     const bool is_head = view(pseudo_[kMethod]) == "HEAD";
@@ -135,7 +136,7 @@ std::optional<BadMessage> RequestHeadBuilder::finish(std::string_view scheme, co
   return std::nullopt;
 }
 
-void RequestHeadBuilder::convert_to_upgrade() {
+void RequestHeadBuilder::convert_to_websocket_upgrade() {
   is_websocket_ = true;
   pseudo_[kMethod] = store_text("GET");
   std::erase_if(buffers_.placed, [this](const StoredField& field) {
@@ -147,10 +148,10 @@ void RequestHeadBuilder::convert_to_upgrade() {
       {FieldId::kOther, store_text(kWebSocketKeyField), store_text(make_websocket_key())});
 }
 
-std::optional<BadMessage> RequestHeadBuilder::make_head(std::string_view scheme) {
+std::optional<BadMessageReason> RequestHeadBuilder::make_head(std::string_view scheme) {
   if (pseudo_[kProtocol].size != 0) {
-    if (!equals_ignoring_case(view(pseudo_[kProtocol]), "websocket")) return BadMessage::kH2Connect;
-    convert_to_upgrade();
+    if (!equals_ignoring_case(view(pseudo_[kProtocol]), "websocket")) return BadMessageReason::kH2Connect;
+    convert_to_websocket_upgrade();
   }
   if (buffers_.text.capacity() > kSpareTextBytes) buffers_.text.shrink_to_fit();
   RequestHead& head = buffers_.head;
@@ -176,39 +177,39 @@ std::optional<BadMessage> RequestHeadBuilder::make_head(std::string_view scheme)
   return std::nullopt;
 }
 
-std::optional<BadMessage> RequestHeadBuilder::check_target() {
+std::optional<BadMessageReason> RequestHeadBuilder::check_target() {
   RequestHead& head = buffers_.head;
   if (head.authority.empty()) head.authority = head.fields.value(FieldId::kHost);
-  if (!is_authority(head.authority)) return BadMessage::kBadHost;
+  if (!is_valid_authority(head.authority)) return BadMessageReason::kBadHost;
   if (!head.fields.has(FieldId::kHost))
     head.fields.add(FieldId::kHost, head.authority);
-  else if (!same_authority(head.authority, head.fields.value(FieldId::kHost), head.scheme))
-    return BadMessage::kHostMismatch;
+  else if (!is_same_authority(head.authority, head.fields.value(FieldId::kHost), head.scheme))
+    return BadMessageReason::kHostMismatch;
   if (head.method == Method::kConnect) return std::nullopt;
   const std::string_view named = view(pseudo_[kScheme]);
   if (!equals_ignoring_case(named, "https") && !equals_ignoring_case(named, "http"))
-    return BadMessage::kMisdirected;
+    return BadMessageReason::kMisdirected;
   // nghttp2 has already checked that an http(s) path starts with a slash or is the "*" of OPTIONS.
   const char* const end = head.path.data() + head.path.size();
-  const char* const stop = skip_target(head.path.data(), end);
+  const char* const stop = skip_request_target(head.path.data(), end);
   if (stop == end) return std::nullopt;
-  return *stop == '#' ? BadMessage::kFragment : BadMessage::kBadTarget;
+  return *stop == '#' ? BadMessageReason::kFragment : BadMessageReason::kBadTarget;
 }
 
-std::optional<BadMessage> RequestHeadBuilder::check_body(const ServerLimits& limits) {
+std::optional<BadMessageReason> RequestHeadBuilder::check_body_headers(const ServerLimits& limits) {
   const FieldList& fields = buffers_.head.fields;
   if (fields.has(FieldId::kContentLength) && !is_websocket_) {
     const std::string_view text = fields.value(FieldId::kContentLength);
     std::uint64_t length = 0;
     if (std::from_chars(text.data(), text.data() + text.size(), length).ec != std::errc())
-      return BadMessage::kBadLength;
-    if (limits.body_bytes != 0 && length > limits.body_bytes) return BadMessage::kBodyTooLarge;
+      return BadMessageReason::kBadLength;
+    if (limits.body_bytes != 0 && length > limits.body_bytes) return BadMessageReason::kBodyTooLarge;
     length_ = length;
   }
   const std::string_view expected = fields.value(FieldId::kExpect);
   if (fields.count(FieldId::kExpect) > 1 ||
       (!expected.empty() && !equals_ignoring_case(expected, "100-continue")))
-    return BadMessage::kExpectation;
+    return BadMessageReason::kExpectation;
   expects_continue_ = !expected.empty();
   return std::nullopt;
 }

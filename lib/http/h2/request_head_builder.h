@@ -32,7 +32,7 @@ class HeaderMemoryBudget {
 };
 
 // Checks the fields of one header block against the same limits as HTTP/1.1.
-class HeaderLimitCheck {
+class HeaderLimitChecker {
  public:
   // Returns the header block size above which the stream is reset without an error response.
   static std::size_t hard_limit_bytes(const ServerLimits& limits) {
@@ -40,7 +40,7 @@ class HeaderLimitCheck {
   }
   // Counts a field. Returns false if this field or an earlier one exceeded a limit.
   bool add(std::string_view name, std::string_view value, const ServerLimits& limits);
-  std::optional<BadMessage> exceeded_limit() const { return excess_; }
+  std::optional<BadMessageReason> exceeded_limit() const { return excess_; }
   bool exceeds_hard_limit(const ServerLimits& limits) const { return read_bytes_ > hard_limit_bytes(limits); }
 
  private:
@@ -49,7 +49,7 @@ class HeaderLimitCheck {
   std::size_t count_ = 0;
   std::size_t read_bytes_ = 0;
   bool has_cookie_ = false;
-  std::optional<BadMessage> excess_;
+  std::optional<BadMessageReason> excess_;
 };
 
 // Converts HTTP/2 request fields into the equivalent HTTP/1.1 request head, with Host and a single Cookie
@@ -65,14 +65,14 @@ class RequestHeadBuilder {
   bool add(std::string_view name, std::string_view value, const ServerLimits& limits);
   // Builds and validates the request head after the last field. `scheme` is the connection's scheme. On
   // error, returns the reason and discards the fields.
-  std::optional<BadMessage> finish(std::string_view scheme, const ServerLimits& limits);
+  std::optional<BadMessageReason> finish(std::string_view scheme, const ServerLimits& limits);
 
   const RequestHead& head() const { return buffers_.head; }
   std::optional<std::uint64_t> length() const { return length_; }
   bool expects_continue() const { return expects_continue_; }
   bool is_websocket() const { return is_websocket_; }
   // Valid even if the request was rejected.
-  bool has_grpc_type() const { return has_grpc_type_; }
+  bool has_grpc_content_type() const { return has_grpc_content_type_; }
   bool has_priority_header() const { return has_priority_header_; }
 
  private:
@@ -93,18 +93,18 @@ class RequestHeadBuilder {
     std::vector<StoredField> placed;
     RequestHead head;
   };
-  static std::vector<Buffers>& spare_buffers();
+  static std::vector<Buffers>& buffer_pool();
 
   TextRange store_text(std::string_view text);
   std::string_view view(TextRange place) const { return {buffers_.text.data() + place.at, place.size}; }
-  void convert_to_upgrade();
-  std::optional<BadMessage> make_head(std::string_view scheme);
-  std::optional<BadMessage> check_target();
-  std::optional<BadMessage> check_body(const ServerLimits& limits);
+  void convert_to_websocket_upgrade();
+  std::optional<BadMessageReason> make_head(std::string_view scheme);
+  std::optional<BadMessageReason> check_target();
+  std::optional<BadMessageReason> check_body_headers(const ServerLimits& limits);
 
   HeaderMemoryBudget& memory_;
   Buffers buffers_;
-  HeaderLimitCheck count_;
+  HeaderLimitChecker count_;
   std::array<TextRange, kPseudoCount> pseudo_{};
   std::string crumbs_;
   std::shared_ptr<const std::string> cookies_;
@@ -114,7 +114,7 @@ class RequestHeadBuilder {
   bool expects_continue_ = false;
   bool is_websocket_ = false;
   bool has_priority_header_ = false;
-  bool has_grpc_type_ = false;
+  bool has_grpc_content_type_ = false;
 };
 
 }  // namespace meridian::http::h2

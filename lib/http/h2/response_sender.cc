@@ -33,8 +33,8 @@ class Digits {
 
 }  // namespace
 
-ResponseSender::ResponseSender(ConnectionContext& link, std::int32_t stream_id)
-    : link_(link), stream_id_(stream_id) {
+ResponseSender::ResponseSender(ConnectionContext& context, std::int32_t stream_id)
+    : context_(context), stream_id_(stream_id) {
   if (spare_queues.empty()) return;
   queue_ = std::move(spare_queues.back());
   spare_queues.pop_back();
@@ -52,19 +52,19 @@ void ResponseSender::set_client_priority(std::optional<Priority> priority) {
 
 void ResponseSender::apply_priority(Priority priority) {
   const nghttp2_extpri value{priority.urgency, priority.is_incremental ? 1 : 0};
-  nghttp2_session_change_extpri_stream_priority(link_.session.get(), stream_id_, &value, 1);
+  nghttp2_session_change_extpri_stream_priority(context_.session.get(), stream_id_, &value, 1);
 }
 
-void ResponseSender::send_informational(int status, std::string_view block) {
+void ResponseSender::send_1xx_response(int status, std::string_view block) {
   const Digits code(static_cast<std::uint64_t>(status));
   HeaderNvList& fields = scratch_header_list();
   fields.add(":status", code.view());
-  fields.add_block(block);
-  nghttp2_submit_headers(link_.session.get(), NGHTTP2_FLAG_NONE, stream_id_, nullptr, fields.data(),
+  fields.add_header_block(block);
+  nghttp2_submit_headers(context_.session.get(), NGHTTP2_FLAG_NONE, stream_id_, nullptr, fields.data(),
                          fields.size(), nullptr);
 }
 
-void ResponseSender::begin_response(const ResponseStart& start, bool to_head) {
+void ResponseSender::begin_response(const OutgoingResponseHead& start, bool to_head) {
   status_ = start.status;
   is_event_stream_ = start.is_event_stream;
   has_body_ = !to_head && status_ != 204 && status_ != 304;
@@ -83,12 +83,12 @@ void ResponseSender::submit_head(std::span<const std::string_view> blocks, bool 
   fields.add(":status", code.view());
   std::string_view type;
   for (const std::string_view block : blocks) {
-    if (const std::string_view named = fields.add_block(block); !named.empty()) type = named;
+    if (const std::string_view named = fields.add_header_block(block); !named.empty()) type = named;
   }
   if (length_) fields.add("content-length", length.view());
-  if (!ends_stream && !has_priority_) apply_priority(default_priority_for_type(type));
+  if (!ends_stream && !has_priority_) apply_priority(priority_for_content_type(type));
   const nghttp2_data_provider body = Session::data_provider_for(*this);
-  nghttp2_submit_response(link_.session.get(), stream_id_, fields.data(), fields.size(),
+  nghttp2_submit_response(context_.session.get(), stream_id_, fields.data(), fields.size(),
                           ends_stream ? nullptr : &body);
 }
 
@@ -112,13 +112,14 @@ bool ResponseSender::finish(std::string_view trailer_block) {
 }
 
 void ResponseSender::start_stall_tracking() {
-  moved_ms_ = link_.loop.now_ms();
+  moved_ms_ = context_.loop.now_ms();
   stall_ms_ = moved_ms_ + kStreamStallMs;
   progress_.start_waiting(moved_ms_);
-  link_.owner.schedule_check_at(moved_ms_ + std::min(kStreamStallMs, link_.limits.write_timeout_ms));
+  context_.owner.schedule_deadline_check(moved_ms_ +
+                                         std::min(kStreamStallMs, context_.limits.write_timeout_ms));
 }
 
-void ResponseSender::submit_pending() {
+void ResponseSender::submit_pending_frames() {
   if (std::exchange(head_waits_, false)) {
     const std::string head = std::exchange(head_, {});
     const std::string_view blocks[] = {head};
@@ -126,11 +127,11 @@ void ResponseSender::submit_pending() {
   }
   if (is_deferred_ && has_unsent_data()) {
     is_deferred_ = false;
-    nghttp2_session_resume_data(link_.session.get(), stream_id_);
+    nghttp2_session_resume_data(context_.session.get(), stream_id_);
   }
 }
 
-std::size_t ResponseSender::withdraw_body_bytes(std::size_t bytes) {
+std::size_t ResponseSender::withdraw_unsent_body(std::size_t bytes) {
   // Withdraw nothing from a body of unknown length: its sender does not expect that, because HTTP/1.1 sends
   // it chunked.
   bytes = length_ ? std::min(bytes, queue_.size()) : 0;
@@ -147,51 +148,52 @@ BodySource::NextChunk ResponseSender::peek_next_chunk(std::size_t max_bytes) {
   is_deferred_ = next.bytes == 0 && !next.is_last;
   if (next.is_last && !trailers_.empty()) {
     HeaderNvList& fields = scratch_header_list();
-    fields.add_block(trailers_);
+    fields.add_header_block(trailers_);
     next.has_trailers =
-        nghttp2_submit_trailer(link_.session.get(), stream_id_, fields.data(), fields.size()) == 0;
+        nghttp2_submit_trailer(context_.session.get(), stream_id_, fields.data(), fields.size()) == 0;
   }
   return next;
 }
 
 void ResponseSender::move_chunk_to(std::string& output, std::size_t bytes) {
-  queue_.move_to(output, bytes);
+  queue_.move_front_to_string(output, bytes);
   body_bytes_ += bytes;
-  link_.body_bytes += bytes;
-  moved_ms_ = link_.loop.now_ms();
+  context_.body_bytes += bytes;
+  moved_ms_ = context_.loop.now_ms();
   progress_.record_transfer(bytes, moved_ms_);
   if (!has_unsent_data()) progress_.stop_waiting();
   if (queue_.empty()) return;
   stall_ms_ = moved_ms_ + kStreamStallMs;
-  link_.owner.schedule_check_at(stall_ms_);
+  context_.owner.schedule_deadline_check(stall_ms_);
 }
 
 void ResponseSender::record_frame_sent(const nghttp2_frame& frame) {
   frame_bytes_ += kFrameHeadBytes + frame.hd.length;
-  is_sent_ = (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+  is_fully_sent_ = (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
 }
 
-std::optional<std::int64_t> ResponseSender::check_stall() {
+std::optional<std::int64_t> ResponseSender::due_stall_duration_ms() {
   if (queue_.empty()) return std::nullopt;
-  const std::int64_t now_ms = link_.loop.now_ms();
+  const std::int64_t now_ms = context_.loop.now_ms();
   const bool is_due = now_ms >= stall_ms_;
   if (is_due) stall_ms_ = now_ms + (now_ms - moved_ms_);
-  link_.owner.schedule_check_at(stall_ms_);
+  context_.owner.schedule_deadline_check(stall_ms_);
   return is_due ? std::optional(now_ms - moved_ms_) : std::nullopt;
 }
 
-std::optional<ConnectionHost::SilentTimeout> ResponseSender::check_progress() {
+std::optional<ConnectionHost::TimeoutKind> ResponseSender::check_write_timeout() {
   if (!has_unsent_data()) return std::nullopt;
-  const ServerLimits& limits = link_.limits;
-  const std::int64_t now_ms = link_.loop.now_ms();
+  const ServerLimits& limits = context_.limits;
+  const std::int64_t now_ms = context_.loop.now_ms();
   // A stream with an open window is waiting for more urgent streams or for the connection, which has its own
   // check.
-  if (nghttp2_session_get_stream_remote_window_size(link_.session.get(), stream_id_) > 0)
+  if (nghttp2_session_get_stream_remote_window_size(context_.session.get(), stream_id_) > 0)
     progress_.stop_waiting();
   progress_.start_waiting(now_ms);
   const auto broken = progress_.check_timeout(now_ms, limits.write_timeout_ms,
                                               is_event_stream_ ? 0 : limits.write_rate_bytes);
-  if (!broken) link_.owner.schedule_check_at(progress_.next_check_ms(limits.write_timeout_ms));
+  if (!broken)
+    context_.owner.schedule_deadline_check(progress_.next_timeout_check_ms(limits.write_timeout_ms));
   return broken;
 }
 

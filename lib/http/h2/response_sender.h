@@ -16,39 +16,39 @@ namespace meridian::http::h2 {
 // scheduled and has flow-control window.
 class ResponseSender final : private BodySource {
  public:
-  ResponseSender(ConnectionContext& link, std::int32_t stream_id);
+  ResponseSender(ConnectionContext& context, std::int32_t stream_id);
   ~ResponseSender();
   ResponseSender(const ResponseSender&) = delete;
   ResponseSender& operator=(const ResponseSender&) = delete;
 
   // Records that the client set a priority. With nullopt, nghttp2 has already read it from the request.
   void set_client_priority(std::optional<Priority> priority);
-  void send_informational(int status, std::string_view block);
-  void begin_response(const ResponseStart& start, bool to_head);
+  void send_1xx_response(int status, std::string_view block);
+  void begin_response(const OutgoingResponseHead& start, bool to_head);
   void queue_body(SharedBytes bytes);
   // Ends the response. Returns false if the body length differs from the declared length.
   [[nodiscard]] bool finish(std::string_view trailer_block);
   // Submits the pending response head and body data to nghttp2.
-  void submit_pending();
+  void submit_pending_frames();
   // Implements Exchange::withdraw_body_bytes() for this stream.
-  std::size_t withdraw_body_bytes(std::size_t bytes);
+  std::size_t withdraw_unsent_body(std::size_t bytes);
   void record_frame_sent(const nghttp2_frame& frame);
 
   bool has_begun() const { return status_ != 0; }
   bool is_finished() const { return is_finished_; }
   // Returns true once the END_STREAM frame is in the connection's output buffer.
-  bool is_sent() const { return is_sent_; }
+  bool is_fully_sent() const { return is_fully_sent_; }
   // Returns true if data is waiting for flow-control window or for the scheduler.
-  bool has_unsent_data() const { return !is_sent_ && (is_finished_ || !queue_.empty()); }
+  bool has_unsent_data() const { return !is_fully_sent_ && (is_finished_ || !queue_.empty()); }
   bool is_event_stream() const { return is_event_stream_; }
   std::size_t queued_bytes() const { return queue_.size(); }
   std::uint64_t frame_bytes() const { return frame_bytes_; }
   std::uint64_t body_bytes() const { return body_bytes_; }
 
   // Returns how long the queue has been stalled if on_stalled() is due now, and nullopt otherwise.
-  std::optional<std::int64_t> check_stall();
+  std::optional<std::int64_t> due_stall_duration_ms();
   // Returns the timeout that the client exceeded by keeping this stream's window closed, or nullopt.
-  std::optional<ConnectionHost::SilentTimeout> check_progress();
+  std::optional<ConnectionHost::TimeoutKind> check_write_timeout();
 
  private:
   // Implementation of BodySource.
@@ -59,7 +59,7 @@ class ResponseSender final : private BodySource {
   void apply_priority(Priority priority);
   void start_stall_tracking();
 
-  ConnectionContext& link_;
+  ConnectionContext& context_;
   const std::int32_t stream_id_;
   OutputQueue queue_;
   std::string head_;  // response headers, buffered until submit_pending()
@@ -68,7 +68,7 @@ class ResponseSender final : private BodySource {
   std::uint64_t added_bytes_ = 0;
   std::uint64_t body_bytes_ = 0;
   std::uint64_t frame_bytes_ = 0;
-  WriteProgress progress_;
+  WriteProgressTracker progress_;
   std::int64_t moved_ms_ = 0;  // when the queue was last empty or last shrank
   std::int64_t stall_ms_ = 0;  // when the next on_stalled() is due
   int status_ = 0;
@@ -77,7 +77,7 @@ class ResponseSender final : private BodySource {
   bool is_deferred_ = false;  // nghttp2 found the queue empty and must be resumed
   bool is_finished_ = false;
   bool is_overflown_ = false;
-  bool is_sent_ = false;
+  bool is_fully_sent_ = false;
   bool is_event_stream_ = false;
   bool has_priority_ = false;
 };

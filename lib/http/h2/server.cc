@@ -14,10 +14,10 @@ namespace {
 // How long a draining connection waits for its first bytes.
 constexpr std::int64_t kGraceMs = 2000;
 
-class NewConnection final : public ServerConnection, private StreamHandler {
+class VersionNegotiator final : public ServerConnection, private StreamHandler {
  public:
-  NewConnection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-                const Limits& h2_limits, ConnectionHost& host, OnVersionChosen on_chosen)
+  VersionNegotiator(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
+                    const Limits& h2_limits, ConnectionHost& host, VersionNegotiatedCallback on_chosen)
       : loop_(loop),
         stream_(std::move(stream)),
         limits_(limits),
@@ -38,7 +38,7 @@ class NewConnection final : public ServerConnection, private StreamHandler {
   void announce_shutdown(std::int64_t left_ms) override { end_ms_ = loop_.now_ms() + left_ms; }
   bool idle() const override { return true; }
   std::optional<std::int64_t> idle_since_ms() const override { return since_ms_; }
-  std::uint64_t take_bytes_received() override { return 0; }
+  std::uint64_t collect_received_byte_count() override { return 0; }
 
  private:
   // With TLS, the handshake is complete at this point. Failed streams go to the HTTP/1.1 connection, which
@@ -65,12 +65,12 @@ class NewConnection final : public ServerConnection, private StreamHandler {
     }
     if (end_ms_) chosen->announce_shutdown(std::max<std::int64_t>(*end_ms_ - loop_.now_ms(), 0));
     if (is_draining_) chosen->drain();
-    const OnVersionChosen on_chosen = std::move(on_chosen_);
+    const VersionNegotiatedCallback on_chosen = std::move(on_chosen_);
     on_chosen(*this, std::move(chosen));
   }
 
   void give_up() {
-    if (!is_draining_) host_.on_silent_timeout(ConnectionHost::SilentTimeout::kIdle);
+    if (!is_draining_) host_.on_timeout_without_response(ConnectionHost::TimeoutKind::kIdle);
     stream_.reset();
     host_.on_connection_closed(*this);
   }
@@ -80,7 +80,7 @@ class NewConnection final : public ServerConnection, private StreamHandler {
   const ServerLimits limits_;
   const Limits own_limits_;
   ConnectionHost& host_;
-  OnVersionChosen on_chosen_;
+  VersionNegotiatedCallback on_chosen_;
   Timer timer_;
   const std::int64_t since_ms_;
   std::string early_;
@@ -92,9 +92,10 @@ class NewConnection final : public ServerConnection, private StreamHandler {
 
 std::unique_ptr<ServerConnection> negotiate_http_version(EventLoop& loop, std::unique_ptr<Stream> stream,
                                                          const ServerLimits& limits, const Limits& h2_limits,
-                                                         ConnectionHost& host, OnVersionChosen on_chosen) {
-  return std::make_unique<NewConnection>(loop, std::move(stream), limits, h2_limits, host,
-                                         std::move(on_chosen));
+                                                         ConnectionHost& host,
+                                                         VersionNegotiatedCallback on_chosen) {
+  return std::make_unique<VersionNegotiator>(loop, std::move(stream), limits, h2_limits, host,
+                                             std::move(on_chosen));
 }
 
 }  // namespace meridian::http::h2

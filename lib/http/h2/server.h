@@ -19,12 +19,13 @@ struct Limits {
 };
 
 // Callback in which the host replaces `old` with `chosen`. It may destroy `old`.
-using OnVersionChosen = std::function<void(ServerConnection& old, std::unique_ptr<ServerConnection> chosen)>;
+using VersionNegotiatedCallback =
+    std::function<void(ServerConnection& old, std::unique_ptr<ServerConnection> chosen)>;
 
 // Returns a placeholder connection that detects the HTTP version, by ALPN with TLS and otherwise from the
 // first bytes (RFC 9113 section 3.3). It then passes the real connection to `on_chosen`.
 [[nodiscard]] std::unique_ptr<ServerConnection> negotiate_http_version(
     EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits, const Limits& h2_limits,
-    ConnectionHost& host, OnVersionChosen on_chosen);
+    ConnectionHost& host, VersionNegotiatedCallback on_chosen);
 
 }  // namespace meridian::http::h2

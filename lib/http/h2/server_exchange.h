@@ -16,36 +16,36 @@ namespace meridian::http::h2 {
 // run_one_step() calls the handler, never from inside nghttp2. Owned by its connection.
 class ServerExchange final : public Exchange {
  public:
-  ServerExchange(ConnectionContext& link, std::int32_t stream_id);
+  ServerExchange(ConnectionContext& context, std::int32_t stream_id);
   ServerExchange(const ServerExchange&) = delete;
   ServerExchange& operator=(const ServerExchange&) = delete;
 
   // Implementation of Exchange.
   const RequestHead& request() const override { return fields_.head(); }
   void set_handler(ExchangeHandler* handler) override;
-  EventLoop& loop() override { return link_.loop; }
-  const SocketAddress& peer() const override { return link_.stream->peer(); }
-  const SocketAddress& local() const override { return link_.stream->local(); }
-  const TlsInfo* tls() const override { return link_.stream->tls(); }
-  std::unique_ptr<ConnectionData>& connection_data() override { return link_.data; }
+  EventLoop& loop() override { return context_.loop; }
+  const SocketAddress& peer_address() const override { return context_.stream->peer(); }
+  const SocketAddress& local_address() const override { return context_.stream->local(); }
+  const TlsInfo* tls() const override { return context_.stream->tls(); }
+  std::unique_ptr<ConnectionData>& connection_data() override { return context_.data; }
   bool has_request_body() const override { return has_body_; }
-  std::optional<std::uint64_t> request_length() const override;
+  std::optional<std::uint64_t> request_content_length() const override;
   void read_body() override;
-  void set_body_timeout(std::int64_t ms) override { upload_.set_body_timeout(ms); }
-  void send_informational(int status, std::string_view block) override;
-  void send_head(const ResponseStart& start) override;
+  void set_body_timeout(std::int64_t ms) override { request_body_.set_body_timeout(ms); }
+  void send_1xx_response(int status, std::string_view block) override;
+  void send_head(const OutgoingResponseHead& start) override;
   void send_body(SharedBytes bytes) override;
   void finish(std::string_view trailer_block) override;
-  std::size_t queued_bytes() const override { return download_.queued_bytes(); }
+  std::size_t queued_bytes() const override { return response_sender_.queued_bytes(); }
   void notify_when_drained_to(std::size_t queued) override;
-  std::size_t withdraw_body_bytes(std::size_t bytes) override;
+  std::size_t withdraw_unsent_body(std::size_t bytes) override;
   void abort() override { reset_stream(NGHTTP2_INTERNAL_ERROR); }
   void truncate_response() override { abort(); }
   void close_after_response() override {}
-  Tunnel upgrade(const ResponseStart& start) override;
-  std::uint64_t bytes_sent() const override { return download_.frame_bytes(); }
-  std::uint64_t body_bytes_sent() const override { return download_.body_bytes(); }
-  std::uint64_t take_bytes_received() override { return std::exchange(link_.received_bytes, 0); }
+  Tunnel upgrade(const OutgoingResponseHead& start) override;
+  std::uint64_t bytes_sent() const override { return response_sender_.frame_bytes(); }
+  std::uint64_t body_bytes_sent() const override { return response_sender_.body_bytes(); }
+  std::uint64_t collect_received_byte_count() override { return std::exchange(context_.received_bytes, 0); }
   std::int64_t started_ms() const override { return started_ms_; }
 
   // Session event handlers. on_field() returns false if it reset the stream.
@@ -59,7 +59,7 @@ class ServerExchange final : public Exchange {
 
   // Performs the next pending action. Returns true if there may be more to do; a callback may then have
   // destroyed the connection.
-  bool run_one_step();
+  bool run_next_action();
   // Checks the stream's deadlines. Returns false if the request headers timed out, which is a connection
   // error.
   [[nodiscard]] bool check_deadlines();
@@ -68,10 +68,10 @@ class ServerExchange final : public Exchange {
   void notify_closed();
 
   // Returns true if the handler's complete response was sent.
-  bool is_answered() const { return download_.is_sent() && !is_refused_; }
+  bool has_sent_full_response() const { return response_sender_.is_fully_sent() && !is_refused_; }
   bool is_websocket() const { return fields_.is_websocket(); }
-  const RequestBodyBuffer& upload() const { return upload_; }
-  const ResponseSender& download() const { return download_; }
+  const RequestBodyBuffer& request_body() const { return request_body_; }
+  const ResponseSender& response_sender() const { return response_sender_; }
 
   // Bookkeeping owned by the connection: position in its exchange list, and whether the exchange is
   // scheduled.
@@ -81,22 +81,22 @@ class ServerExchange final : public Exchange {
  private:
   enum class Phase : std::uint8_t { kFields, kNew, kRunning };
   bool is_open() const { return !is_closed_ && !is_reset_ && !refusal_; }
-  bool may_send() const { return is_open() && !download_.is_finished(); }
+  bool may_send() const { return is_open() && !response_sender_.is_finished(); }
   void reset_stream(std::uint32_t error_code);
-  void reject_request(std::optional<BadMessage> bad);
+  void reject_request(std::optional<BadMessageReason> bad);
   void send_error_response();
-  void send_grpc_error(BadMessage bad);
+  void send_grpc_error(BadMessageReason bad);
   void dispatch_request();
-  void check_upload();
+  void check_request_body_timeouts();
 
-  ConnectionContext& link_;
+  ConnectionContext& context_;
   const std::int32_t stream_id_;
   const std::int64_t started_ms_;
   RequestHeadBuilder fields_;
-  RequestBodyBuffer upload_;
-  ResponseSender download_;
+  RequestBodyBuffer request_body_;
+  ResponseSender response_sender_;
   ExchangeHandler* handler_ = nullptr;
-  std::optional<BadMessage> refusal_;  // rejection reason, until the error response is sent
+  std::optional<BadMessageReason> refusal_;  // rejection reason, until the error response is sent
   std::optional<Priority> priority_;  // from a PRIORITY_UPDATE that arrived before the request was dispatched
   std::optional<std::size_t> low_water_;    // set while an on_drained() callback is pending
   std::optional<std::int64_t> stalled_ms_;  // set while an on_stalled() callback is pending

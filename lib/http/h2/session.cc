@@ -20,7 +20,7 @@ constexpr std::size_t kMaxSpareBytes = std::size_t{256} << 10U;
 // Output buffer shared by all sessions of a thread. Only a session whose socket is full keeps its own.
 thread_local std::string spare_output;
 
-std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
+std::string_view as_string_view(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
@@ -55,7 +55,8 @@ struct Session::Callbacks {
   static int field(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
                    std::size_t name_size, const std::uint8_t* value, std::size_t value_size, std::uint8_t,
                    void* self) {
-    return of(self).listener_.on_field(*frame, text_of(name, name_size), text_of(value, value_size))
+    return of(self).listener_.on_field(*frame, as_string_view(name, name_size),
+                                       as_string_view(value, value_size))
                ? 0
                : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   }
@@ -66,7 +67,7 @@ struct Session::Callbacks {
   }
   static int data(nghttp2_session*, std::uint8_t, std::int32_t id, const std::uint8_t* bytes,
                   std::size_t size, void* self) {
-    of(self).listener_.on_data(id, text_of(bytes, size));
+    of(self).listener_.on_data(id, as_string_view(bytes, size));
     return 0;
   }
   static int received(nghttp2_session*, const nghttp2_frame* frame, void* self) {
@@ -108,7 +109,7 @@ struct Session::Callbacks {
   }
   static int send_data(nghttp2_session*, nghttp2_frame*, const std::uint8_t* head, std::size_t bytes,
                        nghttp2_data_source* source, void* self) {
-    of(self).output_.append(text_of(head, kFrameHeadBytes));
+    of(self).output_.append(as_string_view(head, kFrameHeadBytes));
     static_cast<BodySource*>(source->ptr)->move_chunk_to(of(self).output_, bytes);
     return 0;
   }
@@ -158,7 +159,8 @@ struct Session::ValidatingCallbacks : Callbacks {
     if (is_request(*frame)) {
       const nghttp2_nv* const fields = frame->headers.nva;
       const bool is_head = std::any_of(fields, fields + frame->headers.nvlen, [](const nghttp2_nv& each) {
-        return text_of(each.name, each.namelen) == ":method" && text_of(each.value, each.valuelen) == "HEAD";
+        return as_string_view(each.name, each.namelen) == ":method" &&
+               as_string_view(each.value, each.valuelen) == "HEAD";
       });
       const MessageValidator validator(is_head ? Kind::kResponseToHead : Kind::kResponse);
       of(self).incoming_.emplace(frame->hd.stream_id, IncomingMessage{validator});
@@ -170,7 +172,8 @@ struct Session::ValidatingCallbacks : Callbacks {
                       std::uint8_t flags, void* self) {
     MessageValidator* const validator = find(self, frame->hd.stream_id);
     if (validator == nullptr) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
-    const auto result = validator->on_field(text_of(name, name_size), text_of(value, value_size));
+    const auto result =
+        validator->on_field(as_string_view(name, name_size), as_string_view(value, value_size));
     if (result == MessageValidator::FieldResult::kDrop) return 0;
     if (result == MessageValidator::FieldResult::kValid)
       return field(session, frame, name, name_size, value, value_size, flags, self);
@@ -214,11 +217,12 @@ struct Session::ValidatingCallbacks : Callbacks {
   }
 };
 
-Session::Validation Session::default_validation() {
-  return is_nghttp2_1_67_or_1_68() ? Validation::kOwn : Validation::kLibrary;
+Session::MessageValidationMode Session::default_validation_mode() {
+  return is_nghttp2_1_67_or_1_68() ? MessageValidationMode::kOwn : MessageValidationMode::kLibrary;
 }
 
-Session::Session(Side side, SessionListener& listener, std::size_t field_bytes, Validation validation)
+Session::Session(Side side, SessionListener& listener, std::size_t field_bytes,
+                 MessageValidationMode validation)
     : listener_(listener) {
   constexpr std::size_t kSpareFrames = 8;
   nghttp2_option* options = nullptr;
@@ -236,7 +240,7 @@ Session::Session(Side side, SessionListener& listener, std::size_t field_bytes, 
   }
   if (is_nghttp2_1_67_or_1_68()) lift_glitch_limit(options);
   const Callbacks::Table table = Callbacks::make_table();
-  if (validation == Validation::kOwn) {
+  if (validation == MessageValidationMode::kOwn) {
     nghttp2_option_set_no_http_messaging(options, 1);
     ValidatingCallbacks::install(table.get());
   }
@@ -271,7 +275,7 @@ bool Session::serialize_frames(std::size_t max_bytes) {
     const ssize_t size = nghttp2_session_mem_send(session_, &bytes);
     if (size < 0) terminate_with_goaway(NGHTTP2_INTERNAL_ERROR);
     if (size <= 0) return is_paused_;
-    output_.append(text_of(bytes, static_cast<std::size_t>(size)));
+    output_.append(as_string_view(bytes, static_cast<std::size_t>(size)));
   }
 }
 

@@ -62,13 +62,13 @@ class Session {
  public:
   enum class Side : bool { kClient, kServer };
   // Selects the code that detects malformed messages: nghttp2 or MessageValidator.
-  enum class Validation : bool { kLibrary, kOwn };
+  enum class MessageValidationMode : bool { kLibrary, kOwn };
   // Returns kOwn with nghttp2 1.67 and 1.68, which close the whole connection for one malformed message.
-  static Validation default_validation();
+  static MessageValidationMode default_validation_mode();
 
   // `field_bytes` is the largest header block that the peer should be able to send.
   Session(Side side, SessionListener& listener, std::size_t field_bytes,
-          Validation validation = default_validation());
+          MessageValidationMode validation = default_validation_mode());
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -90,7 +90,7 @@ class Session {
   // Ends the session immediately with GOAWAY. Open streams get no on_stream_closed().
   void terminate_with_goaway(std::uint32_t error_code);
   // Ends the session without sending GOAWAY. The listener and the body sources are never called again.
-  void abandon() { is_terminated_ = true; }
+  void terminate_without_goaway() { is_terminated_ = true; }
   // Returns true if no more frames will be added to the output buffer.
   bool is_finished() const;
 

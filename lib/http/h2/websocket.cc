@@ -14,8 +14,8 @@ class TunnelStream final : public Stream, private ExchangeHandler {
  public:
   explicit TunnelStream(Exchange& exchange)
       : exchange_(&exchange),
-        peer_(exchange.peer()),
-        local_(exchange.local()),
+        peer_(exchange.peer_address()),
+        local_(exchange.local_address()),
         soon_(exchange.loop(), [this] { notify(); }) {
     exchange.set_handler(this);
     exchange.read_body();
@@ -66,7 +66,7 @@ class TunnelStream final : public Stream, private ExchangeHandler {
   const SocketAddress& peer() const override { return peer_; }
   const SocketAddress& local() const override { return local_; }
   std::size_t unacked_bytes() const override { return exchange_ == nullptr ? 0 : exchange_->queued_bytes(); }
-  bool stale() const override { return is_readable(); }
+  bool is_unfit_for_reuse() const override { return is_readable(); }
   int fd() const override { return -1; }
 
  private:

@@ -9,7 +9,7 @@
 namespace meridian::http::h2 {
 
 // Tracks whether a client is reading the data queued for it, on one stream or on a whole connection.
-class WriteProgress {
+class WriteProgressTracker {
  public:
   // Marks data as waiting for the client. Idempotent.
   void start_waiting(std::int64_t now_ms) {
@@ -26,17 +26,17 @@ class WriteProgress {
     moved_ms_ = now_ms;
   }
   // Returns the earliest time at which check_timeout() can report a timeout.
-  std::int64_t next_check_ms(std::int64_t timeout_ms) const {
+  std::int64_t next_timeout_check_ms(std::int64_t timeout_ms) const {
     return std::min(since_ms_, moved_ms_) + timeout_ms;
   }
   // Returns kWrite if the client read nothing for `timeout_ms`, kWriteRate if it read less than `min_bytes`
   // per second, and nullopt otherwise.
-  std::optional<ConnectionHost::SilentTimeout> check_timeout(std::int64_t now_ms, std::int64_t timeout_ms,
-                                                             std::uint64_t min_bytes) {
-    if (now_ms - moved_ms_ >= timeout_ms) return ConnectionHost::SilentTimeout::kWrite;
+  std::optional<ConnectionHost::TimeoutKind> check_timeout(std::int64_t now_ms, std::int64_t timeout_ms,
+                                                           std::uint64_t min_bytes) {
+    if (now_ms - moved_ms_ >= timeout_ms) return ConnectionHost::TimeoutKind::kWrite;
     if (now_ms - since_ms_ < timeout_ms) return std::nullopt;
     if (bytes_ < min_bytes * static_cast<std::uint64_t>(now_ms - since_ms_) / 1000)
-      return ConnectionHost::SilentTimeout::kWriteRate;
+      return ConnectionHost::TimeoutKind::kWriteRate;
     since_ms_ = now_ms;
     bytes_ = 0;
     return std::nullopt;

@@ -73,19 +73,19 @@ TEST(Cli, NamesWhatIsNoCommand) {
 
 TEST(Cli, PurgeBodies) {
   Options options;
-  EXPECT_FALSE(purge_body(options));
+  EXPECT_FALSE(build_purge_request_body(options));
   options.site = "shop";
-  EXPECT_EQ(*purge_body(options), R"({"mode":"hard","targets":[{"site":"shop"}]})");
+  EXPECT_EQ(*build_purge_request_body(options), R"({"mode":"hard","targets":[{"site":"shop"}]})");
   options.tags = {"a"};
   options.urls = {"http://h/\"x"};
   options.soft = true;
-  EXPECT_EQ(*purge_body(options),
+  EXPECT_EQ(*build_purge_request_body(options),
             R"({"mode":"soft","targets":[{"url":"http://h/\"x","site":"shop"},{"tag":"a","site":"shop"}]})");
   options.all = true;
-  EXPECT_FALSE(purge_body(options));
+  EXPECT_FALSE(build_purge_request_body(options));
   Options everything;
   everything.all = true;
-  EXPECT_EQ(*purge_body(everything), R"({"mode":"hard","targets":[{"all":true}]})");
+  EXPECT_EQ(*build_purge_request_body(everything), R"({"mode":"hard","targets":[{"all":true}]})");
 }
 
 TEST(Cli, AReceiptWithoutHitsSaysWhenThereWillBeSome) {
@@ -103,14 +103,14 @@ TEST(Cli, WhatAnAnswerProvesOfAPurge) {
   const auto fill = [](std::uint64_t seq, std::uint32_t age_s, std::uint32_t lifetime_s) {
     return wire::PeerResponseHeader{.fill_seq = seq, .age_s = age_s, .lifetime_s = lifetime_s};
   };
-  EXPECT_EQ(classify_response(hard, fill(100, 0, 60)), PurgeCheckOutcome::kRefetched);
-  EXPECT_EQ(classify_response(soft, fill(101, 0, 60)), PurgeCheckOutcome::kRefetched);
-  EXPECT_EQ(classify_response(hard, fill(99, 0, 60)), PurgeCheckOutcome::kNotPurged);
-  EXPECT_EQ(classify_response(soft, fill(99, 5, 60)), PurgeCheckOutcome::kNotPurged)
+  EXPECT_EQ(classify_purge_response(hard, fill(100, 0, 60)), PurgeCheckOutcome::kRefetched);
+  EXPECT_EQ(classify_purge_response(soft, fill(101, 0, 60)), PurgeCheckOutcome::kRefetched);
+  EXPECT_EQ(classify_purge_response(hard, fill(99, 0, 60)), PurgeCheckOutcome::kNotPurged);
+  EXPECT_EQ(classify_purge_response(soft, fill(99, 5, 60)), PurgeCheckOutcome::kNotPurged)
       << "as fresh as if there had been no purge";
-  EXPECT_EQ(classify_response(soft, fill(99, 5, 5)), PurgeCheckOutcome::kStale);
-  EXPECT_EQ(classify_response(hard, fill(99, 5, 5)), PurgeCheckOutcome::kNotPurged);
-  EXPECT_EQ(classify_response(hard, std::nullopt), PurgeCheckOutcome::kUnproven);
+  EXPECT_EQ(classify_purge_response(soft, fill(99, 5, 5)), PurgeCheckOutcome::kStale);
+  EXPECT_EQ(classify_purge_response(hard, fill(99, 5, 5)), PurgeCheckOutcome::kNotPurged);
+  EXPECT_EQ(classify_purge_response(hard, std::nullopt), PurgeCheckOutcome::kUnproven);
 }
 
 TEST(Cli, TheLoginIsForItsOwnerAlone) {
@@ -146,15 +146,15 @@ TEST(Cli, Tables) {
   const auto entry = wire::Json::parse(
       R"({"seq":7,"prev":6,"epoch":2,"time_ms":1700000000999,"node":"n","author":"a\nb","from":"::1",)"
       R"("kind":"purge","payload":{"x":1}})");
-  EXPECT_EQ(log_entry_row(*entry), (std::vector<std::string>{"7", "2", "2023-11-14 22:13:20", "purge",
-                                                             "a\nb from ::1 at n", R"({"x":1})"}));
+  EXPECT_EQ(format_log_entry_row(*entry), (std::vector<std::string>{"7", "2", "2023-11-14 22:13:20", "purge",
+                                                                    "a\nb from ::1 at n", R"({"x":1})"}));
   EXPECT_EQ(format_log_entry(*entry).find('\n'), format_log_entry(*entry).size() - 1);
 }
 
 // Whoever looks through the log is not to scroll past certificates and documents.
 TEST(Cli, OfLongPayloadsATableShowsTheBeginning) {
   const auto shown = [](const std::string& payload) {
-    return log_entry_row(*wire::Json::parse(R"({"payload":)" + payload + "}")).back();
+    return format_log_entry_row(*wire::Json::parse(R"({"payload":)" + payload + "}")).back();
   };
   EXPECT_EQ(shown(R"({"a":[1,true,null,{"b":"c"}]})"), R"({"a":[1,true,null,{"b":"c"}]})");
   EXPECT_EQ(shown(R"({"certificate":"-----BEGIN CERTIFICATE-----\nMIIB\n","number":1})"),

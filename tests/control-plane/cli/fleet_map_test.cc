@@ -17,22 +17,22 @@ TEST(FleetMap, AnotherDocumentHasTheLoadThatWasCounted) {
   ASSERT_TRUE(fleet) << fleet.error().context;
   FleetSteeringMap map{"fleet.yaml", *fleet, control::steering::make_steering_snapshot(*fleet), {}};
   constexpr std::int64_t kMinuteMs = 60'000;
-  map.now.now_ms = 100 * 24 * 60 * kMinuteMs;
-  map.load.update_averages(map.now.now_ms);
+  map.snapshot.now_ms = 100 * 24 * 60 * kMinuteMs;
+  map.load.update_averages(map.snapshot.now_ms);
   const wire::AreaTraffic counted{"BE", 600'000, 100, 9'000'000};
   for (int i = 0; i < 30; ++i) {
     map.load.add_traffic("eu", {&counted, 1});
-    map.load.update_averages(map.now.now_ms += kMinuteMs);
+    map.load.update_averages(map.snapshot.now_ms += kMinuteMs);
   }
-  map.load.apply_to_snapshot(map.now);
-  map.now.regions.front().health = wire::RegionState::kIll;
+  map.load.apply_to_snapshot(map.snapshot);
+  map.snapshot.regions.front().health = wire::RegionHealthState::kIll;
 
   const FleetSteeringMap other = with_fleet_config(map, *fleet);
   const geo::AreaId belgium = geo::find_area("BE").value();
-  EXPECT_GT(other.now.classes.front().demand[belgium], 5000);
-  EXPECT_EQ(other.now.classes.front().demand, map.now.classes.front().demand);
-  EXPECT_EQ(other.now.latencies.size(), map.now.latencies.size());
-  EXPECT_EQ(other.now.regions.front().health, wire::RegionState::kIll);
+  EXPECT_GT(other.snapshot.classes.front().demand[belgium], 5000);
+  EXPECT_EQ(other.snapshot.classes.front().demand, map.snapshot.classes.front().demand);
+  EXPECT_EQ(other.snapshot.latencies.size(), map.snapshot.latencies.size());
+  EXPECT_EQ(other.snapshot.regions.front().health, wire::RegionHealthState::kIll);
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ config::AnnounceConfig announced(unsigned router_as) {
 }
 
 TEST(BirdConfig, LetsOutTheServiceNetworksAlone) {
-  const std::string text = bird_config({announced(64501)}, {"secret"});
+  const std::string text = generate_bird_config({announced(64501)}, {"secret"});
   EXPECT_THAT(text, HasSubstr("interface \"meridian0\", \"meridian0-low\";"));
   EXPECT_THAT(text, HasSubstr("if net !~ [ 192.0.2.0/24 ] then reject;"));
   EXPECT_THAT(text, HasSubstr("neighbor 10.0.0.1 as 64501;"));
@@ -34,8 +34,8 @@ TEST(BirdConfig, LetsOutTheServiceNetworksAlone) {
 TEST(BirdConfig, ChecksTheWayToOtherNetworksFromTheAddressThatItIsGiven) {
   config::AnnounceConfig config = announced(64501);
   config.bgp->routers[0].hops = 3;
-  EXPECT_THAT(bird_config({config}, {""}), Not(HasSubstr("bfd on;")));
-  const std::string text = bird_config(
+  EXPECT_THAT(generate_bird_config({config}, {""}), Not(HasSubstr("bfd on;")));
+  const std::string text = generate_bird_config(
       {config}, {""}, {*SocketAddress::from_ip("fd00::7", 0), *SocketAddress::from_ip("10.0.0.7", 0)});
   EXPECT_THAT(text, HasSubstr("local 10.0.0.7 as 64500;"));
   EXPECT_THAT(text, HasSubstr("bfd on;"));
@@ -44,7 +44,7 @@ TEST(BirdConfig, ChecksTheWayToOtherNetworksFromTheAddressThatItIsGiven) {
 
 // There routers would refuse a path that has their own number.
 TEST(BirdConfig, MakesNoPathLongerWithinTheAutonomousSystem) {
-  EXPECT_THAT(bird_config({announced(64500)}, {""}), HasSubstr("export filter services4_inside;"));
+  EXPECT_THAT(generate_bird_config({announced(64500)}, {""}), HasSubstr("export filter services4_inside;"));
 }
 
 TEST(BirdConfig, ServesAllEdgesOfAMachine) {
@@ -52,7 +52,7 @@ TEST(BirdConfig, ServesAllEdgesOfAMachine) {
   second.device = "second";
   second.addresses = {*SocketAddress::from_ip("198.51.100.10", 0)};
   second.networks.clear();
-  const std::string text = bird_config({announced(64501), second}, {""});
+  const std::string text = generate_bird_config({announced(64501), second}, {""});
   EXPECT_THAT(text, HasSubstr("interface \"meridian0\", \"meridian0-low\", \"second\", \"second-low\";"));
   EXPECT_THAT(text, HasSubstr("if net !~ [ 192.0.2.0/24, 198.51.100.10/32 ] then reject;"));
   EXPECT_THAT(text, HasSubstr("if ifname = \"meridian0-low\" || ifname = \"second-low\" then {"));

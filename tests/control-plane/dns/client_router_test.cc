@@ -23,7 +23,7 @@ geo::NetworkLocation placed(std::string_view network, std::string_view country,
 }
 
 std::shared_ptr<const ClientAreaIndex> areas(const std::vector<geo::NetworkLocation>& networks) {
-  return std::make_shared<const ClientAreaIndex>(geo::Locator({geo::table_from_networks(networks)}));
+  return std::make_shared<const ClientAreaIndex>(geo::Locator({geo::build_location_table(networks)}));
 }
 
 std::unique_ptr<ClientRouter> widened(const std::shared_ptr<const ClientAreaIndex>& areas,
@@ -35,11 +35,11 @@ std::unique_ptr<ClientRouter> widened(const std::shared_ptr<const ClientAreaInde
 
 // Of two regions, a and b: `france` is what French clients get, and all others get b.
 SteeringMap map_with(std::vector<SteeringShare> france, bool a_is_out = false) {
-  std::vector<std::vector<SteeringShare>> cells(geo::areas().size(), {{1, SteeringMap::kParts}});
+  std::vector<std::vector<SteeringShare>> cells(geo::all_areas().size(), {{1, SteeringMap::kParts}});
   for (std::size_t i = 0; i < cells.size(); ++i) {
-    if (geo::areas()[i].country == geo::Country::parse("FR")) cells[i] = france;
+    if (geo::all_areas()[i].country == geo::Country::parse("FR")) cells[i] = france;
   }
-  return SteeringMap({{.name = "a", .is_out = a_is_out}, {.name = "b"}}, {{}}, cells, 0);
+  return SteeringMap({{.name = "a", .is_excluded = a_is_out}, {.name = "b"}}, {{}}, cells, 0);
 }
 
 constexpr std::uint16_t kA = kFirstRegion, kB = kFirstRegion + 1;
@@ -93,9 +93,9 @@ TEST(ClientRouter, ADividedAreaIsDividedByWideNetworks) {
     const std::string text =
         "80." + std::to_string(i / 16) + "." + std::to_string(i % 16 * 16 + i % 7) + ".1";
     const Placed found = router->find(ip(text));
-    ASSERT_EQ(
-        found.answer,
-        kFirstRegion + map.region_for(0, france, steering::network_hash(*SocketAddress::from_ip(text, 0))));
+    ASSERT_EQ(found.answer,
+              kFirstRegion +
+                  map.region_for_client(0, france, steering::network_hash(*SocketAddress::from_ip(text, 0))));
     ASSERT_EQ(found.scope, 20);
     at_a += found.answer == kA ? 1 : 0;
   }

@@ -8,7 +8,7 @@
 namespace meridian::name_server {
 
 inline dns::IpBytes ip(std::string_view text) {
-  return dns::IpBytes::from_sockaddr(SocketAddress::from_ip(text, 0)->raw());
+  return dns::IpBytes::from_sockaddr(SocketAddress::from_ip(text, 0)->as_sockaddr());
 }
 
 }  // namespace meridian::name_server

@@ -25,7 +25,7 @@ Name name(std::string_view text) { return *Name::parse(text); }
 Record record(std::string_view owner, Type type, std::string_view text) {
   return {name(owner), type, 60, *dns::parse_record_data(type, text)};
 }
-std::uint64_t network(std::string_view text) { return network_number(ip(text)); }
+std::uint64_t network(std::string_view text) { return client_network_number(ip(text)); }
 
 // cdn.test with the site `shop`, whose region west serves 192.0.2.0/24, and east all others.
 Zone::Contents contents() {

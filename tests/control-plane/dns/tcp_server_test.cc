@@ -48,12 +48,12 @@ class TcpServerTest : public testing::Test {
                                           DnsResponder(zone_, limit_, sheet_, DnsResponder::Transport::kTcp),
                                           sheet_, TcpServer::Limits{.connections = 2, .idle_ms = 60'000});
     const SocketAddress& address = sockets_.front().address();
-    EXPECT_EQ(::connect(client_, address.raw(), address.raw_size()), 0);
+    EXPECT_EQ(::connect(client_, address.as_sockaddr(), address.sockaddr_size()), 0);
   }
   ~TcpServerTest() override { ::close(client_); }
 
   std::size_t answered() {
-    const std::string text = registry_->text();
+    const std::string text = registry_->scrape_as_text();
     const std::string_view name = R"(meridian_dns_queries_total{result="answered",transport="tcp"} )";
     const std::size_t at = text.find(name);
     return at == std::string::npos ? 0 : std::strtoul(text.c_str() + at + name.size(), nullptr, 10);

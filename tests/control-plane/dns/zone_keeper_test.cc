@@ -36,13 +36,13 @@ std::shared_ptr<const geo::Locator> places(std::string_view country, std::string
   place.region = region;
   place.country = geo::Country::parse(country);
   return std::make_shared<geo::Locator>(std::vector<std::shared_ptr<const geo::LocationTable>>{
-      geo::table_from_networks({{*Cidr::parse("203.0.113.0/24"), place}})});
+      geo::build_location_table({{*Cidr::parse("203.0.113.0/24"), place}})});
 }
 
 std::vector<wire::Verdict> dead(std::string_view region) {
   std::vector<wire::Verdict> verdicts(1);
   verdicts[0].region = region;
-  verdicts[0].state = wire::RegionState::kDead;
+  verdicts[0].state = wire::RegionHealthState::kDead;
   return verdicts;
 }
 
@@ -66,7 +66,7 @@ class ZoneKeeperTest : public testing::Test {
   // The last bytes of all addresses that a client of 203.0.113.0/24 gets.
   std::vector<int> addresses_of(std::string_view site) const {
     const dns::Name name = *dns::Name::parse(std::string(site) + ".cdn.test");
-    const SteeredAddresses& steered = *zone_->find(name.wire())->steered;
+    const SteeredAddresses& steered = *zone_->find(name.wire_format())->steered;
     const std::string& records =
         steered.v4.answers[steered.v4.clients->find(ip("203.0.113.1")).answer].records;
     std::vector<int> bytes;
@@ -106,7 +106,7 @@ TEST_F(ZoneKeeperTest, ASiteHasNamesInRegions) {
   keeper_.build_first_zone();
   EXPECT_EQ(addresses_of("eu.bank"), std::vector{1});
   EXPECT_EQ(addresses_of("us.bank"), (std::vector{1, 99})) << "may not be served from there";
-  EXPECT_EQ(zone_->find(dns::Name::parse("eu.shop.cdn.test")->wire()), nullptr);
+  EXPECT_EQ(zone_->find(dns::Name::parse("eu.shop.cdn.test")->wire_format()), nullptr);
 
   text.replace(text.find("countries: [DE], "), 17, "");
   keeper_.update_input(fleet(text));
@@ -169,8 +169,8 @@ TEST_F(ZoneKeeperTest, GoesByTheLeadersMap) {
   keeper_.update_input(fleet());
   keeper_.build_first_zone();
   EXPECT_EQ(addresses_of("shop"), std::vector{1});
-  const std::vector<std::vector<steering::SteeringShare>> to_us(geo::areas().size(), {{1, 100}});
-  keeper_.set_leader_map(std::make_shared<const steering::SteeringMap>(
+  const std::vector<std::vector<steering::SteeringShare>> to_us(geo::all_areas().size(), {{1, 100}});
+  keeper_.set_leader_steering_map(std::make_shared<const steering::SteeringMap>(
       std::vector<steering::SteeringMap::Region>{{"eu"}, {"us"}}, std::vector<steering::RegionConstraint>{{}},
       to_us, 0));
   ASSERT_TRUE(gets_zone());
@@ -185,7 +185,7 @@ TEST_F(ZoneKeeperTest, GoesByTheLeadersMap) {
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
   // A control plane without maps: nobody moves at once.
-  keeper_.set_leader_map(nullptr);
+  keeper_.set_leader_steering_map(nullptr);
   EXPECT_TRUE(comes_to(1));
 }
 

@@ -19,20 +19,21 @@ class CredentialsTest : public testing::Test {
     std::ofstream(file_) << std::string(64, 'a') << "\n";
     config::RequireConfig config;
     config.signature.emplace().keys_file = file_;
-    requirement_ = make_requirement(config, nullptr, book_).value();
+    requirement_ = make_access_requirement(config, nullptr, book_).value();
   }
   ~CredentialsTest() override { std::filesystem::remove(file_); }
 
   std::string signed_target(const signing::SigningRequest& wish) {
     const signing::Key& key = requirement_.signature_keys->content()->keys.front().key;
-    return std::string(wish.url.target) + "?__token__=" + signing::sign_akamai(wish, key).value();
+    return std::string(wish.url.target) + "?__token__=" + signing::sign_akamai_token(wish, key).value();
   }
   CredentialChecker::Refusal check(std::string_view target, std::int64_t now_s) {
     http::RequestHead head;
     head.path = target;
     std::optional<Cidr> network;
     credentials_.admitted_request().clear();
-    return credentials_.check_signature(requirement_, {head, "https", "shop.test", now_s, 1 << 20}, network);
+    return credentials_.check_url_signature(requirement_, {head, "https", "shop.test", now_s, 1 << 20},
+                                            network);
   }
 
   const std::string file_ = testing::TempDir() + "/secret-" + std::to_string(random_u64());
@@ -47,7 +48,7 @@ TEST_F(CredentialsTest, WhatIsRememberedExpires) {
   const std::string target = signed_target({{"https", "shop.test", "/a"}, 1000});
   EXPECT_EQ(check(target, 999), std::nullopt);
   EXPECT_EQ(check(target, 999), std::nullopt);
-  EXPECT_EQ(check(target, 1000), AccessRefusal::kSignatureExpired);
+  EXPECT_EQ(check(target, 1000), AccessDenialReason::kSignatureExpired);
 }
 
 TEST_F(CredentialsTest, NoChangeOfASignedTargetPasses) {
@@ -64,7 +65,7 @@ TEST_F(CredentialsTest, NoChangeOfASignedTargetPasses) {
 }
 
 TEST(KeyFiles, MistakesNameTheirPlaceAndShowNoSecret) {
-  const auto error_of = [](std::string_view text) { return signing::read_keys(text).error().context; };
+  const auto error_of = [](std::string_view text) { return signing::parse_key_file(text).error().context; };
   EXPECT_EQ(error_of("# none\n"), "there is no key for signatures");
   EXPECT_EQ(error_of("\n\nabcd\n"), "line 3: a secret needs at least 16 bytes (32 hex digits)");
   EXPECT_EQ(error_of("my secret"), "line 1: found neither a key in PEM nor a secret in hex digits");

@@ -79,8 +79,8 @@ constexpr std::string_view kSha1 = "{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=";
 TEST(Users, AnUnknownNameGetsTheHashOfAUser) {
   const HtpasswdUsers users =
       HtpasswdUsers::read("# admins\r\n\r\nann:" + std::string(kSha1) + ":a comment\r\n").value();
-  EXPECT_TRUE(users.find("ann").is_user);
-  EXPECT_FALSE(users.find("Ann").is_user);
+  EXPECT_TRUE(users.find("ann").user_exists);
+  EXPECT_FALSE(users.find("Ann").user_exists);
   EXPECT_EQ(users.find("Ann").hash, kSha1);
   EXPECT_EQ(HtpasswdUsers::read("").value().find("ann").hash, "");
   for (const char* line : {"ann", "ann:", "ann:secret", ":abcdefghijklm", "ann:$2y$05$short", "ann:$apr1$",

@@ -11,8 +11,8 @@ namespace {
 
 // An ambiguous path is refused, which protects too.
 bool is_protected(std::string_view pattern, std::string_view path) {
-  PathInterpretations readings;
-  if (!readings.interpret(path)) return true;
+  UrlPathInterpretations readings;
+  if (!readings.compute_for_path(path)) return true;
   const std::vector<std::string> patterns = patterns_with_subpaths(pattern);
   return std::any_of(readings.all().begin(), readings.all().end(), [&](std::string_view reading) {
     return std::any_of(patterns.begin(), patterns.end(),

@@ -28,9 +28,9 @@ config::AnnounceConfig announcing(std::initializer_list<std::string_view> addres
   return config;
 }
 
-DesiredAnnouncements wish_for(const config::AnnounceConfig& config,
-                              RoutePreference preference = RoutePreference::kNormal) {
-  DesiredAnnouncements wishes;
+DesiredBgpAnnouncements wish_for(const config::AnnounceConfig& config,
+                                 RoutePreference preference = RoutePreference::kNormal) {
+  DesiredBgpAnnouncements wishes;
   for (const SocketAddress& address : config.addresses) wishes.all.push_back({address, preference});
   return wishes;
 }
@@ -202,7 +202,7 @@ TEST_F(AnnouncerTest, ASuccessorTakesOverWithoutAGap) {
       const auto refused = stranger.announcer.add_local_addresses(config);
       ASSERT_FALSE(refused);
       EXPECT_THAT(refused.error().context, testing::HasSubstr("exists already"));
-      successor.announcer.share_with_predecessor();
+      successor.announcer.share_devices_with_old_process();
       ASSERT_TRUE(successor.serve(config));
       first.announcer.hand_over_devices();
       bool is_done = false;
@@ -222,7 +222,7 @@ TEST_F(AnnouncerTest, WhatAFailedSuccessorHasChangedIsMended) {
     ASSERT_TRUE(first.serve(config));
     {
       AnnouncingEdge successor(clock);
-      successor.announcer.share_with_predecessor();
+      successor.announcer.share_devices_with_old_process();
       ASSERT_TRUE(successor.serve(announcing({"192.0.2.11"})));
     }
     EXPECT_EQ(first.told(), "192.0.2.10 none");

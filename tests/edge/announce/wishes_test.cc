@@ -19,10 +19,10 @@ struct WishesTest : testing::Test {
     news.probed["us"] = {"https://203.0.113.7:443"};
   }
   static SocketAddress ip(std::string_view text) { return *SocketAddress::from_ip(text, 0); }
-  DesiredAnnouncements wishes() const { return compute_announcements(config, news); }
+  DesiredBgpAnnouncements wishes() const { return compute_bgp_announcements(config, news); }
 
-  const DesiredAnnouncement own{ip("192.0.2.10"), RoutePreference::kNormal};
-  const DesiredAnnouncement other{ip("198.51.100.1"), RoutePreference::kLow};
+  const DesiredBgpAnnouncement own{ip("192.0.2.10"), RoutePreference::kNormal};
+  const DesiredBgpAnnouncement other{ip("198.51.100.1"), RoutePreference::kLow};
   config::EdgeConfig config;
   FleetAnnounceState news;
 };
@@ -31,7 +31,7 @@ TEST_F(WishesTest, ADrainedEdgeIsTheLastResort) {
   EXPECT_EQ(wishes().all, std::vector{own});
   news.is_drained = true;
   news.dead = {"us"};
-  EXPECT_EQ(wishes().all, (std::vector{DesiredAnnouncement{own.address, RoutePreference::kLow}}));
+  EXPECT_EQ(wishes().all, (std::vector{DesiredBgpAnnouncement{own.address, RoutePreference::kLow}}));
   config.announce.reset();
   EXPECT_TRUE(wishes().all.empty());
 }
@@ -39,7 +39,7 @@ TEST_F(WishesTest, ADrainedEdgeIsTheLastResort) {
 TEST_F(WishesTest, ARegionThatDrainsIsTheLastResortAndStillStandsIn) {
   news.region_drains = true;
   news.dead = {"us"};
-  EXPECT_EQ(wishes().all, (std::vector{DesiredAnnouncement{own.address, RoutePreference::kLow}, other}));
+  EXPECT_EQ(wishes().all, (std::vector{DesiredBgpAnnouncement{own.address, RoutePreference::kLow}, other}));
 }
 
 TEST_F(WishesTest, ItStandsInForADeadRegionAlone) {
@@ -56,7 +56,7 @@ TEST_F(WishesTest, ItSaysWhyItCannotStandIn) {
   const auto refusal = [this](const auto& spoil) {
     const auto kept = std::pair(config, news);
     spoil();
-    const DesiredAnnouncements made = wishes();
+    const DesiredBgpAnnouncements made = wishes();
     std::tie(config, news) = kept;
     EXPECT_EQ(made.all, std::vector{own});
     return made.refused.size() == 1 ? made.refused[0] : "";

@@ -71,14 +71,14 @@ class BodySourceTest : public WorkerTest {
 
 TEST_F(BodySourceTest, MemorySourceMeetsTheContract) {
   for_each_seed([](SourceRig& rig) {
-    MemorySource source(rig.object_in_memory());
+    MemoryBodySource source(rig.object_in_memory());
     expect_delivery(rig, source, rig.body, 4);
   });
 }
 
 TEST_F(BodySourceTest, SsdSourceMeetsTheContract) {
   for_each_seed([this](SourceRig& rig) {
-    SsdSource source(context->store(), rig.client, rig.sliced_object(tier(), 0, 4));
+    SsdBodySource source(context->store(), rig.client, rig.sliced_object(tier(), 0, 4));
     if (rig.random() % 2 == 0) flush();
     expect_delivery(rig, source, rig.body, 4);
   });
@@ -87,7 +87,7 @@ TEST_F(BodySourceTest, SsdSourceMeetsTheContract) {
 TEST_F(BodySourceTest, FillSourceMeetsTheContract) {
   for_each_seed([this](SourceRig& rig) {
     start_fill(rig, rig.random() % 2 == 0 ? Buffering::kRetained : Buffering::kWindow);
-    FillSource source(context->store(), rig.client, rig.subscription);
+    FillBodySource source(context->store(), rig.client, rig.subscription);
     expect_delivery(rig, source, rig.body, 1);
   });
 }
@@ -96,14 +96,14 @@ TEST_F(BodySourceTest, FillSourceWithSsdBackingMeetsTheContract) {
   for_each_seed([this](SourceRig& rig) {
     start_fill(rig, Buffering::kRetained, rig.sliced_object(tier(), 0, 4));
     if (rig.random() % 2 == 0) flush();
-    FillSource source(context->store(), rig.client, rig.subscription);
+    FillBodySource source(context->store(), rig.client, rig.subscription);
     expect_delivery(rig, source, rig.body, 1);
   });
 }
 
 TEST_F(BodySourceTest, SliceSourceMeetsTheContract) {
   for_each_seed([this](SourceRig& rig) {
-    SliceSource source(*context, rig.client, rig, rig.subscription, rig.sliced_object(tier(), 1, 1));
+    SlicedBodySource source(*context, rig.client, rig, rig.subscription, rig.sliced_object(tier(), 1, 1));
     if (rig.random() % 2 == 0) flush();
     expect_delivery(rig, source, rig.body, 4);
   });
@@ -128,7 +128,7 @@ TEST_F(BodySourceTest, ResumingSourceMeetsTheContractAfterEviction) {
     fetches = 0;
     for_each_seed([etag](SourceRig& rig) {
       rig.etag = etag;
-      rig.resuming.open(rig.object_in_memory(), ResumingSource::Kind::kComplete);
+      rig.resuming.open(rig.object_in_memory(), ResumingBodySource::Kind::kComplete);
       expect_delivery(rig, rig.resuming, rig.body, 4);
     });
     EXPECT_GT(fetches, 0) << "ETag " << etag;
@@ -148,7 +148,7 @@ TEST_F(BodySourceTest, ResumingSourceEndsA206WhereItsRangeEnds) {
 
 TEST_F(BodySourceTest, ResumingSourceFetchesChunksThatTheDiskHasLost) {
   for_each_seed([this](SourceRig& rig) {
-    rig.resuming.open(rig.sliced_object(tier(), 0, 2), ResumingSource::Kind::kComplete);
+    rig.resuming.open(rig.sliced_object(tier(), 0, 2), ResumingBodySource::Kind::kComplete);
     expect_delivery(rig, rig.resuming, rig.body, 4);
   });
   EXPECT_GT(fetches, 0);
@@ -171,7 +171,7 @@ TEST_F(BodySourceTest, ResumingSourceNeverCompletesAMixOfTwoVersions) {
           start_fill(rig, Buffering::kDropsSlowReaders);
           rig.resuming.open_fill();
         } else {
-          rig.resuming.open(rig.object_in_memory(), ResumingSource::Kind::kComplete);
+          rig.resuming.open(rig.object_in_memory(), ResumingBodySource::Kind::kComplete);
         }
         const WriterProgress progress = deliver(rig, rig.resuming, rig.body.size());
         ASSERT_NE(progress, WriterProgress::kWaiting);
@@ -205,17 +205,18 @@ TEST_F(BodySourceTest, EncodingSourceMeetsTheContractAroundEverySource) {
   unsigned kind = 0;
   for_each_seed([&](SourceRig& rig) {
     if (++kind % 4 == 0) {
-      rig.resuming.open(rig.object_in_memory(), ResumingSource::Kind::kComplete);
+      rig.resuming.open(rig.object_in_memory(), ResumingBodySource::Kind::kComplete);
     } else if (kind % 4 == 1) {
-      rig.resuming.open(rig.sliced_object(tier(), 1, 1), ResumingSource::Kind::kPartial);
+      rig.resuming.open(rig.sliced_object(tier(), 1, 1), ResumingBodySource::Kind::kPartial);
     } else {
       start_fill(rig, kind % 4 == 2 ? Buffering::kRetained : Buffering::kDropsSlowReaders);
       rig.resuming.open_fill();
     }
     EncoderPool& pool = context->encoders();
     constexpr coding::Coding kCoding = coding::Coding::kZstd;
-    EncodingSource source(*context, rig.client, rig.resuming,
-                          std::make_shared<StreamingVariant>(pool, kCoding, pool.acquire(kCoding, 100)));
+    CompressingBodySource source(
+        *context, rig.client, rig.resuming,
+        std::make_shared<StreamingCompressor>(pool, kCoding, pool.acquire(kCoding, 100)));
     ASSERT_EQ(rig.client.run(source, std::nullopt, [&] { rig.advance(); }), WriterProgress::kComplete)
         << rig.client.writer.error();
     EXPECT_TRUE(coding::BodyCodec().decode(kCoding, rig.client.exchange.body, rig.body.size()) == rig.body);
@@ -227,13 +228,16 @@ class ScriptedSource final : public BodySource {
  public:
   explicit ScriptedSource(std::vector<std::pair<std::uint64_t, std::string_view>> pieces)
       : pieces_(std::move(pieces)) {}
-  BodyRead read(const ReadRequest&) override {
-    if (next_ == pieces_.size()) return BodyRead::end(pieces_.back().first + pieces_.back().second.size());
+  BodyReadResult read(const BodyReadRequest&) override {
+    if (next_ == pieces_.size())
+      return BodyReadResult::end(pieces_.back().first + pieces_.back().second.size());
     const auto [offset, bytes] = pieces_[next_++];
-    return {BodyRead::Status::kData, false, offset, SharedBytes::from_static(bytes)};
+    return {BodyReadResult::Status::kData, false, offset, SharedBytes::from_static(bytes)};
   }
-  QueueLimits limits() const override { return {QueueLimits::kSharedBytes}; }
-  ReleaseAction release(const ClientStall&) override { return ReleaseAction::kKeep; }
+  ClientQueueLimits limits() const override { return {ClientQueueLimits::kSharedBytes}; }
+  StallReleaseAction release_for_stalled_client(const ClientStall&) override {
+    return StallReleaseAction::kKeep;
+  }
 
  private:
   const std::vector<std::pair<std::uint64_t, std::string_view>> pieces_;
@@ -272,8 +276,9 @@ TEST_F(BodySourceTest, EncodingSourceAbortsIfItsInputRepeatsOrSkipsBytes) {
     ScriptedSource input({{0, "abc"}, {offset, "def"}});
     EncoderPool& pool = context->encoders();
     constexpr coding::Coding kCoding = coding::Coding::kZstd;
-    EncodingSource source(*context, rig.client, input,
-                          std::make_shared<StreamingVariant>(pool, kCoding, pool.acquire(kCoding, 100)));
+    CompressingBodySource source(
+        *context, rig.client, input,
+        std::make_shared<StreamingCompressor>(pool, kCoding, pool.acquire(kCoding, 100)));
     QueueExchange exchange(*loop);
     BodyWriter writer(context->counters());
     writer.start(exchange, source, std::nullopt);

@@ -12,7 +12,7 @@
 namespace meridian::edge::test {
 
 // The surroundings of one body source: the real store, fills and loop, and an origin that the test steps.
-class SourceRig final : public SliceSupplier, public RemainderSupplier {
+class SourceRig final : public SliceSupplier, public RemainingBodySupplier {
  public:
   static constexpr std::uint64_t kSliceBytes = 128 << 10;
 
@@ -47,7 +47,7 @@ class SourceRig final : public SliceSupplier, public RemainderSupplier {
       if (draw < in_ram) {
         store.put_slice(*object, at, meta(), {&slice, 1}, valid);
       } else if (draw < in_ram + on_ssd) {
-        while (!ssd.put_chunks(Store::ssd_object_of(*object), at, {&slice, 1})) context.loop().run_once();
+        while (!ssd.put_chunks(Store::get_ssd_object(*object), at, {&slice, 1})) context.loop().run_once();
       }
     }
     return object;
@@ -63,7 +63,7 @@ class SourceRig final : public SliceSupplier, public RemainderSupplier {
     producer->body = body;
     producer->buffering = buffering;
     producer->backing = backing;
-    FillHead& head = producer->fill->draft_head();
+    FillHead& head = producer->fill->mutable_head();
     head.status = span.size() == body.size() ? 200 : 206;
     head.meta = meta();
     head.meta.status = static_cast<std::uint16_t>(head.status);
@@ -80,36 +80,37 @@ class SourceRig final : public SliceSupplier, public RemainderSupplier {
   // Lets each fill publish its head, append a piece or finish, and runs the loop once.
   void advance() {
     for (const std::unique_ptr<Producer>& producer : producers_) step(*producer);
-    std::erase_if(producers_,
-                  [](const auto& each) { return each->fill->view().body != BodyState::kStreaming; });
+    std::erase_if(producers_, [](const auto& each) {
+      return each->fill->current_status().body != BodyState::kStreaming;
+    });
     context.loop().run_once();
   }
 
   // SliceSupplier
-  bool can_fetch(const Object&) const override { return true; }
+  bool can_fetch_missing_slices(const Object&) const override { return true; }
   SliceGrid slice_grid(const Object& object) const override {
-    return {object.body_size(), kSliceBytes, Store::ssd_object_of(object).chunk_bytes};
+    return {object.body_size(), kSliceBytes, Store::get_ssd_object(object).chunk_bytes};
   }
-  bool will_store(const Object&) const override { return true; }
-  void subscribe(const Ref<const Object>& object, const ByteSpan& wanted) override {
+  bool will_cache_fetched_slices(const Object&) const override { return true; }
+  void subscribe_to_fetch(const Ref<const Object>& object, const ByteSpan& wanted) override {
     slice_ = slice_grid(*object).slice_containing(wanted.begin);
     ++fetches;
     start_fill(slice_, random() % 2 == 0 ? Buffering::kRetained : Buffering::kWindow);
   }
   ByteSpan subscribed_range() const override { return slice_; }
-  void leave_shared_fetch() override { subscription.leave(); }
+  void unsubscribe_from_shared_fetch() override { subscription.leave(); }
   void prefetch(const Ref<const Object>&, const ByteSpan&) override {}
 
   // RemainderSupplier
   const config::EdgeConfig& config() const override { return config_; }
-  std::string entry_key() const override { return key_; }
+  std::string primary_cache_key() const override { return key_; }
   void restart_lookup() override {}
-  std::optional<Ref<const Object>> find_stored() override {
+  std::optional<Ref<const Object>> find_cached_response() override {
     if (before_resuming) before_resuming();
     return random() % 3 == 0 ? object_in_memory() : Ref<const Object>();
   }
   bool may_share_fetch() const override { return false; }
-  void subscribe(const FetchParams& fetch) override {
+  void subscribe_to_fetch(const FetchParams& fetch) override {
     ++fetches;
     const bool honours_range = honours_ranges && fetch.is_range && random() % 4 != 0;
     start_fill({honours_range ? fetch.begin : 0, body.size()},
@@ -121,7 +122,7 @@ class SourceRig final : public SliceSupplier, public RemainderSupplier {
   std::mt19937 random;
   RandomDelivery client;
   FillSubscription subscription;
-  ResumingSource resuming;
+  ResumingBodySource resuming;
   std::string etag = "\"one\"";
   bool has_length = true;
   bool honours_ranges = true;
@@ -155,18 +156,19 @@ class SourceRig final : public SliceSupplier, public RemainderSupplier {
   void step(Producer& producer) {
     Fill& fill = *producer.fill;
     const bool has_fast_reader = producer.buffering == Buffering::kDropsSlowReaders;
-    if (fill.view().result == Fill::Result::kPending) return publish(producer);
+    if (fill.current_status().result == Fill::Result::kPending) return publish(producer);
     if (producer.rest.size() == 0) {
       if (has_fast_reader) fill.body().remove_cursor(producer.fast_reader);
       return fill.finish({});
     }
-    if (fill.body().should_pause()) return;
+    if (fill.body().should_pause_producer()) return;
     SharedBytes next = piece(producer.body, producer.rest.begin, producer.rest.end);
     producer.rest.begin += next.size;
     fill.append(std::move(next));
     if (has_fast_reader) fill.body().seek(producer.fast_reader, fill.body().size());
     if (producer.backing)
-      fill.body().set_backing(Ref<const RefCounted>::share(producer.backing->detached_body()), body.size());
+      fill.body().set_backing_store(Ref<const RefCounted>::share(producer.backing->detached_body()),
+                                    body.size());
   }
 
   const std::string key_;

@@ -74,7 +74,7 @@ class StalledSources : public WorkerTest {
     return made;
   }
   double count(const std::string& metric) const {
-    const std::string text = registry->text();
+    const std::string text = registry->scrape_as_text();
     const std::size_t at = text.find("\n" + metric + " ");
     return at == std::string::npos ? 0 : std::stod(text.substr(at + metric.size() + 2));
   }

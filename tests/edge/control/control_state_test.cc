@@ -316,19 +316,19 @@ TEST(ControlState, WhoHasLostSomethingSaysWhereItIs) {
   const History history = some(8);
   {
     StatefulEdge edge(disk);
-    EXPECT_EQ(edge.state.stream_query(false), "");
+    EXPECT_EQ(edge.state.event_stream_query_string(false), "");
     edge.take(history.snapshot(4));
     edge.take(history.deltas()[4]);
-    EXPECT_EQ(edge.state.stream_query(false),
+    EXPECT_EQ(edge.state.event_stream_query_string(false),
               "?after=" + std::to_string(history.deltas()[4].seq) +
                   "&chain=" + wire::format_chain_checksum(history.deltas()[4].chain) + "&epoch=1&era=0");
   }
   disk.set_bytes("d/journal", disk.bytes("d/journal") + "torn");
   StatefulEdge edge(disk);
-  EXPECT_TRUE(edge.state.stream_query(false).ends_with("&epoch=1&era=0&snapshot=true"));
+  EXPECT_TRUE(edge.state.event_stream_query_string(false).ends_with("&epoch=1&era=0&snapshot=true"));
   // A node that lags behind is asked by nobody who has said so; what it sends does not take the edge back.
-  EXPECT_EQ(edge.take(history.snapshot(3)).follows, EventRelation::kBehind);
-  EXPECT_EQ(edge.take(history.snapshot(8), true).follows, EventRelation::kSnapshot);
+  EXPECT_EQ(edge.take(history.snapshot(3)).last_relation, EventRelation::kBehind);
+  EXPECT_EQ(edge.take(history.snapshot(8), true).last_relation, EventRelation::kSnapshot);
   EXPECT_EQ(edge.state.counts().other_histories, 0U);
 }
 
@@ -396,15 +396,16 @@ TEST(ControlState, AJournalFullOfChangesWantsASnapshot) {
   StatefulEdge edge(disk, "d", false, 64 << 10);
   edge.take(history.snapshot(), true);
   for (int i = 0; i < 200; ++i) edge.take(history.purge(std::string(1000, 'x')));
-  EXPECT_FALSE(edge.state.wants_snapshot());
+  EXPECT_FALSE(edge.state.should_request_snapshot());
   const std::string version = "{\"text\":\"" + std::string(20'000, 'x') + "\"}";
-  while (!edge.state.wants_snapshot() && history.seq() < 1000) edge.take(history.add("config", version));
+  while (!edge.state.should_request_snapshot() && history.seq() < 1000)
+    edge.take(history.add("config", version));
   ASSERT_LT(history.seq(), 1000U);
   // Not by itself, as it can do without.
-  EXPECT_EQ(edge.state.stream_query(false).find("&snapshot=true"), std::string::npos);
+  EXPECT_EQ(edge.state.event_stream_query_string(false).find("&snapshot=true"), std::string::npos);
   const std::size_t before = disk.bytes("d/journal").size();
   edge.take(history.snapshot(), true);
-  EXPECT_FALSE(edge.state.wants_snapshot());
+  EXPECT_FALSE(edge.state.should_request_snapshot());
   EXPECT_LT(disk.bytes("d/journal").size(), before - 40'000);
   EXPECT_EQ(edge.state.durable_position(), end_of(history));
 }
@@ -427,7 +428,7 @@ TEST(ControlState, OnlyOneProcessWrites) {
   EXPECT_FALSE(second.state.try_lock_journal());
   first.take(next);
   first.take(history.purge("seen by the first alone"));
-  first.state.release_journal();
+  first.state.release_journal_lock();
   EXPECT_TRUE(first.sink.distrusts);
   EXPECT_TRUE(second.state.try_lock_journal());
   EXPECT_FALSE(second.sink.distrusts);
@@ -455,9 +456,9 @@ TEST(ControlState, WhatCannotBeReadIsWidenedAndListed) {
   EXPECT_EQ(edge.sink.applied[3], R"({"mode":"hard","targets":[{"all":true}]})");
   EXPECT_EQ(edge.sink.applied[4], R"({"mode":"hard","targets":[{"tag":"t"}]})");
   ASSERT_EQ(edge.state.widened_purges().size(), 4U);
-  EXPECT_EQ(edge.state.widened_purges()[0].to, "site shop");
-  EXPECT_EQ(edge.state.widened_purges()[1].to, "all");
-  EXPECT_EQ(edge.state.widened_purges()[3].to, "hard");
+  EXPECT_EQ(edge.state.widened_purges()[0].applied_scope, "site shop");
+  EXPECT_EQ(edge.state.widened_purges()[1].applied_scope, "all");
+  EXPECT_EQ(edge.state.widened_purges()[3].applied_scope, "hard");
   edge.state.erase_widened_purges(3);
   EXPECT_EQ(edge.state.widened_purges().size(), 1U);
 }
@@ -473,15 +474,15 @@ TEST(RecentEvents, GoOnFromAnyPlaceThatIsKept) {
                  : LogPosition{history.deltas()[had - 1].seq, history.deltas()[had - 1].chain};
     std::string expected;
     for (std::size_t i = had; i < 10; ++i) expected += serialize(history.deltas()[i]) + "\n";
-    EXPECT_EQ(recent.lines_after(from, 100'000), expected);
-    EXPECT_FALSE(recent.lines_after({from.seq, from.chain ^ 1}, 100'000));
+    EXPECT_EQ(recent.serialized_events_after(from, 100'000), expected);
+    EXPECT_FALSE(recent.serialized_events_after({from.seq, from.chain ^ 1}, 100'000));
   }
-  EXPECT_EQ(std::ranges::count(*recent.lines_after({}, 1), '\n'), 1);
+  EXPECT_EQ(std::ranges::count(*recent.serialized_events_after({}, 1), '\n'), 1);
   RecentEvents small(500);
   for (const wire::Event& delta : history.deltas()) small.add(delta);
-  EXPECT_FALSE(small.lines_after({}, 1000));
+  EXPECT_FALSE(small.serialized_events_after({}, 1000));
   EXPECT_LT(small.size(), 4U);
-  EXPECT_EQ(small.lines_after(end_of(history), 1000), "");
+  EXPECT_EQ(small.serialized_events_after(end_of(history), 1000), "");
 }
 
 }  // namespace

@@ -64,7 +64,7 @@ class Node {
     return {clock_.wall_ms() - kDayMs, clock_.wall_ms() + days * kDayMs};
   }
   std::string sign(const std::string& key, const std::string& common_name, const std::string& name) const {
-    return sign_certificate(authority_, make_certificate_request(key, common_name).value(),
+    return sign_certificate(authority_, make_csr(key, common_name).value(),
                             {common_name, {name}, validity(30)})
         .value();
   }

@@ -26,13 +26,13 @@ wire::Event delta(std::uint64_t seq, std::string kind, std::string body) {
 }
 wire::Event version(std::uint64_t seq, std::uint64_t number, std::string_view text,
                     std::vector<wire::RolloutStage> stages = {{}}) {
-  wire::ConfigEntry entry;
+  wire::ConfigLogEntry entry;
   entry.version = number, entry.text = text, entry.digest = sha256_hex(text),
   entry.plan.stages = std::move(stages);
   return delta(seq, "config", serialize(entry));
 }
 wire::Event step(std::uint64_t seq, std::uint64_t number, RolloutStep what, std::uint64_t stage = 0) {
-  wire::RolloutEntry entry;
+  wire::RolloutLogEntry entry;
   entry.version = number, entry.step = what, entry.stage = stage;
   return delta(seq, "rollout", serialize(entry));
 }
@@ -49,7 +49,7 @@ class FleetFollowerTest : public ::testing::Test {
 TEST_F(FleetFollowerTest, TellsWhatThisEdgeIsToRun) {
   follower_.on_delta(version(1, 1, "one"));
   ASSERT_EQ(told_.size(), 1U);
-  EXPECT_EQ(told_.back()->document.version, 1U);
+  EXPECT_EQ(told_.back()->fleet_config.version, 1U);
   EXPECT_EQ(told_.back()->region, "home");
   follower_.on_delta(step(2, 1, RolloutStep::kFinish));
   EXPECT_EQ(told_.size(), 1U);  // nothing new for this one
@@ -66,9 +66,9 @@ TEST_F(FleetFollowerTest, StagesAreForWhomTheyName) {
   follower_.on_delta(version(2, 1, "one"));
   follower_.on_delta(step(3, 1, RolloutStep::kFinish));
   follower_.on_delta(version(4, 2, "two", {{{"us"}, {}, 0}, {{}, {{"canary", "yes"}}, 0}, {}}));
-  EXPECT_EQ(told_.back()->document.version, 1U);
+  EXPECT_EQ(told_.back()->fleet_config.version, 1U);
   follower_.on_delta(step(5, 2, RolloutStep::kStage, 1));
-  EXPECT_EQ(told_.back()->document.version, 2U);
+  EXPECT_EQ(told_.back()->fleet_config.version, 2U);
 }
 
 TEST_F(FleetFollowerTest, TwiceAndLateChangesNothing) {
@@ -78,12 +78,12 @@ TEST_F(FleetFollowerTest, TwiceAndLateChangesNothing) {
     for (std::size_t j = 0; j <= i; ++j) follower_.on_delta(events[j]);
   }
   EXPECT_EQ(told_.size(), 2U);
-  EXPECT_EQ(told_.back()->document.version, 2U);
+  EXPECT_EQ(told_.back()->fleet_config.version, 2U);
   // A node that is behind takes nothing back; another history does.
   follower_.on_snapshot(1, {}, false);
-  EXPECT_EQ(told_.back()->document.version, 2U);
+  EXPECT_EQ(told_.back()->fleet_config.version, 2U);
   follower_.on_snapshot(1, {}, true);
-  EXPECT_FALSE(told_.back()->has_document());
+  EXPECT_FALSE(told_.back()->has_fleet_config());
 }
 
 TEST_F(FleetFollowerTest, ASnapshotSaysTheSameAsTheDeltas) {
@@ -95,7 +95,7 @@ TEST_F(FleetFollowerTest, ASnapshotSaysTheSameAsTheDeltas) {
   follower_.on_snapshot(7, {{"config", config}, {"edges", "[" + std::string(kEdge) + "]"}, {"novelty", "{}"}},
                         false);
   ASSERT_EQ(told_.size(), 1U);
-  EXPECT_EQ(told_[0]->document.version, 1U);
+  EXPECT_EQ(told_[0]->fleet_config.version, 1U);
   EXPECT_EQ(told_[0]->region, "eu");
   follower_.on_delta(delta(8, "edge", R"({"name":"eu-1","was":3,"removed":true})"));
   EXPECT_TRUE(told_.back()->members.empty());
@@ -108,14 +108,14 @@ TEST_F(FleetFollowerTest, WhatIsToldAnewLeadsToTheSame) {
   // As after a restart: what a snapshot had, under the newest number, and then everything since.
   follower_.on_snapshot(3, {}, false);
   for (const wire::Event& event : events) follower_.on_delta(event);
-  EXPECT_EQ(told_.back()->document.version, 2U);
+  EXPECT_EQ(told_.back()->fleet_config.version, 2U);
   const std::size_t count = told_.size();
   follower_.on_snapshot(3, {}, false);
   for (const wire::Event& event : events) follower_.on_delta(event);
   EXPECT_EQ(told_.size(), count);
   follower_.on_delta(step(4, 2, RolloutStep::kFinish));
   follower_.on_delta(version(5, 3, "three"));
-  EXPECT_EQ(told_.back()->document.version, 3U);
+  EXPECT_EQ(told_.back()->fleet_config.version, 3U);
 }
 
 // As a node of the control plane writes them, and as an entry of the log says it by its time.
@@ -179,7 +179,7 @@ class FleetSourceTest : public ::testing::Test {
   static std::shared_ptr<const FleetConfigOverlay> overlay(std::uint64_t number,
                                                            std::string_view text = kDocument) {
     auto made = std::make_shared<FleetConfigOverlay>();
-    made->document = {number, sha256_hex(text), std::make_shared<const std::string>(text)};
+    made->fleet_config = {number, sha256_hex(text), std::make_shared<const std::string>(text)};
     made->self = "eu-1", made->region = "eu";
     made->members = {{"eu-1", "eu", *SocketAddress::parse("127.0.1.1:80"), 2},
                      {"us-1", "us", SocketAddress(), 1}};
@@ -195,14 +195,14 @@ TEST_F(FleetSourceTest, WaitsUntilThereIsAVersion) {
   FleetConfigLoader source = this->source();
   const auto config = source.load();
   ASSERT_TRUE(config) << config.error().context;
-  EXPECT_TRUE(source.awaits_first_config());
+  EXPECT_TRUE(source.is_awaiting_first_config());
   EXPECT_TRUE(config->sites.empty());
   EXPECT_FALSE(config->peers);
   EXPECT_EQ(config->name, "eu-1");
   ASSERT_TRUE(source.apply(overlay(3), good));
   const auto with = source.load();
   ASSERT_TRUE(with) << with.error().context;
-  EXPECT_FALSE(source.awaits_first_config());
+  EXPECT_FALSE(source.is_awaiting_first_config());
   EXPECT_EQ(with->sites.at(0).name, "www");
   EXPECT_EQ(with->region, "eu");
   EXPECT_EQ(with->peers->members.size(), 1U);
@@ -258,14 +258,14 @@ TEST_F(FleetSourceTest, ADamagedFileIsNoConfiguration) {
     std::ofstream(folder_ / "fleet.json", std::ios::binary | std::ios::trunc) << whole.substr(0, cut);
     FleetConfigLoader again = source();
     ASSERT_TRUE(again.load());
-    EXPECT_TRUE(again.awaits_first_config()) << cut;
+    EXPECT_TRUE(again.is_awaiting_first_config()) << cut;
   }
   std::string flipped = whole;
   flipped[flipped.find("www.example")] ^= 1;
   std::ofstream(folder_ / "fleet.json", std::ios::binary | std::ios::trunc) << flipped;
   FleetConfigLoader again = source();
   ASSERT_TRUE(again.load());
-  EXPECT_TRUE(again.awaits_first_config());
+  EXPECT_TRUE(again.is_awaiting_first_config());
 }
 
 }  // namespace

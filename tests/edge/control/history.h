@@ -86,8 +86,8 @@ class Sink final : public edge::PurgeSink {
       times_s[purge.seq] = purge.time_s;
     }
   }
-  void raise_floor(std::uint64_t seq) override { floor = std::max(floor, seq); }
-  void record_applied(std::uint64_t seq) override { applied_seq = std::max(applied_seq, seq); }
+  void revalidate_objects_before(std::uint64_t seq) override { floor = std::max(floor, seq); }
+  void record_applied_seq(std::uint64_t seq) override { applied_seq = std::max(applied_seq, seq); }
   void set_revalidate_all(bool on) override { distrusts = on; }
 
   std::map<std::uint64_t, std::string> applied;

@@ -9,7 +9,7 @@ TEST(IndexSink, DistrustIsForAsLongAsItIsSetAndForgetsNothing) {
   PurgeIndex index;
   PurgeIndexSink sink(index);
   const auto verdict = [&](std::uint64_t fill_seq) {
-    PurgeSubject subject;
+    PurgeableObjectInfo subject;
     subject.key = "http://a.test/";
     return index.check_object(subject, {fill_seq, fill_seq}).status;
   };
@@ -25,7 +25,7 @@ TEST(IndexSink, DistrustIsForAsLongAsItIsSetAndForgetsNothing) {
   sink.set_revalidate_all(false);
   EXPECT_EQ(verdict(7), PurgeStatus::kHardPurged);
   EXPECT_EQ(verdict(8), PurgeStatus::kUnpurged);
-  sink.raise_floor(10);
+  sink.revalidate_objects_before(10);
   sink.set_revalidate_all(false);
   EXPECT_EQ(verdict(9), PurgeStatus::kUnknown);
   EXPECT_EQ(verdict(10), PurgeStatus::kUnpurged);

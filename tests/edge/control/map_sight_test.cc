@@ -60,7 +60,7 @@ TEST_F(MapSightTest, BeginsAnewWithASnapshot) {
   std::string member;
   wire::JsonWriter writer(member);
   writer.begin_object();
-  logged.write_members(writer);
+  logged.write_json_members(writer);
   writer.end_object();
   sight.on_snapshot(7, {{"map", member}, {"drains", R"([{"region":"eu","draining":true}])"}}, false);
   ASSERT_NE(sight.regions(), nullptr);

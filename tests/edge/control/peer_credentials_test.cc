@@ -33,7 +33,7 @@ Identity make_identity() {
   Identity made{authority->certificate, {}, {}};
   for (std::string* const to : {&made.first, &made.second}) {
     const auto key = make_private_key();
-    const auto request = make_certificate_request(*key, "eu-1");
+    const auto request = make_csr(*key, "eu-1");
     *to = *key + *sign_certificate(*authority, *request, {"eu-1", {"eu-1"}, validity});
   }
   return made;

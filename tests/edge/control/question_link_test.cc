@@ -56,9 +56,9 @@ class Workers final : public live::LiveRequestSource {
   void collect_results(EventLoop& loop, Done done) override {
     std::vector<live::PartialQueryResult> parts;
     for (const auto& question : asked) {
-      parts.emplace_back(question->question, 1);
+      parts.emplace_back(question->query, 1);
       for (; requests > 0; --requests) {
-        if (parts.back().lines.count_request()) parts.back().lines.store_line({0, "{}"});
+        if (parts.back().lines.count_and_sample_request()) parts.back().lines.store_line({0, "{}"});
       }
     }
     loop.post([done = std::move(done), parts = std::move(parts)] { done(parts); });

@@ -36,7 +36,7 @@ class SiteNewsTest : public testing::Test {
 
   std::map<std::string, std::uint64_t> totals_;
   std::int64_t now_ms_ = 5000;
-  PendingSiteCounts news_{now_ms_};
+  UnreportedSiteCounts news_{now_ms_};
 };
 
 TEST_F(SiteNewsTest, SaysWhatIsNewAndOnlyNowAndThen) {

@@ -21,14 +21,14 @@ std::string number_line(int i) { return "line " + std::to_string(i) + "\n"; }
 class Collector final : public FillReader {
  public:
   Collector(FillDispatcher& board, std::shared_ptr<Fill> fill) : board_(board), fill_(std::move(fill)) {
-    EXPECT_TRUE(board_.join(fill_, *this, cursor_));
+    EXPECT_TRUE(board_.try_add_reader(fill_, *this, cursor_));
   }
   ~Collector() {
-    if (fill_) board_.leave(*fill_, *this, cursor_);
+    if (fill_) board_.remove_reader(*fill_, *this, cursor_);
   }
   void on_fill_progress() override {
     ++calls;
-    view = fill_->view();
+    view = fill_->current_status();
     if (!reads || (view.result != Fill::Result::kShared && view.result != Fill::Result::kPrivate)) return;
     read();
   }
@@ -45,7 +45,7 @@ class Collector final : public FillReader {
     }
   }
   void leave() {
-    board_.leave(*fill_, *this, cursor_);
+    board_.remove_reader(*fill_, *this, cursor_);
     fill_.reset();
   }
   bool reads = true;
@@ -86,7 +86,7 @@ struct FillTest : testing::Test {
   std::size_t send_until_paused() {
     const std::string block(64 * 1024, 'x');
     std::size_t sent = 0;
-    while (!fill->body().should_pause() && sent < 8 * FanoutBuffer::kWindow) {
+    while (!fill->body().should_pause_producer() && sent < 8 * FanoutBuffer::kWindow) {
       fill->append(SharedBytes::copy_of(block));
       sent += block.size();
     }
@@ -117,7 +117,7 @@ TEST_F(FillTest, ASoleReaderThatIsFurtherOnDoesNotHoldUpTheProducer) {
   const std::string block(100'000, 'x');
   for (int i = 0; i < 3; ++i) {
     fill->append(SharedBytes::copy_of(block));
-    EXPECT_FALSE(fill->body().should_pause()) << i;
+    EXPECT_FALSE(fill->body().should_pause_producer()) << i;
   }
   EXPECT_EQ(reader.body, "");
   fill->append(SharedBytes::copy_of("rest"));
@@ -152,8 +152,8 @@ TEST_F(FillTest, WhatCanBeReadElsewhereWaitsForNobody) {
   while (sent < 8 * FanoutBuffer::kWindow) {
     fill->append(SharedBytes::copy_of(block));
     sent += block.size();
-    fill->body().set_backing(elsewhere.owner, sent - block.size());
-    EXPECT_FALSE(fill->body().should_pause());
+    fill->body().set_backing_store(elsewhere.owner, sent - block.size());
+    EXPECT_FALSE(fill->body().should_pause_producer());
   }
   EXPECT_EQ(fast.body.size(), sent);
 
@@ -163,7 +163,7 @@ TEST_F(FillTest, WhatCanBeReadElsewhereWaitsForNobody) {
   progress = fill->body().read(cursor, &piece, 1);
   EXPECT_EQ(progress.pieces, 0U);
   EXPECT_TRUE(progress.is_in_backing);
-  EXPECT_EQ(fill->body().backing().get(), elsewhere.owner.get());
+  EXPECT_EQ(fill->body().backing_store().get(), elsewhere.owner.get());
   fill->body().seek(cursor, sent - FanoutBuffer::kWindow);
   progress = fill->body().read(cursor, &piece, 1);
   EXPECT_EQ(progress.pieces, 1U) << "the window is in memory";
@@ -174,7 +174,7 @@ TEST_F(FillTest, WhatCanBeReadElsewhereWaitsForNobody) {
   EXPECT_EQ(progress.pieces, 1U) << "all have read this, but it is nowhere else yet";
   Collector late(board, fill);
   EXPECT_TRUE(late.progress.is_in_backing || late.body.empty()) << "it may join, and begins on disk";
-  fill->body().set_backing({}, 0);
+  fill->body().set_backing_store({}, 0);
   cursor = {};
   progress = fill->body().read(cursor, &piece, 1);
   EXPECT_EQ(progress.pieces, 0U);
@@ -190,7 +190,7 @@ TEST_F(FillTest, WhatIsNotKeptWaitsForItsReaderWhoWakesTheProducer) {
   fill->publish_head({}, false, false);
   const std::string block(64 * 1024, 'x');
   std::size_t sent = 0;
-  while (!fill->body().should_pause()) {
+  while (!fill->body().should_pause_producer()) {
     fill->append(SharedBytes::copy_of(block));
     sent += block.size();
     ASSERT_LE(sent, 2 * FanoutBuffer::kWindow) << "nothing bounds the backlog";
@@ -199,7 +199,7 @@ TEST_F(FillTest, WhatIsNotKeptWaitsForItsReaderWhoWakesTheProducer) {
   reader.read();
   EXPECT_EQ(reader.body.size(), sent);
   EXPECT_EQ(producer.calls, 1);
-  EXPECT_FALSE(fill->body().should_pause());
+  EXPECT_FALSE(fill->body().should_pause_producer());
   board.clear_producer(*fill);
 }
 
@@ -213,7 +213,7 @@ TEST_F(FillTest, NobodyWaitsForASlowReader) {
   const auto send = [&] {
     fill->append(SharedBytes::copy_of(block));
     whole += block;
-    EXPECT_FALSE(fill->body().should_pause());
+    EXPECT_FALSE(fill->body().should_pause_producer());
   };
   FillHead head;
   head.status = 200;
@@ -257,7 +257,7 @@ TEST_F(FillTest, AReaderThatCannotAskForTheRestIsWaitedFor) {
   slow.read();
   EXPECT_EQ(slow.body.size(), sent);
   EXPECT_EQ(producer.calls, 1);
-  EXPECT_FALSE(fill->body().should_pause());
+  EXPECT_FALSE(fill->body().should_pause_producer());
   board.clear_producer(*fill);
 }
 
@@ -284,13 +284,13 @@ TEST_F(FillTest, NobodyWaitsForManySlowReadersButThoseWhoAreSlowThemselves) {
     EXPECT_EQ(left, 0U) << "all of them are slow";
     EXPECT_LE(sent, 2 * FanoutBuffer::kWindow);
     std::size_t still = 0;
-    while (fill->body().drop_if_blocking(slow[still]->cursor(), false)) ++still;
+    while (fill->body().drop_reader_if_blocking(slow[still]->cursor(), false)) ++still;
     EXPECT_EQ(still, (kSlow + 1) / 8) << "few of those who stand still are left at once";
-    EXPECT_TRUE(fill->body().drop_if_blocking(slow[still]->cursor(), true));
+    EXPECT_TRUE(fill->body().drop_reader_if_blocking(slow[still]->cursor(), true));
     for (const auto& reader : slow) {
       if (!is_dropped(reader)) reader->read();
     }
-    EXPECT_FALSE(fill->body().should_pause());
+    EXPECT_FALSE(fill->body().should_pause_producer());
   }
 }
 
@@ -304,10 +304,10 @@ TEST_F(FillTest, AReaderThatTakesNothingIsLeftWhereItHoldsUpOthersOrMemory) {
   head.status = 200;
   fill->publish_head(std::move(head), true, true);
   fill->append(SharedBytes::copy_of(std::string(FanoutBuffer::kWindow / 2, 'x')));
-  EXPECT_FALSE(fill->body().drop_if_blocking(cursor, true)) << "all of it is kept for others";
+  EXPECT_FALSE(fill->body().drop_reader_if_blocking(cursor, true)) << "all of it is kept for others";
   fill->body().stop_retaining(std::make_unique<SlowReaderBudget>(in_all, 8 * FanoutBuffer::kWindow));
-  EXPECT_FALSE(fill->body().drop_if_blocking(cursor, false)) << "nobody waits for it yet";
-  EXPECT_TRUE(fill->body().drop_if_blocking(cursor, true));
+  EXPECT_FALSE(fill->body().drop_reader_if_blocking(cursor, false)) << "nobody waits for it yet";
+  EXPECT_TRUE(fill->body().drop_reader_if_blocking(cursor, true));
   EXPECT_TRUE(cursor.is_dropped && cursor.digest);
   EXPECT_EQ(in_all, 0U);
 }
@@ -318,10 +318,10 @@ TEST_F(FillTest, AReaderMayJoinFurtherOnAndWaitsForNobody) {
     void on_fill_progress() override {}
   } late;
   FanoutBuffer::Cursor cursor{.offset = 8};
-  ASSERT_TRUE(board.join(fill, late, cursor));
+  ASSERT_TRUE(board.try_add_reader(fill, late, cursor));
   fill->publish_head({}, true, false);
   fill->append(SharedBytes::copy_of("0123"));
-  EXPECT_FALSE(fill->body().should_pause());
+  EXPECT_FALSE(fill->body().should_pause_producer());
   fill->append(SharedBytes::copy_of("456789"));
   SharedBytes piece;
   FanoutBuffer::ReadResult progress;
@@ -330,7 +330,7 @@ TEST_F(FillTest, AReaderMayJoinFurtherOnAndWaitsForNobody) {
   EXPECT_EQ(piece.view(), "89");
   EXPECT_FALSE(fill->body().can_start_at(2));
   EXPECT_TRUE(fill->body().can_start_at(10));
-  board.leave(*fill, late, cursor);
+  board.remove_reader(*fill, late, cursor);
 }
 
 TEST_F(FillTest, ASlowReaderOfAWholeBodyHoldsNoMemoryThatOthersNeed) {
@@ -342,7 +342,7 @@ TEST_F(FillTest, ASlowReaderOfAWholeBodyHoldsNoMemoryThatOthersNeed) {
     begin_lagging(200, kMost);
     for (std::size_t i = 0; i < 3; ++i)
       fill->append(SharedBytes::copy_of(std::string(FanoutBuffer::kWindow, 'x')));
-    EXPECT_FALSE(fill->body().should_pause());
+    EXPECT_FALSE(fill->body().should_pause_producer());
     fill->finish({});
   }
   EXPECT_EQ(in_all, 3 * FanoutBuffer::kWindow) << "there is room for it";
@@ -361,7 +361,7 @@ TEST_F(FillTest, AKeptBodyNeverPausesItsProducer) {
     const std::string part(32 * 1024, static_cast<char>('a' + i % 26));
     fill->append(SharedBytes::copy_of(part));
     whole += part;
-    EXPECT_FALSE(fill->body().should_pause());
+    EXPECT_FALSE(fill->body().should_pause_producer());
   }
   fill->finish({});
   std::string kept;
@@ -378,22 +378,22 @@ TEST_F(FillTest, NobodyJoinsWhenTheBeginningIsGone) {
     void on_fill_progress() override {}
   } late;
   FanoutBuffer::Cursor cursor;
-  EXPECT_FALSE(board.join(fill, late, cursor));
+  EXPECT_FALSE(board.try_add_reader(fill, late, cursor));
 }
 
 TEST_F(FillTest, WhoJoinsAnAbandonedFillIsToldToAskAlone) {
   fill->abandon();
   Collector late(board, fill);
-  EXPECT_EQ(fill->view().result, Fill::Result::kPrivate);
-  EXPECT_EQ(fill->view().body, BodyState::kBroken);
+  EXPECT_EQ(fill->current_status().result, Fill::Result::kPrivate);
+  EXPECT_EQ(fill->current_status().body, BodyState::kBroken);
 }
 
 TEST_F(FillTest, AReaderMayLeaveInsideItsCall) {
   struct Leaver final : FillReader {
     explicit Leaver(FillDispatcher& board, std::shared_ptr<Fill> fill) : board(board), fill(std::move(fill)) {
-      EXPECT_TRUE(board.join(this->fill, *this, cursor));
+      EXPECT_TRUE(board.try_add_reader(this->fill, *this, cursor));
     }
-    void on_fill_progress() override { board.leave(*fill, *this, cursor); }
+    void on_fill_progress() override { board.remove_reader(*fill, *this, cursor); }
     FillDispatcher& board;
     std::shared_ptr<Fill> fill;
     FanoutBuffer::Cursor cursor;
@@ -429,7 +429,7 @@ TEST_F(FillTest, FollowersOnAnotherWorkerGetTheSameBytes) {
       follower->on_fill_progress();
       ends.collector = follower.get();
       ends.loop = other_loop.get();
-      EXPECT_TRUE(other_board.join(fill, ends, unused));
+      EXPECT_TRUE(other_board.try_add_reader(fill, ends, unused));
       ends.on_fill_progress();
     });
     std::thread thread([&] { other_loop->run(); });
@@ -437,7 +437,7 @@ TEST_F(FillTest, FollowersOnAnotherWorkerGetTheSameBytes) {
     for (int i = 0; i < 2000; ++i) fill->append(SharedBytes::copy_of(number_line(i)));
     fill->finish({});
     thread.join();
-    other_board.leave(*fill, ends, unused);
+    other_board.remove_reader(*fill, ends, unused);
     got = follower->body;
     follower.reset();
   }
@@ -452,28 +452,28 @@ TEST_F(FillTest, TheTableGivesOneFillForAKeyUntilItIsClosed) {
     return std::make_shared<Fill>("key", board);
   };
   bool joined = false;
-  const auto first = table.join_or_start(7, "key", 7, joined, make);
+  const auto first = table.join_or_create_fill(7, "key", 7, joined, make);
   EXPECT_FALSE(joined);
-  EXPECT_EQ(table.join_or_start(7, "key", 7, joined, make), first);
+  EXPECT_EQ(table.join_or_create_fill(7, "key", 7, joined, make), first);
   EXPECT_TRUE(joined);
-  table.close_to_joiners(7, "key", *first);
-  const auto second = table.join_or_start(7, "key", 7, joined, make);
+  table.unregister_fill(7, "key", *first);
+  const auto second = table.join_or_create_fill(7, "key", 7, joined, make);
   EXPECT_FALSE(joined);
   EXPECT_EQ(made, 2);
   // A fill that has ended does not close its successor.
-  table.close_to_joiners(7, "key", *first);
-  EXPECT_EQ(table.join_or_start(7, "key", 7, joined, make), second);
+  table.unregister_fill(7, "key", *first);
+  EXPECT_EQ(table.join_or_create_fill(7, "key", 7, joined, make), second);
 }
 
 TEST_F(FillTest, AnInvalidationIsSeenByRunningFillsAndEndsJoining) {
   FillTable table;
   bool joined = false;
   const auto make = [&] { return std::make_shared<Fill>("key", board); };
-  const auto first = table.join_or_start(7, "key", 7, joined, make);
-  const std::uint64_t before = table.generation(7);
+  const auto first = table.join_or_create_fill(7, "key", 7, joined, make);
+  const std::uint64_t before = table.invalidation_count(7);
   table.invalidate(7);
-  EXPECT_NE(table.generation(7), before);
-  EXPECT_NE(table.join_or_start(7, "key", 7, joined, make), first);
+  EXPECT_NE(table.invalidation_count(7), before);
+  EXPECT_NE(table.join_or_create_fill(7, "key", 7, joined, make), first);
   EXPECT_FALSE(joined);
 }
 

@@ -165,7 +165,7 @@ TEST_F(HangingDisk, TakesNothingMoreUntilItAnswers) {
   clock.advance_ms(SsdOptions().read_timeout_ms);
   EXPECT_TRUE(fill->is_disk_stalled());
   EXPECT_EQ(tier().state(), ssd::DiskHealth::State::kReadOnly);
-  EXPECT_EQ(tier().reason(), "writes to the disk do not complete");
+  EXPECT_EQ(tier().failure_reason(), "writes to the disk do not complete");
   EXPECT_FALSE(tier().begin_fill("b", meta, "", std::nullopt));
   EXPECT_FALSE(tier().prepare_chunked_object("b", meta, "", 1 << 20));
   fill.reset();

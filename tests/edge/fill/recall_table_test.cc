@@ -18,27 +18,27 @@ class RecallTableTest : public testing::Test {
 };
 
 TEST_F(RecallTableTest, OneAloneNeedsNoFill) {
-  EXPECT_EQ(table_.join_or_begin(7, 1, board_, &one_), nullptr);
+  EXPECT_EQ(table_.join_or_register_lookup(7, 1, board_, &one_), nullptr);
   EXPECT_EQ(table_.finish_lookup(7, &one_), nullptr);
-  EXPECT_EQ(table_.join_or_begin(7, 1, board_, &one_), nullptr) << "it has ended";
+  EXPECT_EQ(table_.join_or_register_lookup(7, 1, board_, &one_), nullptr) << "it has ended";
   EXPECT_EQ(table_.finish_lookup(7, &one_), nullptr);
 }
 
 TEST_F(RecallTableTest, WhoComesMeanwhileWaitsForTheSameFillOfWhoeverAsks) {
-  EXPECT_EQ(table_.join_or_begin(7, 1, board_, &one_), nullptr);
-  const auto second = table_.join_or_begin(7, 1, other_board_, &two_);
+  EXPECT_EQ(table_.join_or_register_lookup(7, 1, board_, &one_), nullptr);
+  const auto second = table_.join_or_register_lookup(7, 1, other_board_, &two_);
   ASSERT_TRUE(second);
   EXPECT_EQ(&second->owner_dispatcher(), &board_);
-  EXPECT_EQ(table_.join_or_begin(7, 1, board_, &three_), second);
-  EXPECT_EQ(table_.join_or_begin(8, 1, board_, &two_), nullptr) << "another key";
+  EXPECT_EQ(table_.join_or_register_lookup(7, 1, board_, &three_), second);
+  EXPECT_EQ(table_.join_or_register_lookup(8, 1, board_, &two_), nullptr) << "another key";
   EXPECT_EQ(table_.finish_lookup(7, &one_), second);
   EXPECT_EQ(table_.finish_lookup(8, &two_), nullptr);
 }
 
 TEST_F(RecallTableTest, WhatBeganBeforeAnInvalidationIsNotJoined) {
-  EXPECT_EQ(table_.join_or_begin(7, 1, board_, &one_), nullptr);
-  EXPECT_EQ(table_.join_or_begin(7, 2, board_, &two_), nullptr);
-  const auto third = table_.join_or_begin(7, 2, board_, &three_);
+  EXPECT_EQ(table_.join_or_register_lookup(7, 1, board_, &one_), nullptr);
+  EXPECT_EQ(table_.join_or_register_lookup(7, 2, board_, &two_), nullptr);
+  const auto third = table_.join_or_register_lookup(7, 2, board_, &three_);
   EXPECT_TRUE(third);
   EXPECT_EQ(table_.finish_lookup(7, &one_), nullptr);
   EXPECT_EQ(table_.finish_lookup(7, &two_), third);
@@ -49,7 +49,7 @@ TEST_F(RecallTableTest, OfSeveralWorkersOneAsks) {
     const int* first = nullptr;
     std::atomic<int> joined{0};
     const auto ask = [&](const int& ticket) {
-      if (table_.join_or_begin(7, 1, board_, &ticket)) {
+      if (table_.join_or_register_lookup(7, 1, board_, &ticket)) {
         ++joined;
       } else {
         first = &ticket;

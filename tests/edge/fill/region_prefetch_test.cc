@@ -37,7 +37,8 @@ class RegionPrefetchTest : public WorkerTest {
             " }\nregions: [ { name: eu, edges: [ { name: eu-1, address: 127.0.0.1:" +
             std::to_string(other.port()) + " } ] } ]\n";
     start();
-    workers[0]->prefetch_from({DrainTarget{"eu"}}, [this](const std::string& text) { said.push_back(text); });
+    workers[0]->prefetch_for_drains({DrainTarget{"eu"}},
+                                    [this](const std::string& text) { said.push_back(text); });
   }
   void answer(OriginConnection& to, const std::string& request) {
     const std::size_t begin = request.find(' ') + 1;
@@ -135,7 +136,7 @@ TEST_F(RegionPrefetchTest, WhatTheOtherRegionLacksIsNoFailureOfTheOrigin) {
   clock.advance_ms(5000);
   ASSERT_TRUE(until([&] { return !said.empty(); }));
   EXPECT_NE(said[0].find("1 gone"), std::string::npos) << said[0];
-  const std::string text = registry->text();
+  const std::string text = registry->scrape_as_text();
   EXPECT_EQ(text.find("meridian_edge_revalidations_total{outcome=\"failed\"} 1"), std::string::npos);
 }
 
@@ -188,7 +189,7 @@ TEST_F(RegionPrefetchTest, EndsWhenTheRegionIsRestored) {
   for (int i = 0; i < 50; ++i) add("/" + std::to_string(i), {"", "from eu"}, 200 << 10);
   begin(", prefetch: 0.5, prefetch_rate: 1MiB");
   ASSERT_TRUE(until([&] { return asked.size() > 3; }));
-  workers[0]->prefetch_from({}, {});
+  workers[0]->prefetch_for_drains({}, {});
   turns();
   const std::size_t before = asked.size();
   clock.advance_ms(60'000);

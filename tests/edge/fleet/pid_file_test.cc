@@ -14,7 +14,7 @@ class PidFileTest : public ::testing::Test {
  protected:
   using Mark = std::optional<PidFile>;
   ~PidFileTest() override { std::filesystem::remove(file); }
-  bool next_finds_crash() const { return PidFile(file, false).follows_crash(); }
+  bool next_finds_crash() const { return PidFile(file, false).did_previous_process_crash(); }
   // Another process has done so when it is killed; what it has not ended itself stays.
   static void run_and_kill(const std::function<void(Mark&)>& run) {
     const pid_t child = ::fork();
@@ -57,7 +57,7 @@ TEST_F(PidFileTest, AnUpgradeThatFailsChangesNothing) {
 TEST_F(PidFileTest, ASuccessorThatClaimedTheFileOwnsIt) {
   {
     const PidFile running(file, false);
-    run_and_kill([this](Mark& mark) { mark.emplace(file, true), mark->claim(); });
+    run_and_kill([this](Mark& mark) { mark.emplace(file, true), mark->write_own_pid(); });
   }
   EXPECT_TRUE(next_finds_crash());
 }

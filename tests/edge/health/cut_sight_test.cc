@@ -8,14 +8,14 @@
 namespace meridian::edge {
 namespace {
 
-using wire::RegionState;
+using wire::RegionHealthState;
 
 struct Look {
-  RegionState state;
+  RegionHealthState state;
   bool is_in_doubt = false;
 };
-constexpr Look kAnswers = {RegionState::kUp}, kSilent = {RegionState::kDead};
-constexpr Look kAnswersAgain = {RegionState::kDead, true};
+constexpr Look kAnswers = {RegionHealthState::kUp}, kSilent = {RegionHealthState::kDead};
+constexpr Look kAnswersAgain = {RegionHealthState::kDead, true};
 
 bool ends(PartitionDetector& sight, std::initializer_list<Look> regions) {
   std::vector<probe::RegionObserver::RegionStatus> seen;
@@ -34,7 +34,7 @@ TEST(CutSight, EndsWithTheFirstAnswer) {
 
 TEST(CutSight, IsNoneWhileMostRegionsAnswer) {
   PartitionDetector sight;
-  EXPECT_FALSE(ends(sight, {kAnswers, {RegionState::kIll}, kSilent}));
+  EXPECT_FALSE(ends(sight, {kAnswers, {RegionHealthState::kIll}, kSilent}));
   EXPECT_FALSE(ends(sight, {kAnswers, kAnswers, kAnswers}));
 }
 

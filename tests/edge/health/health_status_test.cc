@@ -21,7 +21,8 @@ struct HealthStatusTest : testing::Test {
     delta.body = std::move(body);
     fleet.on_delta(delta);
   }
-  void set_verdict(std::string region, wire::RegionState state, std::vector<wire::AddressFault> faults = {}) {
+  void set_verdict(std::string region, wire::RegionHealthState state,
+                   std::vector<wire::AddressFault> faults = {}) {
     wire::Verdict verdict;
     verdict.region = std::move(region);
     verdict.state = state;
@@ -39,9 +40,9 @@ struct HealthStatusTest : testing::Test {
 
 TEST_F(HealthStatusTest, VerdictFailsTheCheckUnlessItIsStaleOrHealthIsOff) {
   EXPECT_EQ(status(), HealthStatus::kServing);
-  set_verdict("eu", wire::RegionState::kIll);
+  set_verdict("eu", wire::RegionHealthState::kIll);
   EXPECT_EQ(status(), HealthStatus::kRegionIll);
-  set_verdict("eu", wire::RegionState::kDead);
+  set_verdict("eu", wire::RegionHealthState::kDead);
   EXPECT_EQ(status(), HealthStatus::kRegionDead);
   EXPECT_EQ(status({.is_edge_only = true}), HealthStatus::kServing);
   EXPECT_EQ(status({.are_verdicts_stale = true}), HealthStatus::kServing);
@@ -50,7 +51,7 @@ TEST_F(HealthStatusTest, VerdictFailsTheCheckUnlessItIsStaleOrHealthIsOff) {
 }
 
 TEST_F(HealthStatusTest, FailsOpenIfNoAllowedRegionIsHealthy) {
-  set_verdict("eu", wire::RegionState::kIll);
+  set_verdict("eu", wire::RegionHealthState::kIll);
   edge.sites.front().serve_from.emplace().countries = {geo::Country::parse("DE")};
   EXPECT_EQ(status({.site = shop()}), HealthStatus::kLastResort);
   EXPECT_EQ(status(), HealthStatus::kRegionIll);
@@ -67,14 +68,14 @@ TEST_F(HealthStatusTest, DrainsCountEvenIfVerdictsAreStale) {
 }
 
 TEST_F(HealthStatusTest, FaultCountsForItsSiteAndAddressOnly) {
-  const wire::AddressFault at_ip{"192.0.2.1", "shop", wire::AddressState::kFailing};
-  set_verdict("eu", wire::RegionState::kUp, {at_ip});
+  const wire::AddressFault at_ip{"192.0.2.1", "shop", wire::AddressFaultState::kFailing};
+  set_verdict("eu", wire::RegionHealthState::kUp, {at_ip});
   EXPECT_EQ(status({.site = shop(), .checked_addresses = {"shop.test", "192.0.2.1"}}),
             HealthStatus::kSiteFailing);
   EXPECT_EQ(status({.checked_addresses = {"192.0.2.1"}}), HealthStatus::kServing);
   EXPECT_EQ(status({.site = shop(), .checked_addresses = {"lb.test"}}), HealthStatus::kServing);
   EXPECT_EQ(status({.site = shop(), .checked_addresses = {"10.0.0.1"}}), HealthStatus::kServing);
-  set_verdict("eu", wire::RegionState::kUp, {{"lb.test", "", wire::AddressState::kDead}, at_ip});
+  set_verdict("eu", wire::RegionHealthState::kUp, {{"lb.test", "", wire::AddressFaultState::kDead}, at_ip});
   EXPECT_EQ(status({.site = shop(), .checked_addresses = {"10.0.0.1"}}), HealthStatus::kSiteFailing);
   EXPECT_EQ(status({.checked_addresses = {"lb.test"}}), HealthStatus::kAddressFailing);
 }

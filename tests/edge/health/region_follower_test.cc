@@ -10,7 +10,7 @@ using testing::ElementsAre;
 
 TEST(RegionFollower, KnowsTheEdgesThatServe) {
   std::vector<probe::ObservedEdge> edges;
-  ObservedEdgeTracker follower([&](std::vector<probe::ObservedEdge> now) { edges = std::move(now); });
+  ProbedEdgeTracker follower([&](std::vector<probe::ObservedEdge> now) { edges = std::move(now); });
   const auto record = [](const std::string& name, const std::string& more) {
     return R"({"name":")" + name + R"(","region":"eu","addresses":["http://192.0.2.1:80"])" + more + "}";
   };

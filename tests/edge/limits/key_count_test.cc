@@ -14,9 +14,9 @@ std::vector<std::int64_t> passing(const wire::RateLimitQuota& quota, std::int64_
   KeyRateCounter count;
   std::vector<std::int64_t> passed;
   for (std::int64_t now_ms = 0; now_ms < end_ms; now_ms += gap_ms) {
-    count.advance(quota, share, now_ms);
+    count.advance_time(quota, share, now_ms);
     if (count.quota_status().remaining == 0) continue;
-    count.add(1);
+    count.add_requests(1);
     passed.push_back(now_ms);
   }
   return passed;
@@ -55,49 +55,49 @@ TEST(KeyCount, TheWaitIsExact) {
     std::int64_t now_ms = 5000;
     for (int i = 0; i < 300; ++i) {
       now_ms += below(20);
-      count.advance(quota, 1, now_ms);
-      if (below(30) == 0) count.add(static_cast<std::int32_t>(below(10)), below(2000));
+      count.advance_time(quota, 1, now_ms);
+      if (below(30) == 0) count.add_requests(static_cast<std::int32_t>(below(10)), below(2000));
       const QuotaStatus standing = count.quota_status();
       ASSERT_EQ(standing.remaining == 0, count.used_fraction() >= 1);
       if (standing.wait_ms > 0) {
         KeyRateCounter later = count;
-        later.advance(now_ms + standing.wait_ms - 1);
+        later.advance_time(now_ms + standing.wait_ms - 1);
         ASSERT_EQ(later.quota_status().remaining, standing.remaining);
-        later.advance(now_ms + standing.wait_ms);
+        later.advance_time(now_ms + standing.wait_ms);
         ASSERT_GT(later.quota_status().remaining, standing.remaining);
       }
-      if (standing.remaining > 0) count.add(1);
+      if (standing.remaining > 0) count.add_requests(1);
     }
   }
 }
 
 TEST(KeyCount, WhatPassedElsewhereCountsFromWhenItPassed) {
   KeyRateCounter count;
-  count.advance({5, 60, 0}, 1, 100'000);
-  count.add(9, 60'000);
+  count.advance_time({5, 60, 0}, 1, 100'000);
+  count.add_requests(9, 60'000);
   EXPECT_EQ(count.quota_status().remaining, 5U);
-  count.add(5, 50'000);
+  count.add_requests(5, 50'000);
   EXPECT_EQ(count.quota_status().remaining, 0U);
   EXPECT_EQ(count.quota_status().wait_ms, 10'000);
-  count.add(-2);
+  count.add_requests(-2);
   EXPECT_EQ(count.quota_status().remaining, 2U);
 }
 
 TEST(KeyCount, ABucketOwesWhatPassedBeyondItButNotForEver) {
   KeyRateCounter count;
-  count.advance({1, 1, 5}, 1, 100'000);
-  count.add(500, 30'000);
+  count.advance_time({1, 1, 5}, 1, 100'000);
+  count.add_requests(500, 30'000);
   EXPECT_EQ(count.quota_status().remaining, 5U);
-  count.add(8, 20);
+  count.add_requests(8, 20);
   EXPECT_EQ(count.quota_status().wait_ms, 4000);
 }
 
 TEST(KeyCount, AWorkerWhoseTimeIsBehindFreesNothing) {
   KeyRateCounter count;
-  count.advance({1, 1, 1}, 1, 5000);
-  count.add(1);
-  count.advance(4000);
-  count.advance(5000);
+  count.advance_time({1, 1, 1}, 1, 5000);
+  count.add_requests(1);
+  count.advance_time(4000);
+  count.advance_time(5000);
   EXPECT_EQ(count.quota_status().wait_ms, 1000);
 }
 

@@ -12,7 +12,7 @@ class Overload : public testing::Test {
   ShedLevel rounds(int count, std::int64_t work_ms, std::uint64_t requests = 5000) {
     while (count-- > 0) {
       now_ms += std::max<std::int64_t>(work_ms, 20);
-      judge.record_sample({work_ms * 1000, requests}, {50'000, 200}, now_ms);
+      judge.record_load_sample({work_ms * 1000, requests}, {50'000, 200}, now_ms);
     }
     return judge.shed_level();
   }
@@ -62,7 +62,7 @@ TEST_F(Overload, HalfAsMuchAgainSettlesWithoutRefusingHits) {
 }
 
 TEST_F(Overload, MemoryHasTheSameSteps) {
-  const auto at = [&](double memory) { return judge.record_sample(memory, 0), judge.shed_level(); };
+  const auto at = [&](double memory) { return judge.record_load_sample(memory, 0), judge.shed_level(); };
   EXPECT_FALSE(at(0.89).fewer_streams);
   EXPECT_EQ(at(0.94).misses, 0);
   EXPECT_TRUE(at(0.86).fewer_streams);
@@ -74,7 +74,7 @@ TEST_F(Overload, MemoryHasTheSameSteps) {
 }
 
 TEST_F(Overload, DescriptorsCostNoHit) {
-  judge.record_sample(0, 1);
+  judge.record_load_sample(0, 1);
   EXPECT_EQ(judge.shed_level().misses, 0.5);
   EXPECT_EQ(judge.shed_level().hits, 0);
   EXPECT_EQ(judge.shed_level().cause, ShedReason::kDescriptors);

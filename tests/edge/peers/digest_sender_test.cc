@@ -17,7 +17,7 @@ class DigestSenderTest : public testing::Test, public http::ExchangeHandler {
   DigestSenderTest() {
     while (body_.size() < 300'000) body_.append(std::to_string(body_.size())).push_back('\n');
     peer_.window = 0;
-    sender_.wrap(peer_, *this);
+    sender_.wrap_exchange(peer_, *this);
   }
   void on_request_body(std::string_view, bool, const http::FieldList&) override {}
   void on_drained() override {}
@@ -36,18 +36,18 @@ class DigestSenderTest : public testing::Test, public http::ExchangeHandler {
     for (int i = 0; i < 20; ++i) peer_.take();
   }
   // Decodes the received records into `verified_`.
-  wire::RecordError decode() {
-    wire::RecordDecoder decoder(std::nullopt);
+  wire::BodyRecordError decode() {
+    wire::BodyRecordDecoder decoder(std::nullopt);
     std::deque<SharedBytes> pieces;
-    wire::RecordError error = decoder.add(SharedBytes::copy_of(peer_.body), pieces);
-    if (error == wire::RecordError::kNone) error = decoder.finish(pieces);
+    wire::BodyRecordError error = decoder.add(SharedBytes::copy_of(peer_.body), pieces);
+    if (error == wire::BodyRecordError::kNone) error = decoder.finish(pieces);
     for (const SharedBytes& piece : pieces) verified_.append(piece.view());
     return error;
   }
 
   const std::unique_ptr<EventLoop> loop_ = EventLoop::create().value();
   origin::FakeExchange peer_{*loop_, "GET", "/"};
-  DigestSender sender_;
+  BodyDigestSender sender_;
   std::string body_;
   std::string verified_;
   std::optional<bool> completed_;
@@ -56,25 +56,25 @@ class DigestSenderTest : public testing::Test, public http::ExchangeHandler {
 TEST_F(DigestSenderTest, BytesWithdrawnFromAStalledPeerAreSentExactlyOnce) {
   send_response(true);
   constexpr std::size_t kWithdrawn = 70'001;  // ends inside a piece
-  ASSERT_EQ(sender_.withdraw_body_bytes(kWithdrawn), kWithdrawn);
+  ASSERT_EQ(sender_.withdraw_unsent_body(kWithdrawn), kWithdrawn);
   read_all();
   ASSERT_EQ(peer_.end, End::kOpen) << "the withdrawal must cancel the earlier finish()";
   sender_.send_body(SharedBytes::copy_of(std::string_view(body_).substr(body_.size() - kWithdrawn)));
   sender_.finish({});
   read_all();
   EXPECT_EQ(completed_, true);
-  EXPECT_EQ(decode(), wire::RecordError::kNone);
+  EXPECT_EQ(decode(), wire::BodyRecordError::kNone);
   EXPECT_TRUE(verified_ == body_);
 }
 
 TEST_F(DigestSenderTest, AbortedBodyHasNoFinalDigest) {
   send_response(false);
-  EXPECT_EQ(sender_.withdraw_body_bytes(1000), 0U) << "a body of unknown length cannot be reread";
+  EXPECT_EQ(sender_.withdraw_unsent_body(1000), 0U) << "a body of unknown length cannot be reread";
   sender_.abort();
   read_all();
   EXPECT_EQ(peer_.end, End::kAborted);
   EXPECT_EQ(completed_, false);
-  EXPECT_EQ(decode(), wire::RecordError::kFinalRecordMissing);
+  EXPECT_EQ(decode(), wire::BodyRecordError::kFinalRecordMissing);
   EXPECT_TRUE(!verified_.empty() && body_.starts_with(verified_));
 }
 

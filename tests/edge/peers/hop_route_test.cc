@@ -39,7 +39,7 @@ class World {
     question.shield = shield;
     question.choices = choices;
     question.load_min = load_least;
-    return choose_route(question, [this](std::uint16_t edge) { return states[edge]; });
+    return choose_peer_route_for_key(question, [this](std::uint16_t edge) { return states[edge]; });
   }
   // The number of the edge at this place of the key's order; kSelf for the one that looks.
   std::uint16_t choice(const RegionRing& region, std::uint64_t hash, std::size_t place) {
@@ -55,12 +55,12 @@ class World {
   }
 
   std::vector<RegionRing> regions;
-  std::map<std::uint16_t, EdgeState> states;
+  std::map<std::uint16_t, PeerEdgeStatus> states;
   std::uint32_t load_least = 0;
 };
 
 std::vector<PeerRouteStep> steps_of(const PeerRoute& route) {
-  return {route.view().begin(), route.view().end()};
+  return {route.active_steps().begin(), route.active_steps().end()};
 }
 
 TEST(HopRoute, AnEdgeAloneAsksTheOrigin) {
@@ -126,7 +126,7 @@ TEST(HopRoute, ABrokenEdgeIsPassedOver) {
   PeerRoute route = world.route(hash, PeerRequestRole::kNone, &own, nullptr);
   EXPECT_EQ(steps_of(route),
             (std::vector<PeerRouteStep>{{PeerRequestRole::kPeer, world.choice(own, hash, 1)}}));
-  EXPECT_EQ(route.broken, 1U);
+  EXPECT_EQ(route.skipped_unusable, 1U);
   for (std::uint16_t edge = 0; edge < 5; ++edge) world.states[edge].usable = false;
   EXPECT_EQ(world.route(hash, PeerRequestRole::kNone, &own, &world.regions[1]).size, 0U)
       << "the origin is always left";
@@ -141,9 +141,9 @@ TEST(HopRoute, AnEdgeWithTooMuchRunningIsPassedOver) {
   world.states[second].running = 10;
   PeerRoute route = world.route(hash, PeerRequestRole::kNone, &own, nullptr);
   EXPECT_EQ(steps_of(route), (std::vector<PeerRouteStep>{{PeerRequestRole::kPeer, second}}));
-  EXPECT_EQ(route.loaded, 1U);
+  EXPECT_EQ(route.skipped_overloaded, 1U);
   world.load_least = 91;
-  EXPECT_EQ(world.route(hash, PeerRequestRole::kNone, &own, nullptr).view().front(),
+  EXPECT_EQ(world.route(hash, PeerRequestRole::kNone, &own, nullptr).active_steps().front(),
             (PeerRouteStep{PeerRequestRole::kPeer, first}))
       << "a few are no load";
 }
@@ -176,7 +176,7 @@ class LostShield : public ::testing::Test {
     question.shield = &world.regions[1];
     question.shield_share = share;
     question.fallbacks = &stand_ins;
-    return choose_route(question, [this](std::uint16_t edge) { return world.states[edge]; });
+    return choose_peer_route_for_key(question, [this](std::uint16_t edge) { return world.states[edge]; });
   }
   // The region that is asked first; 0: the origin is.
   std::size_t first_region(std::uint64_t hash, double share) {
@@ -210,7 +210,7 @@ TEST_F(LostShield, AnotherRegionIsAskedBehindAShieldThatIsWell) {
   while (first_region(hash, 0) == 0) ++hash;
   const PeerRoute found = route(hash, 1);
   ASSERT_EQ(found.size, 4U);
-  for (const PeerRouteStep& step : found.view()) EXPECT_EQ(step.role, PeerRequestRole::kShield);
+  for (const PeerRouteStep& step : found.active_steps()) EXPECT_EQ(step.role, PeerRequestRole::kShield);
   EXPECT_EQ(found.steps[2], route(hash, 0).steps[0]);
 }
 
@@ -235,7 +235,7 @@ class ReturnedRegion : public LostShield {
     question.incoming_role = came;
     question.fallbacks = &stand_ins;
     question.own_share = own_share;
-    return choose_route(question, [this](std::uint16_t edge) { return world.states[edge]; });
+    return choose_peer_route_for_key(question, [this](std::uint16_t edge) { return world.states[edge]; });
   }
 };
 
@@ -254,7 +254,7 @@ TEST_F(ReturnedRegion, AsksThoseWhoStoodInForItBeforeTheOrigin) {
     question.shield_share = 0;
     question.fallbacks = &seen;
     const PeerRoute others =
-        choose_route(question, [this](std::uint16_t edge) { return world.states[edge]; });
+        choose_peer_route_for_key(question, [this](std::uint16_t edge) { return world.states[edge]; });
     const auto& edges = world.regions[2].edges;
     const bool is_there = std::find(edges.begin(), edges.end(), found.steps[0].edge) != edges.end();
     EXPECT_EQ(others.size == 0, is_there) << "region 2 asks the origin for what others ask it for";
@@ -304,7 +304,7 @@ class GrowingRegion : public ::testing::Test {
     question.incoming_role = came;
     question.own = &own;
     question.wall_ms = now_ms;
-    return steps_of(choose_route(question, [](std::uint16_t) { return EdgeState(); }));
+    return steps_of(choose_peer_route_for_key(question, [](std::uint16_t) { return PeerEdgeStatus(); }));
   }
   // Keys of the new edge, those that it has taken and those that it will take.
   static std::uint64_t key(bool is_taken) {

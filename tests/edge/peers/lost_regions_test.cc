@@ -5,7 +5,7 @@
 namespace meridian::edge {
 namespace {
 
-std::string verdict(const std::string& region, wire::RegionState state) {
+std::string verdict(const std::string& region, wire::RegionHealthState state) {
   wire::Verdict made;
   made.region = region;
   made.state = state;
@@ -14,7 +14,7 @@ std::string verdict(const std::string& region, wire::RegionState state) {
 
 class LostRegionsTest : public ::testing::Test {
  protected:
-  void hear(const std::string& region, wire::RegionState state, std::int64_t age_ms = 0) {
+  void hear(const std::string& region, wire::RegionHealthState state, std::int64_t age_ms = 0) {
     wire::Event event;
     event.time_ms = clock.wall_ms() - age_ms;
     event.kind = "verdict";
@@ -22,7 +22,7 @@ class LostRegionsTest : public ::testing::Test {
     lost.on_delta(event);
   }
   // As an edge that has missed the log hears of it: the last verdict alone.
-  void hear_last(const std::string& region, wire::RegionState state, std::int64_t age_ms) {
+  void hear_last(const std::string& region, wire::RegionHealthState state, std::int64_t age_ms) {
     std::string item = verdict(region, state);
     item.insert(item.size() - 1, ",\"since_ms\":" + std::to_string(clock.wall_ms() - age_ms));
     lost.on_snapshot(5, {{"edges", "[]"}, {"verdicts", "[" + item + "]"}}, false);
@@ -32,26 +32,26 @@ class LostRegionsTest : public ::testing::Test {
 
   ManualClock clock;
   RegionOutageTracker lost{clock};
-  std::shared_ptr<const RegionAvailability> sight = lost.find("eu");
+  std::shared_ptr<const RegionAvailability> sight = lost.region_availability("eu");
 };
 
 TEST_F(LostRegionsTest, OnlyADeadRegionIsLost) {
   EXPECT_EQ(share(), 1);
-  hear("us", wire::RegionState::kDead);
-  hear("eu", wire::RegionState::kIll);
+  hear("us", wire::RegionHealthState::kDead);
+  hear("eu", wire::RegionHealthState::kIll);
   EXPECT_FALSE(sight->is_unavailable());
-  hear("eu", wire::RegionState::kDead);
+  hear("eu", wire::RegionHealthState::kDead);
   EXPECT_TRUE(sight->is_unavailable());
   EXPECT_EQ(share(), 0);
 }
 
 TEST_F(LostRegionsTest, ARegionThatIsBackGetsItsKeysBitByBit) {
-  hear("eu", wire::RegionState::kDead);
-  hear("eu", wire::RegionState::kUp);
+  hear("eu", wire::RegionHealthState::kDead);
+  hear("eu", wire::RegionHealthState::kUp);
   EXPECT_NEAR(share(), 0.1, 1e-9);
   clock.advance_ms(RegionAvailability::kRampUpMs / 2);
   EXPECT_NEAR(share(), 0.55, 1e-9);
-  hear("eu", wire::RegionState::kUp);
+  hear("eu", wire::RegionHealthState::kUp);
   EXPECT_NEAR(share(), 0.55, 1e-9) << "said again";
   clock.advance_ms(RegionAvailability::kRampUpMs / 2);
   EXPECT_EQ(share(), 1);
@@ -60,9 +60,9 @@ TEST_F(LostRegionsTest, ARegionThatIsBackGetsItsKeysBitByBit) {
 // Its clients return more slowly than others ask it.
 TEST_F(LostRegionsTest, ARegionThatIsBackAsksOthersForLonger) {
   EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 1);
-  hear("eu", wire::RegionState::kDead);
+  hear("eu", wire::RegionHealthState::kDead);
   EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 0);
-  hear("eu", wire::RegionState::kUp);
+  hear("eu", wire::RegionHealthState::kUp);
   clock.advance_ms(RegionAvailability::kRefillMs / 2);
   EXPECT_EQ(share(), 1);
   EXPECT_NEAR(sight->direct_origin_share(clock.mono_ms()), 0.55, 1e-9);
@@ -72,14 +72,14 @@ TEST_F(LostRegionsTest, ARegionThatIsBackAsksOthersForLonger) {
 
 // The journal has what happened long ago, and gives it again at each start.
 TEST_F(LostRegionsTest, ARegionThatReturnedLongAgoHasAllOfItsKeys) {
-  hear("eu", wire::RegionState::kDead, 2 * RegionAvailability::kRefillMs);
-  hear("eu", wire::RegionState::kUp, RegionAvailability::kRefillMs);
+  hear("eu", wire::RegionHealthState::kDead, 2 * RegionAvailability::kRefillMs);
+  hear("eu", wire::RegionHealthState::kUp, RegionAvailability::kRefillMs);
   EXPECT_EQ(share(), 1);
   EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 1);
 }
 
 TEST_F(LostRegionsTest, WithoutALeaderARegionAsksOthersForTenMinutesAtMost) {
-  hear("eu", wire::RegionState::kDead);
+  hear("eu", wire::RegionHealthState::kDead);
   clock.advance_ms(RegionAvailability::kRefillMs - 1);
   EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 0);
   clock.advance_ms(1);
@@ -88,25 +88,25 @@ TEST_F(LostRegionsTest, WithoutALeaderARegionAsksOthersForTenMinutesAtMost) {
 }
 
 TEST_F(LostRegionsTest, AnEdgeThatStartsLearnsWhatIsLost) {
-  lost.on_snapshot(5, {{"edges", "[]"}, {"verdicts", "[" + verdict("eu", wire::RegionState::kDead) + "]"}},
-                   false);
+  lost.on_snapshot(
+      5, {{"edges", "[]"}, {"verdicts", "[" + verdict("eu", wire::RegionHealthState::kDead) + "]"}}, false);
   EXPECT_TRUE(sight->is_unavailable());
   lost.on_snapshot(1, {{"edges", "[]"}}, true);
   EXPECT_FALSE(sight->is_unavailable()) << "another control plane knows nothing of it";
 }
 
 TEST_F(LostRegionsTest, AnEdgeThatHearsOnlyThatARegionIsUpKnowsThatItWasLost) {
-  hear_last("eu", wire::RegionState::kUp, RegionAvailability::kRefillMs / 2);
+  hear_last("eu", wire::RegionHealthState::kUp, RegionAvailability::kRefillMs / 2);
   EXPECT_NEAR(own_share(), 0.55, 1e-9);
   EXPECT_EQ(share(), 1);
-  hear_last("eu", wire::RegionState::kUp, 0);
+  hear_last("eu", wire::RegionHealthState::kUp, 0);
   EXPECT_NEAR(own_share(), 0.1, 1e-9) << "lost again meanwhile";
 }
 
 TEST_F(LostRegionsTest, AnEdgeThatHasHeardAllKnowsBetter) {
-  hear("eu", wire::RegionState::kIll);
-  hear("eu", wire::RegionState::kUp);
-  hear_last("eu", wire::RegionState::kUp, 0);
+  hear("eu", wire::RegionHealthState::kIll);
+  hear("eu", wire::RegionHealthState::kUp);
+  hear_last("eu", wire::RegionHealthState::kUp, 0);
   EXPECT_EQ(own_share(), 1);
 }
 
@@ -117,20 +117,20 @@ TEST_F(LostRegionsTest, AnEdgeThatWasAwayAsksOthersUntilItIsTold) {
   lost.mark_verdicts_uncertain();
   EXPECT_EQ(own_share(), 0);
   EXPECT_EQ(share(), 1) << "others go by the verdict";
-  lost.confirm_verdicts(heard_ms);
+  lost.mark_verdicts_current(heard_ms);
   EXPECT_EQ(own_share(), 0) << "that was before";
   clock.advance_ms(1);
-  lost.confirm_verdicts(clock.mono_ms());
+  lost.mark_verdicts_current(clock.mono_ms());
   EXPECT_EQ(own_share(), 1);
 }
 
 TEST_F(LostRegionsTest, WhatItIsToldCounts) {
   lost.mark_verdicts_uncertain();
-  hear("eu", wire::RegionState::kDead);
+  hear("eu", wire::RegionHealthState::kDead);
   clock.advance_ms(1);
-  lost.confirm_verdicts(clock.mono_ms());
+  lost.mark_verdicts_current(clock.mono_ms());
   EXPECT_EQ(own_share(), 0);
-  hear("eu", wire::RegionState::kUp);
+  hear("eu", wire::RegionHealthState::kUp);
   EXPECT_NEAR(own_share(), 0.1, 1e-9);
 }
 

@@ -54,9 +54,9 @@ TEST(PeerTable, KnowsItselfAndTheOthers) {
   ASSERT_NE(table, nullptr);
   EXPECT_EQ(table->self_name(), "edge-1");
   EXPECT_EQ(table->edges().size(), 3U) << "edge-2, edge-7, edge-8";
-  ASSERT_NE(table->own_ring(), nullptr);
-  EXPECT_EQ(table->own_ring()->self, 0);
-  EXPECT_EQ(table->own_ring()->edges, (std::vector<std::uint16_t>{RegionRing::kSelf, 0}));
+  ASSERT_NE(table->own_region_ring(), nullptr);
+  EXPECT_EQ(table->own_region_ring()->self, 0);
+  EXPECT_EQ(table->own_region_ring()->edges, (std::vector<std::uint16_t>{RegionRing::kSelf, 0}));
   ASSERT_NE(table->shield_ring(config.sites[0]), nullptr);
   EXPECT_EQ(table->shield_ring(config.sites[0])->edges, (std::vector<std::uint16_t>{1, 2}));
   EXPECT_EQ(table->shield_ring(config.sites[1]), nullptr) << "this region is the shield";
@@ -86,10 +86,10 @@ TEST(PeerTable, AReloadKeepsWhatIsKnownOfEdgesThatDidNotChange) {
 
 TEST(PeerTable, AnEdgeWhoseBreakerIsOpenIsNotUsable) {
   const auto table = made(config_with(std::string(kPeers) + "  breaker_failures: 1\n  breaker_span: 0s\n"));
-  EXPECT_TRUE(table->state_of(0, 1000).usable);
+  EXPECT_TRUE(table->edge_status(0, 1000).usable);
   table->edges()[0].group->record_outcome(0, CircuitBreaker::Admission::kNormal,
                                           upstream::AttemptOutcome::kFailed, 0, 1000);
-  EXPECT_FALSE(table->state_of(0, 1001).usable);
+  EXPECT_FALSE(table->edge_status(0, 1001).usable);
 }
 
 // The edges of a region that the fleet finds dead still ask each other, and other regions before the origin.
@@ -106,15 +106,15 @@ TEST(PeerTable, ADeadRegionGoesOnAsOne) {
   };
   EXPECT_EQ(own_share(true), 1);
   wire::Verdict verdict;
-  verdict.state = wire::RegionState::kDead;
+  verdict.state = wire::RegionHealthState::kDead;
   for (const char* const region : {"eu-west", "us-east"}) {
     verdict.region = region;
     wire::Event event;
     event.kind = "verdict", event.body = wire::serialize(verdict);
     lost.on_delta(event);
   }
-  EXPECT_TRUE(table->state_of(0, 1000).usable) << "edge-2 of this region";
-  EXPECT_FALSE(table->state_of(1, 1000).usable) << "edge-7 of another one";
+  EXPECT_TRUE(table->edge_status(0, 1000).usable) << "edge-2 of this region";
+  EXPECT_FALSE(table->edge_status(1, 1000).usable) << "edge-7 of another one";
   EXPECT_EQ(own_share(true), 0);
   EXPECT_EQ(own_share(false), 1);
 }
@@ -124,26 +124,27 @@ TEST(PeerTable, AnEdgeThatDrainsOwnsNothingAndCanBeAsked) {
   config::PeerConfig leaving = config.peers->members[1];
   leaving.name = "edge-3", leaving.address = *SocketAddress::parse("127.0.1.3:80"),
   leaving.until_ms = 1'000'000;
-  config.peers->former.push_back(leaving);
+  config.peers->draining_peers.push_back(leaving);
   const auto table = made(config);
   const auto number = table->find_edge("eu-west", "edge-3");
   ASSERT_TRUE(number);
-  EXPECT_TRUE(table->state_of(*number, 1000).usable);
+  EXPECT_TRUE(table->edge_status(*number, 1000).usable);
   for (std::uint64_t hash = 0; hash < 100; ++hash)
-    EXPECT_NE(table->own_ring()->edges[table->own_ring()->ring.owner(hash, 1'000'001)], *number);
+    EXPECT_NE(table->own_region_ring()->edges[table->own_region_ring()->ring.owner(hash, 1'000'001)],
+              *number);
   EXPECT_EQ(table->draining_edges(1'000'001), std::vector<std::string>{"edge-3"});
   EXPECT_TRUE(table->draining_edges(100'000'000).empty()) << "it has had time enough";
 }
 
 TEST(PeerTable, HedgesAfterWhatIsUsual) {
   const auto table = made(config_with(std::string(kPeers) + "  hedge_least: 30ms\n"));
-  EXPECT_FALSE(table->hedge_after_ms(0)) << "nothing is known yet";
+  EXPECT_FALSE(table->hedge_delay_ms(0)) << "nothing is known yet";
   for (int i = 0; i < 100; ++i) table->edges()[0].latency->add(1000);
-  EXPECT_EQ(table->hedge_after_ms(0), 30);
+  EXPECT_EQ(table->hedge_delay_ms(0), 30);
   for (int i = 0; i < 100; ++i) table->edges()[0].latency->add(100'000);
-  EXPECT_GE(table->hedge_after_ms(0), 100);
+  EXPECT_GE(table->hedge_delay_ms(0), 100);
   const auto never = made(config_with(std::string(kPeers) + "  hedge_percentile: 0\n"), table.get());
-  EXPECT_FALSE(never->hedge_after_ms(0));
+  EXPECT_FALSE(never->hedge_delay_ms(0));
 }
 
 }  // namespace

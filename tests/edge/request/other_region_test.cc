@@ -5,7 +5,7 @@
 namespace meridian::edge {
 namespace {
 
-wire::Verdict unwell_region(std::string region, wire::RegionState state,
+wire::Verdict unwell_region(std::string region, wire::RegionHealthState state,
                             std::vector<std::string> blind = {}) {
   wire::Verdict made;
   made.region = std::move(region);
@@ -18,7 +18,7 @@ wire::Verdict unwell_region(std::string region, wire::RegionState state,
 struct OtherRegionTest : testing::Test {
   OtherRegionTest() {
     const auto map =
-        steering::parse_map(R"({"stepped_ms":1,"regions":[{"name":"ap"},{"name":"eu"},{"name":"us"}],
+        steering::parse_steering_map(R"({"stepped_ms":1,"regions":[{"name":"ap"},{"name":"eu"},{"name":"us"}],
       "classes":[
         {"served":[{"areas":"BE","by":"eu 100"},{"areas":"IS US-texas-north","by":"us 100"},
                    {"areas":"IE US-california-south","by":"eu 10, us 90"}]},
@@ -33,13 +33,13 @@ struct OtherRegionTest : testing::Test {
   }
   std::string region_of(std::string_view country) {
     place.country = geo::Country::parse(country);
-    return std::string(
-        redirect_target_region(now, edge, site, {client, place, geo::nearest_area(place.country, place.at)}));
+    return std::string(redirect_target_region(
+        now, edge, site, {client, place, geo::nearest_area(place.country, place.coordinates)}));
   }
 
   const SocketAddress client = SocketAddress::from_ip("198.51.100.1", 0).value();
   geo::Place place;
-  SteeredRegions now;
+  RegionSteeringState now;
   config::EdgeConfig edge;
   config::SiteConfig site;
 };
@@ -50,9 +50,9 @@ TEST_F(OtherRegionTest, IsWhereTheMapSendsTheClient) {
   EXPECT_EQ(region_of("IE"), "") << "this region serves some of them too";
   EXPECT_EQ(region_of(""), "") << "nobody knows where the client is";
   EXPECT_EQ(region_of("US"), "") << "it serves some of the country, and the client may live there";
-  place.at = geo::Coordinates{32.8F, -96.8F};
+  place.coordinates = geo::Coordinates{32.8F, -96.8F};
   EXPECT_EQ(region_of("US"), "us") << "but not of Texas";
-  place.at.reset();
+  place.coordinates.reset();
   edge.region = "us";
   EXPECT_EQ(region_of("BE"), "eu");
   edge.region = "";
@@ -63,16 +63,16 @@ TEST_F(OtherRegionTest, TakesClients) {
   now.draining = {"ap", "us"};
   EXPECT_EQ(region_of("IS"), "");
   now.draining = {"ap"};
-  for (const auto state : {wire::RegionState::kIll, wire::RegionState::kDead}) {
+  for (const auto state : {wire::RegionHealthState::kIll, wire::RegionHealthState::kDead}) {
     now.unhealthy["us"] = unwell_region("us", state);
     EXPECT_EQ(region_of("IS"), "");
   }
   edge.health.reset();
   EXPECT_EQ(region_of("IS"), "us") << "without `health` old verdicts do not count";
   edge.health.emplace();
-  now.unhealthy["us"] = unwell_region("us", wire::RegionState::kUp, {"eu"});
+  now.unhealthy["us"] = unwell_region("us", wire::RegionHealthState::kUp, {"eu"});
   EXPECT_EQ(region_of("IS"), "");
-  now.unhealthy["us"] = unwell_region("us", wire::RegionState::kUp, {"ap"});
+  now.unhealthy["us"] = unwell_region("us", wire::RegionHealthState::kUp, {"ap"});
   EXPECT_EQ(region_of("IS"), "us");
 }
 

@@ -62,7 +62,7 @@ TEST_F(PurgeFlow, TagsAreForUsAndPurgeEverythingThatHasThem) {
   edge.purge(3, kHard, PurgeScope::kTag, "green");
   EXPECT_EQ(edge.get("/a").body, "3");
   EXPECT_EQ(edge.server().purges().dropped_objects(), 2U);
-  const auto hits = edge.server().purges().hits();
+  const auto hits = edge.server().purges().recent_purge_hit_counts();
   ASSERT_EQ(hits.size(), 2U);
   EXPECT_EQ(hits[0].seq + hits[1].seq, 5U);
 }
@@ -220,7 +220,7 @@ TEST_F(PurgeFlow, WhatIsBelowTheFloorIsConfirmedFirst) {
   edge.get("/a");
   edge.get("/b");
   edge.server().purges().set_applied_seq(7);
-  edge.server().purges().mark_unknown_up_to(7);
+  edge.server().purges().mark_purges_unknown_up_to(7);
   const Got confirmed = edge.get("/a");
   EXPECT_EQ(confirmed.body, "1");
   EXPECT_TRUE(has(confirmed.field("Cache-Status"), "unconfirmed")) << confirmed.head;

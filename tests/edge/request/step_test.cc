@@ -14,7 +14,7 @@ std::set<Step> steps_reachable_from(Step start) {
     const Step from = open.back();
     open.pop_back();
     for (Step to = Step::kSite; to != Step::kWait; to = static_cast<Step>(static_cast<int>(to) + 1)) {
-      if (may_follow(from, to) && reached.insert(to).second) open.push_back(to);
+      if (is_valid_step_transition(from, to) && reached.insert(to).second) open.push_back(to);
     }
   }
   return reached;

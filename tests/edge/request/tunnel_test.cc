@@ -44,8 +44,8 @@ struct TunnelTest : testing::Test {
   };
 
   TunnelTest() {
-    auto [client_far, client_near] = memory_stream_pair(*loop, 8192);
-    auto [origin_far, origin_near] = memory_stream_pair(*loop, 8192);
+    auto [client_far, client_near] = make_memory_stream_pair(*loop, 8192);
+    auto [origin_far, origin_near] = make_memory_stream_pair(*loop, 8192);
     client.stream = std::move(client_far);
     origin.stream = std::move(origin_far);
     client.stream->set_handler(&client);

@@ -11,9 +11,9 @@ std::shared_ptr<const geo::Locator> locator(std::string_view network, std::strin
   place.country = geo::Country::parse(country);
   place.continent = place.country.continent();
   place.asn = 64500;
-  place.at = geo::Coordinates{59.914F, -10.7F};
+  place.coordinates = geo::Coordinates{59.914F, -10.7F};
   return std::make_shared<const geo::Locator>(
-      std::vector{geo::table_from_networks({{Cidr::parse(network).value(), place}})});
+      std::vector{geo::build_location_table({{Cidr::parse(network).value(), place}})});
 }
 
 TEST(ClientPlaces, FindsEachClientAmongMany) {

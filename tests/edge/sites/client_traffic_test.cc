@@ -17,7 +17,7 @@ TEST(ClientTraffic, TakesOneIn64) {
   ClientTrafficSampler traffic(is_wanted);
   constexpr int kRequests = 1'000'000;
   for (int i = 0; i < kRequests; ++i) {
-    if (traffic.should_sample_request()) traffic.add_request(place_in("BE"));
+    if (traffic.should_sample_request()) traffic.record_request_sample(place_in("BE"));
   }
   std::vector<ClientTrafficSampler::AreaTotals> areas;
   traffic.add_totals_to(areas);
@@ -40,10 +40,10 @@ TEST(ClientTraffic, TakesNobodyWhileNobodyWantsToKnow) {
 TEST(ClientTraffic, SumsRoundTripsByArea) {
   const std::atomic<bool> is_wanted{true};
   ClientTrafficSampler one(is_wanted), two(is_wanted);
-  one.add_round_trip(place_in("BE"), 20'000);
-  two.add_round_trip(place_in("BE"), 30'000);
-  two.add_round_trip(place_in("BE"), 0);  // not known
-  two.add_round_trip(geo::Place(), 5);    // nobody knows where that is
+  one.record_rtt_sample(place_in("BE"), 20'000);
+  two.record_rtt_sample(place_in("BE"), 30'000);
+  two.record_rtt_sample(place_in("BE"), 0);  // not known
+  two.record_rtt_sample(geo::Place(), 5);    // nobody knows where that is
   std::vector<ClientTrafficSampler::AreaTotals> areas;
   one.add_totals_to(areas);
   two.add_totals_to(areas);

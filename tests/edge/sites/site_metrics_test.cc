@@ -30,7 +30,7 @@ class SiteMetricsTest : public testing::Test {
   }
   // -1: there is no such line.
   double value(const std::string& series) {
-    const std::string text = "\n" + registry->text(), start = "\n" + series + " ";
+    const std::string text = "\n" + registry->scrape_as_text(), start = "\n" + series + " ";
     const std::size_t at = text.find(start);
     return at == std::string::npos ? -1 : std::stod(text.substr(at + start.size()));
   }
@@ -115,8 +115,8 @@ TEST_F(SiteMetricsTest, SumsWhatTheLoopsHaveCounted) {
   const auto one = EventLoop::create().value(), two = EventLoop::create().value();
   const std::size_t hit = SiteCounters::Requests::index(stats::CacheResult::kHit, stats::StatusClass::k2xx);
   for (const EventLoop* const loop : {one.get(), two.get()}) {
-    SiteCounters& cells = table->at(0).series->counters_for(*loop);
-    EXPECT_EQ(&cells, &table->at(0).series->counters_for(*loop));
+    SiteCounters& cells = table->at(0).series->counters_for_loop(*loop);
+    EXPECT_EQ(&cells, &table->at(0).series->counters_for_loop(*loop));
     cells.requests[hit].add(2);
     cells.sent_bytes.add(100);
     cells.first_byte[0].observe(30'000);

@@ -23,15 +23,15 @@ TEST(SiteNames, WhatHasChangedIsMarkedAndStaysSoOverRestarts) {
   std::filesystem::remove(file);
   const auto one = table_of({kShop, kBlog});
   {
-    KeySchemeHistory names(file);
-    EXPECT_TRUE(names.apply_site_table(*one, 0).empty());
-    EXPECT_TRUE(names.apply_site_table(*one, 7).empty());
+    CacheKeySchemeHistory names(file);
+    EXPECT_TRUE(names.update_key_schemes(*one, 0).empty());
+    EXPECT_TRUE(names.update_key_schemes(*one, 7).empty());
     ASSERT_TRUE(names.save());
   }
   const auto other = table_of({kShop + ", cache: { query: sort }", kBlog});
   for (const std::uint64_t newest : {9U, 12U}) {
-    KeySchemeHistory names(file);
-    const auto marks = names.apply_site_table(*other, newest);
+    CacheKeySchemeHistory names(file);
+    const auto marks = names.update_key_schemes(*other, newest);
     ASSERT_EQ(marks.size(), 1U);
     EXPECT_EQ(marks[0].site, other->at(0).id);
     EXPECT_EQ(marks[0].seq, 9U);
@@ -39,27 +39,27 @@ TEST(SiteNames, WhatHasChangedIsMarkedAndStaysSoOverRestarts) {
   }
   // Who knows nothing of before trusts no older purge.
   std::filesystem::remove(file);
-  EXPECT_EQ(KeySchemeHistory(file).apply_site_table(*other, 12).size(), 2U);
+  EXPECT_EQ(CacheKeySchemeHistory(file).update_key_schemes(*other, 12).size(), 2U);
 }
 
 TEST(SiteNames, AHostThatComesBackToAPatternMarksIt) {
-  KeySchemeHistory names("");
-  names.apply_site_table(*table_of({kRest}), 0);
-  EXPECT_EQ(names.apply_site_table(*table_of({kRest, kShop}), 3).size(), 2U);
-  EXPECT_EQ(names.apply_site_table(*table_of({kRest}), 5)[0].seq, 5U);
+  CacheKeySchemeHistory names("");
+  names.update_key_schemes(*table_of({kRest}), 0);
+  EXPECT_EQ(names.update_key_schemes(*table_of({kRest, kShop}), 3).size(), 2U);
+  EXPECT_EQ(names.update_key_schemes(*table_of({kRest}), 5)[0].seq, 5U);
 }
 
 TEST(SiteNames, AnotherSitesHostIsNothingToAPatternOfAnotherDomain) {
-  KeySchemeHistory names("");
+  CacheKeySchemeHistory names("");
   const std::string shops = "name: shops, hosts: ['*.shop.test']";
-  names.apply_site_table(*table_of({shops, kBlog}), 0);
+  names.update_key_schemes(*table_of({shops, kBlog}), 0);
   const auto marks =
-      names.apply_site_table(*table_of({shops, kBlog, "name: more, hosts: [workshop.test, shop.test]"}), 3);
+      names.update_key_schemes(*table_of({shops, kBlog, "name: more, hosts: [workshop.test, shop.test]"}), 3);
   ASSERT_EQ(marks.size(), 1U);  // the new one's own
-  EXPECT_EQ(names.apply_site_table(*table_of({shops, kBlog, "name: more, hosts: [a.shop.test]"}), 5).size(),
+  EXPECT_EQ(names.update_key_schemes(*table_of({shops, kBlog, "name: more, hosts: [a.shop.test]"}), 5).size(),
             2U);
   EXPECT_EQ(
-      names.apply_site_table(*table_of({shops, kBlog, "name: more, hosts: ['*.a.shop.test']"}), 7)[0].seq,
+      names.update_key_schemes(*table_of({shops, kBlog, "name: more, hosts: ['*.a.shop.test']"}), 7)[0].seq,
       7U);
 }
 
@@ -71,11 +71,11 @@ TEST(SiteNames, AsManyAsThereMayBeAreKept) {
     sites.push_back("name: s" + std::to_string(i) + ", hosts: [h" + std::to_string(i) + "]");
   const auto table = table_of(sites);
   {
-    KeySchemeHistory names(file);
-    names.apply_site_table(*table, UINT64_MAX);
+    CacheKeySchemeHistory names(file);
+    names.update_key_schemes(*table, UINT64_MAX);
     ASSERT_TRUE(names.save());
   }
-  const auto marks = KeySchemeHistory(file).apply_site_table(*table, 1);
+  const auto marks = CacheKeySchemeHistory(file).update_key_schemes(*table, 1);
   EXPECT_TRUE(std::all_of(marks.begin(), marks.end(),
                           [](const SitePurgeCutoff& mark) { return mark.seq == UINT64_MAX; }));
   std::filesystem::remove(file);
@@ -83,11 +83,11 @@ TEST(SiteNames, AsManyAsThereMayBeAreKept) {
 
 // A roll-out renamed it, and was rolled back: purges of that time named it otherwise, by site and tag too.
 TEST(SiteNames, ASiteThatComesBackHasMissedAllPurges) {
-  KeySchemeHistory names("");
-  names.apply_site_table(*table_of({kShop, kBlog}), 0);
-  names.apply_site_table(*table_of({"name: shop2, hosts: [a]", kBlog}), 0);
+  CacheKeySchemeHistory names("");
+  names.update_key_schemes(*table_of({kShop, kBlog}), 0);
+  names.update_key_schemes(*table_of({"name: shop2, hosts: [a]", kBlog}), 0);
   const auto back = table_of({kShop, kBlog});
-  const auto marks = names.apply_site_table(*back, 9);
+  const auto marks = names.update_key_schemes(*back, 9);
   ASSERT_EQ(marks.size(), 1U);
   EXPECT_EQ(marks[0].site, back->at(0).id);
   EXPECT_EQ(marks[0].seq, 9U);

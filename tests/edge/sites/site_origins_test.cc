@@ -24,7 +24,7 @@ TEST(SiteOrigins, AreMadeAnewWhenACertificateWasRenewed) {
     SiteFileCache files;
     return (*make_site(config->sites.front(), nullptr, files))->origin_options;
   };
-  const upstream::GroupOptions old = options("old");
+  const upstream::UpstreamGroupOptions old = options("old");
   EXPECT_TRUE(same_origin_options(old, options("old")));
   EXPECT_FALSE(same_origin_options(old, options("new")));
   std::filesystem::remove(file);
@@ -39,11 +39,11 @@ TEST(SiteFiles, AreReadOnce) {
   SiteFileCache files;
   const std::uint64_t hash = files.content_hash({page, ""});
   EXPECT_NE(hash, files.content_hash({"", page}));
-  EXPECT_EQ(files.error_pages(folder)->at(404), "old");
+  EXPECT_EQ(files.load_error_pages(folder)->at(404), "old");
   std::filesystem::remove_all(folder);
   EXPECT_EQ(files.content_hash({page, ""}), hash);
-  EXPECT_EQ(files.error_pages(folder)->at(404), "old");
-  EXPECT_FALSE(SiteFileCache().error_pages(folder)) << "it is gone";
+  EXPECT_EQ(files.load_error_pages(folder)->at(404), "old");
+  EXPECT_FALSE(SiteFileCache().load_error_pages(folder)) << "it is gone";
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ class ColdTiersLate : public ::testing::Test {
     meridian::test::SsdHarness before(options());
     before.ssd().put(meridian::test::object_of("kept", 1, 3000));
     before.ssd().put(meridian::test::object_of("removed", 1, 3000));
-    cold_.expect_ssd();
+    cold_.mark_ssd_as_configured();
   }
   SsdOptions options() {
     SsdOptions options = meridian::test::small_options("disk", SsdIo::kThreads);
@@ -32,10 +32,10 @@ TEST_F(ColdTiersLate, WhatWasRemovedMeanwhileIsRemoved) {
   cold_.remove_from_ssd(hash_of_key("never there"));
   EXPECT_EQ(cold_.ssd(), nullptr);
   ASSERT_TRUE(cold_.set_ssd(open()));
-  EXPECT_TRUE(cold_.ssd()->may_have(hash_of_key("kept")));
-  EXPECT_FALSE(cold_.ssd()->may_have(hash_of_key("removed")));
+  EXPECT_TRUE(cold_.ssd()->may_contain(hash_of_key("kept")));
+  EXPECT_FALSE(cold_.ssd()->may_contain(hash_of_key("removed")));
   cold_.remove_from_ssd(hash_of_key("kept"));
-  EXPECT_FALSE(cold_.ssd()->may_have(hash_of_key("kept")));
+  EXPECT_FALSE(cold_.ssd()->may_contain(hash_of_key("kept")));
 }
 
 TEST_F(ColdTiersLate, WhoHasMissedTooMuchIsNotTaken) {
@@ -45,7 +45,7 @@ TEST_F(ColdTiersLate, WhoHasMissedTooMuchIsNotTaken) {
   SsdOptions empty = options();
   empty.start_empty = true;
   ASSERT_TRUE(cold_.set_ssd(SsdTier::open(std::move(empty)).value()));
-  EXPECT_FALSE(cold_.ssd()->may_have(hash_of_key("kept")));
+  EXPECT_FALSE(cold_.ssd()->may_contain(hash_of_key("kept")));
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ ObjectMeta fresh(std::uint16_t flags = 0) {
 
 Ref<Object> object_of(const std::string& key, const ObjectMeta& meta, std::size_t bytes = 10) {
   const SharedBytes body = SharedBytes::copy_of(std::string(bytes, 'x'));
-  return Object::from_fill(key, meta, "head", {&body, 1});
+  return Object::from_fetched_body(key, meta, "head", {&body, 1});
 }
 
 TEST(HotObjectOf, IsTheRequestThatGetsTheResponse) {
@@ -37,10 +37,10 @@ TEST(HotObjectOf, IsTheRequestThatGetsTheResponse) {
   EXPECT_EQ(variant->url, "http://a.test/x");
   EXPECT_EQ(variant->fields, (Fields{{"accept-encoding", "br,gzip"}}));
 
-  http::TargetKey key;
+  http::UrlCacheKey key;
   ASSERT_EQ(http::make_cache_key("http", "a.test", "/caf%c3%a9", {}, key), http::UriError::kNone);
-  ASSERT_FALSE(key.spelled.empty());
-  const auto spelled = to_hot_object(*object_of(key.spelled + "\naccept-encoding:gzip", fresh()));
+  ASSERT_FALSE(key.key_with_raw_target.empty());
+  const auto spelled = to_hot_object(*object_of(key.key_with_raw_target + "\naccept-encoding:gzip", fresh()));
   ASSERT_TRUE(spelled);
   EXPECT_EQ(spelled->url, "http://a.test/caf%c3%a9");
   EXPECT_EQ(spelled->fields, (Fields{{"accept-encoding", "gzip"}}));
@@ -73,7 +73,7 @@ class HotListTest : public testing::Test {
   // `meanwhile` is called in each turn.
   std::vector<std::string> ask(const std::function<void()>& meanwhile = [] {}) {
     HotObjectLister::Text text;
-    list.request_list(*loop, [&](const HotObjectLister::Text& made) { text = made; });
+    list.request_hot_list(*loop, [&](const HotObjectLister::Text& made) { text = made; });
     for (int turns = 0; text == nullptr && turns < 100'000; ++turns) {
       meanwhile();
       clock.advance_ms(1);

@@ -31,8 +31,8 @@ struct PurgeSweepTest : testing::Test {
     purges.set_applied_seq(seq);
   }
   void walk(bool has_ssd = false) {
-    PurgeSweep sweep(*loop, ram, cold, purges, {1'000'000, has_ssd},
-                     [this](std::function<void(std::uint64_t)> done) { done(running); });
+    PurgeSweeper sweep(*loop, ram, cold, purges, {1'000'000, has_ssd},
+                       [this](std::function<void(std::uint64_t)> done) { done(running); });
     Timer look(*loop, [&] {
       if (sweep.completed_scans() > 0) return loop->stop();
       look.arm(1);
@@ -40,7 +40,7 @@ struct PurgeSweepTest : testing::Test {
     look.arm(1);
     loop->run();
   }
-  bool has(const std::string& key) { return ram.has(hash_of_key(key), key); }
+  bool has(const std::string& key) { return ram.has_key(hash_of_key(key), key); }
 
   std::unique_ptr<EventLoop> loop;
   PurgeIndex purges;
@@ -59,7 +59,7 @@ TEST_F(PurgeSweepTest, WhatIsDeadGoesAndWhatNothingIsOlderThanIsForgotten) {
   EXPECT_TRUE(has("http://h/7"));
   EXPECT_EQ(purges.dropped_objects(), 1U);
   EXPECT_GT(purges.dropped_bytes(), 0U);
-  EXPECT_EQ(purges.floor(), 5U);
+  EXPECT_EQ(purges.purge_floor_seq(), 5U);
   EXPECT_EQ(purges.record_count(), 1U) << "the older one is forgotten";
 }
 
@@ -67,25 +67,25 @@ TEST_F(PurgeSweepTest, WhatRunsAndWhatIsOldHoldsPurgesBack) {
   put("http://h/a", 2);
   purge(6, "http://h/other");
   walk();
-  EXPECT_EQ(purges.floor(), 2U);
+  EXPECT_EQ(purges.purge_floor_seq(), 2U);
   ram.remove("http://h/a");
   running = 4;
   purge(7, "http://h/other");
   walk();
-  EXPECT_EQ(purges.floor(), 4U);
+  EXPECT_EQ(purges.purge_floor_seq(), 4U);
   running = UINT64_MAX;
   // Of another edge, which had applied as much.
   put("http://h/b", 1, 8);
   purge(8, "http://h/more");
   walk();
-  EXPECT_EQ(purges.floor(), 8U);
+  EXPECT_EQ(purges.purge_floor_seq(), 8U);
   EXPECT_EQ(purges.record_count(), 0U);
 }
 
 TEST_F(PurgeSweepTest, ADiskThatIsNotThereYetMayHoldAnything) {
   purge(6, "http://h/other");
   walk(true);
-  EXPECT_EQ(purges.floor(), 0U);
+  EXPECT_EQ(purges.purge_floor_seq(), 0U);
   EXPECT_EQ(purges.record_count(), 1U);
 }
 

@@ -141,7 +141,7 @@ TEST_F(JudgeSlice, NothingIsSaidOfTheRepresentation) {
 
 TEST(SliceRequest, RangeAndIfRange) {
   std::string block;
-  append_slice_request({300, 600}, "\"a\"", block);
+  append_slice_request_headers({300, 600}, "\"a\"", block);
   EXPECT_EQ(block, "Range: bytes=300-599\r\nIf-Range: \"a\"\r\n");
 }
 
@@ -150,7 +150,7 @@ TEST(SliceKey, ComesApartAgain) {
   for (const std::uint64_t id : {0ULL, 7ULL, ~0ULL}) {
     for (const std::uint64_t begin : {0ULL, 1ULL << 20U, ~0ULL}) {
       std::string text;
-      slice_key(object, id, begin, text);
+      make_slice_key(object, id, begin, text);
       SliceKey key;
       ASSERT_TRUE(parse_slice_key(text, key));
       EXPECT_EQ(key.object, object);

@@ -15,7 +15,7 @@ constexpr std::int64_t kToday = 1'700'000'000;
 
 bool is_worth(const ObjectMeta& meta, CopyPhase when, const PurgeCheckResult& judged = {},
               bool is_outdated = false) {
-  return is_worth_copying(meta, judged, kToday, when, is_outdated);
+  return is_worth_copying_to_ssd(meta, judged, kToday, when, is_outdated);
 }
 
 ObjectMeta fresh_for(std::uint32_t lifetime_s) {
@@ -85,7 +85,7 @@ class SsdCopierTest : public testing::Test {
     options.write_budget_bytes = budget_bytes;
     auto opened = SsdTier::open(std::move(options));
     ASSERT_TRUE(opened);
-    cold_.expect_ssd();
+    cold_.mark_ssd_as_configured();
     ASSERT_TRUE(cold_.set_ssd(*std::move(opened)));
   }
   static std::string key_of(int i) { return "http://a.test/" + std::to_string(i); }
@@ -93,9 +93,9 @@ class SsdCopierTest : public testing::Test {
     ObjectMeta meta = fresh_for(3600);
     meta.response_time_s = loop_->wall_ms() / 1000;
     const SharedBytes body = SharedBytes::copy_of(std::string(bytes, 'x'));
-    ram_.put(Object::from_fill(key_of(i), meta, "head", {&body, 1}));
+    ram_.put(Object::from_fetched_body(key_of(i), meta, "head", {&body, 1}));
   }
-  bool is_on_ssd(int i) { return cold_.ssd()->may_have(hash_of_key(key_of(i))); }
+  bool is_on_ssd(int i) { return cold_.ssd()->may_contain(hash_of_key(key_of(i))); }
   template <class Done>
   void run_until(const Done& done) {
     const auto end = std::chrono::steady_clock::now() + std::chrono::minutes(2);
@@ -107,7 +107,7 @@ class SsdCopierTest : public testing::Test {
   SsdCopier::Counts drain(std::int64_t most_ms = 60'000) {
     SsdCopier copier(*loop_, ram_, cold_, {});
     bool done = false;
-    copier.drain(most_ms, [&] { done = true; });
+    copier.copy_all_remaining(most_ms, [&] { done = true; });
     run_until([&] { return done; });
     return copier.counts(CopyPhase::kDrain);
   }
@@ -156,7 +156,7 @@ TEST_F(SsdCopierTest, WhatWasRemovedOrReplacedMeanwhileIsNotFound) {
   put(1);
   EXPECT_FALSE(ram_.holds_instance(*old));
   put(2);
-  cold_.removals().record_removal(hash_of_key(key_of(2)), loop_->wall_ms() / 1000 + 1);
+  cold_.recent_removals().record_removal(hash_of_key(key_of(2)), loop_->wall_ms() / 1000 + 1);
   EXPECT_EQ(drain().written, 1U);
   EXPECT_TRUE(is_on_ssd(1));
   EXPECT_FALSE(is_on_ssd(2));
@@ -183,8 +183,8 @@ TEST_F(SsdCopierTest, WhoAsksWhileItDrainsIsToldAtTheSameEnd) {
   put(1);
   SsdCopier copier(*loop_, ram_, cold_, {});
   int told = 0;
-  copier.drain(60'000, [&] { ++told; });
-  copier.drain(60'000, [&] { ++told; });
+  copier.copy_all_remaining(60'000, [&] { ++told; });
+  copier.copy_all_remaining(60'000, [&] { ++told; });
   run_until([&] { return told > 0; });
   EXPECT_EQ(told, 2);
   EXPECT_TRUE(is_on_ssd(1));

@@ -69,11 +69,11 @@ TEST_F(SsdKeeping, BeginsEmptyWhenTooMuchWasRemovedMeanwhile) {
     before.ssd().put(meridian::test::object_of("key", 1, 3000));
   }
   config_.chunk_bytes = 32 << 10;
-  cold_.expect_ssd();
+  cold_.mark_ssd_as_configured();
   for (std::size_t i = 0; i <= ColdTiers::kMaxMissedRemovals; ++i) cold_.remove_from_ssd(i);
   const auto keeper = keep();
   run_until([&] { return opened_ == 1; });
-  EXPECT_FALSE(cold_.ssd()->may_have(hash_of_key("key")));
+  EXPECT_FALSE(cold_.ssd()->may_contain(hash_of_key("key")));
   ASSERT_FALSE(said_.empty());
   EXPECT_NE(said_.front().find("starts empty"), std::string::npos);
 }

@@ -32,10 +32,10 @@ class StoreTest : public testing::Test {
       options.size_bytes = 16 * kMiB;
       options.segment_bytes = kMiB;
       options.chunk_bytes = kChunk;
-      options.read_buffer_bytes = 8 * (kChunk + 2 * ssd::kPage);
+      options.read_buffer_bytes = 8 * (kChunk + 2 * ssd::kPageBytes);
       auto opened = SsdTier::open(std::move(options));
       EXPECT_TRUE(opened);
-      cold.expect_ssd();
+      cold.mark_ssd_as_configured();
       EXPECT_TRUE(cold.set_ssd(std::move(*opened)));
       store = std::make_unique<Store>(ram, nullptr, cold, *loop, *resolver);
       store->attach_ssd_tier();
@@ -86,8 +86,9 @@ class StoreTest : public testing::Test {
     return meta;
   }
   static Ref<const Object> small_object(std::string_view key = "key", std::size_t bytes = 10'000) {
-    return Object::from_fill(key, fresh_meta(1), "old head",
-                             meridian::test::slices_of(meridian::test::bytes_of(key, 1, "body", bytes)));
+    return Object::from_fetched_body(
+        key, fresh_meta(1), "old head",
+        meridian::test::slices_of(meridian::test::bytes_of(key, 1, "body", bytes)));
   }
   // As OriginFetch does it after a 304. The head that is found behind RAM afterwards.
   Ref<const Object> validate(const Object& stale, std::uint32_t lifetime_s) {
@@ -121,7 +122,7 @@ TEST_F(StoreTest, A304OrARemovalReachesAResponseThatWasPackedMeanwhile) {
   const auto put_packed = [&](std::string head) {
     ObjectMeta meta = stale->meta();
     set_body_encoding_info({.plain_bytes = 10'000, .coding = coding::Coding::kBrotli}, head, meta);
-    run_->store->put(Object::from_fill("key", meta, head, meridian::test::slices_of("packed")));
+    run_->store->put(Object::from_fetched_body("key", meta, head, meridian::test::slices_of("packed")));
   };
   const auto held = [&] { return run_->store->find(hash_of_key("key"), "key"); };
   put_packed("old head");
@@ -168,12 +169,12 @@ TEST_F(StoreTest, AFreshenedHeadOfALargeBodyRefersToItsChunks) {
   ASSERT_TRUE(found && found->detached_body() != nullptr);
   EXPECT_EQ(found->head(), "new head");
   EXPECT_EQ(found->meta().lifetime_s, 5U);
-  EXPECT_TRUE(run_->store->has_body(*found));
+  EXPECT_TRUE(run_->store->has_whole_body_on_ssd(*found));
   std::string whole;
-  for (std::uint64_t i = 0; i < Store::ssd_object_of(*found).chunk_count(); ++i) {
+  for (std::uint64_t i = 0; i < Store::get_ssd_object(*found).chunk_count(); ++i) {
     bool called = false;
     const SsdReadHandle read =
-        run_->store->read_body(Store::ssd_object_of(*found), i, [&](const SharedBytes& bytes) {
+        run_->store->read_body_chunk(Store::get_ssd_object(*found), i, [&](const SharedBytes& bytes) {
           called = true;
           whole.append(bytes.view());
         });
@@ -314,7 +315,7 @@ TEST_F(StoreTest, ALargeBodyThatComesAgainIsPromotedUnderTheHeadThatWasConfirmed
   run_->run_until([&] { return in_ram()->detached_body() == nullptr; });
   EXPECT_EQ(in_ram()->head(), "new head");
   std::string whole;
-  for (std::size_t i = 0; i < in_ram()->piece_count(); ++i) whole.append(in_ram()->piece(i).view());
+  for (std::size_t i = 0; i < in_ram()->body_piece_count(); ++i) whole.append(in_ram()->body_piece(i).view());
   EXPECT_EQ(whole, body);
 }
 

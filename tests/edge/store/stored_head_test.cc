@@ -112,7 +112,7 @@ TEST_F(StoredHeadTest, OwnLinesAreKeptAndNotShown) {
 TEST(BodyNote, LeavesTheHeadReadableAndHidesACompressedBodyFromOlderReleases) {
   ObjectMeta meta;
   meta.status = 200;
-  std::string kept = encode_stored_head("A: b\r\n", {.vouched_seq = 7}, "edge", meta);
+  std::string kept = encode_stored_head("A: b\r\n", {.purge_checked_seq = 7}, "edge", meta);
   EXPECT_FALSE(body_encoding_info(kept));
   set_body_encoding_info({.plain_bytes = 5}, kept, meta);
   EXPECT_EQ(meta.flags, 0);
@@ -123,7 +123,7 @@ TEST(BodyNote, LeavesTheHeadReadableAndHidesACompressedBodyFromOlderReleases) {
   EXPECT_EQ(meta.flags, kObjectHitForMiss);
   EXPECT_LT(kept.back(), 4) << "the first release knows four kinds of parts";
   EXPECT_EQ(stored_header_lines(kept), "A: b\r\n");
-  EXPECT_EQ(parse_edge_only_fields(kept).vouched_seq, 7U);
+  EXPECT_EQ(parse_edge_only_fields(kept).purge_checked_seq, 7U);
 }
 
 }  // namespace

@@ -80,14 +80,14 @@ TEST_F(StoredObjectTest, StricterRulesHoldForWhatWasStoredBefore) {
   const Ref<Object> guessed = Object::make(kKey, meta, "ETag: \"v\"\r\n", {});
   const Ref<Object> session = Object::make(kKey, {}, "ETag: \"v\"\r\nset-cookie: sid=1\r\n", {});
   http::StorePolicy policy;
-  EXPECT_FALSE(is_allowed_by_policy(*guessed, policy));
-  EXPECT_FALSE(is_allowed_by_policy(*session, policy));
+  EXPECT_FALSE(is_allowed_by_store_policy(*guessed, policy));
+  EXPECT_FALSE(is_allowed_by_store_policy(*session, policy));
   policy.set_cookie = http::SetCookiePolicy::kStrip;
-  EXPECT_FALSE(is_allowed_by_policy(*session, policy));
+  EXPECT_FALSE(is_allowed_by_store_policy(*session, policy));
   policy.freshness.heuristics = true;
   policy.set_cookie = http::SetCookiePolicy::kExplicit;
-  EXPECT_TRUE(is_allowed_by_policy(*guessed, policy));
-  EXPECT_TRUE(is_allowed_by_policy(*session, policy));
+  EXPECT_TRUE(is_allowed_by_store_policy(*guessed, policy));
+  EXPECT_TRUE(is_allowed_by_store_policy(*session, policy));
 }
 
 TEST_F(StoredObjectTest, RequestsKeepHitForMissAlive) {
@@ -109,7 +109,7 @@ TEST_F(StoredObjectTest, AHitAmongManyVariantsDoesNotReadTheirListEachTime) {
   for (int i = 0; i < kVariants; ++i) store("v" + std::to_string(i), "accept-language", kVariants);
   find("v0");
   find("v1");
-  const std::uint64_t reads = store_.variant_lists().full_scans();
+  const std::uint64_t reads = store_.variant_lists().full_scan_count();
   for (int i = 0; i < kVariants; ++i) {
     const std::string name = "v" + std::to_string(i);
     const CacheLookupResult found = find(name);
@@ -117,7 +117,7 @@ TEST_F(StoredObjectTest, AHitAmongManyVariantsDoesNotReadTheirListEachTime) {
     EXPECT_EQ(found.object->head(), name);
   }
   EXPECT_FALSE(find("none").object);
-  EXPECT_EQ(store_.variant_lists().full_scans(), reads);
+  EXPECT_EQ(store_.variant_lists().full_scan_count(), reads);
   // One that is dropped from the list is not found any more, also where it is still in memory.
   http::FieldList request;
   request.add(http::FieldId::kAcceptLanguage, "v0");

@@ -11,7 +11,7 @@ class LiveRequestsTest : public testing::Test {
  protected:
   static std::shared_ptr<const meridian::live::ActiveQuery> question(
       std::string id, std::optional<meridian::live::TopBy> top,
-      std::vector<meridian::live::FilterText> filter) {
+      std::vector<meridian::live::RawFilter> filter) {
     auto made = meridian::live::RequestFilter::compile(filter).value();
     return std::make_shared<const meridian::live::ActiveQuery>(
         meridian::live::ActiveQuery{{std::move(id), top, std::move(filter), 10}, std::move(made)});
@@ -23,10 +23,10 @@ class LiveRequestsTest : public testing::Test {
     outcome.status = status;
     outcome.cache.record_forwarded(result);
     const meridian::live::FinishedRequest seen{"shop", "GET", exchange.request().path, status, result, 3};
-    if (!live_.may_match(seen)) return;
+    if (!live_.may_match_any_query(seen)) return;
     RequestRecord record{exchange, outcome};
     record.client = "192.0.2.7";
-    live_.add(seen, record, exchange.peer(), writer_);
+    live_.add(seen, record, exchange.peer_address(), writer_);
   }
 
   const std::unique_ptr<EventLoop> loop_ = meridian::test::make_loop();

@@ -14,15 +14,15 @@ TEST(SpanQueue, IsBoundedAndCountsWhatItLoses) {
   int filled = 0;
   queue.set_non_empty_callback([&] { ++filled; });
   for (int i = 0; i < 20; ++i) queue.add(std::string(136, 'a'));  // 200 bytes each, with all that they take
-  EXPECT_EQ(queue.held_bytes(), 1000U);
+  EXPECT_EQ(queue.pending_bytes(), 1000U);
   EXPECT_EQ(queue.lost_spans(), 15U);
   EXPECT_EQ(filled, 1);
   const SpanQueue::Batch batch = queue.take_batch(450);
   EXPECT_EQ(batch.spans, 2U);
   EXPECT_EQ(batch.json, std::string(136, 'a') + "," + std::string(136, 'a'));
-  EXPECT_EQ(queue.held_bytes(), 1000U) << "until the collector has taken them";
+  EXPECT_EQ(queue.pending_bytes(), 1000U) << "until the collector has taken them";
   queue.complete_batch(batch, 1);
-  EXPECT_EQ(queue.held_bytes(), 600U);
+  EXPECT_EQ(queue.pending_bytes(), 600U);
   EXPECT_EQ(queue.sent_spans(), 1U);
   EXPECT_EQ(queue.lost_spans(), 16U);
   EXPECT_EQ(queue.take_batch(1).spans, 1U) << "one at least";
@@ -40,8 +40,8 @@ class SpanSenderTest : public testing::Test {
     SpanSender::Options options;
     options.server = server_->address();
     options.target = "/v1/traces";
-    options.before = "[";
-    options.behind = "]";
+    options.body_prefix = "[";
+    options.body_suffix = "]";
     options.logger = [this](const std::string& sentence) { said_.push_back(sentence); };
     sender_.emplace(*loop_, *resolver_, queue_, std::move(options));
     queue_.set_non_empty_callback([this] { sender_->schedule_send(); });
@@ -78,7 +78,7 @@ TEST_F(SpanSenderTest, SendsTogetherWhatComesTogether) {
   ASSERT_EQ(server_->requests.size(), 1U);
   EXPECT_TRUE(server_->requests[0].starts_with("POST /v1/traces HTTP/1.1\r\n"));
   EXPECT_TRUE(server_->requests[0].ends_with("\r\n\r\n[1,2]"));
-  EXPECT_EQ(queue_.held_bytes(), 0U);
+  EXPECT_EQ(queue_.pending_bytes(), 0U);
   queue_.add("3");
   pass(SpanSender::kBatchDelayMs + 20);
   run_until([&] { return queue_.sent_spans() == 3; });
@@ -108,7 +108,7 @@ TEST_F(SpanSenderTest, GivesUpAfterAMinute) {
   EXPECT_LT(server_->requests.size(), 10U) << "the pauses grow";
   ASSERT_EQ(said_.size(), 1U);
   EXPECT_NE(said_[0].find("answered 503"), std::string::npos);
-  EXPECT_EQ(queue_.held_bytes(), 0U);
+  EXPECT_EQ(queue_.pending_bytes(), 0U);
 }
 
 TEST_F(SpanSenderTest, WhatIsRefusedIsLostAtOnce) {

@@ -44,10 +44,10 @@ TEST_F(TracerTest, TheBudgetIsForEachSecond) {
   TraceExporter& tracing = start(0, 3);
   for (const std::int64_t second_ms : {0, 1000, 5000}) {
     int taken = 0;
-    for (int i = 0; i < 10; ++i) taken += tracing.try_consume_budget(second_ms + 99 * i) ? 1 : 0;
+    for (int i = 0; i < 10; ++i) taken += tracing.try_consume_trace_budget(second_ms + 99 * i) ? 1 : 0;
     EXPECT_EQ(taken, 3);
   }
-  EXPECT_FALSE(start(0, 0).try_consume_budget(0));
+  EXPECT_FALSE(start(0, 0).try_consume_trace_budget(0));
 }
 
 TEST_F(TracerTest, AnEndpointThatIsNoServerIsRefused) {

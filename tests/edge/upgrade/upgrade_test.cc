@@ -26,7 +26,7 @@ class Upgrading : public ::testing::Test {
  protected:
   // What becomes of a successor that runs these commands.
   bool serves(const std::string& commands) {
-    Upgrade upgrade(*loop_, "/bin/bash", {"bash", "-c", commands}, nullptr);
+    BinaryUpgrade upgrade(*loop_, "/bin/bash", {"bash", "-c", commands}, nullptr);
     std::optional<bool> ended;
     EXPECT_TRUE(upgrade.start({}, 0, [&](bool serves) { ended = serves; }));
     run_until(*loop_, [&] { return ended.has_value(); });
@@ -48,10 +48,10 @@ TEST_F(Upgrading, ASuccessorThatEndsBeforeItServes) { EXPECT_FALSE(serves("exit 
 
 // Who stops a service wants no process left.
 TEST_F(Upgrading, ASuccessorThatIsAbandonedHasEnded) {
-  Upgrade upgrade(*loop_, "/bin/sleep", {"sleep", "600"}, nullptr);
+  BinaryUpgrade upgrade(*loop_, "/bin/sleep", {"sleep", "600"}, nullptr);
   ASSERT_TRUE(upgrade.start({}, 0, [](bool) { FAIL() << "nobody is to be told"; }));
   upgrade.abandon();
-  EXPECT_FALSE(upgrade.running());
+  EXPECT_FALSE(upgrade.is_in_progress());
   // It is a child of this process's parent, which may not have collected it yet.
   std::ifstream status("/proc/" + std::to_string(upgrade.successor_pid()) + "/stat");
   std::string pid, name, state = "gone";
@@ -67,7 +67,7 @@ TEST_F(Upgrading, AWordThatNobodyKnowsIsIgnored) {
 class OfPredecessor : public ::testing::Test {
  protected:
   ~OfPredecessor() override { ::close(fd_); }
-  static void offer(int fd) { ::setenv(Upgrade::kReadyVariable, std::to_string(fd).c_str(), 1); }
+  static void offer(int fd) { ::setenv(BinaryUpgrade::kReadyVariable, std::to_string(fd).c_str(), 1); }
   void offer_socket() {
     std::array<int, 2> ends{};
     ASSERT_EQ(::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, ends.data()), 0);
@@ -91,7 +91,8 @@ TEST_F(OfPredecessor, ThatGivesAPipeIsToldOnlyThatThisProcessServes) {
   fd_ = ends[0];
   offer(ends[1]);
   PredecessorProcess predecessor;
-  EXPECT_EQ(std::getenv(Upgrade::kReadyVariable), nullptr) << "the next successor would take it for its own";
+  EXPECT_EQ(std::getenv(BinaryUpgrade::kReadyVariable), nullptr)
+      << "the next successor would take it for its own";
   EXPECT_FALSE(predecessor.can_reply());
   EXPECT_FALSE(predecessor.request_ssd_release());
   predecessor.announce_ready();
@@ -135,7 +136,7 @@ TEST_F(OfPredecessor, ThatEndsHasNothingToTakeBack) {
 class HandingOver : public ::testing::Test {
  protected:
   HandingOver() {
-    cold_.expect_ssd();
+    cold_.mark_ssd_as_configured();
     SsdOptions options = meridian::test::small_options("disk", SsdIo::kThreads);
     options.disk = &disk_;
     EXPECT_TRUE(cold_.set_ssd(SsdTier::open(std::move(options)).value()));
@@ -147,11 +148,11 @@ class HandingOver : public ::testing::Test {
     meta.response_time_s = loop_->wall_ms() / 1000;
     meta.lifetime_s = 3600;
     const SharedBytes body = SharedBytes::from_static("body");
-    ram_.put(Object::from_fill(key, meta, "head", {&body, 1}));
+    ram_.put(Object::from_fetched_body(key, meta, "head", {&body, 1}));
   }
   bool release() {
     std::optional<bool> answer;
-    handover_.release(60'000, [&](bool is_released) { answer = is_released; });
+    handover_.release_tier(60'000, [&](bool is_released) { answer = is_released; });
     run_until(*loop_, [&] { return answer.has_value(); });
     return *answer;
   }
@@ -166,7 +167,7 @@ class HandingOver : public ::testing::Test {
 TEST_F(HandingOver, CopiesMemoryFirstAndGoesOnWhenItIsTakenBack) {
   put("http://a.test/");
   EXPECT_TRUE(release());
-  EXPECT_TRUE(cold_.ssd()->may_have(hash_of_key("http://a.test/")));
+  EXPECT_TRUE(cold_.ssd()->may_contain(hash_of_key("http://a.test/")));
   EXPECT_FALSE(handover_.owns_tier());
   EXPECT_EQ(cold_.ssd()->state(), ssd::DiskHealth::State::kReadOnly);
   bool is_back = false;
@@ -176,13 +177,13 @@ TEST_F(HandingOver, CopiesMemoryFirstAndGoesOnWhenItIsTakenBack) {
   EXPECT_EQ(cold_.ssd()->state(), ssd::DiskHealth::State::kOk);
   put("http://b.test/");
   EXPECT_TRUE(release());
-  EXPECT_TRUE(cold_.ssd()->may_have(hash_of_key("http://b.test/")));
+  EXPECT_TRUE(cold_.ssd()->may_contain(hash_of_key("http://b.test/")));
 }
 
 TEST_F(HandingOver, ASuccessorThatEndsWhileTheDiskWritesIsFollowedByAnother) {
   disk_.hold_writes(true);
   put("http://a.test/");
-  handover_.release(60'000, [](bool) { FAIL() << "it has ended"; });
+  handover_.release_tier(60'000, [](bool) { FAIL() << "it has ended"; });
   run_until(*loop_, [&] { return disk_.holds_write(); });
   handover_.reclaim_tier({});
   disk_.hold_writes(false);
@@ -197,9 +198,9 @@ TEST_F(HandingOver, TellsWhatIsRemovedMeanwhile) {
   cold_.invalidate_on_ssd(hash_of_key("one"), "one");
   cold_.invalidate_on_ssd(hash_of_key("two"), "two");
   run_until(*loop_, [&] { return calls == 1; });
-  EXPECT_EQ(handover_.removals().take_queued_keys(), (std::vector<std::string>{"one", "two"}));
+  EXPECT_EQ(handover_.removed_key_feed().take_queued_keys(), (std::vector<std::string>{"one", "two"}));
   for (std::size_t i = 0; i <= RemovalFeed::kMaxQueuedKeys; ++i) cold_.removal_feed().add("x");
-  EXPECT_FALSE(handover_.removals().take_queued_keys());
+  EXPECT_FALSE(handover_.removed_key_feed().take_queued_keys());
 }
 
 }  // namespace

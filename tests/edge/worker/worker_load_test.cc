@@ -11,7 +11,7 @@ namespace {
 TEST(WorkerLoad, IsThatOfTheBusiestThread) {
   ManualClock clock;
   const auto loop = *EventLoop::create(clock);
-  WorkerLoad load(*loop);
+  WorkerCpuMonitor load(*loop);
   EXPECT_FALSE(load.max_utilization());
   std::atomic<bool> begins{false};
   std::atomic<bool> ends{false};
@@ -26,12 +26,12 @@ TEST(WorkerLoad, IsThatOfTheBusiestThread) {
     ends.wait(false);
   });
   std::thread idle([&] { ends.wait(false); });
-  load.add(idle);
-  load.add(busy);
+  load.add_worker_thread(idle);
+  load.add_worker_thread(busy);
   begins = true;
   begins.notify_all();
   has_worked.wait(false);
-  clock.advance_ms(WorkerLoad::kStepMs);
+  clock.advance_ms(WorkerCpuMonitor::kStepMs);
   loop->run_once();
   ASSERT_TRUE(load.max_utilization());
   EXPECT_GT(*load.max_utilization(), 0.0);
@@ -40,7 +40,7 @@ TEST(WorkerLoad, IsThatOfTheBusiestThread) {
   ends.notify_all();
   idle.join();
   busy.join();
-  clock.advance_ms(WorkerLoad::kStepMs);
+  clock.advance_ms(WorkerCpuMonitor::kStepMs);
   loop->run_once();
   EXPECT_FALSE(load.max_utilization()) << "threads that have ended have no load";
 }

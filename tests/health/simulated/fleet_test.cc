@@ -11,7 +11,7 @@ namespace {
 
 using testing::ElementsAre;
 using testing::IsEmpty;
-using wire::RegionState;
+using wire::RegionHealthState;
 using Way = World::Way;
 
 std::string region_of(const std::string& edge) { return edge.substr(0, edge.find('-')); }
@@ -31,11 +31,11 @@ TEST(Fleet, AKilledRegionIsDeadSoon) {
     world.pass(10'000 + dice.between(0, 1000));
     world.kill("r1");
     const std::int64_t most_ms = world.rules().interval_ms * 3 / 2 + 600;
-    EXPECT_LE(world.until("r1", RegionState::kDead, 60'000), most_ms) << REPLAY;
+    EXPECT_LE(world.until("r1", RegionHealthState::kDead, 60'000), most_ms) << REPLAY;
     world.pass(20'000);
     EXPECT_EQ(world.changes(), 1U) << REPLAY;
     world.revive("r1");
-    EXPECT_LE(world.until("r1", RegionState::kUp, 60'000), 10'000) << REPLAY;
+    EXPECT_LE(world.until("r1", RegionHealthState::kUp, 60'000), 10'000) << REPLAY;
     world.pass(20'000);
     EXPECT_EQ(world.changes(), 2U) << REPLAY;
   }
@@ -51,7 +51,7 @@ TEST(Fleet, ARegionThatIsCutOffTakesThreeTimeoutsMore) {
     };
     world.reports = [](const std::string& edge) { return region_of(edge) != "r1"; };
     const HealthCheckRules& rules = world.rules();
-    EXPECT_LE(world.until("r1", RegionState::kDead, 60'000),
+    EXPECT_LE(world.until("r1", RegionHealthState::kDead, 60'000),
               rules.interval_ms * 3 / 2 + 3 * rules.timeout_ms + 600)
         << REPLAY;
     world.pass(20'000);
@@ -66,7 +66,7 @@ TEST(Fleet, ObserversThatRestartBringNobodyBack) {
     world.pass(10'000);
     world.way = [](const std::string&, const std::string& to) { return to == "r1" ? Way::kCut : Way::kGood; };
     world.reports = [](const std::string& edge) { return region_of(edge) != "r1"; };
-    world.until("r1", RegionState::kDead, 60'000);
+    world.until("r1", RegionHealthState::kDead, 60'000);
     world.restart_observers();
     world.pass(20'000);
     EXPECT_EQ(world.changes(), 1U) << REPLAY;
@@ -102,7 +102,7 @@ TEST(Fleet, ComingAndGoingCausesFewChanges) {
     }
     EXPECT_LE(world.changes(), 6U) << REPLAY;
     EXPECT_GE(world.changes(), 1U) << REPLAY;
-    EXPECT_LE(world.until("r1", RegionState::kUp, 400'000), 330'000) << REPLAY;
+    EXPECT_LE(world.until("r1", RegionHealthState::kUp, 400'000), 330'000) << REPLAY;
   }
 }
 
@@ -135,10 +135,10 @@ TEST(Fleet, ANewLeaderKnowsHowOldAVerdictIs) {
     world.pass(10'000);
     for (const bool is_first : {true, false}) {
       world.kill("r1");
-      world.until("r1", RegionState::kDead, 10'000);
+      world.until("r1", RegionHealthState::kDead, 10'000);
       if (!is_first) break;
       world.revive("r1");
-      world.until("r1", RegionState::kUp, 20'000);
+      world.until("r1", RegionHealthState::kUp, 20'000);
       world.pass(well_ms);
       world.change_leader();
       world.pass(10'000);
@@ -159,7 +159,8 @@ TEST(Fleet, ARegionThatReachesNothingElseDoesNotDecideAlone) {
       return is_idle || edge == "r2-e2" ? std::nullopt : std::optional(false);
     };
     world.pass(60'000);
-    EXPECT_EQ(world.verdict("r1").state, is_idle ? RegionState::kDead : RegionState::kUp) << world.story();
+    EXPECT_EQ(world.verdict("r1").state, is_idle ? RegionHealthState::kDead : RegionHealthState::kUp)
+        << world.story();
   }
 }
 
@@ -173,7 +174,7 @@ TEST(Fleet, TwoRegionsThatLoseOnlyEachOther) {
       return both == std::set<std::string>{"r1", "r2"} ? Way::kCut : Way::kGood;
     };
     world.pass(30'000);
-    EXPECT_EQ(world.verdict("r1").state, RegionState::kUp) << REPLAY;
+    EXPECT_EQ(world.verdict("r1").state, RegionHealthState::kUp) << REPLAY;
     EXPECT_THAT(world.verdict("r1").unreachable_from, ElementsAre("r2")) << REPLAY;
     EXPECT_THAT(world.verdict("r2").unreachable_from, ElementsAre("r1")) << REPLAY;
     EXPECT_EQ(world.changes(), 2U) << REPLAY;
@@ -193,7 +194,7 @@ TEST(Fleet, ABrownedOutRegionIsIll) {
       if (to != "r1") return Way::kGood;
       return is_slow ? Way::kSlow : dice.percent(60) ? Way::kErrors : Way::kGood;
     };
-    EXPECT_LE(world.until("r1", RegionState::kIll, 60'000), 30'000) << REPLAY;
+    EXPECT_LE(world.until("r1", RegionHealthState::kIll, 60'000), 30'000) << REPLAY;
     EXPECT_EQ(world.changes(), world.changes("r1")) << REPLAY;
   }
 }
@@ -207,7 +208,7 @@ TEST(Fleet, ALiarDecidesNothing) {
     world.pass(30'000);
     EXPECT_EQ(world.changes(), 0U) << REPLAY;
     world.kill("r1");
-    EXPECT_LE(world.until("r1", RegionState::kDead, 60'000), 5000) << REPLAY;
+    EXPECT_LE(world.until("r1", RegionHealthState::kDead, 60'000), 5000) << REPLAY;
     EXPECT_EQ(world.changes(), world.changes("r1")) << REPLAY;
   }
 }
@@ -225,9 +226,9 @@ TEST(Fleet, AllButOneDie) {
     for (std::size_t r = 1; r < shape.size(); ++r) {
       const std::string region = "r" + std::to_string(r);
       bool is_seen = false;
-      for (const std::string& edge : observers.observers_of(region))
+      for (const std::string& edge : observers.observers_for_region(region))
         is_seen = is_seen || region_of(edge) == last;
-      const RegionState expected = is_seen ? RegionState::kDead : world.verdict(region).state;
+      const RegionHealthState expected = is_seen ? RegionHealthState::kDead : world.verdict(region).state;
       EXPECT_EQ(world.verdict(region).state, expected) << region << REPLAY;
     }
     EXPECT_TRUE(world.verdict(last).is_healthy()) << REPLAY;
@@ -249,10 +250,10 @@ TEST(Fleet, APausedOrNewLeaderJudgesNobodyWrongly) {
     }
     EXPECT_EQ(world.changes(), 0U) << REPLAY;
     world.kill("r1");
-    world.until("r1", RegionState::kDead, 10'000);
+    world.until("r1", RegionHealthState::kDead, 10'000);
     world.change_leader();
     world.pass(10'000);
-    EXPECT_EQ(world.verdict("r1").state, RegionState::kDead) << REPLAY;
+    EXPECT_EQ(world.verdict("r1").state, RegionHealthState::kDead) << REPLAY;
     EXPECT_EQ(world.changes(), 1U) << REPLAY;
   }
 }
@@ -264,7 +265,7 @@ TEST(Fleet, IsWellWhenAllFaultsHaveEnded) {
     const std::vector<int> shape = some_shape(dice, 2);
     World world(seed, shape);
     for (int round = 0; round < 10; ++round) {
-      const std::uint64_t salt = dice.u64();
+      const std::uint64_t salt = dice.next_u64();
       world.way = [salt](const std::string& edge, const std::string& to) {
         const std::uint64_t chance = hash_bytes(edge + to, salt) % 40;
         return chance < 5 ? static_cast<Way>(chance) : Way::kGood;
@@ -286,7 +287,7 @@ TEST(Fleet, IsWellWhenAllFaultsHaveEnded) {
 
 TEST(Verdict, IsReadAsItWasWritten) {
   const wire::Verdict verdict{
-      "eu-west", RegionState::kIll, {"us"}, 3, {{"us", RegionState::kDead, "us-1: x"}}};
+      "eu-west", RegionHealthState::kIll, {"us"}, 3, {{"us", RegionHealthState::kDead, "us-1: x"}}};
   EXPECT_EQ(*wire::parse_verdict(*wire::Json::parse(serialize(verdict))), verdict);
   for (const char* const broken :
        {R"({})", R"({"region":"A","state":"up","unreachable_from":[],"relapses":0,"votes":[]})",
@@ -298,7 +299,10 @@ TEST(Verdict, IsReadAsItWasWritten) {
 
 TEST(Sight, IsReadAsItWasWritten) {
   wire::HealthView sight{
-      1000, 2, false, {{"eu-west", RegionState::kDead, "no answer: x"}, {"us", RegionState::kUp, ""}}};
+      1000,
+      2,
+      false,
+      {{"eu-west", RegionHealthState::kDead, "no answer: x"}, {"us", RegionHealthState::kUp, ""}}};
   std::string text;
   wire::JsonWriter writer(text);
   write(sight, writer);

@@ -6,7 +6,7 @@
 namespace meridian::health {
 namespace {
 
-using wire::RegionState;
+using wire::RegionHealthState;
 
 constexpr std::int64_t kTellMs = 500;
 constexpr std::int64_t kCountMs = 200;
@@ -66,8 +66,8 @@ void NodeWorld::tell(std::size_t index) {
   nodes_[index].tell_ms = now_ms_ + kTellMs;
   wire::HealthView sight = sight_of(nodes_[index]);
   if (lies(members_[index])) {
-    for (wire::Observation& each : sight.regions)
-      each.state = each.state == RegionState::kUp ? RegionState::kDead : RegionState::kUp;
+    for (wire::HealthObservation& each : sight.regions)
+      each.state = each.state == RegionHealthState::kUp ? RegionHealthState::kDead : RegionHealthState::kUp;
   }
   for (std::size_t to = 0; to < nodes_.size(); ++to) {
     if (to != index && hears(members_[index], members_[to]))
@@ -124,7 +124,7 @@ void NodeWorld::pass(std::int64_t ms) {
 
 std::set<std::string> NodeWorld::dead_to(std::size_t node) const {
   std::set<std::string> dead;
-  for (const wire::Verdict& verdict : nodes_[node].verdicts.merged_with_leader({}, false))
+  for (const wire::Verdict& verdict : nodes_[node].verdicts.merge_with_leader_verdicts({}, false))
     dead.insert(verdict.region);
   return dead;
 }

@@ -160,55 +160,58 @@ TEST(Nodes, AllDieAndReturn) {
 }
 
 TEST(OwnVerdicts, AreJoinedWithThoseOfTheLeader) {
-  using wire::RegionState;
-  const wire::Verdict dead{"eu", RegionState::kDead, {}, 0, {}}, ill{"us", RegionState::kIll, {}, 0, {}};
+  using wire::RegionHealthState;
+  const wire::Verdict dead{"eu", RegionHealthState::kDead, {}, 0, {}},
+      ill{"us", RegionHealthState::kIll, {}, 0, {}};
   control::LocalHealthVerdicts own;
   own.import_verdicts(std::vector{dead, ill}, 0);
-  EXPECT_EQ(own.merged_with_leader(std::vector{dead, ill}, true), (std::vector{dead, ill}));
-  EXPECT_EQ(own.merged_with_leader(std::vector{ill}, true), std::vector{ill})
+  EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{dead, ill}, true), (std::vector{dead, ill}));
+  EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{ill}, true), std::vector{ill})
       << "nobody votes, and the leader says more";
-  EXPECT_EQ(own.merged_with_leader(std::vector{ill}, false), (std::vector{dead, ill}));
+  EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{ill}, false), (std::vector{dead, ill}));
   // One node reaches it again, while the leader is silent.
   const std::vector<control::ObserverReport> witnesses = {
-      {"ns1", "ap", true, false, {{"eu", RegionState::kUp, ""}}}};
+      {"ns1", "ap", true, false, {{"eu", RegionHealthState::kUp, ""}}}};
   const std::vector<std::string> regions = {"eu", "us"};
   for (std::int64_t now_ms = 0; now_ms <= 5000; now_ms += 200) own.count_votes(witnesses, regions, now_ms);
-  EXPECT_EQ(own.merged_with_leader(std::vector{dead, ill}, false), std::vector{ill});
-  EXPECT_EQ(own.merged_with_leader(std::vector{dead, ill}, true), (std::vector{dead, ill}));
+  EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{dead, ill}, false), std::vector{ill});
+  EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{dead, ill}, true), (std::vector{dead, ill}));
 }
 
 TEST(OwnVerdicts, WhereNobodyVotesTheLeadersLastWordStays) {
-  using wire::RegionState;
-  const wire::Verdict dead{"eu", RegionState::kDead, {}, 0, {}}, up{"eu", RegionState::kUp, {}, 0, {}};
+  using wire::RegionHealthState;
+  const wire::Verdict dead{"eu", RegionHealthState::kDead, {}, 0, {}},
+      up{"eu", RegionHealthState::kUp, {}, 0, {}};
   control::LocalHealthVerdicts own;
   own.import_verdicts(std::vector{dead}, 0);
   own.apply_leader_verdicts(std::vector{dead});
-  EXPECT_EQ(own.merged_with_leader({}, false), std::vector{dead})
+  EXPECT_EQ(own.merge_with_leader_verdicts({}, false), std::vector{dead})
       << "the leader is silent, and so are all others";
   own.apply_leader_verdicts(std::vector{up});
-  EXPECT_EQ(own.merged_with_leader(std::vector{up}, false), std::vector{up})
+  EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{up}, false), std::vector{up})
       << "the leader has found it alive since";
   EXPECT_TRUE(own.local_verdicts().empty()) << "nor is it dead at the next start";
   const std::vector<control::ObserverReport> witnesses = {
-      {"ns1", "ap", true, false, {{"eu", RegionState::kDead, ""}}}};
+      {"ns1", "ap", true, false, {{"eu", RegionHealthState::kDead, ""}}}};
   own.count_votes(witnesses, std::vector<std::string>{"eu"}, 0);
   own.apply_leader_verdicts(std::vector{up});
-  EXPECT_EQ(own.merged_with_leader(std::vector{up}, true), std::vector{dead})
+  EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{up}, true), std::vector{dead})
       << "whoever votes is not overruled";
 }
 
 // A node starts that was away while a region returned.
 TEST(OwnVerdicts, VotesThatAgreeWithTheLeaderTakeNothingBack) {
-  using wire::RegionState;
-  const wire::Verdict dead{"eu", RegionState::kDead, {}, 3, {}}, up{"eu", RegionState::kUp, {}, 3, {}};
+  using wire::RegionHealthState;
+  const wire::Verdict dead{"eu", RegionHealthState::kDead, {}, 3, {}},
+      up{"eu", RegionHealthState::kUp, {}, 3, {}};
   control::LocalHealthVerdicts own;
   own.import_verdicts(std::vector{dead}, 0);
   own.apply_leader_verdicts(std::vector{up});
   const std::vector<control::ObserverReport> witnesses = {
-      {"ns1", "ap", true, false, {{"eu", RegionState::kUp, ""}}}};
+      {"ns1", "ap", true, false, {{"eu", RegionHealthState::kUp, ""}}}};
   for (std::int64_t now_ms = 0; now_ms <= 5000; now_ms += 200) {
     own.count_votes(witnesses, std::vector<std::string>{"eu"}, now_ms);
-    EXPECT_EQ(own.merged_with_leader(std::vector{up}, true), std::vector{up}) << now_ms;
+    EXPECT_EQ(own.merge_with_leader_verdicts(std::vector{up}, true), std::vector{up}) << now_ms;
   }
 }
 

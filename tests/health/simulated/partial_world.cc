@@ -81,7 +81,7 @@ class PartialWorld::Edge final : private http::ConnectionHost {
   void on_request(http::Exchange& exchange) override {
     const Faults& faults = world_.faults_;
     const bool is_failing = faults.failing.contains(address);
-    http::ResponseStart start;
+    http::OutgoingResponseHead start;
     std::string fields;
     if (exchange.request().authority == probe::kHealthProbeHost) {
       wire::EdgeCondition condition{faults.draining.contains(address), {}};
@@ -128,8 +128,8 @@ struct PartialWorld::Node {
 PartialWorld::PartialWorld(std::uint64_t seed, std::size_t regions)
     : regions_(regions), world_(seed, false), document_(load_document(regions)) {
   probe::ObserverConfig orders;
-  orders.reach = std::make_shared<const OutboundAddressRules>(OutboundAddressRules::Options{});
-  orders.sites = config::probed_sites(document_->fleet);
+  orders.address_rules = std::make_shared<const OutboundAddressRules>(OutboundAddressRules::Options{});
+  orders.sites = config::build_probed_sites(document_->fleet);
   for (std::size_t region = 0; region < regions; ++region) {
     const std::string name = name_of_region(region);
     for (std::size_t i = 0; i < kAddresses; ++i)
@@ -179,7 +179,7 @@ void PartialWorld::count() {
   for (const auto& node : nodes_) {
     const sim::Machine& machine = node->machine;
     witnesses.push_back({machine.name(), machine.region(), true, false,
-                         probe::observations(node->observer->region_statuses()), false});
+                         probe::extract_observations(node->observer->region_statuses()), false});
     regions.push_back(machine.region());
   }
   if (verdicts_.count_votes(witnesses, regions, world_.now_us() / 1000)) zones_->update_input(verdicts());
@@ -187,7 +187,7 @@ void PartialWorld::count() {
 
 std::set<Address> PartialWorld::answer(const std::string& site, std::size_t near, bool is_ipv6) const {
   const name_server::SteeredAddresses& steered =
-      *zone_->find(dns::Name::parse(site + ".cdn.test")->wire())->steered;
+      *zone_->find(dns::Name::parse(site + ".cdn.test")->wire_format())->steered;
   const name_server::AddressFamilyAnswers& family = is_ipv6 ? steered.v6 : steered.v4;
   const std::uint16_t chosen = family.clients->find(failover::all_clients()[2 * near].address).answer;
   const std::string& records = family.answers[chosen].records;

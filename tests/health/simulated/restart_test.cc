@@ -33,7 +33,7 @@ class RestartingServers {
     for (const std::string& region : regions_)
       server.targets.push_back({region, ProbeState(rules_), now_ms_});
     server.unreached.set_expected_regions({regions_.begin(), regions_.end()});
-    server.startup = StartupCheck({regions_.begin(), regions_.end()}, rules_, now_ms_);
+    server.startup = StartupHealthCheck({regions_.begin(), regions_.end()}, rules_, now_ms_);
   }
   void kill(std::size_t index) { servers_[index].is_dead = true; }
 
@@ -67,17 +67,17 @@ class RestartingServers {
  private:
   struct Server {
     std::vector<Watching> targets;
-    UnreachedRegions unreached;
-    StartupCheck startup;
+    UnreachedRegionPolicy unreached;
+    StartupHealthCheck startup;
     control::LocalHealthVerdicts verdicts;
-    std::vector<wire::Observation> reported;
+    std::vector<wire::HealthObservation> reported;
     bool is_dead = false;
   };
 
   static Regions left_out_by(const Server& server) {
     Regions regions = server.startup.excluded_regions();
-    for (const wire::Verdict& verdict : server.verdicts.merged_with_leader({}, false)) {
-      if (verdict.state == wire::RegionState::kDead) regions.insert(verdict.region);
+    for (const wire::Verdict& verdict : server.verdicts.merge_with_leader_verdicts({}, false)) {
+      if (verdict.state == wire::RegionHealthState::kDead) regions.insert(verdict.region);
     }
     return regions;
   }
@@ -93,7 +93,7 @@ class RestartingServers {
 
   void count(std::size_t index) {
     Server& self = servers_[index];
-    std::vector<wire::Observation> reached, unreached, observations;
+    std::vector<wire::HealthObservation> reached, unreached, observations;
     for (const Watching& each : self.targets) {
       if (!each.mind.is_state_known()) continue;
       (each.mind.has_ever_succeeded() ? reached : unreached)
@@ -103,7 +103,7 @@ class RestartingServers {
       if (&other != &self && !other.is_dead)
         observations.insert(observations.end(), other.reported.begin(), other.reported.end());
     }
-    self.reported = self.unreached.select_observations(reached, unreached, observations, now_ms_);
+    self.reported = self.unreached.observations_to_report(reached, unreached, observations, now_ms_);
     observations.insert(observations.end(), self.reported.begin(), self.reported.end());
     std::vector<control::ObserverReport> witnesses;
     for (std::size_t i = 0; i < servers_.size(); ++i) {
@@ -111,7 +111,7 @@ class RestartingServers {
       if (!servers_[i].is_dead) witnesses.push_back({name, name, true, false, servers_[i].reported, false});
     }
     self.verdicts.count_votes(witnesses, regions_, now_ms_);
-    self.startup.update(observations, self.verdicts.merged_with_leader({}, false), now_ms_);
+    self.startup.update(observations, self.verdicts.merge_with_leader_verdicts({}, false), now_ms_);
   }
 
   const HealthCheckRules rules_;
@@ -131,7 +131,7 @@ TEST(Restart, DeadRegionIsInNoAnswerAfterRestartsWithoutSavedState) {
     // The region dies while all name servers are down.
     servers.reaches = [](std::size_t, const std::string& region) { return region != "r1"; };
     for (std::size_t i = 0; i < count; ++i) servers.restart(i);
-    ASSERT_TRUE(servers.leave_out_for({"r1"}, StartupCheck::kMaxWaitMs)) << "seed " << seed;
+    ASSERT_TRUE(servers.leave_out_for({"r1"}, StartupHealthCheck::kMaxWaitMs)) << "seed " << seed;
     ASSERT_TRUE(servers.all_answer()) << "seed " << seed;
     for (int i = 0; i < 5; ++i) {
       ASSERT_TRUE(servers.leave_out_for({"r1"}, dice.between(100, 8000))) << "seed " << seed;

@@ -28,7 +28,7 @@ struct Watching {
   bool step(std::int64_t now_ms, const std::function<ProbeResult()>& probe) {
     bool has_changed = false;
     if (ends_ms != 0 && now_ms >= ends_ms) {
-      const wire::RegionState before = mind.state();
+      const wire::RegionHealthState before = mind.state();
       mind.record_probe(outcome);
       has_changed = mind.state() != before;
       ends_ms = 0;

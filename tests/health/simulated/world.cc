@@ -5,7 +5,7 @@
 namespace meridian::health {
 namespace {
 
-using wire::RegionState;
+using wire::RegionHealthState;
 
 constexpr std::int64_t kReportMs = 1000;
 constexpr std::int64_t kJudgeMs = 200;
@@ -82,8 +82,9 @@ void World::report(std::size_t index) {
   sight.reaches_origin = reaches_origin(edge.member.name);
   for (const Watching& target : edge.targets) {
     if (!target.mind.is_state_known()) continue;
-    RegionState state = target.mind.state();
-    if (lies(edge.member.name)) state = state == RegionState::kUp ? RegionState::kDead : RegionState::kUp;
+    RegionHealthState state = target.mind.state();
+    if (lies(edge.member.name))
+      state = state == RegionHealthState::kUp ? RegionHealthState::kDead : RegionHealthState::kUp;
     sight.regions.push_back({target.region, state, target.mind.failure_reason()});
   }
   on_the_way_.push_back({now_ms_ + dice_.between(2, 100), index, std::move(sight)});
@@ -99,13 +100,14 @@ void World::judge() {
   }
   control::HealthVoteCounter::Regions dead;
   for (const auto& [region, verdict] : verdicts_) {
-    if (verdict.state == RegionState::kDead) dead.insert(region);
+    if (verdict.state == RegionHealthState::kDead) dead.insert(region);
   }
   const control::HealthVoteCounter poll(witnesses, std::move(dead));
   for (const auto& [region, is_dead] : dead_) {
     const auto in_force = verdicts_.find(region);
-    auto verdict = judge_->next_verdict(region, in_force == verdicts_.end() ? nullptr : &in_force->second,
-                                        now_ms_ - verdicts_ms_[region], poll.tally_region(region), now_ms_);
+    auto verdict = judge_->verdict_if_changed(
+        region, in_force == verdicts_.end() ? nullptr : &in_force->second, now_ms_ - verdicts_ms_[region],
+        poll.tally_votes_on_region(region), now_ms_);
     if (!verdict) continue;
     verdicts_[region] = *verdict;
     verdicts_ms_[region] = now_ms_;
@@ -138,7 +140,7 @@ void World::pass(std::int64_t ms) {
   }
 }
 
-std::int64_t World::until(const std::string& region, RegionState state, std::int64_t most_ms) {
+std::int64_t World::until(const std::string& region, RegionHealthState state, std::int64_t most_ms) {
   const std::int64_t began_ms = now_ms_;
   while (verdict(region).state != state && now_ms_ - began_ms < most_ms) pass(kStepMs);
   return now_ms_ - began_ms;

@@ -47,7 +47,7 @@ class World {
   void restart_observers();
   void pass(std::int64_t ms);
   // Until the region has this state; returns how long it took, at most `most_ms`.
-  std::int64_t until(const std::string& region, wire::RegionState state, std::int64_t most_ms);
+  std::int64_t until(const std::string& region, wire::RegionHealthState state, std::int64_t most_ms);
   // Another node leads from now on. It has heard the same reports.
   void change_leader();
 

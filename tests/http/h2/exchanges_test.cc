@@ -28,7 +28,7 @@ std::vector<std::uint32_t> order_of(const std::vector<Frame>& frames) {
 TEST(H2Exchange, AStatusWithoutABodyIsOneFrame) {
   FrameClient c;
   c.h.on_request_ = [](Seen& seen) {
-    seen.exchange->send_informational(103, "Link: </a>\r\n");
+    seen.exchange->send_1xx_response(103, "Link: </a>\r\n");
     begin_response(seen, "Grpc-Status: 5\r\nConnection: close\r\n");
     seen.exchange->finish();
   };
@@ -135,7 +135,7 @@ TEST(H2Priority, Fields) {
   EXPECT_EQ(parse_priority("u=5, i"), (Priority{5, true}));
   EXPECT_EQ(parse_priority("u=8, i=?0, x"), Priority());
   EXPECT_EQ(parse_priority("u=="), std::nullopt);
-  EXPECT_EQ(default_priority_for_type("Text/CSS ; charset=utf-8"), (Priority{1, false}));
+  EXPECT_EQ(priority_for_content_type("Text/CSS ; charset=utf-8"), (Priority{1, false}));
 }
 
 // Sends request bodies as far as the server's windows allow.

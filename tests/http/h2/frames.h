@@ -47,7 +47,7 @@ class FrameClient {
                        std::uint32_t window = 65535, std::size_t socket_bytes = 1 << 20)
       : h(limits) {
     CHECK(nghttp2_hd_deflate_new(&deflater_, 4096) == 0 && nghttp2_hd_inflate_new(&inflater_) == 0);
-    auto [server, client] = memory_stream_pair(*h.loop_, socket_bytes);
+    auto [server, client] = make_memory_stream_pair(*h.loop_, socket_bytes);
     h.connection_ = negotiate_http_version(*h.loop_, std::move(server), limits, own_limits, h,
                                            [this](auto&, auto chosen) { h.connection_ = std::move(chosen); });
     h.client_ = std::move(client);

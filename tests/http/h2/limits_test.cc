@@ -9,7 +9,7 @@ namespace meridian::http::h2 {
 namespace {
 
 using testing::ElementsAre;
-using Silent = ConnectionHost::SilentTimeout;
+using Silent = ConnectionHost::TimeoutKind;
 
 void answer_at_length(Seen& seen) { seen.answer(std::string(500'000, 'x')); }
 
@@ -226,7 +226,7 @@ TEST(H2Timeouts, AStalledStreamGivesItsBodyBack) {
   c.h.send(c.request(1));
   Seen& seen = c.h.last();
   seen.when_stalled = [](Seen& stalled, std::int64_t) {
-    EXPECT_EQ(stalled.exchange->withdraw_body_bytes(4), 4U);
+    EXPECT_EQ(stalled.exchange->withdraw_unsent_body(4), 4U);
   };
   seen.when_drained = [](Seen& again) {
     again.exchange->send_body(SharedBytes::from_static("wxyz"));

@@ -18,7 +18,7 @@ using MessageParts = std::vector<MessagePart>;
 // A session that receives frames written by hand, and records the outcome of each stream.
 class RecordingSession final : private SessionListener {
  public:
-  RecordingSession(Session::Side side, Session::Validation validation)
+  RecordingSession(Session::Side side, Session::MessageValidationMode validation)
       : session_(side, *this, 16384, validation) {
     const nghttp2_settings_entry connect{NGHTTP2_SETTINGS_ENABLE_CONNECT_PROTOCOL, 1};
     nghttp2_submit_settings(session_.get(), NGHTTP2_FLAG_NONE, &connect, 1);
@@ -55,7 +55,7 @@ class RecordingSession final : private SessionListener {
     nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
     session_.serialize_frames(0);
   }
-  bool is_finished() const { return session_.is_over(); }
+  bool is_finished() const { return session_.is_finished(); }
 
  private:
   void on_headers_begin(const nghttp2_frame&) override {}
@@ -103,7 +103,7 @@ TEST(H2MessageValidation, MalformedResponseResetsOnlyItsStream) {
       {response_part("101"), response_part("200")},
       {response_part("200"), response_part("200")},
       {{{{"server", "x"}}}}};
-  for (const auto validation : {Session::default_validation(), Session::Validation::kOwn}) {
+  for (const auto validation : {Session::default_validation_mode(), Session::MessageValidationMode::kOwn}) {
     for (std::size_t i = 0; i < malformed.size(); ++i) {
       RecordingSession client(Session::Side::kClient, validation);
       client.send_request("GET");
@@ -123,7 +123,7 @@ TEST(H2MessageValidation, MalformedRequestResetsOnlyItsStream) {
       {request_part({{":path", "/again"}})},
       {request_part({{":protocol", "websocket"}})},
       {{{{":method", "GET"}, {":scheme", "https"}, {":path", "/"}}}}};
-  for (const auto validation : {Session::default_validation(), Session::Validation::kOwn}) {
+  for (const auto validation : {Session::default_validation_mode(), Session::MessageValidationMode::kOwn}) {
     for (std::size_t i = 0; i < malformed.size(); ++i) {
       RecordingSession server(Session::Side::kServer, validation);
       EXPECT_EQ(server.receive(1, malformed[i]), "reset") << "case " << i;
@@ -133,7 +133,7 @@ TEST(H2MessageValidation, MalformedRequestResetsOnlyItsStream) {
 }
 
 TEST(H2MessageValidation, AgreesWithNghttp2OnRandomMessages) {
-  if (Session::default_validation() == Session::Validation::kOwn)
+  if (Session::default_validation_mode() == Session::MessageValidationMode::kOwn)
     GTEST_SKIP() << "this nghttp2 closes the connection for a malformed message";
   const Fields pool = {{":method", "CONNECT"},
                        {":method", "OPTIONS"},
@@ -182,13 +182,13 @@ TEST(H2MessageValidation, AgreesWithNghttp2OnRandomMessages) {
       parts.push_back(random() % 3 == 0 ? MessagePart{{pool[random() % pool.size()]}}
                                         : data_part(random() % 3));
     const char* const method = random() % 4 == 0 ? "HEAD" : "GET";
-    const auto outcome_with = [&](Session::Validation validation) {
+    const auto outcome_with = [&](Session::MessageValidationMode validation) {
       RecordingSession session(side, validation);
       if (side == Session::Side::kClient) session.send_request(method);
       return session.receive(1, parts);
     };
-    const std::string expected = outcome_with(Session::Validation::kLibrary);
-    ASSERT_EQ(outcome_with(Session::Validation::kOwn), expected) << "round " << round;
+    const std::string expected = outcome_with(Session::MessageValidationMode::kLibrary);
+    ASSERT_EQ(outcome_with(Session::MessageValidationMode::kOwn), expected) << "round " << round;
     complete += expected == "complete" ? 1 : 0;
   }
   EXPECT_GT(complete, 400);
@@ -196,7 +196,7 @@ TEST(H2MessageValidation, AgreesWithNghttp2OnRandomMessages) {
 
 // nghttp2 1.67 and 1.68 close the connection after 1,000 such frames by default.
 TEST(H2Session, DataInFlightForACancelledStreamKeepsTheConnection) {
-  RecordingSession client(Session::Side::kClient, Session::default_validation());
+  RecordingSession client(Session::Side::kClient, Session::default_validation_mode());
   client.send_request("GET");
   client.send_request("GET");
   client.cancel(1);

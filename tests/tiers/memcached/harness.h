@@ -75,7 +75,9 @@ class Bed {
   std::uint64_t rejects(memcached::RejectReason why, std::size_t server = 0) const {
     return pool->server(server).rejects[static_cast<std::size_t>(why)];
   }
-  std::size_t server_of(const std::string& key) const { return pool->server_of(memcached::WireKey(key)); }
+  std::size_t server_of(const std::string& key) const {
+    return pool->server_index_for_key(memcached::MemcachedKey(key));
+  }
 
   ManualClock clock;
   std::unique_ptr<EventLoop> loop = make_loop(clock);

@@ -16,11 +16,11 @@ using test::Bed;
 using test::FakeServer;
 
 std::string value_of(std::string_view key, std::size_t body_bytes = 100) {
-  const memcached::EncodedValue value = memcached::encode(*test::object_of(key, 1, body_bytes));
+  const memcached::EncodedValue value = memcached::encode_object(*test::object_of(key, 1, body_bytes));
   return value.front + std::string(value.body.view()) +
          std::string(value.checksum.data(), value.checksum.size());
 }
-std::string wire(std::string_view key) { return std::string(memcached::WireKey(key).view()); }
+std::string wire(std::string_view key) { return std::string(memcached::MemcachedKey(key).view()); }
 
 class LyingMemcached : public ::testing::Test {
  protected:

@@ -16,7 +16,7 @@ std::vector<ServerAddress> servers(unsigned count) {
   for (unsigned i = 0; i < count; ++i) all.push_back({.host = "10.0.0." + std::to_string(i + 1)});
   return all;
 }
-std::string key_of(int i) { return std::string(WireKey("http://a.test/" + std::to_string(i)).view()); }
+std::string key_of(int i) { return std::string(MemcachedKey("http://a.test/" + std::to_string(i)).view()); }
 constexpr int kKeys = 20'000;
 
 TEST(MemcachedPlacement, SharesFollowTheWeights) {
@@ -25,7 +25,7 @@ TEST(MemcachedPlacement, SharesFollowTheWeights) {
   list[2].weight = 3;
   const auto placement = placement_of(list);
   std::map<std::size_t, int> counts;
-  for (int i = 0; i < kKeys; ++i) ++counts[placement->server_of(key_of(i))];
+  for (int i = 0; i < kKeys; ++i) ++counts[placement->server_index_for_key(key_of(i))];
   for (std::size_t i = 0; i < 3; ++i) {
     const double share = static_cast<double>(counts[i]) / kKeys;
     EXPECT_NEAR(share, static_cast<double>(list[i].weight) / 6, 0.05) << i;
@@ -37,8 +37,8 @@ TEST(MemcachedPlacement, OneMoreServerMovesItsShareOnly) {
   const auto eleven = placement_of(servers(11));
   int moved = 0;
   for (int i = 0; i < kKeys; ++i) {
-    const std::size_t before = ten->server_of(key_of(i));
-    const std::size_t after = eleven->server_of(key_of(i));
+    const std::size_t before = ten->server_index_for_key(key_of(i));
+    const std::size_t after = eleven->server_index_for_key(key_of(i));
     EXPECT_TRUE(after == before || after == 10U);
     moved += after == before ? 0 : 1;
   }
@@ -50,7 +50,7 @@ TEST(MemcachedPlacement, OneMoreServerMovesItsShareOnly) {
 TEST(MemcachedPlacement, IsTheSameEverywhere) {
   const auto placement = placement_of(servers(5));
   std::string found;
-  for (int i = 0; i < 40; ++i) found += static_cast<char>('0' + placement->server_of(key_of(i)));
+  for (int i = 0; i < 40; ++i) found += static_cast<char>('0' + placement->server_index_for_key(key_of(i)));
   EXPECT_EQ(found, "2410010311144210241003233112343442132210");
 }
 

@@ -56,7 +56,7 @@ std::string said(std::string_view bytes, std::size_t step, std::size_t max_value
     const std::span<char> room = reader.receive_buffer();
     EXPECT_FALSE(room.empty());
     const std::size_t now = bytes.copy(room.data(), std::min(step, room.size()));
-    reader.commit(now);
+    reader.commit_received_bytes(now);
     bytes.remove_prefix(now);
     if (!drain()) break;
   }
@@ -119,7 +119,7 @@ TEST(MemcachedReply, EveryAnswerInPiecesOfEverySize) {
 TEST(MemcachedReply, AnAnnouncedLengthTakesNoMemory) {
   ReplyReader reader(100);
   const std::string_view line = "VALUE k 0 1000000000\r\n";
-  reader.commit(line.copy(reader.receive_buffer().data(), line.size()));
+  reader.commit_received_bytes(line.copy(reader.receive_buffer().data(), line.size()));
   EXPECT_EQ(reader.next().kind, Reply::Kind::kNeedMoreData);
   EXPECT_LE(reader.receive_buffer().size(), ReplyReader::kBufferBytes);
 }

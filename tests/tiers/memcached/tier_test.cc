@@ -42,7 +42,7 @@ TEST(MemcachedTier, IsToldHowLongToKeepIt) {
   meta.lifetime_s = 60;
   t.bed.tier->put(Object::make("key", meta, "head", {}));
   ASSERT_TRUE(t.bed.settle());
-  const std::string key(memcached::WireKey("key").view());
+  const std::string key(memcached::MemcachedKey("key").view());
   const std::string size = std::to_string(memcached::kFixedBytes + 7);
   EXPECT_EQ(t.server.requests().back(), "set " + key + " 0 150 " + size);
 
@@ -177,7 +177,7 @@ TEST(MemcachedTier, NumbersReachTheRegistry) {
   const auto registry = stats::Registry::create(stats::Program::kEdge, "0");
   const auto source = registry->add_source(
       [&](stats::MetricSink& scrape) { t.bed.pool->report(scrape, t.bed.clock.mono_ms()); });
-  const std::string text = registry->text();
+  const std::string text = registry->scrape_as_text();
   const std::string server = t.server.address().name();
   for (const std::string& line : {"gets_total{server=\"" + server + "\",result=\"hit\"} 1",
                                   "writes_total{server=\"" + server + "\",result=\"stored\"} 1",

@@ -15,7 +15,7 @@ std::string joined(const EncodedValue& value) {
          std::string(value.checksum.data(), value.checksum.size());
 }
 DecodeResult decoded(const std::string& bytes, std::string_view key) {
-  return decode(SharedBytes::copy_of(bytes), key);
+  return decode_object(SharedBytes::copy_of(bytes), key);
 }
 
 TEST(MemcachedValue, ComesBackAsItWas) {
@@ -25,8 +25,8 @@ TEST(MemcachedValue, ComesBackAsItWas) {
     for (const std::size_t size :
          {std::size_t{0}, std::size_t{1}, std::size_t{65536}, std::size_t{65537}, std::size_t{200'000}}) {
       const Ref<Object> object = test::object_of(key, 7, size);
-      const EncodedValue value = encode(*object);
-      EXPECT_EQ(value.size(), content_bytes(*object) + kFixedBytes);
+      const EncodedValue value = encode_object(*object);
+      EXPECT_EQ(value.size(), object_content_bytes(*object) + kFixedBytes);
       const DecodeResult back = decoded(joined(value), key);
       ASSERT_EQ(back.reject, RejectReason::kNone) << size;
       EXPECT_TRUE(test::is_whole(*back.object, key)) << size;
@@ -42,7 +42,7 @@ TEST(MemcachedValue, TheExtremesOfEveryFieldSurvive) {
   meta.initial_age_s = meta.lifetime_s = meta.stale_revalidate_s = meta.stale_error_s = meta.site =
       0xFFFFFFFFU;
   meta.status = meta.flags = 0xFFFF;
-  const DecodeResult back = decoded(joined(encode(*Object::make("k", meta, "head", {}))), "k");
+  const DecodeResult back = decoded(joined(encode_object(*Object::make("k", meta, "head", {}))), "k");
   ASSERT_TRUE(back.object);
   EXPECT_EQ(back.object->meta(), meta);
 }
@@ -60,7 +60,7 @@ TEST(MemcachedValue, TheFormatIsFixed) {
                         .site = 8};
   const std::string body = "body";
   const SharedBytes slice = SharedBytes::from_static(body);
-  const std::string bytes = joined(encode(*Object::make("key", meta, "head", {&slice, 1})));
+  const std::string bytes = joined(encode_object(*Object::make("key", meta, "head", {&slice, 1})));
   std::string hex;
   for (const char c : bytes) {
     hex += "0123456789abcdef"[static_cast<unsigned char>(c) >> 4U];
@@ -84,11 +84,11 @@ TEST(MemcachedValue, TheFormatIsFixed) {
             "68656164"
             "626f6479"
             "a67f9c06e5d627c6");
-  EXPECT_EQ(WireKey("http://a.test/").view(), "mrd1:6a9430545c3317ee3487cd924991023f");
+  EXPECT_EQ(MemcachedKey("http://a.test/").view(), "mrd1:6a9430545c3317ee3487cd924991023f");
 }
 
 TEST(MemcachedValue, EveryCutAndEveryAdditionIsRejected) {
-  const std::string whole = joined(encode(*test::object_of("key", 1, 100)));
+  const std::string whole = joined(encode_object(*test::object_of("key", 1, 100)));
   for (std::size_t size = 0; size < whole.size(); ++size) {
     EXPECT_FALSE(decoded(whole.substr(0, size), "key").object) << size;
   }
@@ -97,7 +97,7 @@ TEST(MemcachedValue, EveryCutAndEveryAdditionIsRejected) {
 }
 
 TEST(MemcachedValue, EveryFlippedBitIsRejected) {
-  std::string bytes = joined(encode(*test::object_of("key", 1, 100)));
+  std::string bytes = joined(encode_object(*test::object_of("key", 1, 100)));
   for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
     const char mask = static_cast<char>(1U << (bit % 8));
     bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ mask);
@@ -108,7 +108,8 @@ TEST(MemcachedValue, EveryFlippedBitIsRejected) {
 }
 
 TEST(MemcachedValue, AnotherKeysValueIsRejectedAsSuch) {
-  EXPECT_EQ(decoded(joined(encode(*test::object_of("key", 1, 100))), "kez").reject, RejectReason::kOtherKey);
+  EXPECT_EQ(decoded(joined(encode_object(*test::object_of("key", 1, 100))), "kez").reject,
+            RejectReason::kOtherKey);
   EXPECT_EQ(decoded("", "key").reject, RejectReason::kGarbage);
   EXPECT_EQ(decoded(std::string(1000, '\0'), "key").reject, RejectReason::kGarbage);
 }
@@ -116,7 +117,7 @@ TEST(MemcachedValue, AnotherKeysValueIsRejectedAsSuch) {
 TEST(MemcachedValue, NamesOnTheWireFitAndDiffer) {
   std::set<std::string> names;
   for (int i = 0; i < 1000; ++i) {
-    const std::string name(WireKey("key " + std::to_string(i)).view());
+    const std::string name(MemcachedKey("key " + std::to_string(i)).view());
     EXPECT_EQ(name.find_first_not_of("mrd1:0123456789abcdef"), std::string::npos);
     names.insert(name);
   }

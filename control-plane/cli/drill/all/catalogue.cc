@@ -30,7 +30,7 @@ FailureTrial computed_trial(std::string kind, std::string region, const std::opt
   trial.grade = flaw ? TrialGrade::kFailed : TrialGrade::kPassed;
   if (!flaw) return trial;
   trial.diagnosis.causes = {*flaw};
-  trial.diagnosis.evidence.hurt_share = share;
+  trial.diagnosis.evidence.affected_share = share;
   trial.diagnosis.evidence.has_recovered = false;
   trial.reasons = {flaw->label};
   return trial;
@@ -78,7 +78,7 @@ std::string_view name_of(TrialGrade grade) {
   return kNames[static_cast<std::size_t>(grade)];
 }
 
-Result<std::vector<FailureTrial>> list_trials(const LabDeployment& setup, const DrillOptions& plan) {
+Result<std::vector<FailureTrial>> list_failure_trials(const LabDeployment& setup, const DrillOptions& plan) {
   const auto refuse = [](const std::string& why) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, why + "; --list shows the possible failures");
   };
@@ -99,14 +99,14 @@ Result<std::vector<FailureTrial>> list_trials(const LabDeployment& setup, const 
 }
 
 void grade_trial(const LabDeployment& setup, std::string_view report, bool has_budget, FailureTrial& trial) {
-  const auto leave_unjudged = [&](std::string why) {
+  const auto mark_inconclusive = [&](std::string why) {
     trial.grade = TrialGrade::kInconclusive;
     trial.reasons = {std::move(why)};
   };
   const Result<wire::Json> json = wire::Json::parse(report);
   const wire::Json* const found = json ? json->find("diagnosis") : nullptr;
   std::optional<Diagnosis> diagnosis = found == nullptr ? std::nullopt : parse_diagnosis(*found);
-  if (!diagnosis) return leave_unjudged("the drill wrote no readable report");
+  if (!diagnosis) return mark_inconclusive("the drill wrote no readable report");
   trial.diagnosis = *std::move(diagnosis);
   const FaultEvidence& seen = trial.diagnosis.evidence;
   const bool is_too_short = seen.fault_us < seen.limit_us;
@@ -121,18 +121,19 @@ void grade_trial(const LabDeployment& setup, std::string_view report, bool has_b
   }
   if (!seen.has_recovered && !is_too_short) {
     trial.reasons.push_back("requests still failed after " + format_duration_us(seen.fault_us));
-  } else if (!has_budget && seen.hurt_us > seen.limit_us) {
-    trial.reasons.push_back("requests failed for " + format_duration_us(seen.hurt_us) +
+  } else if (!has_budget && seen.last_failure_us > seen.limit_us) {
+    trial.reasons.push_back("requests failed for " + format_duration_us(seen.last_failure_us) +
                             ", allowed: " + format_duration_us(seen.limit_us));
   }
   trial.grade = trial.reasons.empty() ? TrialGrade::kPassed : TrialGrade::kFailed;
   if (trial.grade == TrialGrade::kFailed) return;
-  if (!seen.has_recovered) return leave_unjudged("the fault ended before a failover was due: raise --for");
-  const LabDeployment::Region* const region = setup.region_named(trial.region);
+  if (!seen.has_recovered) return mark_inconclusive("the fault ended before a failover was due: raise --for");
+  const LabDeployment::Region* const region = setup.find_region(trial.region);
   const bool needs_clients = trial.fault && affects_local_clients(*trial.fault) && region != nullptr &&
                              region->may_serve && region->load > 0;
   if (needs_clients && !seen.had_clients)
-    leave_unjudged("no client of the lab uses " + trial.region + ": add a place near it to the --world file");
+    mark_inconclusive("no client of the lab uses " + trial.region +
+                      ": add a place near it to the --world file");
 }
 
 }  // namespace meridian::drill

@@ -24,7 +24,7 @@ struct FailureTrial {
   std::string kind;            // the name of a Fault, "overload" or "link-cut"
   std::string region;          // empty if the failure is not confined to one region
   std::optional<Fault> fault;  // nullopt if the result is computed from the configuration, without a lab
-  DrillSchedule pace = {};
+  DrillSchedule schedule = {};
 
   TrialGrade grade = TrialGrade::kNotRun;
   Diagnosis diagnosis = {};
@@ -36,8 +36,8 @@ struct FailureTrial {
 
 // Lists the failure scenarios that the setup supports, filtered by the plan's `only` and `skip`. Scenarios
 // that inject no fault are already graded. Fails if a selector matches nothing.
-[[nodiscard]] Result<std::vector<FailureTrial>> list_trials(const LabDeployment& setup,
-                                                            const DrillOptions& plan);
+[[nodiscard]] Result<std::vector<FailureTrial>> list_failure_trials(const LabDeployment& setup,
+                                                                    const DrillOptions& plan);
 
 // Grades a trial by the JSON report of its drill. If `has_budget` is true, the user's budget replaces the
 // default recovery time limit.

@@ -15,15 +15,16 @@ namespace {
 
 // Starts a lab and reads its setup. Only a running lab reveals where each program runs and which faults can
 // be injected.
-Result<LabDeployment> survey(const LabOptions& options) {
+Result<LabDeployment> inspect_lab_deployment(const LabOptions& options) {
   if (Result<void> checked = check_geo_files(options); !checked) return Failure(checked.error());
-  ProgressPrinter().print_message("Starting a lab for " + options.source() + ", to list its failures.");
+  ProgressPrinter().print_message("Starting a lab for " + options.description_file() +
+                                  ", to list its failures.");
   const Result<std::unique_ptr<LabProcess>> lab = LabProcess::start(options);
   if (!lab) return Failure(lab.error());
   return read_lab_deployment((*lab)->folder());
 }
 
-DrillResult listing_of(const std::vector<FailureTrial>& trials) {
+DrillResult format_trial_list(const std::vector<FailureTrial>& trials) {
   DrillResult outcome;
   wire::JsonWriter json(outcome.json);
   json.begin_array();
@@ -43,31 +44,31 @@ void announce_trials(const std::vector<FailureTrial>& trials, std::size_t jobs) 
   for (const FailureTrial& trial : trials) {
     if (!trial.fault) continue;
     ++count;
-    sum_ms += kLabStartMs + trial.pace.before_ms + trial.pace.for_ms + trial.pace.after_ms;
+    sum_ms += kLabStartMs + trial.schedule.before_ms + trial.schedule.for_ms + trial.schedule.after_ms;
   }
   if (count == 0) return;
   jobs = std::min(jobs, count);
   const std::int64_t minutes = (sum_ms / static_cast<std::int64_t>(jobs) + 59'999) / 60'000;
-  ProgressPrinter().print_message("Trying " + pluralize(count, "failure") + ", " + format_count(jobs) +
-                                  " at a time: about " +
-                                  pluralize(static_cast<std::uint64_t>(minutes), "minute") + ".");
+  ProgressPrinter().print_message(
+      "Trying " + format_count_with_noun(count, "failure") + ", " + format_count(jobs) +
+      " at a time: about " + format_count_with_noun(static_cast<std::uint64_t>(minutes), "minute") + ".");
 }
 
 }  // namespace
 
 Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
-  if (plan.own_lab.source().empty())
+  if (plan.own_lab.description_file().empty())
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "drill all needs --fleet FILE or --world FILE");
   if (!plan.budget_file.empty()) {
     if (const auto budget = config::load_drill_budget(plan.budget_file); !budget)
       return Failure(budget.error());
   }
-  Result<LabDeployment> setup = survey(plan.own_lab);
+  Result<LabDeployment> setup = inspect_lab_deployment(plan.own_lab);
   if (!setup) return Failure(setup.error());
-  Result<std::vector<FailureTrial>> trials = list_trials(*setup, plan);
+  Result<std::vector<FailureTrial>> trials = list_failure_trials(*setup, plan);
   if (!trials) return Failure(trials.error());
-  if (plan.only_lists) return listing_of(*trials);
-  TrialSummary overview{plan.own_lab.source(), *std::move(setup), plan.budget_file, plan.timeout_ms,
+  if (plan.only_lists) return format_trial_list(*trials);
+  TrialSummary overview{plan.own_lab.description_file(), *std::move(setup), plan.budget_file, plan.timeout_ms,
                         *std::move(trials)};
   // A lab is mostly idle but needs a few hundred MiB, so run two per core and at most 16.
   const std::size_t jobs = plan.jobs.value_or(std::clamp(2 * std::thread::hardware_concurrency(), 2U, 16U));

@@ -26,11 +26,11 @@ std::vector<std::string> drill_command(const DrillOptions& plan, const std::stri
   const auto add_ms = [&](const char* option, std::int64_t ms) { add(option, std::to_string(ms) + "ms"); };
   add("--kind", trial.kind);
   add("--lab", lab);
-  add_ms("--before", trial.pace.before_ms);
-  add_ms("--for", trial.pace.for_ms);
-  add_ms("--after", trial.pace.after_ms);
+  add_ms("--before", trial.schedule.before_ms);
+  add_ms("--for", trial.schedule.for_ms);
+  add_ms("--after", trial.schedule.after_ms);
   add_ms("--timeout", plan.timeout_ms);
-  add("--rate", std::to_string(trial.pace.rate));
+  add("--rate", std::to_string(trial.schedule.rate));
   add("--log", plan.log_file);
   add("--budget", plan.budget_file);
   for (const std::string& path : plan.paths) add("--path", path);
@@ -57,17 +57,17 @@ void TrialRunner::run(std::size_t jobs) {
     const MutexLock lock(mutex_);
     jobs = std::min(jobs, total_);
   }
-  run_pending(jobs, true);
+  run_pending_trials(jobs, true);
   {
     const MutexLock lock(mutex_);
     if (is_interrupted_) return;
     pending_.swap(retries_);
   }
   // Too many labs for the machine can spoil a start or a measurement, so second attempts run alone.
-  run_pending(1, false);
+  run_pending_trials(1, false);
 }
 
-void TrialRunner::run_pending(std::size_t count, bool may_retry) {
+void TrialRunner::run_pending_trials(std::size_t count, bool may_retry) {
   std::atomic<std::size_t> working = count;
   std::vector<std::thread> workers;
   workers.reserve(count);
@@ -97,7 +97,7 @@ bool TrialRunner::is_interrupted() {
   return is_interrupted_;
 }
 
-FailureTrial* TrialRunner::next_trial() {
+FailureTrial* TrialRunner::pop_next_trial() {
   const MutexLock lock(mutex_);
   if (pending_.empty()) return nullptr;
   FailureTrial* const trial = pending_.back();
@@ -106,7 +106,7 @@ FailureTrial* TrialRunner::next_trial() {
 }
 
 void TrialRunner::run_worker(bool may_retry, bool is_parallel) {
-  while (FailureTrial* const trial = next_trial()) {
+  while (FailureTrial* const trial = pop_next_trial()) {
     const FailureTrial untried = *trial;
     const CpuPressure pressure;
     run_trial(*trial);
@@ -151,7 +151,8 @@ Result<std::string> TrialRunner::run_drill_process(const std::string& lab, const
   {
     const MutexLock lock(mutex_);
     if (is_interrupted_) return fail(ErrorCode::kClosed, ErrorSource::kOperator, "interrupted");
-    const Result<pid_t> started = spawn(drill_command(plan_, lab, trial), -1, output.fd(), errors.fd());
+    const Result<pid_t> started =
+        spawn_process(drill_command(plan_, lab, trial), -1, output.fd(), errors.fd());
     if (!started) return Failure(started.error());
     pid = *started;
     drills_.insert(pid);

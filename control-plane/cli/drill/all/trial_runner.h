@@ -23,9 +23,9 @@ class TrialRunner {
   void run(std::size_t jobs);
 
  private:
-  void run_pending(std::size_t jobs, bool may_retry);
+  void run_pending_trials(std::size_t jobs, bool may_retry);
   void run_worker(bool may_retry, bool is_parallel);
-  FailureTrial* next_trial();
+  FailureTrial* pop_next_trial();
   void run_trial(FailureTrial& trial);
   [[nodiscard]] Result<std::string> run_drill_process(const std::string& lab, const FailureTrial& trial);
   bool is_interrupted();

@@ -33,21 +33,21 @@ std::array<std::string, kTrialColumns.size()> trial_row_cells(const FailureTrial
   if (!trial.is_conclusive()) return {trial.name(), result, "?", "?", "?", "-", "-"};
   const FaultEvidence& seen = trial.diagnosis.evidence;
   const std::vector<FailureCause>& causes = trial.diagnosis.causes;
-  const bool is_unknown = !trial.fault && trial.grade == TrialGrade::kFailed && seen.hurt_share == 0;
+  const bool is_unknown = !trial.fault && trial.grade == TrialGrade::kFailed && seen.affected_share == 0;
   return {trial.name(),
           result,
-          is_unknown            ? "?"
-          : seen.hurt_share > 0 ? format_rounded(seen.hurt_share * 100) + " %"
-                                : "0 %",
-          seen.has_recovered ? hurt_time_text(seen.hurt_us, seen) : "whole fault",
-          hurt_time_text(seen.stale_hurt_us, seen),
+          is_unknown                ? "?"
+          : seen.affected_share > 0 ? format_two_significant_digits(seen.affected_share * 100) + " %"
+                                    : "0 %",
+          seen.has_recovered ? hurt_time_text(seen.last_failure_us, seen) : "whole fault",
+          hurt_time_text(seen.stale_last_failure_us, seen),
           causes.empty() ? "-" : causes.front().label,
           causes.empty() ? "-" : causes.front().setting};
 }
 
-std::vector<CauseGroup> list_problems(const TrialSummary& overview) {
+std::vector<CauseGroup> failure_cause_groups(const TrialSummary& summary) {
   std::vector<CauseGroup> all;
-  for (const FailureTrial* trial : trials_by_severity(overview)) {
+  for (const FailureTrial* trial : trials_by_severity(summary)) {
     if (trial->grade != TrialGrade::kFailed && trial->grade != TrialGrade::kInconclusive) continue;
     std::vector<FailureCause> causes;
     if (trial->grade == TrialGrade::kFailed) {
@@ -69,9 +69,9 @@ std::vector<CauseGroup> list_problems(const TrialSummary& overview) {
   return all;
 }
 
-std::vector<CauseGroup> list_improvements(const TrialSummary& overview) {
+std::vector<CauseGroup> improvement_suggestions(const TrialSummary& summary) {
   std::vector<CauseGroup> all;
-  for (const FailureTrial& trial : overview.trials) {
+  for (const FailureTrial& trial : summary.trials) {
     if (trial.grade != TrialGrade::kPassed) continue;
     for (const FailureCause& cause : trial.diagnosis.causes)
       add_advice(all, cause, trial, [&](const CauseGroup& each) { return each.cause.label == cause.label; });
@@ -79,13 +79,12 @@ std::vector<CauseGroup> list_improvements(const TrialSummary& overview) {
   return all;
 }
 
-std::string summary_headline(const TrialSummary& overview) {
-  const std::size_t passed = overview.count(TrialGrade::kPassed);
-  std::string text = overview.source + " survives " + format_count(passed) + " of " +
-                     pluralize(overview.trials.size(), "single failure") + ".";
+std::string summary_headline(const TrialSummary& summary) {
+  const std::size_t passed = summary.count(TrialGrade::kPassed);
+  std::string text = summary.source + " survives " + format_count(passed) + " of " +
+                     format_count_with_noun(summary.trials.size(), "single failure") + ".";
   const auto add = [&](TrialGrade grade, const char* words) {
-    if (overview.count(grade) > 0)
-      text += std::string(" ") + words + format_count(overview.count(grade)) + ".";
+    if (summary.count(grade) > 0) text += std::string(" ") + words + format_count(summary.count(grade)) + ".";
   };
   add(TrialGrade::kFailed, "Over budget: ");
   add(TrialGrade::kInconclusive, "Not judged: ");
@@ -93,17 +92,17 @@ std::string summary_headline(const TrialSummary& overview) {
   return text;
 }
 
-std::vector<std::string> summary_notes(const TrialSummary& overview) {
-  const LabDeployment& setup = overview.setup;
+std::vector<std::string> summary_notes(const TrialSummary& summary) {
+  const LabDeployment& setup = summary.setup;
   std::vector<std::string> notes;
-  if (overview.budget_file.empty()) {
+  if (summary.budget_file.empty()) {
     notes.push_back(
         "Default budget: clients that honour the TTL recover within " +
-        format_duration_us(recovery_limit_ms(setup, Fault::kKill, overview.timeout_ms) * 1000) +
+        format_duration_us(recovery_limit_ms(setup, Fault::kKill, summary.timeout_ms) * 1000) +
         " (detection, propagation, TTL and one request timeout). Brownouts, flaps and faults of a site or an "
         "origin get longer. Clients that ignore the TTL are shown, but not judged.");
   } else {
-    notes.push_back("Budget: " + overview.budget_file +
+    notes.push_back("Budget: " + summary.budget_file +
                     ". Clients that honour the TTL must also recover while the fault lasts.");
   }
   notes.emplace_back(setup.has_capacities
@@ -122,23 +121,23 @@ std::string format_progress_line(const FailureTrial& trial) {
   return line;
 }
 
-std::vector<const FailureTrial*> trials_by_severity(const TrialSummary& overview) {
+std::vector<const FailureTrial*> trials_by_severity(const TrialSummary& summary) {
   std::vector<const FailureTrial*> sorted;
   for (const TrialGrade grade :
        {TrialGrade::kFailed, TrialGrade::kInconclusive, TrialGrade::kPassed, TrialGrade::kNotRun}) {
-    for (const FailureTrial& trial : overview.trials) {
+    for (const FailureTrial& trial : summary.trials) {
       if (trial.grade == grade) sorted.push_back(&trial);
     }
   }
   return sorted;
 }
 
-std::string to_json(const TrialSummary& overview) {
+std::string to_json(const TrialSummary& summary) {
   std::string text;
   wire::JsonWriter to(text);
-  to.begin_object().key("format").number(1).key("site").string(overview.setup.site);
-  to.key("summary").string(summary_headline(overview)).key("failures").begin_array();
-  for (const FailureTrial& trial : overview.trials) {
+  to.begin_object().key("format").number(1).key("site").string(summary.setup.site);
+  to.key("summary").string(summary_headline(summary)).key("failures").begin_array();
+  for (const FailureTrial& trial : summary.trials) {
     to.begin_object().key("name").string(trial.name()).key("kind").string(trial.kind);
     to.key("region").string(trial.region).key("result").string(name_of(trial.grade));
     to.key("measured").boolean(trial.fault.has_value()).key("reasons").begin_array();
@@ -148,7 +147,7 @@ std::string to_json(const TrialSummary& overview) {
     to.end_object();
   }
   to.end_array().key("notes").begin_array();
-  for (const std::string& note : summary_notes(overview)) to.string(note);
+  for (const std::string& note : summary_notes(summary)) to.string(note);
   to.end_array().end_object();
   return text + "\n";
 }

@@ -29,9 +29,9 @@ struct CauseGroup {
   std::vector<std::string> trials;
 };
 // Returns the causes of the failed trials, then the reasons why trials were inconclusive.
-std::vector<CauseGroup> list_problems(const TrialSummary& overview);
+std::vector<CauseGroup> failure_cause_groups(const TrialSummary& overview);
 // Returns one entry for each kind of cause in the passed trials.
-std::vector<CauseGroup> list_improvements(const TrialSummary& overview);
+std::vector<CauseGroup> improvement_suggestions(const TrialSummary& overview);
 
 std::string summary_headline(const TrialSummary& overview);
 std::vector<std::string> summary_notes(const TrialSummary& overview);

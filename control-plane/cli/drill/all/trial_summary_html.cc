@@ -13,7 +13,7 @@ constexpr std::string_view kOverviewStyle = R"(h3{font-size:15px;margin:14px 0 0
 
 std::string problem_section(const TrialSummary& overview) {
   std::string content;
-  for (const CauseGroup& advice : list_problems(overview)) {
+  for (const CauseGroup& advice : failure_cause_groups(overview)) {
     std::string trials;
     for (const std::string& name : advice.trials) trials.append(trials.empty() ? "" : ", ").append(name);
     content += html::render_element("h3", "bad", advice.cause.label);
@@ -24,11 +24,11 @@ std::string problem_section(const TrialSummary& overview) {
   return content.empty() ? content : html::render_section("Problems", content);
 }
 
-Table failure_table(const TrialSummary& overview) {
-  Table table{"Failures", {}, std::vector<bool>(kTrialColumns.size()), {}};
+ReportTable failure_table(const TrialSummary& overview) {
+  ReportTable table{"Failures", {}, std::vector<bool>(kTrialColumns.size()), {}};
   for (const std::string_view column : kTrialColumns) table.columns.emplace_back(column);
   for (const FailureTrial* trial : trials_by_severity(overview)) {
-    std::vector<Cell>& row = table.rows.emplace_back();
+    std::vector<ReportCell>& row = table.rows.emplace_back();
     for (const std::string& text : trial_row_cells(*trial)) row.push_back({text == "-" ? "" : text});
     row[0].style = TextStyle::kStrong;
     row[1].style = trial->grade == TrialGrade::kPassed ? TextStyle::kGood : TextStyle::kBad;
@@ -40,7 +40,7 @@ Table failure_table(const TrialSummary& overview) {
 
 std::string to_html(const TrialSummary& overview) {
   std::vector<std::string> improvements;
-  for (const CauseGroup& advice : list_improvements(overview))
+  for (const CauseGroup& advice : improvement_suggestions(overview))
     improvements.push_back(advice.cause.label + ": " + advice.cause.fix);
   std::string body = html::render_element("p", "faint", "Meridian drill of the site " + overview.setup.site);
   body += html::render_element("h1", "", summary_headline(overview)) + problem_section(overview);

@@ -58,8 +58,8 @@ std::string trial_table(const TrialSummary& overview, bool has_colours) {
 
 std::string to_text(const TrialSummary& overview, bool has_colours) {
   std::string text = summary_headline(overview) + "\n\n" + trial_table(overview, has_colours);
-  const std::vector<CauseGroup> problems = list_problems(overview),
-                                improvements = list_improvements(overview);
+  const std::vector<CauseGroup> problems = failure_cause_groups(overview),
+                                improvements = improvement_suggestions(overview);
   if (!problems.empty()) text += "\nProblems\n";
   for (const CauseGroup& advice : problems) {
     std::string head = advice.cause.label;

@@ -9,7 +9,8 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 TEST(MachineChecks, AreSilentAboutASoundMachine) {
-  for (const auto check : {check_open_files, check_max_map_count, check_locked_memory, check_memory})
+  for (const auto check :
+       {check_open_file_limit, check_max_map_count, check_locked_memory, check_memory_limit})
     EXPECT_EQ(found_by(check, sound()), "");
 }
 
@@ -18,7 +19,8 @@ TEST(MachineChecks, SayNothingOfWhatIsNotKnown) {
   subject.limits = {};
   subject.kernel = {};
   subject.edge->limits.connections = 1'000'000;
-  for (const auto check : {check_open_files, check_max_map_count, check_locked_memory, check_memory})
+  for (const auto check :
+       {check_open_file_limit, check_max_map_count, check_locked_memory, check_memory_limit})
     EXPECT_EQ(found_by(check, subject), "");
 }
 
@@ -27,7 +29,7 @@ TEST(MachineChecks, CountWhatALargeCacheNeeds) {
   subject.limits.memory_bytes = UINT64_MAX;
   subject.edge->cache.ram_bytes = 16 * config::kTiB;
   EXPECT_THAT(found_by(check_max_map_count, subject), HasSubstr("needs about 66536"));
-  subject.program.emplace().mappings = 70'000;
+  subject.running_program.emplace().mappings = 70'000;
   EXPECT_THAT(found_by(check_max_map_count, subject), HasSubstr("the running edge needs about 70000"));
 }
 
@@ -47,9 +49,9 @@ TEST(MachineChecks, KnowWhichKernelsLockWhatIoUringNeeds) {
 TEST(MachineChecks, TellACacheThatIsMadeSmallerFromOneThatIsKilled) {
   CheckContext subject = sound();
   subject.edge->cache.ram_bytes = 16 * config::kGiB;
-  EXPECT_THAT(found_by(check_memory, subject), StartsWith("wrong: `cache.ram` is 16GiB"));
+  EXPECT_THAT(found_by(check_memory_limit, subject), StartsWith("wrong: `cache.ram` is 16GiB"));
   subject.edge->cache.ram_bytes = 8 * config::kGiB;
-  EXPECT_THAT(found_by(check_memory, subject),
+  EXPECT_THAT(found_by(check_memory_limit, subject),
               StartsWith("wrong: the cache may take 8320MiB with its buffers"));
 }
 

@@ -38,7 +38,7 @@ DrillRecord simulated_failover(const DrillTopology& world, std::int64_t fault_us
   for (std::int64_t at_us = 0; at_us < record.end_us; at_us += record.interval_us) {
     history.add(at_us, at_us < fault_us + 2 * kSecondUs ? home : other, 20'000);
     for (std::uint32_t i = 0; i < record.clients.size(); ++i) {
-      const Client& client = record.clients[i];
+      const SimulatedClient& client = record.clients[i];
       const bool is_home = client.place == 0 && history.cached_addresses(client, at_us, cursors[i]) == home;
       const std::uint16_t region = is_home ? kHome : kOther;
       const bool fails = is_home && at_us >= fault_us;
@@ -53,7 +53,7 @@ TEST(DrillAnswerHistory, HarmDoesNotDependOnWhenTheFaultBegins) {
   const DrillTopology world = world_with_name_server();
   for (const std::int64_t before_s : {3, 19, 26, 33}) {
     const DrillRecord record = simulated_failover(world, before_s * kSecondUs);
-    const ReportData report = make_report(world, record, {});
+    const ReportData report = make_drill_report(world, record, {});
     EXPECT_NEAR(report.harm.users, 0.25, 1e-9) << before_s;
     EXPECT_EQ(report.harm.median_us, 12 * kSecondUs) << before_s;
     EXPECT_EQ(report.harm.worst_us, 22 * kSecondUs) << before_s;
@@ -72,7 +72,7 @@ TEST(DrillAnswerHistory, AnswersReplacedDuringWarmUpAreNotCached) {
 }
 
 TEST(DrillAnswerHistory, CacheBridgesFailedLookupsUntilItExpires) {
-  const Client client{0, ClientKind::kNewConnection, "plain", false, 0.5};
+  const SimulatedClient client{0, ClientKind::kNewConnection, "plain", false, 0.5};
   DnsAnswerHistory history(0);
   std::size_t cursor = 0;
   history.add(0, answer_with({"127.0.0.2"}), 10'000);
@@ -99,9 +99,9 @@ TEST(DrillAnswerHistory, AddressesTakeTurnsAndOnlyOtherRegionsAreFallbacks) {
 }
 
 TEST(DrillClients, ExistForEachFamilyAndPhase) {
-  const std::vector<Client> clients = make_drill_clients(world_with_name_server());
+  const std::vector<SimulatedClient> clients = make_drill_clients(world_with_name_server());
   const auto count = [&](std::size_t place, bool is_ipv6) {
-    return std::count_if(clients.begin(), clients.end(), [&](const Client& client) {
+    return std::count_if(clients.begin(), clients.end(), [&](const SimulatedClient& client) {
       return client.place == place && client.is_ipv6 == is_ipv6;
     });
   };

@@ -8,9 +8,9 @@ namespace meridian::drill {
 namespace {
 
 std::vector<BudgetCheck> judged(const DrillRecord& record, std::string_view budget) {
-  const Result<config::DrillBudget> read = config::load_drill_budget_text(budget, "budget.yaml");
+  const Result<config::FailureDrillBudget> read = config::parse_drill_budget(budget, "budget.yaml");
   EXPECT_TRUE(read) << read.error().context;
-  return check_budget(read.value_or(config::DrillBudget()), DrillAnalyzer(record));
+  return check_budget(read.value_or(config::FailureDrillBudget()), DrillAnalyzer(record));
 }
 
 // "limit: what was found", with "!" in front of what is broken and "?" of what is unproven.
@@ -18,7 +18,7 @@ std::vector<std::string> lines(const std::vector<BudgetCheck>& findings) {
   std::vector<std::string> lines;
   for (const BudgetCheck& finding : findings) {
     const std::string mark = finding.is_exceeded ? "!" : finding.is_unproven ? "?" : "";
-    lines.push_back(mark + finding.limit + ": " + finding.found);
+    lines.push_back(mark + finding.limit_key + ": " + finding.result_text);
   }
   return lines;
 }
@@ -49,10 +49,10 @@ TEST(DrillBudget, WhileTheDrillGoesOnErrorsAreAShareOfAMinuteAtLeast) {
   drill.fail_all(0, 10'000'000, 10'100'000, RequestOutcome::kTimedOut);
   std::erase_if(drill.record.samples,
                 [](const RequestSample& sample) { return sample.planned_us > 10'500'000; });
-  const config::DrillBudget budget = config::load_drill_budget_text("errors: 1%\n", "budget.yaml").value();
+  const config::FailureDrillBudget budget = config::parse_drill_budget("errors: 1%\n", "budget.yaml").value();
   EXPECT_TRUE(check_budget(budget, DrillAnalyzer(drill.record)).front().is_exceeded);
   EXPECT_FALSE(check_budget(budget, DrillAnalyzer(drill.record), 60 * kSecondUs).front().is_exceeded);
-  const config::DrillBudget none = config::load_drill_budget_text("errors: 0%\n", "budget.yaml").value();
+  const config::FailureDrillBudget none = config::parse_drill_budget("errors: 0%\n", "budget.yaml").value();
   EXPECT_TRUE(check_budget(none, DrillAnalyzer(drill.record), 60 * kSecondUs).front().is_exceeded);
 }
 
@@ -82,7 +82,7 @@ TEST(DrillBudget, TheMostExactLimitCounts) {
 
 TEST(DrillBudget, MistakesAreNamed) {
   const auto mistake = [](std::string_view text) {
-    const auto read = config::load_drill_budget_text(text, "budget.yaml");
+    const auto read = config::parse_drill_budget(text, "budget.yaml");
     return read ? "" : read.error().context;
   };
   EXPECT_EQ(mistake("errors: 0.1"),

@@ -13,7 +13,7 @@ std::string trial_names(const LabDeployment& setup, std::vector<std::string> onl
   DrillOptions plan;
   plan.only = std::move(only);
   plan.skip = std::move(skip);
-  const Result<std::vector<FailureTrial>> trials = list_trials(setup, plan);
+  const Result<std::vector<FailureTrial>> trials = list_failure_trials(setup, plan);
   if (!trials) return trials.error().context;
   std::string text;
   for (const FailureTrial& trial : *trials)
@@ -27,9 +27,9 @@ Diagnosis recovery_after(std::int64_t seconds) {
   Diagnosis diagnosis;
   diagnosis.evidence.fault_us = 22 * kSecondUs;
   diagnosis.evidence.limit_us = 16 * kSecondUs;
-  diagnosis.evidence.hurt_us = seconds * kSecondUs;
+  diagnosis.evidence.last_failure_us = seconds * kSecondUs;
   diagnosis.evidence.has_recovered = seconds < 22;
-  diagnosis.evidence.hurt_share = 0.25;
+  diagnosis.evidence.affected_share = 0.25;
   return diagnosis;
 }
 
@@ -64,7 +64,7 @@ TEST(DrillCatalogue, FlapEndsWithAWholeCutAfterItsLimit) {
   DrillOptions plan;
   plan.only = {"flap"};
   for (setup.ttl_ms = 1000; setup.ttl_ms < 12'000; setup.ttl_ms += 1000) {
-    const std::int64_t for_ms = list_trials(setup, plan).value().front().pace.for_ms;
+    const std::int64_t for_ms = list_failure_trials(setup, plan).value().front().schedule.for_ms;
     EXPECT_EQ(for_ms % 10'000, 5000);
     EXPECT_GT(for_ms - 5000, recovery_limit_ms(setup, Fault::kFlap, plan.timeout_ms));
   }

@@ -22,16 +22,16 @@ FaultEvidence harmless_fault(Fault fault = Fault::kKill) {
 
 FaultEvidence lasting_errors(Fault fault = Fault::kKill) {
   FaultEvidence seen = harmless_fault(fault);
-  seen.hurt_us = seen.fault_us;
+  seen.last_failure_us = seen.fault_us;
   seen.has_recovered = false;
-  seen.last_end = RequestOutcome::kNoConnection;
+  seen.last_outcome = RequestOutcome::kNoConnection;
   return seen;
 }
 
 // The labels of the causes; "!" marks a flaw.
 std::string cause_labels(const LabDeployment& setup, const FaultEvidence& seen) {
   std::string text;
-  for (const FailureCause& cause : diagnose(setup, seen).causes)
+  for (const FailureCause& cause : diagnose_failures(setup, seen).causes)
     text.append(text.empty() ? "" : ", ").append(cause.label).append(cause.is_flaw ? "!" : "");
   return text;
 }
@@ -78,13 +78,13 @@ TEST(DrillDiagnosis, NamesTheFirstMissingStepOfAFailover) {
   seen.verdict.reset();
   EXPECT_EQ(cause_labels(setup, seen), "control plane lost");
   wire::Verdict verdict;
-  verdict.votes = {{"us", wire::RegionState::kUp, ""}, {"ap", wire::RegionState::kUp, ""}};
+  verdict.votes = {{"us", wire::RegionHealthState::kUp, ""}, {"ap", wire::RegionHealthState::kUp, ""}};
   seen.verdict = verdict;
   EXPECT_EQ(cause_labels(setup, seen), "fault not detected");
-  verdict.votes[0] = {"us", wire::RegionState::kDead, "us-1: no answer"};
+  verdict.votes[0] = {"us", wire::RegionHealthState::kDead, "us-1: no answer"};
   seen.verdict = verdict;
   EXPECT_EQ(cause_labels(setup, seen), "no majority");
-  EXPECT_NE(diagnose(setup, seen).causes[0].why.find("1 of 2 votes found it down (us-1: no answer)"),
+  EXPECT_NE(diagnose_failures(setup, seen).causes[0].why.find("1 of 2 votes found it down (us-1: no answer)"),
             std::string::npos);
   seen.verdict_us = 2 * kSecondUs;
   EXPECT_EQ(cause_labels(setup, seen), "DNS did not change");
@@ -100,11 +100,11 @@ TEST(DrillDiagnosis, NamesTheFirstMissingStepOfAFailover) {
 
 TEST(DrillDiagnosis, RecoveryIsAttributedToTheLongerOfDetectionAndTtl) {
   FaultEvidence seen = harmless_fault();
-  seen.hurt_us = 12 * kSecondUs;
+  seen.last_failure_us = 12 * kSecondUs;
   seen.verdict_us = 2 * kSecondUs;
   EXPECT_EQ(cause_labels(sound_setup(), seen), "cached DNS answers");
   seen.verdict_us = 7 * kSecondUs;
-  seen.stale_hurt_us = seen.fault_us;
+  seen.stale_last_failure_us = seen.fault_us;
   EXPECT_EQ(cause_labels(sound_setup(), seen), "detection time, TTL ignored");
 }
 
@@ -112,7 +112,7 @@ TEST(DrillDiagnosis, IllRegionIsBlamedOnCapacityOnlyIfThatIsShort) {
   auto setup = sound_setup();
   FaultEvidence seen = lasting_errors(Fault::kBrownout);
   wire::Verdict verdict;
-  verdict.state = wire::RegionState::kIll;
+  verdict.state = wire::RegionHealthState::kIll;
   seen.verdict = verdict;
   seen.verdict_us = 3 * kSecondUs;
   EXPECT_EQ(cause_labels(setup, seen), "gradual move");
@@ -130,8 +130,8 @@ TEST(DrillEvidence, PartialFailuresCountUntilTheLastOne) {
   });
   const FaultEvidence seen = collect_evidence(small_world(), drill.record, {});
   EXPECT_FALSE(seen.has_recovered);
-  EXPECT_EQ(seen.hurt_us, 10 * kSecondUs);
-  EXPECT_EQ(seen.last_end, RequestOutcome::kNoConnection);
+  EXPECT_EQ(seen.last_failure_us, 10 * kSecondUs);
+  EXPECT_EQ(seen.last_outcome, RequestOutcome::kNoConnection);
   EXPECT_FALSE(seen.fails_elsewhere);
 }
 
@@ -145,8 +145,8 @@ TEST(DrillEvidence, IgnoresOneLateFailureAndClientsWithOldAnswers) {
       small_world(), drill.record,
       {{5 * kSecondUs, "verdict", "eu-west is up"}, {11 * kSecondUs, "verdict", "eu-west is dead"}});
   EXPECT_TRUE(seen.has_recovered);
-  EXPECT_EQ(seen.hurt_us, 2 * kSecondUs);
-  EXPECT_EQ(seen.stale_hurt_us, 10 * kSecondUs);
+  EXPECT_EQ(seen.last_failure_us, 2 * kSecondUs);
+  EXPECT_EQ(seen.stale_last_failure_us, 10 * kSecondUs);
   EXPECT_EQ(seen.verdict_us, kSecondUs);
 }
 

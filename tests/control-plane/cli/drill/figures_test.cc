@@ -15,10 +15,10 @@ TEST(DrillFigures, NothingHappens) {
   EXPECT_EQ(figures.clients, 2U);
   // From the fault on.
   EXPECT_EQ(figures.requests, 400U);
-  EXPECT_EQ(figures.failed(), 0U);
+  EXPECT_EQ(figures.failed_requests(), 0U);
   EXPECT_EQ(figures.blackout_us, 0);
   EXPECT_EQ(figures.moved, 0U);
-  EXPECT_EQ(figures.latency[0].answers, 200U);
+  EXPECT_EQ(figures.latency[0].response_count, 200U);
   EXPECT_EQ(figures.latency[0].p50_us, 20'000);
   EXPECT_EQ(figures.latency[0].p99_us, 20'000);
 }
@@ -29,7 +29,7 @@ TEST(DrillFigures, ABlackoutLastsFromTheFirstFailureToTheNextGoodAnswer) {
   drill.fail_all(0, 13'000'000, 13'500'000, RequestOutcome::kTimedOut);
   const ImpactStats figures = DrillAnalyzer(drill.record).impact_stats(berlin);
   EXPECT_EQ(figures.blackout_us, 2'000'000);
-  EXPECT_EQ(figures.failed(), 25U);
+  EXPECT_EQ(figures.failed_requests(), 25U);
   EXPECT_EQ(figures.outcome_counts[static_cast<std::size_t>(RequestOutcome::kNoConnection)], 20U);
   EXPECT_EQ(figures.outcome_counts[static_cast<std::size_t>(RequestOutcome::kTimedOut)], 5U);
 }
@@ -48,7 +48,7 @@ TEST(DrillFigures, ARequestUnderWayHasFeltTheFault) {
   });
   const ImpactStats figures = DrillAnalyzer(drill.record).impact_stats(berlin);
   EXPECT_EQ(figures.requests, 201U);
-  EXPECT_EQ(figures.failed(), 1U);
+  EXPECT_EQ(figures.failed_requests(), 1U);
 }
 
 TEST(DrillFigures, ClientsThatMoveNeedAReason) {
@@ -75,7 +75,7 @@ TEST(DrillFigures, FewAnswersHaveNo99thPercentile) {
   drill.change(0, 29'900'000, 30'000'000, [](RequestSample& sample) { sample.latency_us = 900'000; });
   drill.fail_all(0, 10'000'000, 10'100'000, RequestOutcome::kTimedOut);
   const ImpactStats figures = DrillAnalyzer(drill.record).impact_stats(berlin);
-  EXPECT_EQ(figures.latency[1].answers, 99U);
+  EXPECT_EQ(figures.latency[1].response_count, 99U);
   EXPECT_FALSE(figures.latency[1].p99_us);
   EXPECT_EQ(figures.latency[1].p50_us, 20'000);
   EXPECT_EQ(figures.latency[2].p99_us, 40'000);
@@ -89,7 +89,7 @@ TEST(DrillFigures, RequestsThatWarmCachesCountForNothing) {
     sample.latency_us = 500'000;
   });
   const DrillAnalyzer accounts(drill.record);
-  EXPECT_EQ(accounts.impact_stats(berlin).latency[0].answers, 50U);
+  EXPECT_EQ(accounts.impact_stats(berlin).latency[0].response_count, 50U);
   EXPECT_EQ(accounts.cache_effectiveness().hit_share[0], 1.0);
 }
 

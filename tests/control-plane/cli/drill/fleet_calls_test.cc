@@ -46,13 +46,13 @@ class FleetCalls : public testing::Test {
   }
   std::string danger(const std::string& of_eu, const std::string& drained) {
     api_.answers["/v1/regions"] = "{\"regions\":[" + of_eu + "]}";
-    return find_drain_hazard(fetch_region_views(api_.ask()).value(), drained);
+    return why_drain_is_unsafe(fetch_region_statuses(api_.ask()).value(), drained);
   }
   Api api_;
 };
 
 TEST_F(FleetCalls, EdgesAreSummedByRegion) {
-  const Result<std::vector<RegionView>> sight = fetch_region_views(api_.ask());
+  const Result<std::vector<DrillRegionStatus>> sight = fetch_region_statuses(api_.ask());
   ASSERT_TRUE(sight) << sight.error().context;
   ASSERT_EQ(sight->size(), 2U);
   EXPECT_DOUBLE_EQ(sight->at(0).requests_per_s, 150.5);

@@ -20,7 +20,7 @@ class DrillReport : public testing::Test {
     telling_.events = {{10'000'000, "fault", "eu-west was killed"},
                        {11'520'000, "verdict", "eu-west is dead"}};
   }
-  ReportData report() const { return make_report(world_, drill_.record, telling_); }
+  ReportData report() const { return make_drill_report(world_, drill_.record, telling_); }
 
   const DrillTopology world_ = small_world();
   SmallDrill drill_;
@@ -28,7 +28,7 @@ class DrillReport : public testing::Test {
 };
 
 TEST_F(DrillReport, ForATerminal) {
-  telling_.budget = config::load_drill_budget_text("errors: 0.1%\nblackout: 5s\n", "budget.yaml").value();
+  telling_.budget = config::parse_drill_budget("errors: 0.1%\nblackout: 5s\n", "budget.yaml").value();
   EXPECT_EQ(to_text(report(), false),
             R"(eu-west was killed for 10 s.
 5 % of 400 requests failed from then on.
@@ -76,7 +76,7 @@ Not measured by this drill
 
 TEST_F(DrillReport, NothingFeltIsSaidInOneLine) {
   const SmallDrill quiet;
-  const std::string text = to_text(make_report(world_, quiet.record, {}), false);
+  const std::string text = to_text(make_drill_report(world_, quiet.record, {}), false);
   EXPECT_NE(text.find("None of 400 requests failed from then on: < 0.75 % with 95 % certainty.\n"
                       "None of 1 client of eu-west moved to another region. No other client moved.\n"),
             std::string::npos)
@@ -88,7 +88,7 @@ TEST_F(DrillReport, NothingFeltIsSaidInOneLine) {
 TEST_F(DrillReport, ARealFleetTellsOfItsRegions) {
   telling_.is_lab = false;
   telling_.exceeded_limit = BudgetCheck{"errors", "5 % of 40 requests failed", true, false};
-  telling_.budget = config::load_drill_budget_text("errors: 50%\n", "budget.yaml").value();
+  telling_.budget = config::parse_drill_budget("errors: 50%\n", "budget.yaml").value();
   drill_.record.fault = Fault::kDrain;
   for (const std::int64_t at_us : {5'000'000, 15'000'000, 25'000'000}) {
     drill_.record.loads.push_back({kHome, at_us, at_us < 10'000'000 ? 4000.0 : 0.0, 0, 0});
@@ -97,7 +97,7 @@ TEST_F(DrillReport, ARealFleetTellsOfItsRegions) {
   DrillTopology world = small_world();
   world.regions[kOther].capacity = 8000;
   world.regions[kOther].expected = 5000;
-  const std::string text = to_text(make_report(world, drill_.record, telling_), false);
+  const std::string text = to_text(make_drill_report(world, drill_.record, telling_), false);
   EXPECT_NE(text.find("  REGION              REQUESTS/S  EXPECTED  CAPACITY          5XX\n"
                       "  eu-west          4,000 → 0 → 0         0         -  0 → - → - %\n"
                       "  ap       1,000 → 1,000 → 1,000     5,000     8,000  1 → 1 → 1 %\n"),
@@ -129,11 +129,11 @@ TEST_F(DrillReport, ManyMapsAreOneEvent) {
 TEST_F(DrillReport, SlowAnswersAreFelt) {
   SmallDrill slow;
   slow.change(1, 10'000'000, 20'000'000, [](RequestSample& sample) { sample.latency_us = 520'000; });
-  const ReportData shown = make_report(world_, slow.record, {});
+  const ReportData shown = make_drill_report(world_, slow.record, {});
   EXPECT_FALSE(shown.rows[0].has_visible_impact());
   EXPECT_TRUE(shown.rows[1].has_visible_impact());
   slow.change(1, 10'000'000, 20'000'000, [](RequestSample& sample) { sample.latency_us = 60'000; });
-  EXPECT_FALSE(make_report(world_, slow.record, {}).rows[1].has_visible_impact());
+  EXPECT_FALSE(make_drill_report(world_, slow.record, {}).rows[1].has_visible_impact());
 }
 
 TEST_F(DrillReport, OfADrillThatWasStoppedEarly) {
@@ -194,8 +194,8 @@ TEST_F(DrillReport, ChartsCountTimeFromTheFaultLikeTheTimeline) {
 
 TEST_F(DrillReport, RoundingDoesNotHideABrokenLimit) {
   drill_.fail_all(0, 10'000'000, 20'300'000, RequestOutcome::kTimedOut);
-  telling_.budget = config::load_drill_budget_text("blackout: 10s\n", "budget.yaml").value();
-  EXPECT_EQ(report().findings[0].found, "more than 10 s without a good answer, allowed: 10 s");
+  telling_.budget = config::parse_drill_budget("blackout: 10s\n", "budget.yaml").value();
+  EXPECT_EQ(report().budget_checks[0].result_text, "more than 10 s without a good answer, allowed: 10 s");
 }
 
 TEST_F(DrillReport, FailuresNeverPrecedeTheFault) {
@@ -203,13 +203,13 @@ TEST_F(DrillReport, FailuresNeverPrecedeTheFault) {
   const ReportData shown = report();
   EXPECT_EQ(shown.all.blackout_us, 1'990'000);
   EXPECT_EQ(shown.harm.worst_us, 1'990'000);
-  EXPECT_EQ(shown.stretches[0][1].from_us, 10'010'000);
-  EXPECT_EQ(shown.stretches[0][0].failed, 0);
+  EXPECT_EQ(shown.serving_intervals[0][1].from_us, 10'010'000);
+  EXPECT_EQ(shown.serving_intervals[0][0].failed, 0);
 }
 
 // Berlin fails from 10 s on, and another region serves it from 12 s to 20 s.
 TEST_F(DrillReport, StretchesShowWhoServed) {
-  const std::vector<ServingInterval> berlin = report().stretches[0];
+  const std::vector<ServingInterval> berlin = report().serving_intervals[0];
   std::vector<std::string> lines;
   for (const ServingInterval& stretch : berlin) {
     lines.push_back(std::to_string(stretch.from_us / 1000) + "-" + std::to_string(stretch.to_us / 1000) +

@@ -8,21 +8,21 @@ namespace meridian::drill {
 namespace {
 
 TEST(DrillTexts, FiguresHaveTwoDigits) {
-  EXPECT_EQ(format_rounded(0), "0");
-  EXPECT_EQ(format_rounded(0.05), "0.05");
-  EXPECT_EQ(format_rounded(0.0333), "0.033");
-  EXPECT_EQ(format_rounded(1), "1");
-  EXPECT_EQ(format_rounded(1.24), "1.2");
-  EXPECT_EQ(format_rounded(12.4), "12");
-  EXPECT_EQ(format_rounded(1234), "1,200");
+  EXPECT_EQ(format_two_significant_digits(0), "0");
+  EXPECT_EQ(format_two_significant_digits(0.05), "0.05");
+  EXPECT_EQ(format_two_significant_digits(0.0333), "0.033");
+  EXPECT_EQ(format_two_significant_digits(1), "1");
+  EXPECT_EQ(format_two_significant_digits(1.24), "1.2");
+  EXPECT_EQ(format_two_significant_digits(12.4), "12");
+  EXPECT_EQ(format_two_significant_digits(1234), "1,200");
 }
 
 TEST(DrillTexts, NoErrorIsBelowWhatWouldHaveBeenSeen) {
-  EXPECT_EQ(format_share(0, 6000), "< 0.05 %");
-  EXPECT_EQ(format_share(0, 2), "< 100 %");
-  EXPECT_EQ(format_share(3, 6000), "0.05 %");
-  EXPECT_EQ(format_share(1, 3), "33 %");
-  EXPECT_EQ(format_share(0, 0), "-");
+  EXPECT_EQ(format_ratio_as_percent(0, 6000), "< 0.05 %");
+  EXPECT_EQ(format_ratio_as_percent(0, 2), "< 100 %");
+  EXPECT_EQ(format_ratio_as_percent(3, 6000), "0.05 %");
+  EXPECT_EQ(format_ratio_as_percent(1, 3), "33 %");
+  EXPECT_EQ(format_ratio_as_percent(0, 0), "-");
 }
 
 TEST(DrillTexts, Durations) {
@@ -39,14 +39,15 @@ TEST(DrillTexts, Durations) {
 }
 
 TEST(DrillTexts, CacheStatusNamesWhoHasAnswered) {
-  const ParsedCacheStatus hit = read_cache_status("eu-1; hit; ttl=3");
+  const ParsedCacheStatus hit = parse_cache_status_header("eu-1; hit; ttl=3");
   EXPECT_EQ(hit.edge, "eu-1");
   EXPECT_TRUE(hit.is_hit);
-  const ParsedCacheStatus by_peer = read_cache_status("eu-2; hit, eu-1; fwd=uri-miss; detail=\"a, b\"");
+  const ParsedCacheStatus by_peer =
+      parse_cache_status_header("eu-2; hit, eu-1; fwd=uri-miss; detail=\"a, b\"");
   EXPECT_EQ(by_peer.edge, "eu-1");
   EXPECT_TRUE(by_peer.is_hit);
-  EXPECT_FALSE(read_cache_status("eu-1; fwd=uri-miss; detail=hit").is_hit);
-  EXPECT_EQ(read_cache_status("").edge, "");
+  EXPECT_FALSE(parse_cache_status_header("eu-1; fwd=uri-miss; detail=hit").is_hit);
+  EXPECT_EQ(parse_cache_status_header("").edge, "");
 }
 
 TEST(DrillTexts, SumsOfMetrics) {
@@ -54,10 +55,10 @@ TEST(DrillTexts, SumsOfMetrics) {
       "# TYPE probes_total counter\nprobes_total{region=\"a\",result=\"failed\"} 2\n"
       "probes_total{region=\"b\",result=\"failed\"} 4\nprobes_total{region=\"a\",result=\"answered\"} 8\n"
       "probes_total_more 16\nplain 32\n";
-  EXPECT_EQ(sum_metric(kMetrics, "probes_total", {}), 14U);
-  EXPECT_EQ(sum_metric(kMetrics, "probes_total", {"region=\"a\"", "result=\"failed\""}), 2U);
-  EXPECT_EQ(sum_metric(kMetrics, "plain", {}), 32U);
-  EXPECT_EQ(sum_metric(kMetrics, "probes", {}), 0U);
+  EXPECT_EQ(sum_prometheus_samples(kMetrics, "probes_total", {}), 14U);
+  EXPECT_EQ(sum_prometheus_samples(kMetrics, "probes_total", {"region=\"a\"", "result=\"failed\""}), 2U);
+  EXPECT_EQ(sum_prometheus_samples(kMetrics, "plain", {}), 32U);
+  EXPECT_EQ(sum_prometheus_samples(kMetrics, "probes", {}), 0U);
 }
 
 }  // namespace

@@ -55,7 +55,7 @@ TEST(DrillLogLine, DamagedLinesNeverYieldAnUnsafeRequest) {
 
 TEST(DrillTrafficMix, EveryStretchHasThePopularityOfTheLog) {
   const DrillTopology world = small_world();
-  TrafficMix mix(world);
+  TrafficReplayBuilder mix(world);
   mix.add(logged("shop.test", "/hot", 200, 60), {0});
   mix.add(logged("shop.test", "/gone", 404, 20), {0});
   mix.add(logged("shop.test", "/jp", 200, 20), {1});
@@ -81,7 +81,7 @@ TEST(DrillTrafficMix, OtherHostsOfASiteKeepTheirName) {
   LoggedRequest request = logged("img.test", "/film", 200, 1);
   request.site = "shop";
   request.bytes = 1 << 30;
-  TrafficMix mix(world);
+  TrafficReplayBuilder mix(world);
   mix.add(request, {0});
   const TrafficReplay replay = mix.build_replay().value();
   EXPECT_EQ(replay.sites[0].host + " " + replay.sites[0].name, "img.test shop.cdn.test");
@@ -92,7 +92,7 @@ TEST(DrillTrafficMix, OtherHostsOfASiteKeepTheirName) {
 TEST(DrillTrafficMix, LabWithoutTheAppGetsGeneratedObjects) {
   DrillTopology world = small_world();
   world.origins = {{"origin-1", "ap", ""}};
-  TrafficMix mix(world);
+  TrafficReplayBuilder mix(world);
   EXPECT_FALSE(mix.build_replay());
   mix.add(logged("www.example.com", "/index.html", 200, 1), {});
   const TrafficReplay replay = mix.build_replay().value();
@@ -102,13 +102,13 @@ TEST(DrillTrafficMix, LabWithoutTheAppGetsGeneratedObjects) {
 }
 
 TEST(DrillPlaceFinder, PrefersTheCountryAndThenTheDistance) {
-  PlaceFinder finder({{"berlin", "", {}, 1, false, "DE"},
-                      {"boston", "", {}, 1, false, "US", geo::Coordinates{42, -71}},
-                      {"seattle", "", {}, 1, false, "US", geo::Coordinates{47, -122}}});
+  ClientLocationMatcher finder({{"berlin", "", {}, 1, false, "DE"},
+                                {"boston", "", {}, 1, false, "US", geo::Coordinates{42, -71}},
+                                {"seattle", "", {}, 1, false, "US", geo::Coordinates{47, -122}}});
   const auto places_of = [&](std::string_view country, std::optional<geo::Coordinates> at) {
     geo::Place client;
     client.country = geo::Country::parse(country);
-    client.at = at;
+    client.coordinates = at;
     return finder.find(client);
   };
   using Indices = std::vector<std::size_t>;

@@ -62,7 +62,7 @@ TEST(DrillWorld, TheLogTellsEvents) {
                              ",\"node\":\"n1\",\"kind\":\"" + kind + "\",\"payload\":" + payload + "}")
         .value();
   };
-  std::vector<TimelineEvent> events = events_from_log(
+  std::vector<TimelineEvent> events = timeline_events_from_log(
       {entry("verdict", 12'000, R"({"region":"eu","state":"dead","unreachable_from":[]})"),
        entry("verdict", 12'100, R"({"region":"ap","state":"up","unreachable_from":["eu","us"]})"),
        entry("map", 12'200, R"({"part":0,"parts":2,"text":""})"),

@@ -69,7 +69,7 @@ const std::vector<Clients>& all_clients() {
     std::vector<Clients> made;
     for (std::size_t i = 0; i < kHomes.size(); ++i) {
       const SocketAddress address = *SocketAddress::from_ip(network_of(i) + ".1", 0);
-      made.push_back({dns::IpBytes::from_sockaddr(address.raw()), region_name(i / 2 + 1)});
+      made.push_back({dns::IpBytes::from_sockaddr(address.as_sockaddr()), region_name(i / 2 + 1)});
     }
     return made;
   }();
@@ -85,7 +85,7 @@ const std::shared_ptr<const geo::Locator>& places() {
       networks.push_back({*Cidr::parse(network_of(i) + ".0/24"), place});
     }
     return std::make_shared<const geo::Locator>(
-        std::vector<std::shared_ptr<const geo::LocationTable>>{geo::table_from_networks(networks)});
+        std::vector<std::shared_ptr<const geo::LocationTable>>{geo::build_location_table(networks)});
   }();
   return locator;
 }

@@ -74,7 +74,7 @@ bool ControlNode::leads() const { return running_ && running_->leadership.is_lea
 bool ControlNode::is_current() const { return running_ && running_->log.is_current(); }
 
 std::shared_ptr<const control::ClusterState> ControlNode::state() const {
-  return running_ && running_->log.has_state() ? running_->log.state() : nullptr;
+  return running_ && running_->log.has_loaded_state() ? running_->log.state() : nullptr;
 }
 
 }  // namespace meridian::failover

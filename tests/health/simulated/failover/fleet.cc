@@ -86,10 +86,10 @@ void Fleet::fill_log() {
     record.name = edge.name;
     record.region = edge.region;
     record.token = control::JoinToken{std::string(64, 'a'), 1, ""};
-    append("edge-added", control::edge_added_payload(record));
+    append("edge-added", control::make_edge_added_payload(record));
     record.seq = etcd_.leader().head.seq;
     record.serials = {"a1"}, record.key = std::string(64, 'b'), record.until_ms = 4'000'000'000'000;
-    append("edge", control::edge_payload(record, control::EdgeChangeKind::kJoin));
+    append("edge", control::make_edge_change_payload(record, control::EdgeChangeKind::kJoin));
   }
 }
 

@@ -9,7 +9,7 @@ using steering::SteeringMap;
 
 std::shared_ptr<const SteeringMap> MapTexts::read(const std::string& text) {
   const auto [found, is_new] = maps_.try_emplace(text);
-  if (is_new) found->second = std::make_shared<const SteeringMap>(*steering::parse_map(text));
+  if (is_new) found->second = std::make_shared<const SteeringMap>(*steering::parse_steering_map(text));
   return found->second;
 }
 
@@ -27,7 +27,7 @@ void LogWatch::read(std::int64_t now_ms) {
 }
 
 void LogWatch::take(const wire::Verdict& verdict, std::int64_t now_ms) {
-  if (verdict.state == wire::RegionState::kUp) {
+  if (verdict.state == wire::RegionHealthState::kUp) {
     well_since_ms_.try_emplace(verdict.region, now_ms);
   } else {
     well_since_ms_.erase(verdict.region);

@@ -6,7 +6,7 @@
 namespace meridian::failover {
 
 using name_server::ZoneUpdater;
-using wire::RegionState;
+using wire::RegionHealthState;
 
 NameServer::NameServer(sim::Machine& machine, ReadMap read_map, Changed changed)
     : machine_(machine),
@@ -33,11 +33,11 @@ void NameServer::start(const Edition& edition, std::span<const std::string> regi
         changed_(*this);
       },
       ZoneUpdater::BuildMode::kLoop);
-  running.told = own_.merged_with_leader(leaders_, hears_leader_);
+  running.told = own_.merge_with_leader_verdicts(leaders_, hears_leader_);
   running.zones->update_input(places());
   running.zones->update_input(running.told);
   running.zones->set_draining_regions(draining_);
-  running.zones->set_leader_map(map_);
+  running.zones->set_leader_steering_map(map_);
   use(edition);
   running.zones->build_first_zone();
 }
@@ -72,11 +72,11 @@ void NameServer::follow(const std::shared_ptr<const control::ClusterState>& stat
   const std::shared_ptr<const steering::SteeringMap> map = text == nullptr ? nullptr : read_map_(*text);
   if (map == map_) return;
   map_ = map;
-  running_->zones->set_leader_map(map_);
+  running_->zones->set_leader_steering_map(map_);
 }
 
 void NameServer::tell_zones() {
-  std::vector<wire::Verdict> verdicts = own_.merged_with_leader(leaders_, hears_leader_);
+  std::vector<wire::Verdict> verdicts = own_.merge_with_leader_verdicts(leaders_, hears_leader_);
   if (verdicts == running_->told) return;
   running_->told = std::move(verdicts);
   running_->zones->update_input(running_->told);
@@ -103,7 +103,7 @@ wire::HealthView NameServer::sight(const Troubles& troubles) const {
   sight.regions = observer_.saw();
   const bool has_failure =
       std::any_of(sight.regions.begin(), sight.regions.end(),
-                  [](const wire::Observation& each) { return each.state == RegionState::kDead; });
+                  [](const wire::HealthObservation& each) { return each.state == RegionHealthState::kDead; });
   // A node that hears nobody asks origins, which are outside of all regions here.
   if (sight.nodes == 1 && has_failure && !troubles.apart.contains(region())) sight.reaches_origin = true;
   return sight;

@@ -23,8 +23,8 @@ health::ProbeResult Observer::probe(const std::string& region, const Troubles& t
   return {200, usual_ms + dice_.between(0, 50)};
 }
 
-std::vector<wire::Observation> Observer::saw() const {
-  std::vector<wire::Observation> all;
+std::vector<wire::HealthObservation> Observer::saw() const {
+  std::vector<wire::HealthObservation> all;
   for (const health::Watching& each : targets_) {
     const bool may_say = kind_ == Kind::kEdge ? each.mind.is_state_known() : each.mind.has_ever_succeeded();
     if (may_say) all.push_back({each.region, each.mind.state(), each.mind.failure_reason()});

@@ -26,7 +26,7 @@ class Observer {
   void watch(std::span<const std::string> regions, std::int64_t now_ms);
   // Returns whether it has changed its mind about any region.
   bool step(const Troubles& troubles, std::int64_t now_ms);
-  std::vector<wire::Observation> saw() const;
+  std::vector<wire::HealthObservation> saw() const;
 
  private:
   health::ProbeResult probe(const std::string& region, const Troubles& troubles);

@@ -13,7 +13,7 @@ using steering::SteeringShare;
 std::vector<std::string> regions_for(const name_server::Zone& zone, const std::string& site,
                                      const Clients& clients) {
   const dns::Name name = *dns::Name::parse(site + "." + kZone);
-  const name_server::Zone::Entry* const entry = zone.find(name.wire());
+  const name_server::Zone::Entry* const entry = zone.find(name.wire_format());
   if (entry == nullptr || entry->steered == nullptr) return {};
   const name_server::SteeredAddresses& steered = *entry->steered;
   const std::uint16_t answer = steered.v4.clients->find(clients.address).answer;
@@ -55,29 +55,30 @@ bool Promises::has_undisturbed(const SteeringMap& map) const {
 }
 
 std::string Promises::moved(const SteeringMap& map) const {
-  for (std::size_t i = 0; i < geo::areas().size(); ++i) {
+  for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
     const auto area = static_cast<geo::AreaId>(i);
-    const std::span<const SteeringShare> was = first_->shares(0, area), now = map.shares(0, area);
+    const std::span<const SteeringShare> was = first_->region_shares(0, area),
+                                         now = map.region_shares(0, area);
     const std::string& home = first_->regions()[was.front().region].name;
     if (was.size() > 1 || is_disturbed(home)) continue;
     for (const SteeringShare& share : now) {
       const std::string& region = map.regions()[share.region].name;
       if (region != home)
-        return "clients in " + std::string(geo::areas()[i].name) + ": moved from " + home + " to " + region +
-               " without need";
+        return "clients in " + std::string(geo::all_areas()[i].name) + ": moved from " + home + " to " +
+               region + " without need";
     }
   }
   return {};
 }
 
 std::string Promises::broken_by(const std::shared_ptr<const SteeringMap>& map) {
-  for (SteeringMap::ClassId of = 0; of < map->classes().size(); ++of) {
-    for (std::size_t i = 0; i < geo::areas().size(); ++i) {
-      const std::span<const SteeringShare> shares = map->shares(of, static_cast<geo::AreaId>(i));
-      if (shares.empty()) return "nobody serves " + std::string(geo::areas()[i].name);
+  for (SteeringMap::ClassId of = 0; of < map->site_classes().size(); ++of) {
+    for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
+      const std::span<const SteeringShare> shares = map->region_shares(of, static_cast<geo::AreaId>(i));
+      if (shares.empty()) return "nobody serves " + std::string(geo::all_areas()[i].name);
       for (const SteeringShare& share : shares) {
         const std::string& region = map->regions()[share.region].name;
-        if (!map->classes()[of].allows(region, {})) return region + " may not serve a site";
+        if (!map->site_classes()[of].allows(region, {})) return region + " may not serve a site";
       }
     }
   }
@@ -99,8 +100,8 @@ std::string Promises::still_sent_to(const std::string& region, const name_server
 }
 
 bool Promises::serves_any(const std::string& region, const SteeringMap& map) {
-  for (std::size_t i = 0; i < geo::areas().size(); ++i) {
-    for (const SteeringShare& share : map.shares(0, static_cast<geo::AreaId>(i))) {
+  for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
+    for (const SteeringShare& share : map.region_shares(0, static_cast<geo::AreaId>(i))) {
       if (map.regions()[share.region].name == region) return true;
     }
   }
@@ -108,12 +109,12 @@ bool Promises::serves_any(const std::string& region, const SteeringMap& map) {
 }
 
 std::string Promises::still_sent_to(const std::string& region, const SteeringMap& map) {
-  for (SteeringMap::ClassId of = 0; of < map.classes().size(); ++of) {
-    if (map.classes()[of].regions == std::vector{region}) continue;
-    for (std::size_t i = 0; i < geo::areas().size(); ++i) {
-      for (const SteeringShare& share : map.shares(of, static_cast<geo::AreaId>(i))) {
+  for (SteeringMap::ClassId of = 0; of < map.site_classes().size(); ++of) {
+    if (map.site_classes()[of].regions == std::vector{region}) continue;
+    for (std::size_t i = 0; i < geo::all_areas().size(); ++i) {
+      for (const SteeringShare& share : map.region_shares(of, static_cast<geo::AreaId>(i))) {
         if (map.regions()[share.region].name == region)
-          return "clients in " + std::string(geo::areas()[i].name) + ": still sent to " + region;
+          return "clients in " + std::string(geo::all_areas()[i].name) + ": still sent to " + region;
       }
     }
   }
